@@ -17,8 +17,8 @@ const SECRETS: [&str; 8] = [
     ".squorum.identity.AccountKey",
     ".squorum.identity.ClusterKey",
     ".squorum.identity.SessionToken",
-    ".squorum.meta.IdentityPut",
-    ".squorum.meta.IdentityRow",
+    ".squorum.meta.RecordPut",
+    ".squorum.meta.RecordRow",
     ".squorum.topic.SigningKey",
 ];
 /// What nodes say to each other.

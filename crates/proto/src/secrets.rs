@@ -20,7 +20,7 @@ hide! {
     identity::AccountKey, "AccountKey";
     identity::ClusterKey, "ClusterKey";
     identity::SessionToken, "SessionToken";
-    meta::IdentityPut, "IdentityPut";
-    meta::IdentityRow, "IdentityRow";
+    meta::RecordPut, "RecordPut";
+    meta::RecordRow, "RecordRow";
     topic::SigningKey, "SigningKey";
 }

@@ -125,14 +125,14 @@ impl Connection {
     /// `on_sent` runs once the whole body has been written to the socket. The callback is dropped
     /// without running if the connection closes first, or if there is not enough memory for the
     /// body.
-    pub fn body(&self, bytes: Bytes, on_taken: Option<OnTaken>) -> Result<ResponseBody, NoRoom> {
+    pub fn body(&self, bytes: Bytes, on_sent: Option<OnTaken>) -> Result<ResponseBody, NoRoom> {
         let (pool, mut lease) = (&self.shared.memory.responses, Lease::default());
         if bytes.len() > SMALL_BYTES && !pool.try_grow(&mut lease, bytes.len()) {
             self.shared.metrics.rejected_for_memory.increment();
             return Err(NoRoom);
         }
-        self.exchange.answer();
-        let outgoing = Outgoing { on_taken, lease };
+        self.exchange.start_response();
+        let outgoing = Outgoing { on_sent, lease };
         let exchange = Arc::clone(&self.exchange);
         Ok(ResponseBody::new(bytes, outgoing, exchange))
     }
@@ -211,9 +211,9 @@ pub(crate) async fn serve<H: Handler>(
     let time_max = limits.connection_time_max;
     let result = tokio::select! {
         result = poll_fn(|cx| poll_requests(http.as_mut(), cx)) => result,
-        over = timeout(time_max.unwrap_or(FOREVER), begun(&mut shutdown)) => {
+        shutdown_result = timeout(time_max.unwrap_or(FOREVER), wait_for_shutdown(&mut shutdown)) => {
             http.as_mut().graceful_shutdown();
-            match over {
+            match shutdown_result {
                 Ok(()) => http.await,
                 Err(_) => timeout(limits.shutdown_grace, http).await.unwrap_or(Ok(())),
             }
@@ -233,6 +233,6 @@ fn poll_requests<F: Future>(connection: Pin<&mut F>, cx: &mut Context<'_>) -> Po
 }
 
 /// Waits until shutdown begins or the sender is dropped.
-pub(crate) async fn begun(shutdown: &mut watch::Receiver<bool>) {
+pub(crate) async fn wait_for_shutdown(shutdown: &mut watch::Receiver<bool>) {
     let _ = shutdown.wait_for(|begun| *begun).await;
 }

@@ -94,7 +94,7 @@ mod tests {
     }
 
     #[test]
-    fn the_network_that_holds_the_most_loses_first() {
+    fn the_network_that_holds_the_most_is_evicted_first() {
         let rows = [0, 0, 0, 1, 2, 2].map(|host| (host, 1, true, false));
         assert_eq!(chosen(&rows, 4), [4, 5, 3, 0]);
         let rows = [(1, 5, true, false), (2, 9, true, false)];
@@ -102,7 +102,7 @@ mod tests {
     }
 
     #[test]
-    fn established_connections_go_last() {
+    fn established_connections_are_evicted_last() {
         let rows = [true, false, false].map(|is_established| (1, 1, true, is_established));
         assert_eq!(chosen(&rows, 3), [1, 2, 0]);
     }

@@ -51,7 +51,7 @@ pub(super) enum Phase {
     /// Delaying the response to a rejected request.
     Delayed,
     /// Writing the response to the socket.
-    Answering,
+    Responding,
 }
 
 /// A callback that runs once the whole response has been written to the socket.
@@ -60,7 +60,7 @@ pub type OnTaken = Box<dyn FnOnce() + Send>;
 /// The resources of a response that has not been completely sent yet.
 #[derive(Default)]
 pub(super) struct Outgoing {
-    pub(super) on_taken: Option<OnTaken>,
+    pub(super) on_sent: Option<OnTaken>,
     /// The memory leased for the response body. Small responses have an empty lease.
     pub(super) lease: Lease,
 }
@@ -179,7 +179,7 @@ impl Exchange {
     ) -> Option<Candidate> {
         let state = self.state();
         let is_established = self.is_established.load(Ordering::Relaxed);
-        let is_busy = matches!(state.phase, Phase::Handling | Phase::Answering)
+        let is_busy = matches!(state.phase, Phase::Handling | Phase::Responding)
             && state.blocked_since.is_none();
         let grace = limits.eviction_grace;
         let request_bytes = state.body_bytes + state.read_buffer_bytes;
@@ -279,15 +279,15 @@ impl Exchange {
         state.deadline = None;
     }
 
-    pub(super) fn answer(&self) {
+    pub(super) fn start_response(&self) {
         let mut state = self.state();
-        state.phase = Phase::Answering;
+        state.phase = Phase::Responding;
         state.body_bytes = 0;
         state.deadline = None;
     }
 
     /// Records that a response body of length `bytes` has been placed in hyper's write buffer.
-    pub(super) fn hand_over(&self, outgoing: Outgoing, bytes: u64) {
+    pub(super) fn enqueue_response(&self, outgoing: Outgoing, bytes: u64) {
         let mut state = self.state();
         let written_bytes_min = state.written_bytes + bytes;
         state.outgoing.push((outgoing, written_bytes_min));
@@ -345,24 +345,24 @@ impl Exchange {
     pub(super) fn flushed(&self) -> Option<Instant> {
         let mut state = self.state();
         (state.blocked_since, state.write_buffer_bytes) = (None, 0);
-        let mut silent_until = None;
-        if state.phase == Phase::Answering {
+        let mut idle_deadline = None;
+        if state.phase == Phase::Responding {
             state.since = Instant::now();
-            silent_until = Some(state.since + self.idle_timeout);
+            idle_deadline = Some(state.since + self.idle_timeout);
             state.phase = Phase::Idle;
-            state.deadline = silent_until;
+            state.deadline = idle_deadline;
         }
         let written_bytes = state.written_bytes;
         let arrived = |(_, written_bytes_min): &mut (_, u64)| *written_bytes_min <= written_bytes;
         let arrived: Vec<_> = state.outgoing.extract_if(.., arrived).collect();
         drop(state);
         for (outgoing, _) in arrived {
-            if let Some(on_taken) = outgoing.on_taken {
-                on_taken();
+            if let Some(on_sent) = outgoing.on_sent {
+                on_sent();
             }
             drop(outgoing.lease);
         }
-        silent_until
+        idle_deadline
     }
 }
 
@@ -374,33 +374,41 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn a_response_is_taken_when_flushed_and_wholly_written() {
+    async fn a_response_is_sent_once_it_is_flushed_and_fully_written() {
         let exchange = Exchange::new(Duration::ZERO, Duration::ZERO);
-        let taken = Arc::new(AtomicU32::new(0));
+        let sent = Arc::new(AtomicU32::new(0));
         let outgoing = || {
-            let taken = Arc::clone(&taken);
-            let on_taken = Box::new(move || {
-                taken.fetch_add(1, Ordering::SeqCst);
+            let sent = Arc::clone(&sent);
+            let on_sent = Box::new(move || {
+                sent.fetch_add(1, Ordering::SeqCst);
             });
             Outgoing {
-                on_taken: Some(on_taken),
+                on_sent: Some(on_sent),
                 lease: Lease::default(),
             }
         };
         exchange.wrote(1000);
-        exchange.hand_over(outgoing(), 100);
+        exchange.enqueue_response(outgoing(), 100);
         exchange.wrote(99);
         exchange.flushed();
-        assert_eq!(taken.load(Ordering::SeqCst), 0, "the last byte has not been written");
+        assert_eq!(
+            sent.load(Ordering::SeqCst),
+            0,
+            "the last byte has not been written"
+        );
         exchange.wrote(1);
-        assert_eq!(taken.load(Ordering::SeqCst), 0, "the stream has not been flushed");
+        assert_eq!(
+            sent.load(Ordering::SeqCst),
+            0,
+            "the stream has not been flushed"
+        );
         exchange.flushed();
-        assert_eq!(taken.load(Ordering::SeqCst), 1);
-        exchange.hand_over(outgoing(), 100);
+        assert_eq!(sent.load(Ordering::SeqCst), 1);
+        exchange.enqueue_response(outgoing(), 100);
         exchange.wrote(99);
         drop(exchange);
         assert_eq!(
-            (taken.load(Ordering::SeqCst), Arc::strong_count(&taken)),
+            (sent.load(Ordering::SeqCst), Arc::strong_count(&sent)),
             (1, 1)
         );
     }

@@ -32,7 +32,7 @@ mod tests {
     use std::path::Path;
 
     #[test]
-    fn headers_that_are_kept() {
+    fn corpus_headers_are_parsed_consistently() {
         let corpus = Path::new(env!("CARGO_MANIFEST_DIR")).join("fuzz/corpus/proxy_header");
         let mut whole = 0;
         for file in std::fs::read_dir(&corpus).unwrap() {

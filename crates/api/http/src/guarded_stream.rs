@@ -121,14 +121,14 @@ impl<IO: AsyncRead + AsyncWrite + Unpin> GuardedStream<IO> {
         if result.is_pending() {
             self.grow_write_buffer(offered_bytes())?;
         }
-        let bytes = ready!(self.in_time(cx, result))?;
+        let bytes = ready!(self.with_write_timeout(cx, result))?;
         self.exchange.wrote(bytes);
         Poll::Ready(Ok(bytes))
     }
 
     /// Applies the write timeout to a pending operation. Flushes and shutdowns need the timeout
     /// too, because TLS writes data during both.
-    fn in_time<T>(
+    fn with_write_timeout<T>(
         &mut self,
         cx: &mut Context<'_>,
         result: Poll<io::Result<T>>,
@@ -209,7 +209,7 @@ impl<IO: AsyncRead + AsyncWrite + Unpin> AsyncWrite for GuardedStream<IO> {
     /// Flushes the stream. hyper calls this method only when its own buffer is empty.
     fn poll_flush(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
         let result = Pin::new(&mut self.stream).poll_flush(cx);
-        ready!(self.in_time(cx, result))?;
+        ready!(self.with_write_timeout(cx, result))?;
         self.write_buffer = None;
         if let Some(deadline) = self.exchange.flushed() {
             // Arm the idle timer now, because hyper has already polled for the next request and
@@ -221,7 +221,7 @@ impl<IO: AsyncRead + AsyncWrite + Unpin> AsyncWrite for GuardedStream<IO> {
 
     fn poll_shutdown(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
         let result = Pin::new(&mut self.stream).poll_shutdown(cx);
-        self.in_time(cx, result)
+        self.with_write_timeout(cx, result)
     }
 }
 
@@ -236,7 +236,7 @@ mod tests {
     use crate::{Ingress, Limits};
 
     #[tokio::test]
-    async fn a_tail_that_nobody_reads_has_a_deadline() -> io::Result<()> {
+    async fn flushing_to_a_stalled_client_times_out() -> io::Result<()> {
         let (soon, never) = (Duration::from_millis(10), Duration::from_secs(60));
         let (server, _client) = duplex(1);
         let exchange = Arc::new(Exchange::new(never, never));

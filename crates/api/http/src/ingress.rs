@@ -74,7 +74,7 @@ impl Ingress {
     }
 
     /// Returns `true` if PROXY headers from `address` are accepted.
-    pub(crate) fn takes_proxy_headers_of(&self, address: IpAddr) -> bool {
+    pub(crate) fn accepts_proxy_headers_from(&self, address: IpAddr) -> bool {
         self.trusted_proxies.is_empty() || self.trusts(address)
     }
 }

@@ -141,7 +141,7 @@ impl Pool {
             true => (&self.reserve, &mut lease.reserve),
             false => (&self.general, &mut lease.general),
         };
-        let _wanted = Wanted::new(self, missing as usize);
+        let _wanted = WaiterGuard::new(self, missing as usize);
         let permit = Arc::clone(semaphore).acquire_many_owned(missing);
         let permit = tokio::time::timeout(WAIT_TIMEOUT, permit).await;
         let permit = permit.ok().and_then(Result::ok);
@@ -159,17 +159,17 @@ impl Pool {
 }
 
 /// A guard that includes a waiting request in the pool's deficit until the guard is dropped.
-struct Wanted<'a>(&'a Pool, usize);
+struct WaiterGuard<'a>(&'a Pool, usize);
 
-impl<'a> Wanted<'a> {
-    fn new(pool: &'a Pool, bytes: usize) -> Wanted<'a> {
+impl<'a> WaiterGuard<'a> {
+    fn new(pool: &'a Pool, bytes: usize) -> WaiterGuard<'a> {
         pool.wanted_bytes.fetch_add(bytes, Ordering::Relaxed);
         pool.shortage.notify_one();
-        Wanted(pool, bytes)
+        WaiterGuard(pool, bytes)
     }
 }
 
-impl Drop for Wanted<'_> {
+impl Drop for WaiterGuard<'_> {
     fn drop(&mut self) {
         self.0.wanted_bytes.fetch_sub(self.1, Ordering::Relaxed);
     }

@@ -51,7 +51,7 @@ pub(crate) struct Source {
 impl Source {
     /// Identifies the peer of a new connection from `address`. If the listener requires a PROXY
     /// header, waits up to `header_timeout` for the header and consumes it.
-    pub(crate) async fn of(
+    pub(crate) async fn identify(
         stream: &mut TcpStream,
         address: IpAddr,
         listener: &Listener,
@@ -62,11 +62,11 @@ impl Source {
         if !listener.demands_proxy_header {
             return Ok(source);
         }
-        if !ingress.takes_proxy_headers_of(source.origin.address) {
+        if !ingress.accepts_proxy_headers_from(source.origin.address) {
             return Err(ProxyHeaderError::Untrusted);
         }
         let header = proxy_header::receive(stream, header_timeout).await?;
-        Ok(source.behind(header, ingress))
+        Ok(source.with_proxy_header(header, ingress))
     }
 
     /// Returns the source as determined by the socket address and the listener alone.
@@ -84,7 +84,7 @@ impl Source {
     }
 
     /// Updates the source with the information in a load balancer's PROXY header.
-    fn behind(self, header: ProxyHeader, ingress: &Ingress) -> Source {
+    fn with_proxy_header(self, header: ProxyHeader, ingress: &Ingress) -> Source {
         match header {
             ProxyHeader::Local => self,
             // The requests come from an unknown client rather than from the load balancer, so their
@@ -116,7 +116,7 @@ impl Source {
 
     /// Marks the source as secure if `stream` uses TLS. A source that the PROXY header marked as
     /// secure remains secure.
-    pub(crate) fn over(mut self, stream: &Stream) -> Source {
+    pub(crate) fn with_tls_state(mut self, stream: &Stream) -> Source {
         self.origin.is_secure |= stream.is_encrypted();
         self
     }

@@ -58,7 +58,7 @@ pub(super) async fn read(
     }
     let (mut collected, mut lease) = (Vec::new(), Lease::default());
     while let Some(frame) = body.frame().await {
-        let frame = frame.map_err(|error| broken(&error))?;
+        let frame = frame.map_err(|error| classify_error(&error))?;
         let Ok(bytes) = frame.into_data() else {
             continue;
         };
@@ -100,7 +100,7 @@ pub(super) async fn read(
     Ok(RequestBody { bytes, lease })
 }
 
-fn broken(error: &hyper::Error) -> RequestBodyError {
+fn classify_error(error: &hyper::Error) -> RequestBodyError {
     let sources = std::iter::successors(error.source(), |&error| error.source());
     let mut kinds = sources.filter_map(|error| error.downcast_ref::<io::Error>());
     if kinds.any(|error| error.kind() == io::ErrorKind::TimedOut) {

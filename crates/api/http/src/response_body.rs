@@ -48,7 +48,7 @@ impl Body for ResponseBody {
         }
         let bytes = std::mem::take(&mut self.bytes);
         if let Some(outgoing) = self.outgoing.take() {
-            self.exchange.hand_over(outgoing, bytes.len() as u64);
+            self.exchange.enqueue_response(outgoing, bytes.len() as u64);
         }
         Poll::Ready(Some(Ok(Frame::data(bytes))))
     }

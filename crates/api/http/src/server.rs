@@ -15,7 +15,7 @@ use super::eviction::Resource;
 use super::exchange::Exchange;
 use super::origin::Source;
 use super::shared::Shared;
-use super::sockets::{Arrival, BindError, Sockets};
+use super::sockets::{Accepted, BindError, Sockets};
 use super::stream::Stream;
 use super::{Ingress, LimitCounts, Limits};
 
@@ -101,10 +101,10 @@ impl Server {
         let (shared, mut connections) = (Arc::clone(&self.shared), JoinSet::new());
         let accept = async {
             loop {
-                let (arrival, slot) = self.accept(&mut connections).await;
+                let (accepted, slot) = self.accept(&mut connections).await;
                 let (handler, shared) = (Arc::clone(&handler), Arc::clone(&self.shared));
                 let shutdown = shutdown_begun.clone();
-                connections.spawn(serve(handler, shared, arrival, slot, shutdown));
+                connections.spawn(serve(handler, shared, accepted, slot, shutdown));
             }
         };
         tokio::select! {
@@ -116,18 +116,21 @@ impl Server {
         begin_shutdown.send_replace(true);
         let ended = async { while connections.join_next().await.is_some() {} };
         if timeout(shared.limits.shutdown_grace, ended).await.is_err() {
-            tracing::debug!(count = connections.len(), "closing connections that are still open after the shutdown grace period");
+            tracing::debug!(
+                count = connections.len(),
+                "closing connections that are still open after the shutdown grace period"
+            );
             connections.shutdown().await;
         }
     }
 
     /// Accepts the next connection and waits until a slot is available for it.
-    async fn accept(&mut self, connections: &mut JoinSet<()>) -> (Arrival, Slot) {
-        let arrival = loop {
+    async fn accept(&mut self, connections: &mut JoinSet<()>) -> (Accepted, Slot) {
+        let accepted = loop {
             tokio::select! {
                 // Reap finished tasks so that the set does not grow without bound.
                 Some(_) = connections.join_next() => {}
-                arrival = self.sockets.accept() => break arrival,
+                accepted = self.sockets.accept() => break accepted,
             }
         };
         let (table, limits) = (&self.shared.connections, &self.shared.limits);
@@ -140,9 +143,13 @@ impl Server {
         }
         table.set_crowded(false);
         let exchange = Exchange::new(limits.idle_timeout, limits.head_timeout);
-        let source = Source::plain(arrival.client.ip(), &arrival.listener, &self.shared.ingress);
+        let source = Source::plain(
+            accepted.client.ip(),
+            &accepted.listener,
+            &self.shared.ingress,
+        );
         exchange.set_network(source.client_network());
-        (arrival, table.insert(exchange))
+        (accepted, table.insert(exchange))
     }
 }
 
@@ -172,14 +179,14 @@ async fn reclaim_memory(shared: &Shared) {
 async fn serve<H: Handler>(
     handler: Arc<H>,
     shared: Arc<Shared>,
-    arrival: Arrival,
+    accepted: Accepted,
     slot: Slot,
     shutdown: watch::Receiver<bool>,
 ) {
-    let (client, listener) = (arrival.client, arrival.listener.address);
+    let (client, listener) = (accepted.client, accepted.listener.address);
     tokio::select! {
         biased;
-        result = open_and_serve(handler, &shared, arrival, &slot.exchange, shutdown) => {
+        result = open_and_serve(handler, &shared, accepted, &slot.exchange, shutdown) => {
             if let Err(error) = result {
                 tracing::debug!(error, %client, %listener, "connection closed");
             }
@@ -199,22 +206,22 @@ async fn serve<H: Handler>(
 async fn open_and_serve<H: Handler>(
     handler: Arc<H>,
     shared: &Arc<Shared>,
-    arrival: Arrival,
+    accepted: Accepted,
     exchange: &Arc<Exchange>,
     mut shutdown: watch::Receiver<bool>,
 ) -> Result<(), String> {
-    let Arrival {
+    let Accepted {
         mut stream,
         client,
         listener,
-    } = arrival;
+    } = accepted;
     // Each response is sent in a single write, so Nagle's algorithm would only add latency.
     let nodelay = stream.set_nodelay(true);
     nodelay.map_err(|error| format!("cannot set TCP_NODELAY: {error}"))?;
     let local = stream.local_addr().unwrap_or(listener.address);
     let (ingress, mut limits) = (&shared.ingress, shared.limits);
     let opened = async {
-        let source = Source::of(
+        let source = Source::identify(
             &mut stream,
             client.ip(),
             &listener,
@@ -232,16 +239,17 @@ async fn open_and_serve<H: Handler>(
             shared.metrics.rejected_by_address.increment();
             limits.idle_timeout = REJECTION_TIMEOUT;
         }
-        let admission = admission.map(|it| it.ok_or("the client address has too many open connections"));
+        let admission =
+            admission.map(|it| it.ok_or("the client address has too many open connections"));
         let admission = admission.transpose()?;
         let stream = Stream::open(stream, ingress.tls.as_ref(), &limits).await;
         let stream = stream.map_err(|error| error.to_string())?;
-        Ok::<_, String>((source.over(&stream), stream, admission))
+        Ok::<_, String>((source.with_tls_state(&stream), stream, admission))
     };
     let (source, stream, admission) = tokio::select! {
         biased;
         opened = opened => opened?,
-        () = connection::begun(&mut shutdown) => return Ok(()),
+        () = connection::wait_for_shutdown(&mut shutdown) => return Ok(()),
     };
     let is_rejected = admission.as_ref().is_some_and(|it| it.is_rejected);
     exchange.open(limits.idle_timeout);

@@ -37,7 +37,7 @@ pub enum BindError {
         source: io::Error,
     },
     #[error("no listen address is configured")]
-    Nowhere,
+    NoListeners,
 }
 
 /// The sockets of all listeners, which are polled in round-robin order.
@@ -46,18 +46,18 @@ pub(crate) struct Sockets(Vec<(TcpListener, Arc<Listener>)>);
 
 /// A newly accepted connection.
 #[derive(Debug)]
-pub(crate) struct Arrival {
+pub(crate) struct Accepted {
     pub(crate) stream: TcpStream,
     pub(crate) client: SocketAddr,
     pub(crate) listener: Arc<Listener>,
 }
 
 impl Sockets {
-    /// Binds the listeners, of which there must be at least one. Incoming connections wait in the
+    /// Binds all listeners, and fails if the list is empty. Incoming connections wait in the
     /// listen backlog until they are [accepted](Self::accept).
     pub(crate) fn bind(listeners: &[Listener]) -> Result<Sockets, BindError> {
         if listeners.is_empty() {
-            return Err(BindError::Nowhere);
+            return Err(BindError::NoListeners);
         }
         let mut sockets = Vec::with_capacity(listeners.len());
         for listener in listeners {
@@ -79,10 +79,10 @@ impl Sockets {
         self.0.iter().map(|(_, listener)| listener.address)
     }
 
-    pub(crate) async fn accept(&mut self) -> Arrival {
+    pub(crate) async fn accept(&mut self) -> Accepted {
         loop {
             match std::future::poll_fn(|cx| self.poll_accept(cx)).await {
-                Ok(arrival) => return arrival,
+                Ok(accepted) => return accepted,
                 Err(error) if is_of_one_connection(&error) => {}
                 Err(error) => {
                     tracing::warn!(%error, "cannot accept a connection");
@@ -92,7 +92,7 @@ impl Sockets {
         }
     }
 
-    fn poll_accept(&mut self, cx: &mut Context<'_>) -> Poll<io::Result<Arrival>> {
+    fn poll_accept(&mut self, cx: &mut Context<'_>) -> Poll<io::Result<Accepted>> {
         let mut sockets = self.0.iter().enumerate();
         let ready = sockets.find_map(|(index, (socket, _))| match socket.poll_accept(cx) {
             Poll::Ready(accepted) => Some((index, accepted)),
@@ -104,7 +104,7 @@ impl Sockets {
         let listener = Arc::clone(&self.0[index].1);
         // Rotate the sockets so that a busy listener cannot starve the others.
         self.0.rotate_left(index + 1);
-        Poll::Ready(accepted.map(|(stream, client)| Arrival {
+        Poll::Ready(accepted.map(|(stream, client)| Accepted {
             stream,
             client,
             listener,
@@ -119,7 +119,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn listeners_take_turns() {
+    async fn listeners_are_polled_round_robin() {
         let listener = || SocketAddr::from(([127, 0, 0, 1], 0)).into();
         let mut sockets = Sockets::bind(&[listener(), listener()]).unwrap();
         let addresses: Vec<_> = sockets.addresses().collect();
@@ -127,10 +127,10 @@ mod tests {
         for index in [1, 0, 0, 0] {
             clients.push(TcpStream::connect(addresses[index]).await.unwrap());
         }
-        let mut arrivals = Vec::new();
+        let mut accepted_on = Vec::new();
         for _ in &clients {
-            arrivals.push(sockets.accept().await.listener.address);
+            accepted_on.push(sockets.accept().await.listener.address);
         }
-        assert_ne!(arrivals.last(), addresses.get(1));
+        assert_ne!(accepted_on.last(), addresses.get(1));
     }
 }

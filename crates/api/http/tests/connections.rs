@@ -16,7 +16,7 @@ use tokio::task::JoinHandle;
 use tokio::time::timeout;
 
 /// A generous timeout that expires only if a test fails.
-const PATIENCE: Duration = Duration::from_secs(60);
+const TEST_TIMEOUT: Duration = Duration::from_secs(60);
 const NEVER: Duration = Duration::from_secs(86_400);
 const SOON: Duration = Duration::from_millis(50);
 const UNBOUNDED: Limits = Limits {
@@ -43,7 +43,7 @@ struct Slow {
     /// Notified when a slow request has started.
     begun: Notify,
     /// Notified by the test to let a slow request finish.
-    go_on: Notify,
+    resume: Notify,
 }
 
 impl Handler for Slow {
@@ -56,7 +56,7 @@ impl Handler for Slow {
         connection.read_body(body).await.unwrap();
         let text = if head.uri.path() == "/slow" {
             self.begun.notify_one();
-            self.go_on.notified().await;
+            self.resume.notified().await;
             "delayed"
         } else {
             "immediate"
@@ -89,7 +89,7 @@ async fn serve_with(limits: Limits) -> Port {
 }
 
 impl Port {
-    async fn say(&self, text: &str) -> TcpStream {
+    async fn send(&self, text: &str) -> TcpStream {
         let mut client = TcpStream::connect(self.address).await.unwrap();
         client.write_all(text.as_bytes()).await.unwrap();
         client
@@ -97,16 +97,16 @@ impl Port {
 }
 
 /// Reads from the connection until the server closes it.
-async fn rest_of(mut client: TcpStream) -> String {
+async fn read_until_closed(mut client: TcpStream) -> String {
     let mut bytes = Vec::new();
-    let read = timeout(PATIENCE, client.read_to_end(&mut bytes)).await;
+    let read = timeout(TEST_TIMEOUT, client.read_to_end(&mut bytes)).await;
     // A connection reset also counts as a close.
     let _ = read.expect("the server should close the connection");
     String::from_utf8(bytes).unwrap()
 }
 
 #[tokio::test]
-async fn a_client_that_does_not_go_on_makes_room_for_others() {
+async fn a_stalled_client_releases_its_slot() {
     for limits in [
         Limits {
             head_timeout: SOON,
@@ -123,54 +123,57 @@ async fn a_client_that_does_not_go_on_makes_room_for_others() {
             ..limits
         })
         .await;
-        let half = port.say(HALF_A_HEAD).await;
-        let whole = port.say("GET / HTTP/1.0\r\n\r\n").await;
-        assert!(rest_of(whole).await.ends_with("immediate"), "{limits:?}");
-        let answer = rest_of(half).await;
-        assert!(!answer.starts_with("HTTP/1.1 200"), "{answer}");
+        let half = port.send(HALF_A_HEAD).await;
+        let whole = port.send("GET / HTTP/1.0\r\n\r\n").await;
+        assert!(
+            read_until_closed(whole).await.ends_with("immediate"),
+            "{limits:?}"
+        );
+        let response = read_until_closed(half).await;
+        assert!(!response.starts_with("HTTP/1.1 200"), "{response}");
     }
 }
 
 #[tokio::test]
-async fn there_are_only_so_many_connections() {
+async fn the_connection_limit_is_enforced() {
     let port = serve_with(Limits {
         connections_max: 1,
         ..UNBOUNDED
     })
     .await;
-    let first = port.say("GET /slow HTTP/1.0\r\n\r\n").await;
+    let first = port.send("GET /slow HTTP/1.0\r\n\r\n").await;
     port.handler.begun.notified().await;
-    let second = port.say("GET /slow HTTP/1.0\r\n\r\n").await;
+    let second = port.send("GET /slow HTTP/1.0\r\n\r\n").await;
     let begun = timeout(SOON, port.handler.begun.notified());
     assert!(begun.await.is_err());
-    port.handler.go_on.notify_one();
-    assert!(rest_of(first).await.ends_with("delayed"));
+    port.handler.resume.notify_one();
+    assert!(read_until_closed(first).await.ends_with("delayed"));
     port.handler.begun.notified().await;
-    port.handler.go_on.notify_one();
-    assert!(rest_of(second).await.ends_with("delayed"));
+    port.handler.resume.notify_one();
+    assert!(read_until_closed(second).await.ends_with("delayed"));
 }
 
 #[tokio::test]
-async fn at_the_end_requests_under_way_are_answered() {
+async fn pending_requests_complete_during_shutdown() {
     let port = serve_with(UNBOUNDED).await;
-    let client = port.say("GET /slow HTTP/1.1\r\nHost: a\r\n\r\n").await;
+    let client = port.send("GET /slow HTTP/1.1\r\nHost: a\r\n\r\n").await;
     port.handler.begun.notified().await;
     port.end.send(()).unwrap();
-    port.handler.go_on.notify_one();
-    assert!(rest_of(client).await.ends_with("delayed"));
-    timeout(PATIENCE, port.server).await.unwrap().unwrap();
+    port.handler.resume.notify_one();
+    assert!(read_until_closed(client).await.ends_with("delayed"));
+    timeout(TEST_TIMEOUT, port.server).await.unwrap().unwrap();
 }
 
 #[tokio::test]
-async fn nobody_keeps_the_port_from_ending() {
+async fn clients_cannot_block_shutdown() {
     let port = serve_with(Limits {
         shutdown_grace: SOON,
         ..UNBOUNDED
     })
     .await;
-    let _half = port.say(HALF_A_HEAD).await;
-    let _slow = port.say("GET /slow HTTP/1.1\r\nHost: a\r\n\r\n").await;
+    let _half = port.send(HALF_A_HEAD).await;
+    let _slow = port.send("GET /slow HTTP/1.1\r\nHost: a\r\n\r\n").await;
     port.handler.begun.notified().await;
     port.end.send(()).unwrap();
-    timeout(PATIENCE, port.server).await.unwrap().unwrap();
+    timeout(TEST_TIMEOUT, port.server).await.unwrap().unwrap();
 }

@@ -173,7 +173,7 @@ async fn a_busy_connection_is_not_kept_alive_while_another_waits() {
 }
 
 #[tokio::test]
-async fn announced_bytes_take_no_memory() {
+async fn a_declared_length_uses_no_memory() {
     let port = Port::start(Limits {
         eviction_grace: NEVER,
         ..LIMITS

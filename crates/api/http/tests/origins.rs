@@ -15,7 +15,7 @@ use tokio::net::TcpStream;
 use tokio::time::timeout;
 
 /// A generous timeout that expires only if a test fails.
-const PATIENCE: Duration = Duration::from_secs(60);
+const TEST_TIMEOUT: Duration = Duration::from_secs(60);
 const NEVER: Duration = Duration::from_secs(86_400);
 const LIMITS: Limits = Limits {
     connections_max: 1,
@@ -76,7 +76,7 @@ async fn serve(trusted_proxies: &[&str], limits: Limits) -> [SocketAddr; 2] {
 
 /// Sends each of `parts` in a separate packet and reads until the connection closes. Returns the
 /// body of a successful response, or otherwise everything that was received.
-async fn answer(address: SocketAddr, parts: impl IntoIterator<Item = &[u8]>) -> String {
+async fn response_to(address: SocketAddr, parts: impl IntoIterator<Item = &[u8]>) -> String {
     let mut client = TcpStream::connect(address).await.unwrap();
     client.set_nodelay(true).unwrap();
     for part in parts {
@@ -85,7 +85,7 @@ async fn answer(address: SocketAddr, parts: impl IntoIterator<Item = &[u8]>) -> 
         tokio::task::yield_now().await;
     }
     let mut bytes = Vec::new();
-    let read = timeout(PATIENCE, client.read_to_end(&mut bytes)).await;
+    let read = timeout(TEST_TIMEOUT, client.read_to_end(&mut bytes)).await;
     // A connection reset also counts as a close.
     let _ = read.expect("the server should close the connection");
     let text = String::from_utf8(bytes).unwrap();
@@ -114,9 +114,9 @@ fn ends() -> (SocketAddr, SocketAddr) {
 }
 
 #[tokio::test]
-async fn a_header_says_whose_connection_it_is() {
+async fn a_proxy_header_identifies_the_client() {
     let [plain, behind] = serve(&["127.0.0.0/8"], LIMITS).await;
-    assert_eq!(answer(plain, [REQUEST]).await, "127.0.0.1 plain");
+    assert_eq!(response_to(plain, [REQUEST]).await, "127.0.0.1 plain");
     for (header, address) in [
         (version_1(), "192.0.2.1"),
         (version_2(v2::Command::Proxy), "192.0.2.1"),
@@ -124,13 +124,13 @@ async fn a_header_says_whose_connection_it_is() {
     ] {
         let all = [&header, REQUEST].concat();
         let expected = format!("{address} behind");
-        assert_eq!(answer(behind, [all.as_slice()]).await, expected);
-        assert_eq!(answer(behind, all.chunks(1)).await, expected);
+        assert_eq!(response_to(behind, [all.as_slice()]).await, expected);
+        assert_eq!(response_to(behind, all.chunks(1)).await, expected);
     }
 }
 
 #[tokio::test]
-async fn without_its_header_a_connection_is_closed() {
+async fn a_connection_without_a_required_header_is_closed() {
     let soon = Limits {
         head_timeout: Duration::from_millis(50),
         ..LIMITS
@@ -139,27 +139,27 @@ async fn without_its_header_a_connection_is_closed() {
     let begun = &version_1()[..20];
     for bytes in [REQUEST, b"PROXY TCP4\r\n", begun, b""] {
         assert_eq!(
-            answer(behind, [bytes]).await,
+            response_to(behind, [bytes]).await,
             "",
             "{}",
             bytes.escape_ascii()
         );
     }
     // The only connection slot is free again. A plain listener does not interpret PROXY headers.
-    assert_eq!(answer(plain, [REQUEST]).await, "127.0.0.1 plain");
+    assert_eq!(response_to(plain, [REQUEST]).await, "127.0.0.1 plain");
     let header = [&version_1(), REQUEST].concat();
-    let rejected = answer(plain, [header.as_slice()]).await;
+    let rejected = response_to(plain, [header.as_slice()]).await;
     assert!(rejected.starts_with("HTTP/1.1 400"), "{rejected}");
 }
 
 #[tokio::test]
-async fn headers_of_strangers_count_unless_somebody_is_trusted() {
+async fn proxy_headers_are_restricted_only_if_trusted_proxies_are_configured() {
     let header = [&version_1(), REQUEST].concat();
     let [_, behind] = serve(&[], LIMITS).await;
     assert_eq!(
-        answer(behind, [header.as_slice()]).await,
+        response_to(behind, [header.as_slice()]).await,
         "192.0.2.1 behind"
     );
     let [_, behind] = serve(&["10.0.0.0/8"], LIMITS).await;
-    assert_eq!(answer(behind, [header.as_slice()]).await, "");
+    assert_eq!(response_to(behind, [header.as_slice()]).await, "");
 }

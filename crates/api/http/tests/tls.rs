@@ -21,7 +21,7 @@ use tokio::time::timeout;
 use tokio_rustls::TlsConnector;
 use tokio_rustls::rustls::pki_types::ServerName;
 
-const PATIENCE: Duration = Duration::from_secs(60);
+const TEST_TIMEOUT: Duration = Duration::from_secs(60);
 const SOON: Duration = Duration::from_millis(100);
 const REQUEST: &[u8] = b"GET / HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n";
 const LIMITS: Limits = Limits {
@@ -32,22 +32,22 @@ const LIMITS: Limits = Limits {
     discarded_bytes_max: 1 << 10,
     request_bytes_max: 1 << 20,
     response_bytes_max: 64 << 20,
-    idle_timeout: PATIENCE,
+    idle_timeout: TEST_TIMEOUT,
     head_timeout: SOON,
-    body_timeout: PATIENCE,
+    body_timeout: TEST_TIMEOUT,
     body_bytes_per_second_min: 1,
-    write_timeout: PATIENCE,
+    write_timeout: TEST_TIMEOUT,
     connection_time_max: None,
-    shutdown_grace: PATIENCE,
+    shutdown_grace: TEST_TIMEOUT,
 };
 /// A body size that exceeds the combined socket buffers of the client and the server.
 const BODY_BYTES: usize = 32 << 20;
 
 /// A handler that reports whether a request was encrypted, and signals when its response has been
 /// sent.
-struct Telling(mpsc::UnboundedSender<()>);
+struct TlsReporter(mpsc::UnboundedSender<()>);
 
-impl Handler for Telling {
+impl Handler for TlsReporter {
     async fn respond(
         &self,
         request: Request<Incoming>,
@@ -66,24 +66,24 @@ impl Handler for Telling {
         if head.uri.path() == "/large" {
             text = "x".repeat(BODY_BYTES);
         }
-        let taken = self.0.clone();
-        let on_taken = Box::new(move || taken.send(()).unwrap());
-        Response::new(connection.body(text.into(), Some(on_taken)).unwrap())
+        let sent = self.0.clone();
+        let on_sent = Box::new(move || sent.send(()).unwrap());
+        Response::new(connection.body(text.into(), Some(on_sent)).unwrap())
     }
 }
 
 struct Served {
     address: SocketAddr,
     ca: PathBuf,
-    taken: mpsc::UnboundedReceiver<()>,
+    sent: mpsc::UnboundedReceiver<()>,
     _directory: tempfile::TempDir,
 }
 
 async fn serve(requires_tls: bool) -> Served {
     let directory = tempfile::tempdir().unwrap();
     let now = OffsetDateTime::now_utc();
-    let authority = CertificateAuthority::open(directory.path(), now).unwrap();
-    let issued = authority.issue("node1", &["127.0.0.1".to_owned()], now);
+    let ca = CertificateAuthority::open(directory.path(), now).unwrap();
+    let issued = ca.issue("node1", &["127.0.0.1".to_owned()], now);
     let issued = issued.unwrap().directory;
     let certificate = ServedCertificate::open(PairFiles {
         certificate: issued.join("node.pem"),
@@ -98,12 +98,12 @@ async fn serve(requires_tls: bool) -> Served {
     };
     let server = Server::bind(ingress, LIMITS).await.unwrap();
     let address = server.handle().local_address();
-    let (telling, taken) = mpsc::unbounded_channel();
-    tokio::spawn(server.run(Arc::new(Telling(telling)), std::future::pending()));
+    let (sender, sent) = mpsc::unbounded_channel();
+    tokio::spawn(server.run(Arc::new(TlsReporter(sender)), std::future::pending()));
     Served {
         address,
         ca: issued.join("ca.pem"),
-        taken,
+        sent,
         _directory: directory,
     }
 }
@@ -117,7 +117,7 @@ impl Served {
     }
 }
 
-async fn answer(mut stream: impl AsyncRead + AsyncWrite + Unpin) -> String {
+async fn response_to(mut stream: impl AsyncRead + AsyncWrite + Unpin) -> String {
     stream.write_all(REQUEST).await.unwrap();
     let mut text = String::new();
     stream.read_to_string(&mut text).await.unwrap();
@@ -125,43 +125,43 @@ async fn answer(mut stream: impl AsyncRead + AsyncWrite + Unpin) -> String {
 }
 
 #[tokio::test]
-async fn one_port_speaks_both() {
+async fn one_port_serves_tls_and_plain_http() {
     for (requires_tls, plain) in [(false, "plain"), (true, "refused")] {
         let served = serve(requires_tls).await;
         let stream = TcpStream::connect(served.address).await.unwrap();
-        assert_eq!(answer(stream).await, plain);
-        assert_eq!(answer(served.encrypted().await).await, "encrypted");
+        assert_eq!(response_to(stream).await, plain);
+        assert_eq!(response_to(served.encrypted().await).await, "encrypted");
     }
 }
 
 #[tokio::test]
-async fn a_response_is_taken_when_all_of_it_is_on_its_way() {
+async fn the_callback_runs_only_after_the_whole_response_is_written() {
     let mut served = serve(false).await;
     let mut stream = served.encrypted().await;
     let request = b"GET /large HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n";
     stream.write_all(request).await.unwrap();
     let mut some = vec![0; 1 << 20];
     stream.read_exact(&mut some).await.unwrap();
-    assert!(timeout(SOON, served.taken.recv()).await.is_err());
+    assert!(timeout(SOON, served.sent.recv()).await.is_err());
     let mut rest = Vec::new();
     stream.read_to_end(&mut rest).await.unwrap();
     assert!(some.len() + rest.len() > BODY_BYTES);
-    assert_eq!(served.taken.recv().await, Some(()));
+    assert_eq!(served.sent.recv().await, Some(()));
 
     let mut stream = served.encrypted().await;
     stream.write_all(request).await.unwrap();
     stream.read_exact(&mut some).await.unwrap();
     drop(stream);
-    assert!(timeout(SOON, served.taken.recv()).await.is_err());
+    assert!(timeout(SOON, served.sent.recv()).await.is_err());
 }
 
 #[tokio::test]
-async fn who_does_not_go_on_with_a_handshake_is_cut_off() {
+async fn a_stalled_handshake_times_out() {
     let served = serve(false).await;
     let mut stream = TcpStream::connect(served.address).await.unwrap();
     // Send the start of a TLS record, but never the rest.
     stream.write_all(&[22, 3, 1, 2, 0, 1]).await.unwrap();
     let mut byte = [0];
-    let ended = timeout(PATIENCE, stream.read(&mut byte)).await.unwrap();
+    let ended = timeout(TEST_TIMEOUT, stream.read(&mut byte)).await.unwrap();
     assert_eq!(ended.unwrap_or(0), 0);
 }

@@ -33,7 +33,7 @@ impl AuthorizationOutcome {
 }
 
 impl<'a> Evaluator<'a> {
-    pub(crate) fn of_request(request: Request<'a>, requester: &'a Requester) -> Self {
+    pub(crate) fn for_request(request: Request<'a>, requester: &'a Requester) -> Self {
         Evaluator {
             principal: requester.principal(),
             request: Some(request),

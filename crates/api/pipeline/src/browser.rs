@@ -62,7 +62,7 @@ impl AllowedHosts {
         let is_foreign = match origin.map(authority_of) {
             None => is_other_site,
             Some(None) => true,
-            Some(Some(origin)) if self.lists(origin.host()) => false,
+            Some(Some(origin)) if self.is_listed(origin.host()) => false,
             Some(Some(origin)) => {
                 let is_own = [&authority, &self.public_url].into_iter().flatten();
                 is_other_site || !is_own.into_iter().any(|own| is_same(own, &origin))
@@ -72,23 +72,26 @@ impl AllowedHosts {
             return Err(AccessError::CrossOrigin);
         }
         // Browsers always send a `Host` header, so a request without one is allowed.
-        match checks_host && host.is_some() && !authority.is_some_and(|it| self.knows(it.host())) {
+        match checks_host
+            && host.is_some()
+            && !authority.is_some_and(|it| self.is_known_host(it.host()))
+        {
             true => Err(AccessError::UnknownHost),
             false => Ok(()),
         }
     }
 
-    fn knows(&self, host: &str) -> bool {
+    fn is_known_host(&self, host: &str) -> bool {
         let host = normalized(host);
         let is_public = self
             .public_url
             .as_ref()
             .is_some_and(|url| normalized(url.host()) == host);
         let is_local = host == "localhost" || host.ends_with(".localhost");
-        is_public || is_local || is_address(&host) || self.lists(&host)
+        is_public || is_local || is_address(&host) || self.is_listed(&host)
     }
 
-    fn lists(&self, host: &str) -> bool {
+    fn is_listed(&self, host: &str) -> bool {
         let host = normalized(host);
         self.names.iter().any(|name| match name.strip_prefix('*') {
             Some(suffix) => host.ends_with(suffix),

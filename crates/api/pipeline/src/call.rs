@@ -101,7 +101,7 @@ impl<'a, B: Identities> Call<'a, B> {
 
     async fn steps<O: Operation<B>>(&mut self, operation: &mut O) -> Result<O::Output, O::Error> {
         if let Err(error) = self.admit(operation.action()) {
-            return Err(self.turn_away(error).into());
+            return Err(self.reject_early(error).into());
         }
         let (limiter, rate) = (
             &self.pipeline.rate_limiter,
@@ -151,7 +151,12 @@ impl<'a, B: Identities> Call<'a, B> {
     /// to any operation.
     pub fn respond<R: Outcome>(self, response: R) -> Served<R> {
         if let Some((code, message)) = response.error() {
-            tracing::debug!(request_id = self.request.id, code, ?message, "request failed");
+            tracing::debug!(
+                request_id = self.request.id,
+                code,
+                ?message,
+                "request failed"
+            );
         }
         self.audit(|event| event.set_outcome(&response));
         let delay = self.delay;
@@ -159,7 +164,7 @@ impl<'a, B: Identities> Call<'a, B> {
     }
 
     /// Records a rejection that occurs before the request's parameters are decoded.
-    pub(crate) fn turn_away(&mut self, error: AccessError) -> AccessError {
+    pub(crate) fn reject_early(&mut self, error: AccessError) -> AccessError {
         self.delay = self.pipeline.backoff(self.request.origin.address, &error);
         self.pipeline.rejections.count(&error);
         self.audit(AuditEvent::set_rejected);
@@ -180,7 +185,7 @@ impl<'a, B: Identities> Call<'a, B> {
         if !self.requester.has_policies() {
             return Ok(());
         }
-        let evaluator = Evaluator::of_request(self.request, &self.requester);
+        let evaluator = Evaluator::for_request(self.request, &self.requester);
         let Some(denial) = evaluator.evaluate(permission, access, None)?.denial() else {
             return Ok(());
         };
@@ -214,7 +219,7 @@ impl<'a, B: Identities> Call<'a, B> {
         permission: &str,
         access: &AccessRequest<'_>,
     ) -> Result<bool, AccessError> {
-        let evaluator = Evaluator::of_request(self.request, &self.requester);
+        let evaluator = Evaluator::for_request(self.request, &self.requester);
         Ok(evaluator
             .evaluate(permission, access, None)?
             .denial()

@@ -112,7 +112,7 @@ mod tests {
 
     use super::*;
 
-    fn of(uri: &str, authorization: Option<&str>) -> (String, String, String) {
+    fn resolve(uri: &str, authorization: Option<&str>) -> (String, String, String) {
         let mut request = http::Request::builder().uri(uri);
         if let Some(value) = authorization {
             request = request.header("Authorization", value);
@@ -124,7 +124,7 @@ mod tests {
     }
 
     #[test]
-    fn regions_of_hosts() {
+    fn the_region_is_taken_from_the_host_name() {
         for (host, region) in [
             ("sqs.eu-west-1.amazonaws.com", "eu-west-1"),
             ("eu-west-1.queue.amazonaws.com:443", "eu-west-1"),
@@ -150,19 +150,22 @@ mod tests {
         };
         let zero = "000000000000";
         let own = "111122223333";
-        assert_eq!(of("/", Some(header)), expected(own, "eu-west-1", root(own)));
+        assert_eq!(
+            resolve("/", Some(header)),
+            expected(own, "eu-west-1", root(own))
+        );
         let query =
             "/?X-Amz-Credential=111122223333%2F20260101%2Feu-west-1%2Fsqs%2Faws4_request&x=1";
-        assert_eq!(of(query, None), expected(own, "eu-west-1", root(own)));
+        assert_eq!(resolve(query, None), expected(own, "eu-west-1", root(own)));
         let other = header.replace(own, "AKIDEXAMPLE");
         assert_eq!(
-            of("/", Some(&other)),
+            resolve("/", Some(&other)),
             expected(zero, "eu-west-1", root(zero))
         );
         let anonymous = expected(zero, "us-east-1", "anonymous".to_owned());
-        assert_eq!(of("/", None), anonymous);
-        assert_eq!(of("/", Some("Bearer x")), anonymous);
-        assert_eq!(of("/", Some("Credential=")), anonymous);
-        assert_eq!(of("/", Some("Credential=a/b/NO GOOD")).1, "us-east-1");
+        assert_eq!(resolve("/", None), anonymous);
+        assert_eq!(resolve("/", Some("Bearer x")), anonymous);
+        assert_eq!(resolve("/", Some("Credential=")), anonymous);
+        assert_eq!(resolve("/", Some("Credential=a/b/NO GOOD")).1, "us-east-1");
     }
 }

@@ -166,7 +166,10 @@ impl From<RecordError> for AccessError {
                 AccessError::Unavailable
             }
             RecordError::Internal { reason } => {
-                tracing::error!(reason, "could not read the records needed to authorize requests");
+                tracing::error!(
+                    reason,
+                    "could not read the records needed to authorize requests"
+                );
                 AccessError::Internal
             }
         }

@@ -78,7 +78,7 @@ impl Pipeline {
         };
         let evaluator = Evaluator {
             request: None,
-            ..Evaluator::of_request(request, &call.requester)
+            ..Evaluator::for_request(request, &call.requester)
         };
         let overrides = KeyOverrides::new(&simulation.keys);
         let decision = evaluator.evaluate(permission, &access, Some(&overrides))?;

@@ -94,7 +94,7 @@ impl Pipeline {
             Err(error) => {
                 let requester = Requester::unchecked(backend);
                 let mut call = Call::new(self, backend, request, requester, port.action());
-                let error = call.turn_away(error);
+                let error = call.reject_early(error);
                 call.respond(port.reject(error))
             }
         }

@@ -24,7 +24,7 @@ const BURST: Duration = Duration::from_secs(1);
 const BUCKETS_MAX: usize = 65_536;
 /// Actions that free disk space. They use a separate bucket, so that sends with the same access key
 /// cannot starve them.
-const FREEING: [&str; 5] = [
+const SPACE_FREEING_ACTIONS: [&str; 5] = [
     "sqs:ReceiveMessage",
     "sqs:DeleteMessage",
     "sqs:ChangeMessageVisibility",
@@ -46,7 +46,7 @@ enum Client<'a> {
 }
 
 impl<'a> Client<'a> {
-    fn of(request: Request<'a>, requester: &'a Requester) -> Client<'a> {
+    fn identify(request: Request<'a>, requester: &'a Requester) -> Client<'a> {
         let Some(credential) = requester.credential() else {
             let claimed = claimed_access_key(request.head).filter(|_| !requester.has_policies());
             let unsigned = Client::Unsigned(client_network(request.origin.address));
@@ -95,16 +95,21 @@ impl RateLimiter {
         {
             return Ok(());
         }
-        let frees = matches!(action.permission, Permission::Policy(it) if FREEING.contains(&it));
-        if self.take(Client::of(request, requester), frees, limit, Instant::now()) {
+        let frees_space = matches!(action.permission, Permission::Policy(it) if SPACE_FREEING_ACTIONS.contains(&it));
+        if self.take(
+            Client::identify(request, requester),
+            frees_space,
+            limit,
+            Instant::now(),
+        ) {
             return Ok(());
         }
         self.rejected.increment();
         Err(AccessError::RateExceeded { limit })
     }
 
-    fn take(&self, client: Client<'_>, frees: bool, limit: NonZeroU32, now: Instant) -> bool {
-        let mut key = self.hasher.hash_one((client, frees));
+    fn take(&self, client: Client<'_>, frees_space: bool, limit: NonZeroU32, now: Instant) -> bool {
+        let mut key = self.hasher.hash_one((client, frees_space));
         let mut buckets = self.buckets.lock();
         if buckets.swept_at.is_none_or(|at| now >= at + BURST) {
             buckets.full_at.retain(|_, full_at| *full_at > now);
@@ -114,7 +119,7 @@ impl RateLimiter {
         let is_verified = matches!(client, Client::AccessKey(_) | Client::Sessions(_));
         let table = &mut buckets.full_at;
         if !is_verified && table.len() >= BUCKETS_MAX && !table.contains_key(&key) {
-            key = self.hasher.hash_one((Client::Overflow, frees));
+            key = self.hasher.hash_one((Client::Overflow, frees_space));
         }
         let full_at = table.entry(key).or_insert(now);
         let next = now.max(*full_at) + BURST / limit.get();
@@ -134,8 +139,13 @@ mod tests {
 
     const LIMIT: NonZeroU32 = NonZeroU32::new(10).unwrap();
 
-    fn allowed(limiter: &RateLimiter, client: Client<'_>, frees: bool, now: Instant) -> usize {
-        let attempts = (0..100).map(|_| limiter.take(client, frees, LIMIT, now));
+    fn allowed(
+        limiter: &RateLimiter,
+        client: Client<'_>,
+        frees_space: bool,
+        now: Instant,
+    ) -> usize {
+        let attempts = (0..100).map(|_| limiter.take(client, frees_space, LIMIT, now));
         attempts.filter(|is_allowed| *is_allowed).count()
     }
 

@@ -18,7 +18,9 @@ pub(crate) fn apply<V: View>(
     match (decoded, context.cluster.clone()) {
         (Err(MalformedError(what)), _) => Ok(Outcome::Rejected(MetaRejection::Malformed(what))),
         (Ok((Command::Tick, _)), _) => Ok(Outcome::Done),
-        (Ok((Command::Bootstrap(found), _)), _) => found.apply(context).map(Outcome::Bootstrap),
+        (Ok((Command::Bootstrap(bootstrap), _)), _) => {
+            bootstrap.apply(context).map(Outcome::Bootstrap)
+        }
         (Ok(_), None) => Ok(Outcome::Rejected(MetaRejection::NotBootstrapped)),
         (Ok((command, origin)), Some(cluster)) => {
             let run =

@@ -34,13 +34,13 @@ pub struct Cluster {
 pub struct ClusterSettings {
     /// Whether the name of a deleted queue can be reused immediately. Disabled by default, because
     /// AWS blocks the name for 60 s.
-    pub deleted_names_free_at_once: bool,
+    pub allows_immediate_name_reuse: bool,
 }
 
 impl From<ClusterSettings> for proto::ClusterSettings {
     fn from(settings: ClusterSettings) -> Self {
         proto::ClusterSettings {
-            deleted_names_free_at_once: settings.deleted_names_free_at_once,
+            allows_immediate_name_reuse: settings.allows_immediate_name_reuse,
         }
     }
 }
@@ -48,7 +48,7 @@ impl From<ClusterSettings> for proto::ClusterSettings {
 impl From<proto::ClusterSettings> for ClusterSettings {
     fn from(settings: proto::ClusterSettings) -> Self {
         ClusterSettings {
-            deleted_names_free_at_once: settings.deleted_names_free_at_once,
+            allows_immediate_name_reuse: settings.allows_immediate_name_reuse,
         }
     }
 }

@@ -45,7 +45,7 @@ pub(crate) struct Context<'v, V> {
 
 impl<'v, V: View> Context<'v, V> {
     /// Returns a copy of the context for a dry run. Writes to the copy are discarded.
-    pub(crate) fn apart(&self) -> Context<'v, V> {
+    pub(crate) fn dry_run(&self) -> Context<'v, V> {
         Context {
             txn: self.txn.clone(),
             state: self.state,
@@ -58,7 +58,7 @@ impl<'v, V: View> Context<'v, V> {
     pub(crate) fn put_queue(&mut self, record: &QueueRecord) {
         let row = proto::QueueRow::from(record);
         rows::put(&mut self.txn, keys::queue(record.info.id), &row);
-        self.changed(record);
+        self.mark_changed(record);
     }
 
     /// Writes a queue whose attributes have changed. Increments the queue's version and schedules
@@ -76,7 +76,7 @@ impl<'v, V: View> Context<'v, V> {
         self.add_work(cluster, record, WorkKind::Configure, record.info.version);
     }
 
-    pub(crate) fn changed(&mut self, record: &QueueRecord) {
+    pub(crate) fn mark_changed(&mut self, record: &QueueRecord) {
         self.applied.changed_queues.push(QueueChange {
             id: record.info.id,
             key: QueueKey::of(&record.info),

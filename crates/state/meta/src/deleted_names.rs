@@ -18,7 +18,7 @@ use crate::{QueueKey, QueueRecord, keys, rows};
 /// Maximum number of expired names that one entry deletes.
 const SWEEP_NAMES_PER_ENTRY: usize = 64;
 
-pub(crate) fn remember<V: View>(
+pub(crate) fn retain<V: View>(
     context: &mut Context<'_, V>,
     record: &QueueRecord,
 ) -> Result<(), StoreError> {
@@ -52,22 +52,22 @@ pub(crate) fn sweep<V: View>(context: &mut Context<'_, V>) -> Result<(), StoreEr
         return Ok(());
     }
     let range = keys::deleted_times(state.deleted_floor, due);
-    let mut forgotten = Vec::new();
+    let mut expired = Vec::new();
     let mut cursor = context.txn.scan(&range.start..&range.end)?;
-    while forgotten.len() < SWEEP_NAMES_PER_ENTRY
+    while expired.len() < SWEEP_NAMES_PER_ENTRY
         && let Some((key, _)) = cursor.next()?
     {
         let parsed = keys::parse_deleted_time(key);
         let (at, name) = parsed.ok_or_else(|| rows::corrupt("deleted time", "malformed key"))?;
-        forgotten.push((at, key.to_vec(), name));
+        expired.push((at, key.to_vec(), name));
     }
     drop(cursor);
-    state.deleted_floor = match forgotten.last() {
-        Some(&(at, ..)) if forgotten.len() == SWEEP_NAMES_PER_ENTRY => at,
+    state.deleted_floor = match expired.last() {
+        Some(&(at, ..)) if expired.len() == SWEEP_NAMES_PER_ENTRY => at,
         _ => due.plus_ms(1),
     };
     context.applied.background_work = state.deleted_floor <= due;
-    for (_, time, name) in forgotten {
+    for (_, time, name) in expired {
         context.txn.delete(&time);
         context.txn.delete(&name);
     }

@@ -15,8 +15,10 @@ pub enum MetaError {
     UnknownEntry { what: &'static str },
 
     /// The stored state was written by a newer version of Squorum.
-    #[error("the stored metadata has format {format}, but this version of squorum supports only \
-         format {known}")]
+    #[error(
+        "the stored metadata has format {format}, but this version of squorum supports only \
+         format {known}"
+    )]
     UnknownFormat { format: u32, known: u32 },
 
     #[error(transparent)]

@@ -35,8 +35,10 @@ pub struct FeatureLevel {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
-#[error("the cluster needs feature level {minimum}, but this version of squorum supports only \
-     level {known}; use a newer version")]
+#[error(
+    "the cluster needs feature level {minimum}, but this version of squorum supports only \
+     level {known}; use a newer version"
+)]
 pub struct FeatureLevelError {
     pub minimum: u32,
     pub known: u32,

@@ -35,20 +35,23 @@ pub fn policy(input: &[u8]) -> bool {
     };
     let brackets = text.matches(['[', '{']).count();
     let is_json = serde_json::from_str::<IgnoredAny>(text).is_ok();
-    assert!(is_json || brackets > READER_DEPTH_MAX, "{text} is not valid JSON");
+    assert!(
+        is_json || brackets > READER_DEPTH_MAX,
+        "{text} is not valid JSON"
+    );
     // Invalid numbers and strings are rejected by validation before a policy is stored.
     let Ok(before) = serde_json::from_str(text) else {
         return false;
     };
-    let before = taken_apart(before);
-    let mut after = taken_apart(read(&added));
+    let before = split_statements(before);
+    let mut after = split_statements(read(&added));
     let new = after.0.pop().expect("the policy has a statement");
     assert_eq!(new["Sid"], LABEL, "{text}");
     assert_eq!(after, before, "{text}");
 
     let removed = without_statement(Some(&added), LABEL).expect("the label was just added");
     match removed {
-        Some(removed) => assert_eq!(taken_apart(read(&removed)), before, "{text}"),
+        Some(removed) => assert_eq!(split_statements(read(&removed)), before, "{text}"),
         None => assert!(before.0.is_empty(), "{text}"),
     }
     true
@@ -59,7 +62,7 @@ fn read(policy: &str) -> Value {
 }
 
 /// Splits a policy into its statements and its remaining fields.
-fn taken_apart(mut policy: Value) -> (Vec<Value>, Value) {
+fn split_statements(mut policy: Value) -> (Vec<Value>, Value) {
     let members = policy.as_object_mut().expect("the policy is a JSON object");
     let statements = match members.remove("Statement") {
         None => Vec::new(),
@@ -76,7 +79,7 @@ mod tests {
     use std::path::Path;
 
     #[test]
-    fn policies_that_are_kept() {
+    fn corpus_policies_round_trip() {
         let corpus = Path::new(env!("CARGO_MANIFEST_DIR")).join("fuzz/corpus/policy_document");
         let mut extended = 0;
         for file in std::fs::read_dir(&corpus).unwrap() {

@@ -45,9 +45,9 @@ const ATTEMPT_NUMBERS: u8 = 15;
 /// Contains a single `MembershipRow`.
 const MEMBERSHIP: u8 = 16;
 /// Maps an opaque record key to a `RecordRow`.
-const IDENTITIES: u8 = 48;
+const RECORDS: u8 = 48;
 /// Contains a single `RecordRevisionRow`.
-const IDENTITY_REVISION: u8 = 49;
+const RECORD_REVISION: u8 = 49;
 /// Maps a queue ID to a `TagsRow`.
 const TAGS: u8 = 64;
 
@@ -185,17 +185,17 @@ pub(crate) fn all_dead_letter_sources() -> Range<Vec<u8>> {
     key(DEAD_LETTER_SOURCES, &[])..key(DEAD_LETTER_SOURCES + 1, &[])
 }
 
-pub(crate) fn identity(identity: &[u8]) -> Vec<u8> {
-    key(IDENTITIES, &[identity])
+pub(crate) fn record(record: &[u8]) -> Vec<u8> {
+    key(RECORDS, &[record])
 }
 
 /// Extracts the record key from the key of a record row.
-pub(crate) fn parse_identity(row: &[u8]) -> Option<&[u8]> {
-    row.strip_prefix(&identity(&[])[..])
+pub(crate) fn parse_record(row: &[u8]) -> Option<&[u8]> {
+    row.strip_prefix(&record(&[])[..])
 }
 
-pub(crate) fn identity_revision() -> Vec<u8> {
-    key(IDENTITY_REVISION, &[])
+pub(crate) fn record_revision() -> Vec<u8> {
+    key(RECORD_REVISION, &[])
 }
 
 pub(crate) fn tags(queue: QueueId) -> Vec<u8> {

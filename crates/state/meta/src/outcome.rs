@@ -71,6 +71,8 @@ pub enum MetaRejection {
     Malformed(&'static str),
     #[error("{attribute} applies to FIFO queues only")]
     FifoOnly { attribute: &'static str },
-    #[error("this attempt was superseded by a later attempt of the same request, which was rejected")]
+    #[error(
+        "this attempt was superseded by a later attempt of the same request, which was rejected"
+    )]
     LateAttempt,
 }

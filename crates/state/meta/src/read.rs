@@ -130,7 +130,7 @@ pub fn count_identities<V: View>(
     range: Range<&[u8]>,
     count_max: usize,
 ) -> Result<usize, StoreError> {
-    let range = keys::identity(range.start)..keys::identity(range.end);
+    let range = keys::record(range.start)..keys::record(range.end);
     count(view, &range, count_max)
 }
 
@@ -235,7 +235,7 @@ pub fn tags<V: View>(view: &V, queue: QueueId) -> Result<Option<QueueTags>, Stor
 
 /// A record in the generic record store. The state machine does not interpret its key or value.
 #[derive(Clone, PartialEq, Eq)]
-pub struct IdentityRow {
+pub struct RecordRow {
     pub key: Bytes,
     /// The revision of the change that last wrote the record.
     pub revision: u64,
@@ -243,9 +243,9 @@ pub struct IdentityRow {
     pub value: Bytes,
 }
 
-impl fmt::Debug for IdentityRow {
+impl fmt::Debug for RecordRow {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("IdentityRow")
+        f.debug_struct("RecordRow")
             .field("key", &self.key)
             .field("revision", &self.revision)
             .finish_non_exhaustive()
@@ -254,7 +254,7 @@ impl fmt::Debug for IdentityRow {
 
 /// Returns the revision and the value of the record with the given key.
 pub fn identity<V: View>(view: &V, key: &[u8]) -> Result<Option<(u64, Bytes)>, StoreError> {
-    let row: Option<proto::IdentityRow> = rows::get(view, &keys::identity(key))?;
+    let row: Option<proto::RecordRow> = rows::get(view, &keys::record(key))?;
     Ok(row.map(|row| (row.revision, row.value)))
 }
 
@@ -263,14 +263,14 @@ pub fn identities<V: View>(
     view: &V,
     range: Range<&[u8]>,
     count_max: usize,
-) -> Result<Vec<IdentityRow>, StoreError> {
-    let (start, end) = (keys::identity(range.start), keys::identity(range.end));
+) -> Result<Vec<RecordRow>, StoreError> {
+    let (start, end) = (keys::record(range.start), keys::record(range.end));
     let mut cursor = view.scan(&start..&end)?;
     let mut found = Vec::new();
     while found.len() < count_max && cursor.advance()? {
-        let row: proto::IdentityRow = rows::decode(cursor.value_bytes().unwrap_or_default())?;
-        let key = cursor.row().and_then(|(key, _)| keys::parse_identity(key));
-        found.push(IdentityRow {
+        let row: proto::RecordRow = rows::decode(cursor.value_bytes().unwrap_or_default())?;
+        let key = cursor.row().and_then(|(key, _)| keys::parse_record(key));
+        found.push(RecordRow {
             key: Bytes::copy_from_slice(key.unwrap_or_default()),
             revision: row.revision,
             value: row.value,
@@ -281,7 +281,7 @@ pub fn identities<V: View>(
 
 /// Returns the revision of the latest change to any record, or 0 if there has been no change.
 pub fn identity_revision<V: View>(view: &V) -> Result<u64, StoreError> {
-    rows::get_identity_revision(view)
+    rows::get_record_revision(view)
 }
 
 /// Returns up to `count_max` pending work items, sorted by queue and kind, starting after `after`.

@@ -7,7 +7,6 @@ use squorum_store::{StoreError, Txn, View};
 use squorum_types::service::MoveTask;
 use squorum_types::{QueueId, QueueTags, ShardId, Timestamp};
 
-use crate::command::encode_tags;
 use crate::{Cluster, ClusterMembership, QueueKey, QueueRecord, WorkItem, WorkKind, keys};
 
 pub(crate) fn corrupt(what: &str, error: impl std::fmt::Display) -> StoreError {
@@ -65,13 +64,13 @@ pub(crate) fn get_deleted_name<V: View>(
     view: &V,
     queue: &QueueKey,
 ) -> Result<Option<DeletedName>, StoreError> {
-    const WHAT: &str = "deleted name row";
+    const ROW_NAME: &str = "deleted name row";
     let row: Option<proto::DeletedNameRow> = get(view, &keys::deleted_name(queue))?;
     let Some(row) = row else { return Ok(None) };
     let record = row.queue.as_ref().ok_or(MalformedError("queue"));
     let record = record
         .and_then(QueueRecord::try_from)
-        .map_err(malformed(WHAT))?;
+        .map_err(malformed(ROW_NAME))?;
     let at = Timestamp(row.deleted_at_ms);
     Ok(Some(DeletedName { at, record }))
 }
@@ -113,8 +112,8 @@ pub(crate) fn put_work<T: Txn>(txn: &mut T, item: &WorkItem) {
 }
 
 /// Returns the revision of the latest change to any record, or 0 if there has been no change.
-pub(crate) fn get_identity_revision<V: View>(view: &V) -> Result<u64, StoreError> {
-    let row: Option<proto::IdentityRevisionRow> = get(view, &keys::identity_revision())?;
+pub(crate) fn get_record_revision<V: View>(view: &V) -> Result<u64, StoreError> {
+    let row: Option<proto::RecordRevisionRow> = get(view, &keys::record_revision())?;
     Ok(row.unwrap_or_default().revision)
 }
 
@@ -123,11 +122,11 @@ pub(crate) fn get_move_tasks<V: View>(
     view: &V,
     queue: QueueId,
 ) -> Result<Vec<MoveTask>, StoreError> {
-    const WHAT: &str = "move tasks row";
+    const ROW_NAME: &str = "move tasks row";
     let row: Option<proto::MoveTasksRow> = get(view, &keys::move_tasks(queue))?;
     let tasks = row.unwrap_or_default().tasks;
     let tasks = tasks.iter().map(MoveTask::try_from);
-    tasks.collect::<Result<_, _>>().map_err(malformed(WHAT))
+    tasks.collect::<Result<_, _>>().map_err(malformed(ROW_NAME))
 }
 
 /// Writes a queue's move tasks and updates the index of queues that have an active task.
@@ -152,6 +151,14 @@ pub(crate) fn get_tags<V: View>(view: &V, queue: QueueId) -> Result<QueueTags, S
     let row: Option<proto::TagsRow> = get(view, &keys::tags(queue))?;
     let tags = row.unwrap_or_default().tags.into_iter();
     Ok(tags.map(|tag| (tag.key, tag.value)).collect())
+}
+
+pub(crate) fn encode_tags(tags: &QueueTags) -> Vec<proto::Tag> {
+    let tags = tags.iter().map(|(key, value)| proto::Tag {
+        key: key.clone(),
+        value: value.clone(),
+    });
+    tags.collect()
 }
 
 /// Writes a queue's tags if they have changed. The row is deleted when the last tag is removed.

@@ -28,7 +28,7 @@ fn headers(lines: &[(&'static str, &str)]) -> HeaderMap {
 }
 
 #[test]
-fn addresses_are_believed_as_far_as_proxies_are_trusted() {
+fn forwarded_addresses_are_accepted_only_from_trusted_proxies() {
     let ingress = ingress();
     for (socket, forwarded_for, expected) in [
         ("192.0.2.1", &[][..], "192.0.2.1"),
@@ -76,7 +76,7 @@ fn addresses_are_believed_as_far_as_proxies_are_trusted() {
 }
 
 #[test]
-fn only_trusted_proxies_say_that_a_connection_was_encrypted() {
+fn forwarded_proto_is_accepted_only_from_trusted_proxies() {
     let ingress = ingress();
     for (socket, forwarded_proto, expected) in [
         ("192.0.2.1", "https", false),
@@ -93,7 +93,7 @@ fn only_trusted_proxies_say_that_a_connection_was_encrypted() {
 }
 
 #[test]
-fn a_proxy_header_takes_the_place_of_the_socket() {
+fn a_proxy_header_overrides_the_socket_address() {
     let ingress = ingress();
     let headers = headers(&[("x-forwarded-for", "198.51.100.7")]);
     let client = |address: &str, endpoint: Option<&str>| {
@@ -150,7 +150,7 @@ fn a_proxy_header_takes_the_place_of_the_socket() {
     ] {
         let load_balancer = "10.0.0.1".parse().unwrap();
         let source = Source::plain(load_balancer, &ingress.listeners[0], &ingress);
-        let source = source.behind(header.clone(), &ingress);
+        let source = source.with_proxy_header(header.clone(), &ingress);
         let expected = Origin {
             address: address.parse().unwrap(),
             endpoint: endpoint.map(Arc::from),

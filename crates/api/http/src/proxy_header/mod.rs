@@ -50,9 +50,9 @@ pub(crate) enum ProxyHeaderError {
     #[error("the PROXY header is malformed")]
     Malformed,
     #[error("timed out waiting for the PROXY header")]
-    Late,
+    TimedOut,
     #[error("the connection was closed before the PROXY header was complete")]
-    Ended(#[from] io::Error),
+    Closed(#[from] io::Error),
 }
 
 /// Parses the header at the start of `bytes`. Returns the header and its length, or `None` if more

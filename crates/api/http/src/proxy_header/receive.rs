@@ -14,25 +14,25 @@ pub(crate) async fn receive(
     at_most: Duration,
 ) -> Result<ProxyHeader, ProxyHeaderError> {
     let received = timeout(at_most, receive_whole(stream)).await;
-    received.unwrap_or(Err(ProxyHeaderError::Late))
+    received.unwrap_or(Err(ProxyHeaderError::TimedOut))
 }
 
 async fn receive_whole(stream: &mut TcpStream) -> Result<ProxyHeader, ProxyHeaderError> {
     let mut buffer = vec![0; BYTES_MAX];
-    let mut taken_bytes = 0;
+    let mut consumed_bytes = 0;
     loop {
         // The peeked bytes are consumed below, so the next peek waits for new data.
-        let seen_bytes = stream.peek(&mut buffer[taken_bytes..]).await?;
-        if seen_bytes == 0 {
+        let peeked_bytes = stream.peek(&mut buffer[consumed_bytes..]).await?;
+        if peeked_bytes == 0 {
             return Err(io::Error::from(io::ErrorKind::UnexpectedEof).into());
         }
-        let arrived_bytes = taken_bytes + seen_bytes;
+        let arrived_bytes = consumed_bytes + peeked_bytes;
         let (header, end) = match read(&buffer[..arrived_bytes])? {
             Some((header, length)) => (Some(header), length),
             None => (None, arrived_bytes),
         };
-        stream.read_exact(&mut buffer[taken_bytes..end]).await?;
-        taken_bytes = end;
+        stream.read_exact(&mut buffer[consumed_bytes..end]).await?;
+        consumed_bytes = end;
         if let Some(header) = header {
             return Ok(header);
         }

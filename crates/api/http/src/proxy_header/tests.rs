@@ -39,12 +39,12 @@ fn ends() -> impl Strategy<Value = (SocketAddr, SocketAddr)> {
 
 proptest! {
     #[test]
-    fn what_others_write_is_read(
+    fn headers_written_by_ppp_are_parsed(
         (from, to) in ends(),
         endpoint in proptest::option::of("[a-zA-Z0-9-]{1,63}"),
         is_encrypted in any::<bool>(),
         padding in vec(any::<u8>(), 0..64),
-        behind in vec(any::<u8>(), 0..32),
+        trailing in vec(any::<u8>(), 0..32),
     ) {
         let text = v1::Addresses::from((from, to)).to_string().into_bytes();
         let mut header = v2::Builder::with_addresses(
@@ -63,7 +63,7 @@ proptest! {
         let named = Client { endpoint: endpoint.map(Arc::from), is_encrypted, ..client(from) };
 
         for (header, expected) in [(text, client(from)), (bytes, named)] {
-            let all = [header.as_slice(), &behind].concat();
+            let all = [header.as_slice(), &trailing].concat();
             let read = read(&all).unwrap();
             prop_assert_eq!(read, Some((ProxyHeader::Client(expected), header.len())));
             prop_assert!(fuzzing::proxy_header(&all));
@@ -71,7 +71,7 @@ proptest! {
     }
 
     #[test]
-    fn nothing_makes_the_reader_panic(
+    fn the_parser_never_panics(
         start in select(STARTS),
         rest in vec(any::<u8>(), 0..300),
     ) {
@@ -80,7 +80,7 @@ proptest! {
 }
 
 #[test]
-fn what_is_no_header_is_refused_at_once() {
+fn invalid_headers_are_rejected_immediately() {
     let binary = |rest: &[u8]| [binary::SIGNATURE, rest].concat();
     let addresses = [10, 0, 0, 1, 10, 0, 0, 2, 0, 80, 0, 81];
     let with_fields = |fields: &[u8]| {
@@ -124,7 +124,7 @@ fn what_is_no_header_is_refused_at_once() {
 }
 
 #[test]
-fn some_headers_name_nobody() {
+fn local_and_unknown_headers_have_no_client() {
     let unspecified = [binary::SIGNATURE, &[0x21, 0, 0, 0][..]].concat();
     let local = [binary::SIGNATURE, &[0x20, 0, 0, 2, 1, 2][..]].concat();
     for (bytes, expected) in [

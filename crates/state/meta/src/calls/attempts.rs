@@ -18,11 +18,11 @@
 
 use bytes::Bytes;
 use squorum_proto::meta as proto;
-use squorum_proto::meta::call_row::Outcome as Kept;
+use squorum_proto::meta::call_row::Outcome as StoredOutcome;
 use squorum_store::{StoreError, Txn, View};
 use squorum_types::{Attempt, Timestamp};
 
-use super::{kept, told_again};
+use super::{replay_outcome, stored};
 use crate::command::{Command, CreateQueueOutcome, DeleteQueueOutcome, RequestId};
 use crate::context::Context;
 use crate::{MetaRejection, Outcome, keys, rows};
@@ -43,15 +43,15 @@ pub const ATTEMPTS_MAX: u64 = 65_536;
 /// within [`ATTEMPTS_MAX`] are not counted.
 const SWEEP_ATTEMPTS_PER_ENTRY: usize = 64;
 
-const WHAT: &str = "attempt row";
+const ROW_NAME: &str = "attempt row";
 
 /// Returns the outcome of a repeated or late attempt, or `None` if the command must be executed.
-pub(super) fn outcome_of<V: View>(
+pub(super) fn stored_outcome<V: View>(
     context: &Context<'_, V>,
     attempt: Attempt,
     command: &Command,
 ) -> Result<Option<Outcome>, StoreError> {
-    let Some(last) = last_of(context, RequestId(attempt.call))? else {
+    let Some(last) = latest_attempt(context, RequestId(attempt.call))? else {
         return Ok(None);
     };
     let is_late = attempt.number < last.attempt;
@@ -59,19 +59,19 @@ pub(super) fn outcome_of<V: View>(
         return Ok(None);
     }
     match last.call.filter(|call| call.outcome.is_some()) {
-        Some(call) => told_again(context, call, command).map(Some),
+        Some(call) => replay_outcome(context, call, command).map(Some),
         None => Ok(is_late.then_some(Outcome::Rejected(MetaRejection::LateAttempt))),
     }
 }
 
 /// Stores the outcome of an attempt, unless a higher-numbered attempt is already stored.
-pub(super) fn keep<V: View>(
+pub(super) fn store_outcome<V: View>(
     context: &mut Context<'_, V>,
     attempt: Attempt,
     outcome: &Outcome,
 ) -> Result<(), StoreError> {
     let call = RequestId(attempt.call);
-    let last = last_of(context, call)?;
+    let last = latest_attempt(context, call)?;
     if last.is_some_and(|last| attempt.number < last.attempt) {
         return Ok(());
     }
@@ -88,30 +88,30 @@ pub(super) fn keep<V: View>(
     };
     rows::put(&mut context.txn, keys::attempt(call), &row);
     if context.state.next_attempt - context.state.first_attempt > ATTEMPTS_MAX {
-        forget_oldest(context)?;
+        delete_oldest(context)?;
     }
     Ok(())
 }
 
 /// Encodes an outcome for storage. Returns `None` if the command had no effect.
-fn encode_outcome(outcome: &Outcome) -> Option<Kept> {
+fn encode_outcome(outcome: &Outcome) -> Option<StoredOutcome> {
     match outcome {
         // The client's request succeeded, even though a different call created the queue.
         Outcome::CreateQueue(CreateQueueOutcome::Exists(record)) => {
-            Some(Kept::Created(record.info.id.0))
+            Some(StoredOutcome::Created(record.info.id.0))
         }
         // A retry cannot look up the deleted queue by name, so it needs the ID to wait for the
         // deletion to finish.
         Outcome::DeleteQueue(DeleteQueueOutcome::Dropping(queue)) => {
-            Some(Kept::DroppingQueue(queue.0))
+            Some(StoredOutcome::DroppingQueue(queue.0))
         }
-        outcome => kept::encode(outcome),
+        outcome => stored::encode(outcome),
     }
 }
 
 /// Deletes a bounded number of expired attempts.
 pub(super) fn sweep<V: View>(context: &mut Context<'_, V>) -> Result<(), StoreError> {
-    let mut forgotten = 0;
+    let mut deleted = 0;
     while context.state.first_attempt < context.state.next_attempt {
         let (_, row) = oldest(context)?;
         let at = row
@@ -120,17 +120,17 @@ pub(super) fn sweep<V: View>(context: &mut Context<'_, V>) -> Result<(), StoreEr
         if at.is_some_and(|at| context.state.clock.ms_since(at) < ATTEMPT_MEMORY_MS) {
             return Ok(());
         }
-        if forgotten == SWEEP_ATTEMPTS_PER_ENTRY {
+        if deleted == SWEEP_ATTEMPTS_PER_ENTRY {
             context.applied.background_work = true;
             return Ok(());
         }
-        forget_oldest(context)?;
-        forgotten += 1;
+        delete_oldest(context)?;
+        deleted += 1;
     }
     Ok(())
 }
 
-fn forget_oldest<V: View>(context: &mut Context<'_, V>) -> Result<(), StoreError> {
+fn delete_oldest<V: View>(context: &mut Context<'_, V>) -> Result<(), StoreError> {
     let (call, row) = oldest(context)?;
     if row.is_some() {
         context.txn.delete(keys::attempt(call));
@@ -149,12 +149,12 @@ fn oldest<V: View>(
     let number = context.state.first_attempt;
     let id: Option<Bytes> = context.txn.get(&keys::attempt_number(number))?;
     let call = RequestId::decode(&id.unwrap_or_default());
-    let call = call.map_err(|error| rows::corrupt(WHAT, error))?;
-    let row = last_of(context, call)?;
+    let call = call.map_err(|error| rows::corrupt(ROW_NAME, error))?;
+    let row = latest_attempt(context, call)?;
     Ok((call, row.filter(|row| row.number == number)))
 }
 
-fn last_of<V: View>(
+fn latest_attempt<V: View>(
     context: &Context<'_, V>,
     call: RequestId,
 ) -> Result<Option<proto::AttemptRow>, StoreError> {

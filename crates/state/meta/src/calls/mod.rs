@@ -14,11 +14,11 @@
 //! contains a call ID, and that call ID has a row with the outcome.
 
 mod attempts;
-mod kept;
 mod origin;
+mod stored;
 
 use bytes::Bytes;
-use squorum_proto::meta::call_row::Outcome as Kept;
+use squorum_proto::meta::call_row::Outcome as StoredOutcome;
 use squorum_proto::{MalformedError, meta as proto};
 use squorum_store::{StoreError, Txn, View};
 use squorum_types::{QueueId, Timestamp};
@@ -49,51 +49,52 @@ pub const CALLS_MAX: u64 = 16_384;
 /// [`CALLS_MAX`] are not counted.
 const SWEEP_CALLS_PER_ENTRY: usize = 64;
 
-const WHAT: &str = "call row";
+const ROW_NAME: &str = "call row";
 
 /// Returns the stored outcome of `call`, if an earlier proposal of the call took effect.
-fn outcome_of<V: View>(
+fn stored_outcome<V: View>(
     context: &Context<'_, V>,
     call: RequestId,
     command: &Command,
 ) -> Result<Option<Outcome>, StoreError> {
     let row: Option<proto::CallRow> = rows::get(&context.txn, &keys::call(call))?;
-    row.map(|row| told_again(context, row, command)).transpose()
+    row.map(|row| replay_outcome(context, row, command))
+        .transpose()
 }
 
 /// Reconstructs the outcome of a repeated command from the stored row.
-fn told_again<V: View>(
+fn replay_outcome<V: View>(
     context: &Context<'_, V>,
     row: proto::CallRow,
     command: &Command,
 ) -> Result<Outcome, StoreError> {
-    let corrupt = |error: MalformedError| rows::corrupt(WHAT, error);
-    let kept = row.outcome.ok_or(MalformedError("outcome"));
-    Ok(match (kept.map_err(corrupt)?, command) {
-        (Kept::Created(queue), Command::CreateQueue(create)) => {
-            let made_at = Timestamp(row.at_ms);
-            let record = create.made(context, QueueId(queue), made_at)?;
+    let corrupt = |error: MalformedError| rows::corrupt(ROW_NAME, error);
+    let stored = row.outcome.ok_or(MalformedError("outcome"));
+    Ok(match (stored.map_err(corrupt)?, command) {
+        (StoredOutcome::Created(queue), Command::CreateQueue(create)) => {
+            let created_at = Timestamp(row.at_ms);
+            let record = create.created_queue(context, QueueId(queue), created_at)?;
             Outcome::CreateQueue(CreateQueueOutcome::Created(Box::new(record)))
         }
-        (Kept::Dropping(_), Command::DeleteQueue(delete)) => {
+        (StoredOutcome::Dropping(_), Command::DeleteQueue(delete)) => {
             Outcome::DeleteQueue(DeleteQueueOutcome::Dropping(delete.queue))
         }
         // Call IDs are random, so only a faulty node would use the same ID for two different
         // commands.
-        (Kept::Created(_) | Kept::Dropping(_), _) => {
+        (StoredOutcome::Created(_) | StoredOutcome::Dropping(_), _) => {
             Outcome::Rejected(MetaRejection::Malformed("call id"))
         }
-        (other, _) => kept::decode(other).map_err(corrupt)?,
+        (other, _) => stored::decode(other).map_err(corrupt)?,
     })
 }
 
 /// Stores the outcome of a command, unless the command had no effect.
-fn keep<V: View>(
+fn store_outcome<V: View>(
     context: &mut Context<'_, V>,
     call: RequestId,
     outcome: &Outcome,
 ) -> Result<(), StoreError> {
-    let Some(outcome) = kept::encode(outcome) else {
+    let Some(outcome) = stored::encode(outcome) else {
         return Ok(());
     };
     let row = proto::CallRow {
@@ -106,7 +107,7 @@ fn keep<V: View>(
     context.txn.put(&keys::call_number(number), &call.0);
     if context.state.next_call - context.state.first_call > CALLS_MAX {
         let (oldest, _) = oldest(context)?;
-        forget_oldest(context, oldest);
+        delete_oldest(context, oldest);
     }
     Ok(())
 }
@@ -118,34 +119,34 @@ pub(crate) fn sweep<V: View>(context: &mut Context<'_, V>) -> Result<(), StoreEr
 }
 
 fn sweep_calls<V: View>(context: &mut Context<'_, V>) -> Result<(), StoreError> {
-    let mut forgotten = 0;
+    let mut deleted = 0;
     while context.state.first_call < context.state.next_call {
         let (call, at) = oldest(context)?;
         if context.state.clock.ms_since(at) < CALL_MEMORY_MS {
             return Ok(());
         }
-        if forgotten == SWEEP_CALLS_PER_ENTRY {
+        if deleted == SWEEP_CALLS_PER_ENTRY {
             context.applied.background_work = true;
             return Ok(());
         }
-        forget_oldest(context, call);
-        forgotten += 1;
+        delete_oldest(context, call);
+        deleted += 1;
     }
     Ok(())
 }
 
 /// Returns the ID and the time of the oldest retained call. At least one call must be stored.
 fn oldest<V: View>(context: &Context<'_, V>) -> Result<(RequestId, Timestamp), StoreError> {
-    let missing = || rows::corrupt(WHAT, "the row is missing");
+    let missing = || rows::corrupt(ROW_NAME, "the row is missing");
     let number = keys::call_number(context.state.first_call);
     let id: Option<Bytes> = context.txn.get(&number)?;
     let call = RequestId::decode(&id.ok_or_else(missing)?);
-    let call = call.map_err(|error| rows::corrupt(WHAT, error))?;
+    let call = call.map_err(|error| rows::corrupt(ROW_NAME, error))?;
     let row: Option<proto::CallRow> = rows::get(&context.txn, &keys::call(call))?;
     Ok((call, Timestamp(row.ok_or_else(missing)?.at_ms)))
 }
 
-fn forget_oldest<V: View>(context: &mut Context<'_, V>, call: RequestId) {
+fn delete_oldest<V: View>(context: &mut Context<'_, V>, call: RequestId) {
     let number = keys::call_number(context.state.first_call);
     context.txn.delete(&number);
     context.txn.delete(keys::call(call));

@@ -2,7 +2,7 @@ use squorum_proto::{MalformedError, meta as proto};
 use squorum_store::View;
 use squorum_types::{Attempt, Feature};
 
-use super::{attempts, kept};
+use super::{attempts, stored};
 use crate::command::{Command, RequestId, attempt};
 use crate::context::Context;
 use crate::{MetaError, MetaRejection, Outcome};
@@ -22,9 +22,9 @@ impl Origin {
         command: &proto::Command,
     ) -> Result<Origin, MalformedError> {
         let cluster = context.cluster.as_ref();
-        let knows_attempts =
+        let detects_retries =
             cluster.is_some_and(|cluster| cluster.feature_level.has(Feature::RetryDetection));
-        let attempt = command.attempt.as_ref().filter(|_| knows_attempts);
+        let attempt = command.attempt.as_ref().filter(|_| detects_retries);
         Ok(Origin {
             call: RequestId::decode_optional(&command.call_id)?,
             attempt: attempt.map(attempt::decode).transpose()?,
@@ -39,26 +39,26 @@ impl Origin {
         run: impl FnOnce(&mut Context<'_, V>, Command) -> Result<Outcome, MetaError>,
     ) -> Result<Outcome, MetaError> {
         if let Some(call) = self.call
-            && let Some(outcome) = super::outcome_of(context, call, &command)?
+            && let Some(outcome) = super::stored_outcome(context, call, &command)?
         {
             return Ok(outcome);
         }
-        let known = match self.attempt {
-            Some(attempt) => attempts::outcome_of(context, attempt, &command)?,
+        let previous = match self.attempt {
+            Some(attempt) => attempts::stored_outcome(context, attempt, &command)?,
             None => None,
         };
-        let outcome = match known {
+        let outcome = match previous {
             Some(Outcome::Rejected(MetaRejection::LateAttempt)) => {
-                refusal_now(run(&mut context.apart(), command)?)
+                late_attempt_outcome(run(&mut context.dry_run(), command)?)
             }
             Some(outcome) => outcome,
             None => run(context, command)?,
         };
         if let Some(attempt) = self.attempt {
-            attempts::keep(context, attempt, &outcome)?;
+            attempts::store_outcome(context, attempt, &outcome)?;
         }
         if let Some(call) = self.call {
-            super::keep(context, call, &outcome)?;
+            super::store_outcome(context, call, &outcome)?;
         }
         Ok(outcome)
     }
@@ -68,8 +68,8 @@ impl Origin {
 ///
 /// If the dry run failed, its error is reported. The higher-numbered attempt received the same
 /// error, unless other calls have changed the state since then.
-fn refusal_now(outcome: Outcome) -> Outcome {
-    match kept::encode(&outcome) {
+fn late_attempt_outcome(outcome: Outcome) -> Outcome {
+    match stored::encode(&outcome) {
         None => outcome,
         Some(_) => Outcome::Rejected(MetaRejection::LateAttempt),
     }

@@ -19,8 +19,10 @@ pub struct AdmitNode {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum AdmitRejection {
-    #[error("node {0} was removed from the cluster and cannot rejoin; empty its data directory to \
-         join as a new node")]
+    #[error(
+        "node {0} was removed from the cluster and cannot rejoin; empty its data directory to \
+         join as a new node"
+    )]
     WasRemoved(NodeId),
     #[error("node {0} is not a member of the cluster")]
     NoSuchMember(NodeId),
@@ -86,12 +88,12 @@ fn replace(
     Ok(member.replaces.take())
 }
 
-fn check_room(membership: &ClusterMembership) -> Result<(), AdmitRejection> {
-    let mut places = membership
+fn check_member_limit(membership: &ClusterMembership) -> Result<(), AdmitRejection> {
+    let mut counted = membership
         .members
         .iter()
         .filter(|member| member.state != MemberState::Leaving && member.replaces.is_none());
-    match places.nth(ACTIVE_MAX - 1) {
+    match counted.nth(ACTIVE_MAX - 1) {
         Some(_) => Err(AdmitRejection::TooMany),
         None => Ok(()),
     }
@@ -134,7 +136,7 @@ impl AdmitNode {
         let replaces = match self.replaces {
             Some(old) => replace(membership, old)?,
             None => {
-                check_room(membership)?;
+                check_member_limit(membership)?;
                 None
             }
         };

@@ -47,7 +47,7 @@ impl From<&Bootstrap> for proto::Bootstrap {
             settings: Some(bootstrap.settings.into()),
             feature_level: Some(bootstrap.feature_level.into()),
             members: bootstrap.members.iter().map(Into::into).collect(),
-            identities: bootstrap.identities.as_deref().map(Into::into),
+            records: bootstrap.identities.as_deref().map(Into::into),
         }
     }
 }
@@ -55,7 +55,7 @@ impl From<&Bootstrap> for proto::Bootstrap {
 impl Bootstrap {
     pub(super) fn decode(bootstrap: &proto::Bootstrap) -> Result<Bootstrap, MalformedError> {
         let members = bootstrap.members.iter().map(Member::try_from);
-        let identities = bootstrap.identities.as_ref().map(ChangeIdentities::decode);
+        let records = bootstrap.records.as_ref().map(ChangeIdentities::decode);
         Ok(Bootstrap {
             cluster_id: cluster::decode_cluster_id(&bootstrap.cluster_id)?,
             shard_count: cluster::decode_shard_count(bootstrap.shard_count)?,
@@ -64,7 +64,7 @@ impl Bootstrap {
             settings: bootstrap.settings.unwrap_or_default().into(),
             feature_level: cluster::decode_feature_level(bootstrap.feature_level)?,
             members: members.collect::<Result<_, _>>()?,
-            identities: identities.transpose()?.map(Box::new),
+            identities: records.transpose()?.map(Box::new),
         })
     }
 
@@ -95,8 +95,8 @@ impl Bootstrap {
         };
         put_cluster(context, cluster.clone());
         put_initial_members(context, self.members);
-        if let Some(identities) = self.identities {
-            identities.apply(context, &cluster)?;
+        if let Some(records) = self.identities {
+            records.apply(context, &cluster)?;
         }
         Ok(BootstrapOutcome::Bootstrapped(Box::new(cluster)))
     }

@@ -16,9 +16,9 @@ use crate::{Cluster, keys, rows};
 /// Maximum number of items in each of the three lists of a [`ChangeRecords`] command.
 pub const IDENTITY_ROWS_MAX: usize = 64;
 /// Maximum size of a record's key, in bytes.
-pub const IDENTITY_KEY_BYTES_MAX: usize = 512;
+pub const RECORD_KEY_BYTES_MAX: usize = 512;
 /// Maximum size of a record's value, in bytes.
-pub const IDENTITY_VALUE_BYTES_MAX: usize = 256 * 1024;
+pub const RECORD_VALUE_BYTES_MAX: usize = 256 * 1024;
 
 /// Writes and deletes records atomically. Nothing is changed unless every record in `expected` has
 /// the expected revision.
@@ -48,13 +48,13 @@ impl From<&ChangeIdentities> for proto::ChangeIdentities {
         let puts = change.puts.iter();
         proto::ChangeIdentities {
             expected: expected
-                .map(|(key, revision)| proto::IdentityRevision {
+                .map(|(key, revision)| proto::RecordRevision {
                     key: key.clone(),
                     revision: *revision,
                 })
                 .collect(),
             puts: puts
-                .map(|(key, value)| proto::IdentityPut {
+                .map(|(key, value)| proto::RecordPut {
                     key: key.clone(),
                     value: value.clone(),
                 })
@@ -90,8 +90,8 @@ impl ChangeIdentities {
             decoded.deletes.len(),
         ];
         let is_bounded = lists.iter().all(|count| *count <= IDENTITY_ROWS_MAX)
-            && keys.all(|key| (1..=IDENTITY_KEY_BYTES_MAX).contains(&key.len()))
-            && values.all(|value| value.len() <= IDENTITY_VALUE_BYTES_MAX);
+            && keys.all(|key| (1..=RECORD_KEY_BYTES_MAX).contains(&key.len()))
+            && values.all(|value| value.len() <= RECORD_VALUE_BYTES_MAX);
         match is_bounded {
             true => Ok(decoded),
             false => Err(MalformedError("change of identities")),
@@ -107,20 +107,20 @@ impl ChangeIdentities {
             return Ok(IdentitiesOutcome::NotYet);
         }
         for (key, expected) in &self.expected {
-            let row: Option<proto::IdentityRow> = rows::get(&context.txn, &keys::identity(key))?;
+            let row: Option<proto::RecordRow> = rows::get(&context.txn, &keys::record(key))?;
             if row.map_or(0, |row| row.revision) != *expected {
                 return Ok(IdentitiesOutcome::Stale);
             }
         }
-        let revision = rows::get_identity_revision(&context.txn)? + 1;
-        let row = proto::IdentityRevisionRow { revision };
-        rows::put(&mut context.txn, keys::identity_revision(), &row);
+        let revision = rows::get_record_revision(&context.txn)? + 1;
+        let row = proto::RecordRevisionRow { revision };
+        rows::put(&mut context.txn, keys::record_revision(), &row);
         for (key, value) in self.puts {
-            let row = proto::IdentityRow { revision, value };
-            rows::put(&mut context.txn, keys::identity(&key), &row);
+            let row = proto::RecordRow { revision, value };
+            rows::put(&mut context.txn, keys::record(&key), &row);
         }
         for key in &self.deletes {
-            context.txn.delete(keys::identity(key));
+            context.txn.delete(keys::record(key));
         }
         context.applied.identities_changed = true;
         Ok(IdentitiesOutcome::Changed { revision })
@@ -131,7 +131,7 @@ impl ChangeIdentities {
 impl fmt::Debug for ChangeIdentities {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let puts: Vec<_> = self.puts.iter().map(|(key, _)| key).collect();
-        f.debug_struct("ChangeIdentities")
+        f.debug_struct("ChangeRecords")
             .field("expected", &self.expected)
             .field("puts", &puts)
             .field("deletes", &self.deletes)

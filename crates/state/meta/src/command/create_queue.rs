@@ -8,9 +8,9 @@ use squorum_types::{
 
 use super::attributes::{first_difference, first_fifo_only};
 use super::redrive;
-use super::request_id::RequestId;
-use super::tags::{decode_tags, encode_tags};
+use super::tags::decode_tags;
 use crate::context::Context;
+use crate::request_id::RequestId;
 use crate::{
     Cluster, MetaRejection, Outcome, QueueKey, QueueRecord, WorkKind, deleted_names, keys, rows,
 };
@@ -65,7 +65,7 @@ impl From<&CreateQueue> for proto::CreateQueue {
             given: Some((&create.given).into()),
             partition_count: create.partition_count.into(),
             request_id: create.request_id.encode(),
-            tags: encode_tags(&create.tags),
+            tags: rows::encode_tags(&create.tags),
             allows_recent_deletion: create.allows_recent_deletion,
             deduplication_key: create.deduplication_key,
         }
@@ -89,7 +89,7 @@ impl CreateQueue {
         let given = given.transpose()?.unwrap_or_default();
         let partition_count = match u16::try_from(create.partition_count) {
             Ok(1) => 1,
-            Ok(count) if count > 1 && may_be_cut(&attributes) => count,
+            Ok(count) if count > 1 && can_be_partitioned(&attributes) => count,
             _ => return Err(MalformedError("partition count")),
         };
         Ok(CreateQueue {
@@ -129,10 +129,7 @@ impl CreateQueue {
             return Ok(None);
         };
         let record = context.live_queue(queue)?;
-        assert!(
-            record.is_some(),
-            "a name row must refer to a live queue"
-        );
+        assert!(record.is_some(), "a name row must refer to a live queue");
         Ok(record)
     }
 
@@ -169,7 +166,7 @@ impl CreateQueue {
             if deleted.record.created_by == self.request_id {
                 return Ok(CreateQueueOutcome::Created(Box::new(deleted.record)));
             }
-            if !cluster.settings.deleted_names_free_at_once && !self.allows_recent_deletion {
+            if !cluster.settings.allows_immediate_name_reuse && !self.allows_recent_deletion {
                 return Ok(CreateQueueOutcome::DeletedRecently);
             }
         }
@@ -189,14 +186,14 @@ impl CreateQueue {
 
     /// Returns the queue that an earlier proposal of this call created. If the queue no longer
     /// exists, its original record is reconstructed from the command.
-    pub(crate) fn made<V: View>(
+    pub(crate) fn created_queue<V: View>(
         &self,
         context: &Context<'_, V>,
         id: QueueId,
-        made_at: Timestamp,
+        created_at: Timestamp,
     ) -> Result<QueueRecord, StoreError> {
         let record = rows::get_queue(&context.txn, id)?;
-        Ok(record.unwrap_or_else(|| self.new_record(id, made_at)))
+        Ok(record.unwrap_or_else(|| self.new_record(id, created_at)))
     }
 
     fn new_record(&self, id: QueueId, now: Timestamp) -> QueueRecord {
@@ -249,6 +246,6 @@ fn deduplicates_by_group(attributes: &QueueAttributes) -> bool {
 
 /// Returns `true` if the queue can have several partitions. Deduplication across message groups
 /// requires all groups to be in the same partition.
-fn may_be_cut(attributes: &QueueAttributes) -> bool {
+fn can_be_partitioned(attributes: &QueueAttributes) -> bool {
     !attributes.is_fifo() || deduplicates_by_group(attributes)
 }

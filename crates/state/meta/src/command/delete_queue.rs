@@ -47,8 +47,8 @@ impl DeleteQueue {
         cluster: &Cluster,
     ) -> Result<DeleteQueueOutcome, StoreError> {
         let Some(mut record) = rows::get_queue(&context.txn, self.queue)? else {
-            let given = (1..context.state.next_queue_id).contains(&self.queue.0);
-            return Ok(if given {
+            let was_assigned = (1..context.state.next_queue_id).contains(&self.queue.0);
+            return Ok(if was_assigned {
                 DeleteQueueOutcome::Dropped
             } else {
                 DeleteQueueOutcome::NoSuchQueue
@@ -67,7 +67,7 @@ impl DeleteQueue {
             let tags = (&tags, &QueueTags::new());
             rows::change_tags(&mut context.txn, self.queue, tags);
             redrive::retarget(context, (&key, self.queue), policy, None);
-            deleted_names::remember(context, &record)?;
+            deleted_names::retain(context, &record)?;
             // Pending configuration changes and purges are unnecessary once the queue is being
             // dropped.
             for kind in [WorkKind::Configure, WorkKind::Purge] {

@@ -17,17 +17,17 @@ mod purge;
 mod raise_feature_level;
 pub(crate) mod redrive;
 mod remove_node;
-mod request_id;
 mod set_attributes;
 mod tags;
 mod work_done;
 
+pub use crate::request_id::RequestId;
 pub use admit_node::{AdmitNode, AdmitRejection};
 pub use advance_member::AdvanceMember;
 pub use bootstrap::{Bootstrap, BootstrapOutcome};
 pub use change_identities::{
-    ChangeIdentities, IDENTITY_KEY_BYTES_MAX, IDENTITY_ROWS_MAX, IDENTITY_VALUE_BYTES_MAX,
-    IdentitiesOutcome,
+    ChangeIdentities, IDENTITY_ROWS_MAX, IdentitiesOutcome, RECORD_KEY_BYTES_MAX,
+    RECORD_VALUE_BYTES_MAX,
 };
 pub use create_queue::{CreateQueue, CreateQueueOutcome};
 pub use delete_queue::{DeleteQueue, DeleteQueueOutcome};
@@ -39,9 +39,7 @@ pub use raise_feature_level::RaiseFeatureLevelOutcome;
 pub use remove_node::RemoveRejection;
 #[cfg(test)]
 pub(crate) use remove_node::remove_member;
-pub use request_id::RequestId;
 pub use set_attributes::{SetAttributes, SetAttributesOutcome};
-pub(crate) use tags::encode_tags;
 pub use tags::{TagQueue, TagsOutcome, UntagQueue};
 pub use work_done::{WorkDone, WorkDoneOutcome};
 
@@ -207,7 +205,9 @@ pub(crate) fn run<V: View>(
     command: Command,
 ) -> Result<Outcome, MetaError> {
     let outcome = match command {
-        Command::Tick | Command::Bootstrap(_) => unreachable!("Tick and Bootstrap are handled by the caller"),
+        Command::Tick | Command::Bootstrap(_) => {
+            unreachable!("Tick and Bootstrap are handled by the caller")
+        }
         Command::RaiseFeatureLevel(level) => {
             raise_feature_level::apply(context, cluster, level).map(Outcome::RaiseFeatureLevel)?
         }

@@ -6,8 +6,8 @@ use squorum_store::{Cursor, StoreError, View};
 use squorum_types::service::{MoveStatus, MoveTask};
 use squorum_types::{QueueArn, QueueId};
 
-use super::request_id::RequestId;
 use crate::context::Context;
+use crate::request_id::RequestId;
 use crate::{QueueKey, QueueRecord, keys, rows};
 
 /// Maximum number of tasks retained per queue, including the active task.
@@ -131,7 +131,7 @@ impl StartMove {
         if !is_dead_letter_queue(context, &record)? {
             return Ok(StartMoveOutcome::NotADeadLetterQueue);
         }
-        if !self.may_go_there(context, &record)? {
+        if !self.is_destination_valid(context, &record)? {
             return Ok(StartMoveOutcome::NoSuchDestination);
         }
         if tasks.iter().any(|task| task.status.is_active()) {
@@ -155,7 +155,7 @@ impl StartMove {
         Ok(StartMoveOutcome::Started(Box::new(task)))
     }
 
-    fn may_go_there<V: View>(
+    fn is_destination_valid<V: View>(
         &self,
         context: &Context<'_, V>,
         source: &QueueRecord,

@@ -8,8 +8,8 @@ use squorum_types::limits::{
 };
 use squorum_types::{AccountId, Permission, PermissionError, QueueId};
 
-use super::request_id::RequestId;
 use crate::context::Context;
+use crate::request_id::RequestId;
 use crate::{Cluster, QueueRecord, policy};
 
 /// Adds a statement to a queue's policy.

@@ -3,8 +3,8 @@ use squorum_store::{StoreError, View};
 use squorum_types::QueueId;
 use squorum_types::limits::PURGE_INTERVAL_MS;
 
-use super::request_id::RequestId;
 use crate::context::Context;
+use crate::request_id::RequestId;
 use crate::{Cluster, WorkKind};
 
 /// Deletes all messages in a queue by scheduling a purge on each of its shards.

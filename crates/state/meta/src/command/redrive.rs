@@ -33,11 +33,11 @@ pub(super) fn rejection<V: View>(
     let Some(target) = context.live_queue(target)? else {
         return missing;
     };
-    let theirs = &target.info.attributes;
-    if theirs.is_fifo() != attributes.is_fifo() {
+    let target_attributes = &target.info.attributes;
+    if target_attributes.is_fifo() != attributes.is_fifo() {
         return Ok(Some(RedriveError::OtherKind));
     }
-    let allowed = theirs.allows_redrive_from(&QueueArn::from(key));
+    let allowed = target_attributes.allows_redrive_from(&QueueArn::from(key));
     Ok((!allowed).then_some(RedriveError::NotAllowed))
 }
 

@@ -4,8 +4,8 @@ use squorum_types::{AttributeChanges, AttributeConflict, QueueId, RedriveError};
 
 use super::attributes::first_fifo_only;
 use super::redrive;
-use super::request_id::RequestId;
 use crate::context::Context;
+use crate::request_id::RequestId;
 use crate::{Cluster, MetaRejection, Outcome, QueueKey};
 
 /// Changes a queue's attributes, increments its version and schedules the new configuration for its

@@ -6,7 +6,7 @@ use squorum_types::limits::TAGS_MAX;
 use squorum_types::{QueueId, QueueTags};
 
 use crate::context::Context;
-use crate::rows;
+use crate::rows::{self, encode_tags};
 
 /// Adds tags to a queue, overwriting existing tags that have the same keys.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -100,14 +100,6 @@ impl UntagQueue {
         rows::change_tags(&mut context.txn, self.queue, (&before, &after));
         Ok(TagsOutcome::Changed)
     }
-}
-
-pub(crate) fn encode_tags(tags: &QueueTags) -> Vec<proto::Tag> {
-    let tags = tags.iter().map(|(key, value)| proto::Tag {
-        key: key.clone(),
-        value: value.clone(),
-    });
-    tags.collect()
 }
 
 /// Decodes the tags of a single request. Fails if there are more than [`TAGS_MAX`].

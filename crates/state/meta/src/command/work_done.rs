@@ -85,10 +85,11 @@ impl WorkDone {
         context.end_work(&item);
         if self.kind == WorkKind::Drop {
             let record = rows::get_queue(&context.txn, self.queue)?;
-            let record = record.expect("a queue row must exist until every shard has dropped the queue");
+            let record =
+                record.expect("a queue row must exist until every shard has dropped the queue");
             assert!(record.dropping, "only a deleted queue can be dropped");
             context.txn.delete(keys::queue(self.queue));
-            context.changed(&record);
+            context.mark_changed(&record);
         }
         Ok(WorkDoneOutcome::Ended)
     }

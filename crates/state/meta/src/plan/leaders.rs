@@ -53,8 +53,8 @@ pub fn leaders(membership: &ClusterMembership) -> Vec<NodeId> {
 /// Returns the member that should lead `group` in a healthy cluster, so that leaderships are spread
 /// evenly. `members` must be sorted by ID, so that every node computes the same result.
 pub fn preferred_leader(group: GroupId, members: &[NodeId]) -> Option<NodeId> {
-    let turn = (group.0 as usize).checked_rem(members.len())?;
-    members.get(turn).copied()
+    let index = (group.0 as usize).checked_rem(members.len())?;
+    members.get(index).copied()
 }
 
 /// Returns the leadership transfers that `node` should start for the groups that it leads.
@@ -110,7 +110,7 @@ mod tests {
     /// If all members are stable, one round of transfers moves every group to its preferred leader.
     /// Afterwards the leader counts differ by at most one, and no further transfers are planned.
     #[test]
-    fn leaders_come_to_rest_balanced() {
+    fn leadership_converges_to_a_balanced_state() {
         for member_count in 1..=3 {
             let members = &MEMBERS[..member_count];
             let mut leaders: BTreeMap<_, _> = (0..9)
@@ -143,7 +143,7 @@ mod tests {
     }
 
     #[test]
-    fn a_member_that_has_not_been_steady_for_long_gets_nothing() {
+    fn a_recently_recovered_member_receives_no_leadership() {
         let led = |steady_ms| {
             [LedGroup {
                 group: GroupId(2),
@@ -162,7 +162,7 @@ mod tests {
     }
 
     #[test]
-    fn who_leaves_waits_for_no_preferred_leader() {
+    fn a_leaving_node_does_not_wait_for_the_preferred_leader() {
         let led = |steady_ms| {
             [LedGroup {
                 group: GroupId(1),
@@ -186,7 +186,7 @@ mod tests {
     }
 
     #[test]
-    fn successors_have_come_furthest_and_share_the_groups() {
+    fn groups_are_spread_over_the_most_up_to_date_successors() {
         let candidates = |second, third| {
             [(20, second), (30, third)].map(|(node, matched_index)| Candidate {
                 node: NodeId(node),

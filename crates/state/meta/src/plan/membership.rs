@@ -85,7 +85,7 @@ pub fn membership_change(
     }
     let wanted = membership.members.iter().filter(|member| {
         let replacement = replacement(membership, member.node);
-        takes_part(member) && replacement.is_none_or(|node| !voters.contains(&node))
+        is_participant(member) && replacement.is_none_or(|node| !voters.contains(&node))
     });
     let wanted: BTreeSet<NodeId> = wanted.map(|member| member.node).collect();
     let missing: BTreeSet<NodeId> = wanted
@@ -100,7 +100,7 @@ pub fn membership_change(
     (!surplus.is_empty()).then_some(MembershipChange::RemoveLearners(surplus))
 }
 
-fn takes_part(member: &Member) -> bool {
+fn is_participant(member: &Member) -> bool {
     matches!(member.state, MemberState::Joining | MemberState::Active)
 }
 
@@ -126,7 +126,7 @@ fn should_vote(
             || (ready.contains(&node) && is_caught_up(group, node))
     };
     match membership.member(node) {
-        Some(member) if takes_part(member) => {
+        Some(member) if is_participant(member) => {
             may_vote(node) && !replacement(membership, node).is_some_and(may_vote)
         }
         _ => false,
@@ -147,24 +147,27 @@ pub fn next_step(
     membership: &ClusterMembership,
     groups: &BTreeMap<GroupId, GroupMembership>,
     group_count: usize,
-    heard: &BTreeSet<NodeId>,
+    responding: &BTreeSet<NodeId>,
 ) -> Option<AdvanceMember> {
-    let everywhere = |is_so: &dyn Fn(&GroupMembership) -> bool| {
-        groups.len() == group_count && groups.values().all(|group| !group.is_joint && is_so(group))
+    let in_all_groups = |condition: &dyn Fn(&GroupMembership) -> bool| {
+        groups.len() == group_count
+            && groups
+                .values()
+                .all(|group| !group.is_joint && condition(group))
     };
     let is_out = |group: &GroupMembership, node: NodeId| {
         !group.voters.contains(&node) && !group.learners.contains(&node)
     };
-    let is_at_its_end = |member: &&Member| match member.state {
-        MemberState::Admitted => heard.contains(&member.node),
-        MemberState::Joining => everywhere(&|group| {
+    let can_advance = |member: &&Member| match member.state {
+        MemberState::Admitted => responding.contains(&member.node),
+        MemberState::Joining => in_all_groups(&|group| {
             let replaced = member.replaces;
             group.voters.contains(&member.node) && replaced.is_none_or(|node| is_out(group, node))
         }),
-        MemberState::Leaving => everywhere(&|group| is_out(group, member.node)),
+        MemberState::Leaving => in_all_groups(&|group| is_out(group, member.node)),
         MemberState::Active => false,
     };
-    let member = membership.members.iter().find(is_at_its_end)?;
+    let member = membership.members.iter().find(can_advance)?;
     Some(AdvanceMember {
         node: member.node,
         from: member.state,

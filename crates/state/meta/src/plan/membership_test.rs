@@ -58,7 +58,7 @@ fn group(
 }
 
 #[test]
-fn a_node_that_joins_learns_first_and_votes_once_it_has_nearly_all() {
+fn a_joining_node_is_a_learner_until_it_catches_up() {
     let membership = membership([member(4, MemberState::Joining)]);
     let ready = nodes(1..=4);
     let plan = |group| membership_change(&membership, &group, &ready);
@@ -70,9 +70,9 @@ fn a_node_that_joins_learns_first_and_votes_once_it_has_nearly_all() {
     let votes = MembershipChange::SetVoters(nodes(1..=4));
     assert_eq!(plan(group(1..=3, [4])), Some(votes.clone()));
     assert_eq!(plan(group(1..=4, [])), None);
-    let mut under_way = group(1..=3, [4]);
-    under_way.is_committed = false;
-    assert_eq!(plan(under_way), None);
+    let mut uncommitted = group(1..=3, [4]);
+    uncommitted.is_committed = false;
+    assert_eq!(plan(uncommitted), None);
     let mut half_done = group(1..=4, []);
     half_done.membership.is_joint = true;
     assert_eq!(plan(half_done), Some(votes));
@@ -82,7 +82,7 @@ fn a_node_that_joins_learns_first_and_votes_once_it_has_nearly_all() {
 }
 
 #[test]
-fn a_replacement_changes_places_in_one_step() {
+fn a_replacement_is_swapped_in_with_one_change() {
     let membership = membership([replacing(4, 3, MemberState::Joining)]);
     let ready = nodes([1, 2, 4]);
     let changed = membership_change(&membership, &group(1..=3, [4]), &ready);
@@ -101,7 +101,7 @@ fn a_replacement_changes_places_in_one_step() {
 }
 
 #[test]
-fn who_leaves_is_taken_out_but_not_while_it_leads() {
+fn a_leaving_member_is_removed_unless_it_is_the_leader() {
     let membership = membership([member(3, MemberState::Leaving)]);
     let without = Some(MembershipChange::SetVoters(nodes([1, 2])));
     let mut group = group(1..=3, []);
@@ -121,7 +121,7 @@ fn who_leaves_is_taken_out_but_not_while_it_leads() {
 }
 
 #[test]
-fn no_change_goes_below_a_quorum() {
+fn no_change_loses_quorum() {
     // One of the two remaining voters would be down.
     let leaving = membership([member(3, MemberState::Leaving)]);
     let change =
@@ -135,12 +135,18 @@ fn no_change_goes_below_a_quorum() {
 }
 
 #[test]
-fn members_go_on_once_every_group_has_them_or_has_them_no_more() {
-    let step = |membership: &ClusterMembership, group: GroupMembership, count, heard: &[u64]| {
-        let groups = (0..2).map(|id| (GroupId(id), group.clone())).collect();
-        next_step(membership, &groups, count, &nodes(heard.iter().copied()))
+fn members_advance_once_every_group_has_added_or_removed_them() {
+    let step =
+        |membership: &ClusterMembership, group: GroupMembership, count, responding: &[u64]| {
+            let groups = (0..2).map(|id| (GroupId(id), group.clone())).collect();
+            next_step(
+                membership,
+                &groups,
+                count,
+                &nodes(responding.iter().copied()),
+            )
             .map(|advance| (advance.node.0, advance.from))
-    };
+        };
     let group_of = |voters: &[u64], learners: &[u64]| GroupMembership {
         voters: nodes(voters.iter().copied()),
         learners: nodes(learners.iter().copied()),
@@ -178,7 +184,7 @@ fn members_go_on_once_every_group_has_them_or_has_them_no_more() {
 /// Applies random admissions, replacements, removals, outages and leader changes. Every new set of
 /// voters must have a live majority, and the voters must eventually equal the active members.
 #[test]
-fn groups_come_to_what_the_membership_says() {
+fn groups_converge_to_the_cluster_membership() {
     for seed in 0..2_000_u64 {
         let mut random = Random::new(seed);
         let mut membership = membership([]);
@@ -188,7 +194,7 @@ fn groups_come_to_what_the_membership_says() {
         for step in 0..60 {
             let is_quiet = step >= 40;
             if !is_quiet && random.below(6) == 0 {
-                disturb(&mut membership, &mut next, &mut random);
+                random_membership_change(&mut membership, &mut next, &mut random);
             }
             // At most one voter is down at a time.
             let down = (!is_quiet && random.below(2) == 0)
@@ -208,7 +214,7 @@ fn groups_come_to_what_the_membership_says() {
             // Simulate the balancer, which moves leadership away from members that are about to
             // leave.
             let stays = |node: &&NodeId| {
-                membership.member(**node).is_some_and(takes_part)
+                membership.member(**node).is_some_and(is_participant)
                     && membership.replacement_of(**node).is_none()
             };
             let staying: Vec<_> = up.iter().filter(stays).copied().collect();
@@ -252,7 +258,11 @@ fn groups_come_to_what_the_membership_says() {
     }
 }
 
-fn disturb(membership: &mut ClusterMembership, next: &mut u64, random: &mut Random) {
+fn random_membership_change(
+    membership: &mut ClusterMembership,
+    next: &mut u64,
+    random: &mut Random,
+) {
     let chosen = random.below(membership.members.len() as u64) as usize;
     let chosen = membership.members[chosen].node;
     if random.below(3) == 0 {

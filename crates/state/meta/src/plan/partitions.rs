@@ -41,7 +41,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn fifo_has_many_partitions_only_when_groups_stand_alone() {
+    fn fifo_queues_are_partitioned_only_with_per_group_deduplication() {
         let standard = QueueAttributes::standard();
         assert_eq!(partition_count(&standard, 8, 1, 64), 1);
         assert_eq!(partition_count(&standard, 8, 5, 1), 5);

@@ -11,7 +11,7 @@ use serde::de::IgnoredAny;
 pub(super) struct Document<'a> {
     text: &'a str,
     /// The position of the `Statement` value, or the position at which to insert one.
-    place: Place,
+    position: Position,
     pub(super) statements: Vec<Statement<'a>>,
 }
 
@@ -23,7 +23,7 @@ pub(super) struct Statement<'a> {
 }
 
 #[derive(Debug)]
-enum Place {
+enum Position {
     Value(Range<usize>),
     /// The position of the closing brace. `first` is true if the object has no other members.
     NewMember {
@@ -44,12 +44,12 @@ impl<'a> Document<'a> {
             return None;
         }
         // If a key occurs more than once, JSON parsers use the last occurrence.
-        let place = members.iter().rfind(|(name, _)| name == "Statement");
-        let Some((_, value)) = place else {
+        let position = members.iter().rfind(|(name, _)| name == "Statement");
+        let Some((_, value)) = position else {
             let (at, first) = (end - 1, members.is_empty());
             return Some(Document {
                 text,
-                place: Place::NewMember { at, first },
+                position: Position::NewMember { at, first },
                 statements: Vec::new(),
             });
         };
@@ -64,7 +64,7 @@ impl<'a> Document<'a> {
         let statements = parts.into_iter().map(|part| Statement::parse(&text[part]));
         Some(Document {
             text,
-            place: Place::Value(value.clone()),
+            position: Position::Value(value.clone()),
             statements: statements.collect::<Option<_>>()?,
         })
     }
@@ -72,9 +72,9 @@ impl<'a> Document<'a> {
     /// Returns the text of the policy with its statements replaced by `statements`.
     pub(super) fn with_statements(&self, statements: &[&str]) -> String {
         let list = format!("[{}]", statements.join(","));
-        let (range, new) = match &self.place {
-            Place::Value(range) => (range.clone(), list),
-            Place::NewMember { at, first } => {
+        let (range, new) = match &self.position {
+            Position::Value(range) => (range.clone(), list),
+            Position::NewMember { at, first } => {
                 let comma = if *first { "" } else { "," };
                 (*at..*at, format!(r#"{comma}"Statement":{list}"#))
             }

@@ -28,7 +28,7 @@ fn add(policy: Option<&str>, label: &str) -> Result<String, PermissionError> {
 
 /// The expected policies are byte-for-byte identical to those that AWS returns.
 #[test]
-fn the_first_statement_makes_a_policy() {
+fn the_first_statement_creates_a_policy() {
     let one = add(None, "a").unwrap();
     assert_eq!(
         one,
@@ -52,7 +52,7 @@ fn the_first_statement_makes_a_policy() {
 
 /// Whitespace, escapes and number formats in the existing policy are preserved.
 #[test]
-fn a_policy_of_the_owner_is_extended() {
+fn an_existing_policy_keeps_its_formatting() {
     let new = add(None, "n").unwrap();
     let new = &new[new.find("[{").unwrap() + 1..new.len() - 2];
     let cases = [
@@ -85,7 +85,7 @@ fn a_policy_of_the_owner_is_extended() {
 }
 
 #[test]
-fn what_has_no_statements_cannot_be_extended() {
+fn a_malformed_policy_cannot_be_edited() {
     for text in [
         "",
         "[]",
@@ -108,7 +108,7 @@ fn what_has_no_statements_cannot_be_extended() {
 }
 
 #[test]
-fn a_policy_has_twenty_statements_and_8_kib_at_most() {
+fn a_policy_is_limited_to_20_statements_and_8_kib() {
     let mut policy = add(None, "0").unwrap();
     for number in 1..20 {
         policy = add(Some(&policy), &number.to_string()).unwrap();
@@ -128,7 +128,7 @@ fn a_policy_has_twenty_statements_and_8_kib_at_most() {
 /// A corrupted policy is either rejected or interpreted as a JSON parser would interpret it. An
 /// added statement can always be removed again.
 #[test]
-fn damaged_policies_are_not_made_worse() {
+fn editing_a_corrupted_policy_preserves_its_contents() {
     let base = r#"{"Version":"x","Statement":[{"Sid":"a","Action":["b",{"Sid":"n"}]},{"Sid":"\"]}"}],"Id":1e5}"#;
     let mut random = Random::new(1);
     let mut extended = 0_u64;

@@ -14,7 +14,7 @@ use squorum_store::memory::MemoryStore;
 use squorum_store::{Cursor, View};
 use squorum_types::{AccountId, Attempt, AttributeChanges, Permission, PermissionError, QueueId};
 
-use crate::support::{apply, create_command, entry, found, request};
+use crate::support::{apply, bootstrap, create_command, entry, request};
 
 const QUEUE: QueueId = QueueId(1);
 const START_MS: u64 = 1_000_000;
@@ -33,12 +33,12 @@ impl Run {
         let meta = Meta::open(&store).unwrap();
         let calls = 0;
         let mut run = Run { store, meta, calls };
-        let found = Bootstrap {
+        let bootstrap = Bootstrap {
             feature_level: FeatureLevel::at(level),
-            ..found()
+            ..bootstrap()
         };
         let create = create_command("a", AttributeChanges::default(), 1);
-        for command in [Command::Bootstrap(found), create] {
+        for command in [Command::Bootstrap(bootstrap), create] {
             run.apply(START_MS, (&command).into());
         }
         run
@@ -127,12 +127,12 @@ const CHANGED: Outcome = Outcome::Permission(PermissionOutcome::Changed);
 const TAGGED: Outcome = Outcome::Tags(TagsOutcome::Changed);
 const PURGED: Outcome = Outcome::Purge(PurgeOutcome::Purging { purge_id: 1 });
 
-fn permission_refused(rejection: PermissionError) -> Outcome {
+fn permission_rejected(rejection: PermissionError) -> Outcome {
     Outcome::Permission(PermissionOutcome::Rejected(rejection))
 }
 
 #[test]
-fn a_later_attempt_has_the_first_ones_outcome() {
+fn a_retry_returns_the_original_outcome() {
     let mut run = Run::new(2);
     for number in 1..4 {
         assert_eq!(run.attempt(1, number, &purge(number.into())), PURGED);
@@ -143,14 +143,14 @@ fn a_later_attempt_has_the_first_ones_outcome() {
     assert_eq!(run.attempt(3, 1, &add(10)), CHANGED);
     assert_eq!(run.attempt(4, 1, &remove(11)), CHANGED);
     assert_eq!(run.attempt(3, 2, &add(12)), CHANGED);
-    let missing = permission_refused(PermissionError::LabelMissing);
+    let missing = permission_rejected(PermissionError::LabelMissing);
     assert_eq!(run.attempt(5, 1, &remove(13)), missing);
 }
 
 /// If a retry cannot find the queue by name, the node proposes deleting queue 0 and receives the
 /// original queue ID in the outcome.
 #[test]
-fn a_deletion_is_known_when_the_queue_is_gone() {
+fn a_retried_deletion_succeeds_after_the_queue_is_dropped() {
     let mut run = Run::new(2);
     let dropping = Outcome::DeleteQueue(DeleteQueueOutcome::Dropping(QUEUE));
     assert_eq!(run.attempt(1, 1, &delete(QUEUE.0)), dropping);
@@ -166,18 +166,21 @@ fn a_deletion_is_known_when_the_queue_is_gone() {
     run.apply(START_MS + 60_000, (&next).into());
     assert_eq!(run.attempt(1, 3, &delete(2)), dropping);
     let queue = read::queue(&run.store, QueueId(2)).unwrap();
-    assert!(!queue.unwrap().dropping, "a new queue with the same name must survive");
+    assert!(
+        !queue.unwrap().dropping,
+        "a new queue with the same name must survive"
+    );
 }
 
 #[test]
-fn an_attempt_that_comes_after_a_higher_one_does_nothing() {
+fn a_late_attempt_has_no_effect() {
     let mut run = Run::new(2);
     assert_eq!(run.attempt(1, 2, &tag("second")), TAGGED);
     assert_eq!(run.attempt(2, 1, &tag("other")), TAGGED);
     assert_eq!(run.attempt(1, 1, &tag("first")), TAGGED);
     assert_eq!(run.tag(), "other");
 
-    let missing = permission_refused(PermissionError::LabelMissing);
+    let missing = permission_rejected(PermissionError::LabelMissing);
     assert_eq!(run.attempt(3, 2, &remove(1)), missing);
     assert_eq!(run.attempt(3, 1, &remove(1)), missing);
     assert_eq!(run.attempt(4, 1, &add(2)), CHANGED);
@@ -188,20 +191,24 @@ fn an_attempt_that_comes_after_a_higher_one_does_nothing() {
 }
 
 #[test]
-fn a_first_attempt_after_a_first_one_is_a_new_call() {
+fn a_repeated_first_attempt_starts_a_new_call() {
     let mut run = Run::new(2);
     run.attempt(1, 1, &tag("first"));
     run.attempt(1, 1, &tag("second"));
     assert_eq!(run.tag(), "second");
 
     assert_eq!(run.attempt(2, 1, &add(1)), CHANGED);
-    let twice = permission_refused(PermissionError::LabelExists);
+    let twice = permission_rejected(PermissionError::LabelExists);
     assert_eq!(run.attempt(2, 1, &add(2)), twice);
-    assert_eq!(run.attempt(2, 2, &add(3)), twice, "a retry of the second call");
+    assert_eq!(
+        run.attempt(2, 2, &add(3)),
+        twice,
+        "a retry of the second call"
+    );
 }
 
 #[test]
-fn at_level_1_attempts_are_as_if_they_were_not_numbered() {
+fn attempt_numbers_are_ignored_at_level_1() {
     let (mut numbered, mut plain) = (Run::new(1), Run::new(1));
     for number in 1..4 {
         let command = purge(number.into());
@@ -214,7 +221,7 @@ fn at_level_1_attempts_are_as_if_they_were_not_numbered() {
 }
 
 #[test]
-fn a_call_is_forgotten_when_its_last_attempt_is_old() {
+fn a_call_expires_after_its_last_attempt() {
     let mut run = Run::new(2);
     run.attempt(1, 1, &tag("first"));
     run.attempt(2, 1, &tag("other"));
@@ -237,7 +244,7 @@ fn a_call_is_forgotten_when_its_last_attempt_is_old() {
 }
 
 #[test]
-fn attempts_are_bounded_and_swept_by_budget() {
+fn attempts_are_bounded_and_swept_in_batches() {
     let mut run = Run::new(2);
     let most = ATTEMPTS_MAX as usize;
     let attempts = (0..=ATTEMPTS_MAX).map(|call| {
@@ -267,7 +274,7 @@ fn attempts_are_bounded_and_swept_by_budget() {
 }
 
 #[test]
-fn an_attempt_that_is_none_is_refused() {
+fn attempt_number_zero_is_rejected() {
     let mut run = Run::new(2);
     let rejected = Outcome::Rejected(MetaRejection::Malformed("attempt"));
     assert_eq!(run.attempt(1, 0, &tag("v")), rejected);

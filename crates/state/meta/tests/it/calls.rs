@@ -145,7 +145,7 @@ fn dropped() -> Command {
 }
 
 #[test]
-fn a_deletion_is_its_calls_also_when_the_drop_is_done() {
+fn a_repeated_deletion_returns_its_outcome_after_the_drop() {
     let mut run = Run::new();
     let dropping = Outcome::DeleteQueue(DeleteQueueOutcome::Dropping(QUEUE));
     assert_eq!(run.call(2, &DELETE), dropping);
@@ -157,7 +157,7 @@ fn a_deletion_is_its_calls_also_when_the_drop_is_done() {
 }
 
 #[test]
-fn a_creation_is_its_calls_also_when_the_queue_is_gone() {
+fn a_repeated_creation_returns_its_outcome_after_the_queue_is_deleted() {
     let mut run = Run::new();
     let created = |outcome| match outcome {
         Outcome::CreateQueue(CreateQueueOutcome::Created(record)) => (record.info, record.dropping),
@@ -165,18 +165,26 @@ fn a_creation_is_its_calls_also_when_the_queue_is_gone() {
     };
     run.call(2, &set_delay(5));
     let (info, dropping) = created(run.call(1, &create("a")));
-    assert_eq!((info.version, dropping), (2, false), "the current record is returned");
+    assert_eq!(
+        (info.version, dropping),
+        (2, false),
+        "the current record is returned"
+    );
     run.call(3, &DELETE);
     assert!(created(run.call(1, &create("a"))).1);
     run.call(4, &dropped());
     let (info, _) = created(run.call(1, &create("a")));
-    assert_eq!((info.id, info.version), (QUEUE, 1), "the original record is returned");
+    assert_eq!(
+        (info.id, info.version),
+        (QUEUE, 1),
+        "the original record is returned"
+    );
     assert_eq!(info.created_at.0, 1_000_000);
     assert_eq!(read::queue(&run.store, QUEUE).unwrap(), None);
 }
 
 #[test]
-fn attributes_stay_what_a_later_call_has_set() {
+fn a_duplicate_does_not_overwrite_newer_attributes() {
     let mut run = Run::new();
     let set = Outcome::SetAttributes(SetAttributesOutcome::Set);
     assert_eq!(run.call(2, &set_delay(10)), set);
@@ -204,7 +212,7 @@ fn permissions_are_added_and_removed_once() {
 }
 
 #[test]
-fn tags_stay_what_a_later_call_has_set() {
+fn a_duplicate_does_not_overwrite_newer_tags() {
     let mut run = Run::new();
     let changed = Outcome::Tags(TagsOutcome::Changed);
     for (call, value) in [(2, "first"), (3, "second"), (2, "first")] {
@@ -214,7 +222,7 @@ fn tags_stay_what_a_later_call_has_set() {
 }
 
 #[test]
-fn a_task_is_cancelled_also_when_it_has_ended() {
+fn a_repeated_cancellation_succeeds_after_the_task_has_ended() {
     let mut run = Run::new();
     let towards = AttributeChanges {
         redrive_policy: Some(Some(RedrivePolicy {
@@ -257,7 +265,7 @@ fn a_task_is_cancelled_also_when_it_has_ended() {
 
 /// A command that had no effect is executed normally when it is proposed again.
 #[test]
-fn a_refusal_is_not_kept() {
+fn a_rejection_is_not_stored() {
     let mut run = Run::new();
     let rows = run.rows();
     let outcome = run.call(2, &remove("l"));
@@ -272,7 +280,7 @@ fn a_refusal_is_not_kept() {
 }
 
 #[test]
-fn a_snapshot_brings_what_is_remembered() {
+fn a_snapshot_includes_stored_outcomes() {
     let mut run = Run::new();
     run.call(2, &tag("first"));
     run.call(3, &tag("second"));
@@ -288,7 +296,7 @@ fn a_snapshot_brings_what_is_remembered() {
 }
 
 #[test]
-fn a_call_is_forgotten_when_its_time_is_over() {
+fn a_call_expires_after_the_retention_period() {
     let mut run = Run::new();
     let start = 1_000_000;
     run.call_at(start, 2, &tag("first"));
@@ -303,7 +311,7 @@ fn a_call_is_forgotten_when_its_time_is_over() {
 
 /// Both the number of retained calls and the cleanup work per entry are bounded.
 #[test]
-fn calls_are_bounded_and_swept_by_budget() {
+fn calls_are_bounded_and_swept_in_batches() {
     let mut run = Run::new();
     let most = CALLS_MAX as usize;
     let calls = (10..10 + CALLS_MAX).map(|call| tag("many").of_call(request(call)));
@@ -336,7 +344,7 @@ fn calls_are_bounded_and_swept_by_budget() {
 }
 
 #[test]
-fn an_id_that_is_none_is_refused() {
+fn an_invalid_call_id_is_rejected() {
     let mut run = Run::new();
     let malformed = proto::Command {
         call_id: vec![1; 15].into(),

@@ -14,7 +14,7 @@ use squorum_store::{Cursor, Store, View, digest_range};
 use squorum_types::{QueueId, QueueName, Random};
 
 use crate::generator::Generator;
-use crate::model::{Model, Seen, SeenQueue};
+use crate::model::{Model, ModelOutcome, VisibleQueue};
 use crate::replica::{Log, Replica};
 use crate::support::entry;
 use crate::{seed, size};
@@ -22,12 +22,12 @@ use crate::{seed, size};
 const ENTRIES: usize = 400;
 
 #[test]
-fn does_what_the_reference_does() {
+fn matches_the_reference_model() {
     let runs = size(40, 4_000) as u64;
     let seeds = seed().map_or(1..=runs, |seed| seed..=seed);
     let mut seen = BTreeMap::new();
     for seed in seeds {
-        match std::panic::catch_unwind(|| Run::new(seed).play()) {
+        match std::panic::catch_unwind(|| Run::new(seed).run_to_end()) {
             Ok(outcomes) => outcomes.into_iter().for_each(|outcome| {
                 *seen.entry(kind_of(&outcome)).or_insert(0_u64) += 1;
             }),
@@ -47,7 +47,7 @@ fn does_what_the_reference_does() {
 /// Number of variants of [`ModelOutcome`].
 const OUTCOME_KINDS: usize = 40;
 
-fn kind_of(outcome: &Seen) -> String {
+fn kind_of(outcome: &ModelOutcome) -> String {
     let text = format!("{outcome:?}");
     let end = text.find('(').unwrap_or(text.len());
     text[..end].to_owned()
@@ -60,7 +60,7 @@ struct Run {
     log: Log,
     leader: Replica,
     follower: Replica,
-    outcomes: Vec<Seen>,
+    outcomes: Vec<ModelOutcome>,
 }
 
 impl Run {
@@ -77,10 +77,10 @@ impl Run {
         }
     }
 
-    fn play(mut self) -> Vec<Seen> {
+    fn run_to_end(mut self) -> Vec<ModelOutcome> {
         for _ in 0..ENTRIES {
             self.step();
-            self.disturb();
+            self.inject_fault();
         }
         self.follower.apply_to(&mut self.log, ENTRIES);
         self.drain();
@@ -105,7 +105,7 @@ impl Run {
         for _ in 0..self.generator.random.below(6) {
             let (command, call) = self.generator.command(&self.model);
             let (command, seen) = match (self.generator.random.below(40), call) {
-                (0, _) => spoil(&command),
+                (0, _) => corrupt(&command),
                 (_, None) => ((&command).into(), self.model.apply(&command)),
                 (_, Some(id)) => {
                     let seen = self.model.apply_call(&command, id);
@@ -123,7 +123,7 @@ impl Run {
             commands,
         };
         let applied = self.apply(&entry);
-        let outcomes: Vec<Seen> = applied.outcomes.iter().map(Seen::from).collect();
+        let outcomes: Vec<ModelOutcome> = applied.outcomes.iter().map(ModelOutcome::from).collect();
         assert_eq!(outcomes, expected, "outcomes of {entry:?}");
         self.outcomes.extend(outcomes);
         self.check_effects(&before, &applied);
@@ -172,14 +172,14 @@ impl Run {
         let key = self.generator.key();
         let found = read::find_queue(&view, &key.account, &key.region, &key.name).unwrap();
         let expected = self.model.live(&key).map(|queue| queue.seen.clone());
-        assert_eq!(found.as_ref().map(SeenQueue::from), expected);
+        assert_eq!(found.as_ref().map(VisibleQueue::from), expected);
         let id = QueueId(self.chance.below(self.model.queues.len() as u64 + 2));
         let known = self.model.queues.get((id.0 as usize).wrapping_sub(1));
         let expected = known
             .filter(|queue| !queue.dropped)
             .map(|queue| queue.seen.clone());
         let found = read::queue(&view, id).unwrap();
-        assert_eq!(found.as_ref().map(SeenQueue::from), expected);
+        assert_eq!(found.as_ref().map(VisibleQueue::from), expected);
         let tags = known.filter(|queue| queue.deleted_at.is_none());
         let tags = tags.map(|queue| queue.tags.clone());
         assert_eq!(read::tags(&view, id).unwrap(), tags);
@@ -188,9 +188,9 @@ impl Run {
             membership,
             self.model.members.membership(membership.version)
         );
-        let identities = self.model.identities.values().copied();
+        let revisions = self.model.records.values().copied();
         let found = read::identities(&view, b""..b"\xff", usize::MAX).unwrap();
-        assert!(found.iter().map(|row| row.revision).eq(identities));
+        assert!(found.iter().map(|row| row.revision).eq(revisions));
         self.check_list(&view);
         self.check_dead_letter_sources(&view);
         self.check_move_tasks(&view);
@@ -291,7 +291,7 @@ impl Run {
     }
 
     /// Randomly restarts, crashes, flushes, copies or advances a replica.
-    fn disturb(&mut self) {
+    fn inject_fault(&mut self) {
         let end = self.log.entries.len();
         match self.chance.below(20) {
             0 => self.leader.restart(),
@@ -319,7 +319,7 @@ impl Run {
         while self.apply(&entry(0, &[Command::Tick])).background_work {}
         let mut rows = 2 + usize::from(self.model.cluster.is_some());
         rows += usize::from(!self.model.members.is_empty());
-        rows += self.model.identities.len() + usize::from(self.model.identity_revision > 0);
+        rows += self.model.records.len() + usize::from(self.model.record_revision > 0);
         for queue in &self.model.queues {
             rows += match (queue.deleted_at, queue.dropped) {
                 (None, _) => 2,
@@ -347,10 +347,10 @@ impl Run {
 }
 
 /// Corrupts a command, and returns it together with the expected rejection.
-fn spoil(command: &Command) -> (proto::Command, Seen) {
+fn corrupt(command: &Command) -> (proto::Command, ModelOutcome) {
     use squorum_proto::meta::command::Operation;
-    let mut spoilt = proto::Command::from(command);
-    let what = match spoilt.operation.as_mut().unwrap() {
+    let mut corrupted = proto::Command::from(command);
+    let what = match corrupted.operation.as_mut().unwrap() {
         Operation::CreateQueue(create) => {
             create.account = "1".to_owned();
             "account"
@@ -363,8 +363,8 @@ fn spoil(command: &Command) -> (proto::Command, Seen) {
             purge.request_id = vec![1; 17].into();
             "request id"
         }
-        Operation::Bootstrap(found) => {
-            found.shard_count = 65_536;
+        Operation::Bootstrap(bootstrap) => {
+            bootstrap.shard_count = 65_536;
             "shard count"
         }
         Operation::WorkDone(done) => {
@@ -381,6 +381,6 @@ fn spoil(command: &Command) -> (proto::Command, Seen) {
             "feature level"
         }
     };
-    let seen = Seen::from(&Outcome::Rejected(MetaRejection::Malformed(what)));
-    (spoilt, seen)
+    let seen = ModelOutcome::from(&Outcome::Rejected(MetaRejection::Malformed(what)));
+    (corrupted, seen)
 }

@@ -13,7 +13,7 @@ use squorum_store::memory::MemoryStore;
 use squorum_store::{Store, View, WriteBatch, digest_range};
 use squorum_types::{AttributeChanges, QueueId};
 
-use crate::support::{apply, bootstrapped, create_command, entry, found, request};
+use crate::support::{apply, bootstrap, bootstrapped, create_command, entry, request};
 
 fn digest(view: &impl View) -> u64 {
     let range = key_range();
@@ -33,7 +33,7 @@ fn delete(queue: u64) -> Command {
 
 /// An entry that was written by a newer version fails without changing any state.
 #[test]
-fn refuses_entries_that_it_does_not_know() {
+fn unsupported_entries_are_rejected() {
     let newer = FeatureLevel {
         level: FEATURE_LEVEL + 1,
         minimum: FEATURE_LEVEL + 1,
@@ -73,7 +73,7 @@ fn refuses_entries_that_it_does_not_know() {
 }
 
 #[test]
-fn does_not_open_what_a_newer_version_left() {
+fn state_from_a_newer_version_cannot_be_opened() {
     let store = MemoryStore::new();
     let mut batch = WriteBatch::new();
     let row = proto::StateRow {
@@ -99,8 +99,10 @@ fn does_not_open_what_a_newer_version_left() {
     store.commit(batch).unwrap();
     let error = Meta::open(&store).unwrap_err();
     let (needed, known) = (FEATURE_LEVEL + 1, FEATURE_LEVEL);
-    let text = format!("the cluster needs feature level {needed}, but this version of squorum supports only \
-         level {known}; use a newer version");
+    let text = format!(
+        "the cluster needs feature level {needed}, but this version of squorum supports only \
+         level {known}; use a newer version"
+    );
     assert_eq!(error.to_string(), text);
 }
 
@@ -115,7 +117,7 @@ fn a_damaged_row_is_an_error() {
 }
 
 #[test]
-fn the_clock_goes_forward_by_steps() {
+fn the_log_clock_advances_in_bounded_steps() {
     let store = MemoryStore::new();
     let mut meta = Meta::open(&store).unwrap();
     let start = 1_700_000_000_000;
@@ -142,7 +144,7 @@ fn the_clock_goes_forward_by_steps() {
 /// Checks the exact boundaries of AWS's 60-second limits on purging and recreating a queue, and the
 /// outcomes of retries.
 #[test]
-fn the_life_of_a_queue() {
+fn a_queue_is_created_purged_deleted_and_recreated() {
     let (store, mut meta) = bootstrapped();
     let create = |number| create_command("a", AttributeChanges::default(), number);
     let purge = |number| {
@@ -195,11 +197,11 @@ fn the_life_of_a_queue() {
 
 /// A simulated clock can start at 0, which must not be mistaken for a recent purge or deletion.
 #[test]
-fn nothing_was_deleted_or_purged_at_the_beginning_of_time() {
+fn time_zero_is_not_treated_as_a_recent_purge_or_deletion() {
     let store = MemoryStore::new();
     let mut meta = Meta::open(&store).unwrap();
     let commands = [
-        Command::Bootstrap(found()),
+        Command::Bootstrap(bootstrap()),
         create_command("a", AttributeChanges::default(), 1),
         Command::Purge(Purge {
             queue: QueueId(1),
@@ -217,13 +219,13 @@ fn nothing_was_deleted_or_purged_at_the_beginning_of_time() {
 }
 
 #[test]
-fn bootstrap_again_changes_nothing() {
+fn a_repeated_bootstrap_changes_nothing() {
     let (store, mut meta) = bootstrapped();
-    let mut again = found();
+    let mut again = bootstrap();
     again.shard_count = 3;
     let outcome = one(&store, &mut meta, 2_000_000, Command::Bootstrap(again));
     let cluster = meta.cluster().unwrap().clone();
-    assert_eq!(cluster.shard_count, found().shard_count);
+    assert_eq!(cluster.shard_count, bootstrap().shard_count);
     assert_eq!(
         outcome,
         Outcome::Bootstrap(BootstrapOutcome::Bootstrapped(Box::new(cluster)))
@@ -233,7 +235,7 @@ fn bootstrap_again_changes_nothing() {
 /// The state machine validates parameters that would permanently break a queue, instead of trusting
 /// the proposer.
 #[test]
-fn refuses_queues_that_make_no_sense() {
+fn invalid_queue_definitions_are_rejected() {
     let (store, mut meta) = bootstrapped();
     let mut rejection = |name: &str, change: fn(&mut squorum_meta::command::CreateQueue)| {
         let Command::CreateQueue(mut create) = create_command(name, AttributeChanges::default(), 1)
@@ -269,7 +271,7 @@ fn refuses_queues_that_make_no_sense() {
 /// Existing logs contain commands without a call ID. For these commands, only a retry of the most
 /// recent call is detected, and a retry of an older call is applied again.
 #[test]
-fn only_the_last_change_of_attributes_is_remembered() {
+fn without_call_ids_only_the_last_change_is_deduplicated() {
     let (store, mut meta) = bootstrapped();
     one(
         &store,
@@ -300,7 +302,7 @@ fn only_the_last_change_of_attributes_is_remembered() {
 
 /// Each entry does a bounded amount of cleanup, even if many names expire at the same time.
 #[test]
-fn deleted_names_are_swept_by_budget() {
+fn deleted_names_are_swept_in_batches() {
     let (store, mut meta) = bootstrapped();
     const QUEUES: u64 = 200;
     for number in 1..=QUEUES {

@@ -19,7 +19,7 @@ use squorum_types::{
 };
 
 use crate::model::Model;
-use crate::support::{SHARD_COUNT, create, default_key, found, key, request};
+use crate::support::{SHARD_COUNT, bootstrap, create, default_key, key, request};
 
 /// Labels for policy statements.
 const LABELS: [&str; 3] = ["l1", "l2", "l3"];
@@ -63,7 +63,7 @@ impl Generator {
     fn new_command(&mut self, model: &Model) -> Command {
         match self.random.below(100) {
             0..3 => Command::Tick,
-            3..6 => self.found(),
+            3..6 => self.bootstrap(),
             6..8 => {
                 let level = 1 + self.random.below(6) as u32;
                 // Level 6 is never required as the minimum, because the model does not implement
@@ -72,7 +72,7 @@ impl Generator {
                 Command::RaiseFeatureLevel(FeatureLevel { level, minimum })
             }
             8..11 => Command::ChangeClusterSettings(ClusterSettings {
-                deleted_names_free_at_once: self.random.once_in(2),
+                allows_immediate_name_reuse: self.random.once_in(2),
             }),
             11..40 => {
                 let key = self.key();
@@ -174,18 +174,18 @@ impl Generator {
         request(self.requests)
     }
 
-    fn found(&mut self) -> Command {
-        let mut found = found();
+    fn bootstrap(&mut self) -> Command {
+        let mut bootstrap = bootstrap();
         if self.random.once_in(3) {
-            found.members.clear();
+            bootstrap.members.clear();
         }
         if self.random.once_in(4) {
-            found.cluster_id = ClusterId([8; 16]);
+            bootstrap.cluster_id = ClusterId([8; 16]);
         }
         if self.random.once_in(2) {
-            found.shard_count = 1 + self.random.below(u64::from(SHARD_COUNT)) as u16;
+            bootstrap.shard_count = 1 + self.random.below(u64::from(SHARD_COUNT)) as u16;
         }
-        Command::Bootstrap(found)
+        Command::Bootstrap(bootstrap)
     }
 
     pub(crate) fn key(&mut self) -> squorum_meta::QueueKey {
@@ -245,16 +245,16 @@ impl Generator {
                 queue,
                 keys: self.tags().into_keys().collect(),
             })),
-            _ => self.identities(model),
+            _ => self.records(model),
         }
     }
 
     /// Returns a change to up to three records, usually with the correct expected revisions.
-    fn identities(&mut self, model: &Model) -> Command {
+    fn records(&mut self, model: &Model) -> Command {
         let mut change = ChangeIdentities::default();
         for name in ["a", "b", "c"] {
             let key = Bytes::from(name);
-            let known = model.identities.get(&key).copied().unwrap_or(0);
+            let known = model.records.get(&key).copied().unwrap_or(0);
             let revision = known + u64::from(self.random.once_in(8));
             match self.random.below(4) {
                 0 => change.expected.push((key, revision)),

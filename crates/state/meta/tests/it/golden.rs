@@ -24,7 +24,7 @@ use squorum_types::{
     RedrivePermission, RedrivePolicy, ShardId,
 };
 
-use crate::support::{apply, create, create_command, default_key, entry, found, request};
+use crate::support::{apply, bootstrap, create, create_command, default_key, entry, request};
 
 fn all_changes() -> AttributeChanges {
     AttributeChanges {
@@ -111,14 +111,14 @@ fn commands() -> Vec<Command> {
         Command::Bootstrap(Bootstrap {
             members: Vec::new(),
             identities: None,
-            ..found()
+            ..bootstrap()
         }),
         Command::RaiseFeatureLevel(FeatureLevel {
             level: 2,
             minimum: 1,
         }),
         Command::ChangeClusterSettings(ClusterSettings {
-            deleted_names_free_at_once: true,
+            allows_immediate_name_reuse: true,
         }),
         create_command("orders", AttributeChanges::default(), 1),
         create_command("orders.fifo", without_redrive(all_changes()), 2),
@@ -162,7 +162,7 @@ fn commands() -> Vec<Command> {
             moved: 3,
             end: Some(MoveStatus::Failed(MoveFailure::NoSuchQueue)),
         }),
-        Command::Bootstrap(found()),
+        Command::Bootstrap(bootstrap()),
         admit(14, Some(13)),
         admit(15, None),
         advance(14, MemberState::Admitted),
@@ -219,7 +219,7 @@ fn later_commands() -> Vec<Command> {
         ..permission.clone()
     };
     vec![
-        Command::Bootstrap(found()),
+        Command::Bootstrap(bootstrap()),
         Command::CreateQueue(Box::new(with_tags)),
         Command::SetAttributes(Box::new(SetAttributes {
             queue,
@@ -251,7 +251,7 @@ fn later_commands() -> Vec<Command> {
 }
 
 /// Returns commands with call IDs that cover the stored outcomes.
-fn commands_of_calls() -> Vec<proto::Command> {
+fn commands_with_call_ids() -> Vec<proto::Command> {
     let commands = [commands(), later_commands().split_off(4)].concat();
     let calls = (900..).map(request);
     let commands = commands.iter().zip(calls);
@@ -261,10 +261,10 @@ fn commands_of_calls() -> Vec<proto::Command> {
 }
 
 /// Returns commands with client attempt numbers, which require feature level 2.
-fn commands_of_attempts() -> Vec<proto::Command> {
-    let found = Command::Bootstrap(Bootstrap {
+fn commands_with_attempts() -> Vec<proto::Command> {
+    let bootstrap = Command::Bootstrap(Bootstrap {
         feature_level: FeatureLevel::at(2),
-        ..found()
+        ..bootstrap()
     });
     let create = create_command("orders", AttributeChanges::default(), 1);
     let delete = Command::DeleteQueue(DeleteQueue { queue: QueueId(1) });
@@ -279,11 +279,11 @@ fn commands_of_attempts() -> Vec<proto::Command> {
         let call = [id; 16];
         command.of_attempt(request(900 + u64::from(id)), Attempt { call, number })
     });
-    [vec![(&found).into()], attempts.into()].concat()
+    [vec![(&bootstrap).into()], attempts.into()].concat()
 }
 
 /// Returns commands that use the fields added in feature level 6.
-fn commands_of_level_6() -> Vec<Command> {
+fn level_6_commands() -> Vec<Command> {
     let policy = |id: &str| AttributeChanges {
         policy: Some(Some("{}".to_owned())),
         policy_principals: vec![PolicyPrincipal {
@@ -303,7 +303,7 @@ fn commands_of_level_6() -> Vec<Command> {
     vec![
         Command::Bootstrap(Bootstrap {
             feature_level: FeatureLevel::at(6),
-            ..found()
+            ..bootstrap()
         }),
         create_command("dead", AttributeChanges::default(), 1),
         create_command("orders", redrive, 2),
@@ -351,7 +351,7 @@ fn formats(commands: Vec<proto::Command>) -> String {
 }
 
 #[test]
-fn the_formats_are_what_they_were() {
+fn encodings_match_the_golden_files() {
     let without_calls = |commands: Vec<Command>| commands.iter().map(Into::into).collect();
     for (commands, golden) in [
         (without_calls(commands()), include_str!("golden.txt")),
@@ -359,10 +359,13 @@ fn the_formats_are_what_they_were() {
             without_calls(later_commands()),
             include_str!("golden_later.txt"),
         ),
-        (commands_of_calls(), include_str!("golden_calls.txt")),
-        (commands_of_attempts(), include_str!("golden_attempts.txt")),
+        (commands_with_call_ids(), include_str!("golden_calls.txt")),
         (
-            without_calls(commands_of_level_6()),
+            commands_with_attempts(),
+            include_str!("golden_attempts.txt"),
+        ),
+        (
+            without_calls(level_6_commands()),
             include_str!("golden_level_6.txt"),
         ),
     ] {

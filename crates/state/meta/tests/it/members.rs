@@ -5,7 +5,7 @@ use squorum_meta::command::{AdmitNode, AdmitRejection, RemoveRejection};
 use squorum_meta::{ACTIVE_MAX, ClusterMembership, Member, MemberState};
 use squorum_types::NodeId;
 
-use crate::model::Seen;
+use crate::model::ModelOutcome;
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct ModelMembers {
@@ -45,27 +45,29 @@ impl ModelMembers {
         self.nodes.iter_mut().find(|known| known.node == node)
     }
 
-    pub(crate) fn admit(&mut self, admit: &AdmitNode) -> Seen {
+    pub(crate) fn admit(&mut self, admit: &AdmitNode) -> ModelOutcome {
         let AdmitNode { node, replaces, .. } = *admit;
         if let Some(known) = self.find(node) {
             return match known.state {
-                None => Seen::NotAdmitted(AdmitRejection::WasRemoved(node)),
-                Some(MemberState::Leaving) => Seen::NotAdmitted(AdmitRejection::IsLeaving(node)),
-                Some(_) => Seen::Admitted,
+                None => ModelOutcome::NotAdmitted(AdmitRejection::WasRemoved(node)),
+                Some(MemberState::Leaving) => {
+                    ModelOutcome::NotAdmitted(AdmitRejection::IsLeaving(node))
+                }
+                Some(_) => ModelOutcome::Admitted,
             };
         }
         let mut place = replaces;
         if let Some(old) = replaces {
             let mut others = self.nodes.iter();
             if let Some(other) = others.find(|known| known.replaces == Some(old)) {
-                return Seen::NotAdmitted(AdmitRejection::BeingReplaced(other.node));
+                return ModelOutcome::NotAdmitted(AdmitRejection::BeingReplaced(other.node));
             }
             match self.find(old) {
                 None | Some(ModelNode { state: None, .. }) => {
-                    return Seen::NotAdmitted(AdmitRejection::NoSuchMember(old));
+                    return ModelOutcome::NotAdmitted(AdmitRejection::NoSuchMember(old));
                 }
                 Some(known) if known.state == Some(MemberState::Leaving) => {
-                    return Seen::NotAdmitted(AdmitRejection::IsLeaving(old));
+                    return ModelOutcome::NotAdmitted(AdmitRejection::IsLeaving(old));
                 }
                 Some(known) if known.state != Some(MemberState::Active) => {
                     place = known.replaces;
@@ -75,12 +77,12 @@ impl ModelMembers {
                 Some(_) => {}
             }
         } else {
-            let takes_a_place = |known: &&ModelNode| {
+            let counts_toward_limit = |known: &&ModelNode| {
                 known.replaces.is_none()
                     && !matches!(known.state, None | Some(MemberState::Leaving))
             };
-            if self.nodes.iter().filter(takes_a_place).count() >= ACTIVE_MAX {
-                return Seen::NotAdmitted(AdmitRejection::TooMany);
+            if self.nodes.iter().filter(counts_toward_limit).count() >= ACTIVE_MAX {
+                return ModelOutcome::NotAdmitted(AdmitRejection::TooMany);
             }
         }
         self.nodes.push(ModelNode {
@@ -89,17 +91,19 @@ impl ModelMembers {
             state: Some(MemberState::Admitted),
             replaces: place,
         });
-        Seen::Admitted
+        ModelOutcome::Admitted
     }
 
-    pub(crate) fn remove(&mut self, node: NodeId) -> Seen {
+    pub(crate) fn remove(&mut self, node: NodeId) -> ModelOutcome {
         let active = self.nodes.iter();
         let active = active.filter(|known| known.state == Some(MemberState::Active));
         let others_stay = active.filter(|known| known.node != node).count() > 0;
         match self.find(node).map(|known| known.state) {
-            None => Seen::NotRemoved(RemoveRejection::NoSuchMember(node)),
-            Some(None | Some(MemberState::Leaving)) => Seen::Removing,
-            Some(Some(_)) if !others_stay => Seen::NotRemoved(RemoveRejection::LastMember(node)),
+            None => ModelOutcome::NotRemoved(RemoveRejection::NoSuchMember(node)),
+            Some(None | Some(MemberState::Leaving)) => ModelOutcome::Removing,
+            Some(Some(_)) if !others_stay => {
+                ModelOutcome::NotRemoved(RemoveRejection::LastMember(node))
+            }
             Some(Some(_)) => {
                 for known in &mut self.nodes {
                     if known.node == node {
@@ -109,14 +113,14 @@ impl ModelMembers {
                         known.replaces = None;
                     }
                 }
-                Seen::Removing
+                ModelOutcome::Removing
             }
         }
     }
 
-    pub(crate) fn advance(&mut self, node: NodeId, from: MemberState) -> Seen {
+    pub(crate) fn advance(&mut self, node: NodeId, from: MemberState) -> ModelOutcome {
         let Some(known) = self.find(node).filter(|known| known.state == Some(from)) else {
-            return Seen::Done;
+            return ModelOutcome::Done;
         };
         let (next, gone) = match from {
             MemberState::Admitted => (Some(MemberState::Joining), None),
@@ -136,7 +140,7 @@ impl ModelMembers {
             }
             self.gone.push(gone);
         }
-        Seen::Done
+        ModelOutcome::Done
     }
 
     /// Returns the expected membership. The model does not track versions, so the caller supplies

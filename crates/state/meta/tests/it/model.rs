@@ -27,15 +27,15 @@ use squorum_types::{
 
 /// The externally visible part of an outcome.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Seen {
+pub(crate) enum ModelOutcome {
     Done,
     Rejected(MetaRejection),
     Bootstrapped(ClusterId, u16, ClusterSettings, FeatureLevel),
     OtherCluster(ClusterId),
     Raised(FeatureLevel),
     NotRaised(FeatureLevel),
-    Created(SeenQueue),
-    Exists(SeenQueue),
+    Created(VisibleQueue),
+    Exists(VisibleQueue),
     NameExists(&'static str),
     TagsDiffer,
     Conflict(AttributeConflict),
@@ -66,23 +66,23 @@ pub(crate) enum Seen {
     Tagged,
     TooManyTags,
     IdentitiesChanged(u64),
-    IdentitiesStale,
-    IdentitiesNotYet,
+    RecordsStale,
+    RecordsNotEnabled,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct SeenQueue {
+pub(crate) struct VisibleQueue {
     pub(crate) info: QueueInfo,
     pub(crate) dropping: bool,
     pub(crate) purge_id: u64,
 }
 
-impl From<&QueueRecord> for SeenQueue {
+impl From<&QueueRecord> for VisibleQueue {
     fn from(record: &QueueRecord) -> Self {
         let mut info = record.info.clone();
         // Compare policies by content. Their exact formatting is tested separately.
         info.attributes = policies::normalized(info.attributes);
-        SeenQueue {
+        VisibleQueue {
             info,
             dropping: record.dropping,
             purge_id: record.purge_id,
@@ -90,105 +90,119 @@ impl From<&QueueRecord> for SeenQueue {
     }
 }
 
-impl Seen {
+impl ModelOutcome {
     fn is_effect(&self) -> bool {
         matches!(
             self,
-            Seen::Done
-                | Seen::Raised(_)
-                | Seen::Created(_)
-                | Seen::Set
-                | Seen::Dropping
-                | Seen::Purging(_)
-                | Seen::MoveStarted(_)
-                | Seen::MoveCancelling(_)
-                | Seen::Admitted
-                | Seen::Removing
-                | Seen::PermissionChanged
-                | Seen::Tagged
-                | Seen::IdentitiesChanged(_)
+            ModelOutcome::Done
+                | ModelOutcome::Raised(_)
+                | ModelOutcome::Created(_)
+                | ModelOutcome::Set
+                | ModelOutcome::Dropping
+                | ModelOutcome::Purging(_)
+                | ModelOutcome::MoveStarted(_)
+                | ModelOutcome::MoveCancelling(_)
+                | ModelOutcome::Admitted
+                | ModelOutcome::Removing
+                | ModelOutcome::PermissionChanged
+                | ModelOutcome::Tagged
+                | ModelOutcome::IdentitiesChanged(_)
         )
     }
 }
 
-impl From<&Outcome> for Seen {
+impl From<&Outcome> for ModelOutcome {
     #[allow(clippy::too_many_lines, reason = "the match has one arm per outcome")]
     fn from(outcome: &Outcome) -> Self {
         match outcome {
-            Outcome::Done => Seen::Done,
-            Outcome::Rejected(rejection) => Seen::Rejected(*rejection),
-            Outcome::Bootstrap(BootstrapOutcome::Bootstrapped(cluster)) => Seen::Bootstrapped(
-                cluster.id,
-                cluster.shard_count,
-                cluster.settings,
-                cluster.feature_level,
-            ),
-            Outcome::Bootstrap(BootstrapOutcome::OtherCluster(id)) => Seen::OtherCluster(*id),
+            Outcome::Done => ModelOutcome::Done,
+            Outcome::Rejected(rejection) => ModelOutcome::Rejected(*rejection),
+            Outcome::Bootstrap(BootstrapOutcome::Bootstrapped(cluster)) => {
+                ModelOutcome::Bootstrapped(
+                    cluster.id,
+                    cluster.shard_count,
+                    cluster.settings,
+                    cluster.feature_level,
+                )
+            }
+            Outcome::Bootstrap(BootstrapOutcome::OtherCluster(id)) => {
+                ModelOutcome::OtherCluster(*id)
+            }
             Outcome::RaiseFeatureLevel(raise) => match raise {
-                RaiseFeatureLevelOutcome::Raised(level) => Seen::Raised(*level),
-                RaiseFeatureLevelOutcome::Unchanged(level) => Seen::NotRaised(*level),
+                RaiseFeatureLevelOutcome::Raised(level) => ModelOutcome::Raised(*level),
+                RaiseFeatureLevelOutcome::Unchanged(level) => ModelOutcome::NotRaised(*level),
             },
             Outcome::CreateQueue(create) => match create {
-                CreateQueueOutcome::Created(record) => Seen::Created(record.as_ref().into()),
-                CreateQueueOutcome::Exists(record) => Seen::Exists(record.as_ref().into()),
-                CreateQueueOutcome::NameExists { attribute } => Seen::NameExists(attribute),
-                CreateQueueOutcome::TagsDiffer => Seen::TagsDiffer,
-                CreateQueueOutcome::RedriveRejected(rejection) => Seen::RedriveRejected(*rejection),
-                CreateQueueOutcome::DeletedRecently => Seen::DeletedRecently,
+                CreateQueueOutcome::Created(record) => {
+                    ModelOutcome::Created(record.as_ref().into())
+                }
+                CreateQueueOutcome::Exists(record) => ModelOutcome::Exists(record.as_ref().into()),
+                CreateQueueOutcome::NameExists { attribute } => ModelOutcome::NameExists(attribute),
+                CreateQueueOutcome::TagsDiffer => ModelOutcome::TagsDiffer,
+                CreateQueueOutcome::RedriveRejected(rejection) => {
+                    ModelOutcome::RedriveRejected(*rejection)
+                }
+                CreateQueueOutcome::DeletedRecently => ModelOutcome::DeletedRecently,
             },
             Outcome::SetAttributes(set) => match set {
-                SetAttributesOutcome::Set => Seen::Set,
-                SetAttributesOutcome::Conflict(conflict) => Seen::Conflict(*conflict),
+                SetAttributesOutcome::Set => ModelOutcome::Set,
+                SetAttributesOutcome::Conflict(conflict) => ModelOutcome::Conflict(*conflict),
                 SetAttributesOutcome::RedriveRejected(rejection) => {
-                    Seen::RedriveRejected(*rejection)
+                    ModelOutcome::RedriveRejected(*rejection)
                 }
-                SetAttributesOutcome::NoSuchQueue => Seen::NoSuchQueue,
+                SetAttributesOutcome::NoSuchQueue => ModelOutcome::NoSuchQueue,
             },
             Outcome::DeleteQueue(delete) => match delete {
-                DeleteQueueOutcome::Dropping(_) => Seen::Dropping,
-                DeleteQueueOutcome::Dropped => Seen::Dropped,
-                DeleteQueueOutcome::NoSuchQueue => Seen::NoSuchQueue,
+                DeleteQueueOutcome::Dropping(_) => ModelOutcome::Dropping,
+                DeleteQueueOutcome::Dropped => ModelOutcome::Dropped,
+                DeleteQueueOutcome::NoSuchQueue => ModelOutcome::NoSuchQueue,
             },
             Outcome::Purge(purge) => match purge {
-                PurgeOutcome::Purging { purge_id } => Seen::Purging(*purge_id),
-                PurgeOutcome::InProgress => Seen::PurgeInProgress,
-                PurgeOutcome::NoSuchQueue => Seen::NoSuchQueue,
+                PurgeOutcome::Purging { purge_id } => ModelOutcome::Purging(*purge_id),
+                PurgeOutcome::InProgress => ModelOutcome::PurgeInProgress,
+                PurgeOutcome::NoSuchQueue => ModelOutcome::NoSuchQueue,
             },
             Outcome::WorkDone(done) => match done {
-                WorkDoneOutcome::Ended => Seen::WorkEnded,
-                WorkDoneOutcome::Pending(shards) => Seen::WorkPending(shards.clone()),
-                WorkDoneOutcome::Stale => Seen::WorkStale,
+                WorkDoneOutcome::Ended => ModelOutcome::WorkEnded,
+                WorkDoneOutcome::Pending(shards) => ModelOutcome::WorkPending(shards.clone()),
+                WorkDoneOutcome::Stale => ModelOutcome::WorkStale,
             },
             Outcome::StartMove(start) => match start {
-                StartMoveOutcome::Started(task) => Seen::MoveStarted((**task).clone()),
-                StartMoveOutcome::AlreadyRunning => Seen::MoveRunning,
-                StartMoveOutcome::NotADeadLetterQueue => Seen::NotADeadLetterQueue,
-                StartMoveOutcome::NoSuchDestination => Seen::NoSuchDestination,
-                StartMoveOutcome::NoSuchQueue => Seen::NoSuchQueue,
+                StartMoveOutcome::Started(task) => ModelOutcome::MoveStarted((**task).clone()),
+                StartMoveOutcome::AlreadyRunning => ModelOutcome::MoveRunning,
+                StartMoveOutcome::NotADeadLetterQueue => ModelOutcome::NotADeadLetterQueue,
+                StartMoveOutcome::NoSuchDestination => ModelOutcome::NoSuchDestination,
+                StartMoveOutcome::NoSuchQueue => ModelOutcome::NoSuchQueue,
             },
             Outcome::CancelMove(cancel) => match cancel {
-                CancelMoveOutcome::Cancelling(task) => Seen::MoveCancelling((**task).clone()),
-                CancelMoveOutcome::NotRunning => Seen::MoveNotRunning,
-                CancelMoveOutcome::NoSuchTask => Seen::NoSuchTask,
+                CancelMoveOutcome::Cancelling(task) => {
+                    ModelOutcome::MoveCancelling((**task).clone())
+                }
+                CancelMoveOutcome::NotRunning => ModelOutcome::MoveNotRunning,
+                CancelMoveOutcome::NoSuchTask => ModelOutcome::NoSuchTask,
             },
-            Outcome::AdmitNode(Ok(())) => Seen::Admitted,
-            Outcome::AdmitNode(Err(rejection)) => Seen::NotAdmitted(*rejection),
-            Outcome::RemoveNode(Ok(())) => Seen::Removing,
-            Outcome::RemoveNode(Err(rejection)) => Seen::NotRemoved(*rejection),
+            Outcome::AdmitNode(Ok(())) => ModelOutcome::Admitted,
+            Outcome::AdmitNode(Err(rejection)) => ModelOutcome::NotAdmitted(*rejection),
+            Outcome::RemoveNode(Ok(())) => ModelOutcome::Removing,
+            Outcome::RemoveNode(Err(rejection)) => ModelOutcome::NotRemoved(*rejection),
             Outcome::Permission(permission) => match permission {
-                PermissionOutcome::Changed => Seen::PermissionChanged,
-                PermissionOutcome::Rejected(rejection) => Seen::PermissionRejected(*rejection),
-                PermissionOutcome::NoSuchQueue => Seen::NoSuchQueue,
+                PermissionOutcome::Changed => ModelOutcome::PermissionChanged,
+                PermissionOutcome::Rejected(rejection) => {
+                    ModelOutcome::PermissionRejected(*rejection)
+                }
+                PermissionOutcome::NoSuchQueue => ModelOutcome::NoSuchQueue,
             },
             Outcome::Tags(tags) => match tags {
-                TagsOutcome::Changed => Seen::Tagged,
-                TagsOutcome::TooMany => Seen::TooManyTags,
-                TagsOutcome::NoSuchQueue => Seen::NoSuchQueue,
+                TagsOutcome::Changed => ModelOutcome::Tagged,
+                TagsOutcome::TooMany => ModelOutcome::TooManyTags,
+                TagsOutcome::NoSuchQueue => ModelOutcome::NoSuchQueue,
             },
-            Outcome::Identities(identities) => match identities {
-                IdentitiesOutcome::Changed { revision } => Seen::IdentitiesChanged(*revision),
-                IdentitiesOutcome::Stale => Seen::IdentitiesStale,
-                IdentitiesOutcome::NotYet => Seen::IdentitiesNotYet,
+            Outcome::Identities(records) => match records {
+                IdentitiesOutcome::Changed { revision } => {
+                    ModelOutcome::IdentitiesChanged(*revision)
+                }
+                IdentitiesOutcome::Stale => ModelOutcome::RecordsStale,
+                IdentitiesOutcome::NotYet => ModelOutcome::RecordsNotEnabled,
             },
         }
     }
@@ -197,7 +211,7 @@ impl From<&Outcome> for Seen {
 #[derive(Clone, Debug)]
 pub(crate) struct ModelQueue {
     pub(crate) key: QueueKey,
-    pub(crate) seen: SeenQueue,
+    pub(crate) seen: VisibleQueue,
     created_by: RequestId,
     set_by: Option<RequestId>,
     purged: Option<(RequestId, u64)>,
@@ -229,8 +243,8 @@ pub(crate) struct Model {
     pub(crate) ended: Vec<(QueueId, WorkKind, u64)>,
     pub(crate) new_work: bool,
     /// The revision of each record, by key.
-    pub(crate) identities: BTreeMap<Bytes, u64>,
-    pub(crate) identity_revision: u64,
+    pub(crate) records: BTreeMap<Bytes, u64>,
+    pub(crate) record_revision: u64,
     calls: VecDeque<ModelCall>,
 }
 
@@ -239,21 +253,21 @@ pub(crate) struct Model {
 struct ModelCall {
     id: RequestId,
     at: u64,
-    seen: Seen,
+    seen: ModelOutcome,
 }
 
 impl Model {
     /// Applies a command that has a call ID, and deduplicates it if the call has already taken
     /// effect.
-    pub(crate) fn apply_call(&mut self, command: &Command, id: RequestId) -> Seen {
+    pub(crate) fn apply_call(&mut self, command: &Command, id: RequestId) -> ModelOutcome {
         if matches!(command, Command::Tick | Command::Bootstrap(_)) || self.cluster.is_none() {
             return self.apply(command);
         }
         if let Some(known) = self.calls.iter().find(|known| known.id == id) {
             return match (&known.seen, command) {
-                (Seen::Created(made), Command::CreateQueue(create)) => {
+                (ModelOutcome::Created(made), Command::CreateQueue(create)) => {
                     let queue = &self.queues[made.info.id.0 as usize - 1];
-                    Seen::Created(match queue.dropped {
+                    ModelOutcome::Created(match queue.dropped {
                         true => new_queue(create, made.info.id, known.at),
                         false => queue.seen.clone(),
                     })
@@ -292,11 +306,13 @@ impl Model {
         self.new_work = false;
     }
 
-    pub(crate) fn apply(&mut self, command: &Command) -> Seen {
+    pub(crate) fn apply(&mut self, command: &Command) -> ModelOutcome {
         match command {
-            Command::Tick => return Seen::Done,
-            Command::Bootstrap(found) => return self.found(found),
-            _ if self.cluster.is_none() => return Seen::Rejected(MetaRejection::NotBootstrapped),
+            Command::Tick => return ModelOutcome::Done,
+            Command::Bootstrap(bootstrap) => return self.bootstrap(bootstrap),
+            _ if self.cluster.is_none() => {
+                return ModelOutcome::Rejected(MetaRejection::NotBootstrapped);
+            }
             _ => {}
         }
         let cluster = self.cluster.as_mut().unwrap();
@@ -307,7 +323,7 @@ impl Model {
                 cluster.level.level = before.level.max(level.level);
                 cluster.level.minimum = before.minimum.max(level.minimum);
                 if cluster.level == before {
-                    Seen::NotRaised(before)
+                    ModelOutcome::NotRaised(before)
                 } else {
                     let raised = cluster.level;
                     if raised.has(Feature::RedriveAllowPolicy)
@@ -315,12 +331,12 @@ impl Model {
                     {
                         self.reconfigure_sources(&self.denied_sources());
                     }
-                    Seen::Raised(raised)
+                    ModelOutcome::Raised(raised)
                 }
             }
             Command::ChangeClusterSettings(settings) => {
                 cluster.settings = *settings;
-                Seen::Done
+                ModelOutcome::Done
             }
             Command::CreateQueue(create) => self.create(create),
             Command::SetAttributes(set) => self.set(set),
@@ -331,7 +347,7 @@ impl Model {
             Command::CancelMove(cancel) => self.cancel_move(cancel),
             Command::ReportMove(report) => self.report_move(report),
             Command::AdmitNode(admit) if admit.feature_level < cluster.level.minimum => {
-                Seen::NotAdmitted(AdmitRejection::IsOlder {
+                ModelOutcome::NotAdmitted(AdmitRejection::IsOlder {
                     node: admit.node,
                     needed: cluster.level.minimum,
                 })
@@ -348,45 +364,46 @@ impl Model {
             Command::UntagQueue(untag) => self.change_tags(untag.queue, |tags| {
                 tags.retain(|key, _| !untag.keys.contains(key));
             }),
-            Command::ChangeIdentities(_) if cluster.level.minimum < 3 => Seen::IdentitiesNotYet,
+            Command::ChangeIdentities(_) if cluster.level.minimum < 3 => {
+                ModelOutcome::RecordsNotEnabled
+            }
             Command::ChangeIdentities(change) => self.change_identities(change),
         }
     }
 
-    fn change_identities(&mut self, change: &ChangeIdentities) -> Seen {
-        let revision = |key| self.identities.get(key).copied().unwrap_or(0);
+    fn change_identities(&mut self, change: &ChangeIdentities) -> ModelOutcome {
+        let revision = |key| self.records.get(key).copied().unwrap_or(0);
         let mut expected = change.expected.iter();
         if expected.any(|(key, expected)| revision(key) != *expected) {
-            return Seen::IdentitiesStale;
+            return ModelOutcome::RecordsStale;
         }
-        self.identity_revision += 1;
-        let revision = self.identity_revision;
+        self.record_revision += 1;
+        let revision = self.record_revision;
         let puts = change.puts.iter().map(|(key, _)| (key.clone(), revision));
-        self.identities.extend(puts);
-        self.identities
-            .retain(|key, _| !change.deletes.contains(key));
-        Seen::IdentitiesChanged(revision)
+        self.records.extend(puts);
+        self.records.retain(|key, _| !change.deletes.contains(key));
+        ModelOutcome::IdentitiesChanged(revision)
     }
 
-    fn found(&mut self, found: &Bootstrap) -> Seen {
+    fn bootstrap(&mut self, bootstrap: &Bootstrap) -> ModelOutcome {
         let cluster = self.cluster.get_or_insert(ModelCluster {
-            id: found.cluster_id,
-            shard_count: found.shard_count,
-            settings: found.settings,
-            level: found.feature_level,
+            id: bootstrap.cluster_id,
+            shard_count: bootstrap.shard_count,
+            settings: bootstrap.settings,
+            level: bootstrap.feature_level,
         });
-        if cluster.id == found.cluster_id {
+        if cluster.id == bootstrap.cluster_id {
             if self.members.is_empty() {
-                self.members = ModelMembers::initial_members(&found.members);
+                self.members = ModelMembers::initial_members(&bootstrap.members);
             }
-            Seen::Bootstrapped(
+            ModelOutcome::Bootstrapped(
                 cluster.id,
                 cluster.shard_count,
                 cluster.settings,
                 cluster.level,
             )
         } else {
-            Seen::OtherCluster(cluster.id)
+            ModelOutcome::OtherCluster(cluster.id)
         }
     }
 
@@ -400,25 +417,25 @@ impl Model {
         queue
     }
 
-    fn create(&mut self, create: &CreateQueue) -> Seen {
+    fn create(&mut self, create: &CreateQueue) -> ModelOutcome {
         let fifo = create.key.name.is_fifo();
         if let Some(attribute) = fifo_only(&create.given).filter(|_| !fifo) {
-            return Seen::Rejected(MetaRejection::FifoOnly { attribute });
+            return ModelOutcome::Rejected(MetaRejection::FifoOnly { attribute });
         }
         if let Some(queue) = self.live(&create.key) {
             if queue.created_by == create.request_id {
-                return Seen::Created(queue.seen.clone());
+                return ModelOutcome::Created(queue.seen.clone());
             }
             return match difference(&create.given, &queue.seen.info.attributes) {
-                Some(attribute) => Seen::NameExists(attribute),
+                Some(attribute) => ModelOutcome::NameExists(attribute),
                 None if create
                     .tags
                     .iter()
                     .any(|tag| !queue.tags.iter().any(|it| it == tag)) =>
                 {
-                    Seen::TagsDiffer
+                    ModelOutcome::TagsDiffer
                 }
-                None => Seen::Exists(queue.seen.clone()),
+                None => ModelOutcome::Exists(queue.seen.clone()),
             };
         }
         let mut deletions = self.deletions.iter().rev().map(|&at| &self.queues[at]);
@@ -427,15 +444,15 @@ impl Model {
         {
             if queue.created_by == create.request_id {
                 // Return the queue's state at the time of its deletion.
-                return Seen::Created(queue.seen.clone());
+                return ModelOutcome::Created(queue.seen.clone());
             }
             let settings = self.cluster.as_ref().unwrap().settings;
-            if !settings.deleted_names_free_at_once && !create.allows_recent_deletion {
-                return Seen::DeletedRecently;
+            if !settings.allows_immediate_name_reuse && !create.allows_recent_deletion {
+                return ModelOutcome::DeletedRecently;
             }
         }
-        if let Some(rejection) = self.redrive_refusal(&create.key, &create.attributes) {
-            return Seen::RedriveRejected(rejection);
+        if let Some(rejection) = self.redrive_rejection(&create.key, &create.attributes) {
+            return ModelOutcome::RedriveRejected(rejection);
         }
         let seen = self.insert(create);
         self.reconfigure_sources(&self.dead_letter_sources(&create.key));
@@ -455,7 +472,7 @@ impl Model {
     fn denied_sources(&self) -> Vec<QueueId> {
         let live = self.queues.iter().filter(|it| it.deleted_at.is_none());
         let denied = live.filter(|queue| {
-            let rejection = self.redrive_refusal(&queue.key, &queue.seen.info.attributes);
+            let rejection = self.redrive_rejection(&queue.key, &queue.seen.info.attributes);
             rejection == Some(RedriveError::NotAllowed)
         });
         denied.map(|queue| queue.seen.info.id).collect()
@@ -475,7 +492,7 @@ impl Model {
         sources.into_iter().map(|(_, id)| id).collect()
     }
 
-    fn redrive_refusal(
+    fn redrive_rejection(
         &self,
         key: &QueueKey,
         attributes: &QueueAttributes,
@@ -501,7 +518,7 @@ impl Model {
         denied.then_some(RedriveError::NotAllowed)
     }
 
-    fn insert(&mut self, create: &CreateQueue) -> Seen {
+    fn insert(&mut self, create: &CreateQueue) -> ModelOutcome {
         let id = QueueId(self.queues.len() as u64 + 1);
         let seen = new_queue(create, id, self.clock);
         self.queues.push(ModelQueue {
@@ -517,7 +534,7 @@ impl Model {
             tags: create.tags.clone(),
         });
         self.add_work(seen.info.id, WorkKind::Configure, 1);
-        Seen::Created(seen)
+        ModelOutcome::Created(seen)
     }
 
     fn add_work(&mut self, id: QueueId, kind: WorkKind, number: u64) {
@@ -536,7 +553,7 @@ impl Model {
         queue.deleted_at.is_none().then_some(queue)
     }
 
-    fn set(&mut self, set: &SetAttributes) -> Seen {
+    fn set(&mut self, set: &SetAttributes) -> ModelOutcome {
         let (id, request) = (set.queue, set.request_id);
         let mut changes = set.changes.clone();
         if let Some(Some(policy)) = &mut changes.policy {
@@ -548,25 +565,25 @@ impl Model {
             changes.apply_to(&mut attributes);
             (queue.key.clone(), attributes)
         });
-        let rejection = rejection.and_then(|(key, after)| self.redrive_refusal(&key, &after));
+        let rejection = rejection.and_then(|(key, after)| self.redrive_rejection(&key, &after));
         let Some(queue) = self.get(id) else {
-            return Seen::NoSuchQueue;
+            return ModelOutcome::NoSuchQueue;
         };
         if let Some(attribute) = fifo_only(changes).filter(|_| !queue.key.name.is_fifo()) {
-            return Seen::Rejected(MetaRejection::FifoOnly { attribute });
+            return ModelOutcome::Rejected(MetaRejection::FifoOnly { attribute });
         }
         if queue.set_by == Some(request) {
-            return Seen::Set;
+            return ModelOutcome::Set;
         }
         if set.rejects_conflicts
             && let Some(conflict) = conflict(changes, &queue.seen.info.attributes)
         {
-            return Seen::Conflict(conflict);
+            return ModelOutcome::Conflict(conflict);
         }
         if let Some(rejection) = rejection
             && matches!(changes.redrive_policy, Some(Some(_)))
         {
-            return Seen::RedriveRejected(rejection);
+            return ModelOutcome::RedriveRejected(rejection);
         }
         let before = queue.seen.info.attributes.clone();
         changes.apply_to(&mut queue.seen.info.attributes);
@@ -584,7 +601,7 @@ impl Model {
             });
             self.reconfigure_sources(&sources);
         }
-        Seen::Set
+        ModelOutcome::Set
     }
 
     /// Records that a request has changed the queue's attributes.
@@ -598,13 +615,13 @@ impl Model {
         self.add_work(id, WorkKind::Configure, version);
     }
 
-    fn add_permission(&mut self, add: &AddPermission) -> Seen {
+    fn add_permission(&mut self, add: &AddPermission) -> ModelOutcome {
         self.change_policy(add.queue, add.request_id, |policy, arn| {
             policies::add(policy, arn, &add.permission).map(Some)
         })
     }
 
-    fn remove_permission(&mut self, remove: &RemovePermission) -> Seen {
+    fn remove_permission(&mut self, remove: &RemovePermission) -> ModelOutcome {
         self.change_policy(remove.queue, remove.request_id, |policy, _| {
             policies::remove(policy, &remove.label)
         })
@@ -615,42 +632,42 @@ impl Model {
         id: QueueId,
         request: RequestId,
         change: impl Fn(Option<&str>, String) -> Result<Option<String>, PermissionError>,
-    ) -> Seen {
+    ) -> ModelOutcome {
         let Some(queue) = self.get(id) else {
-            return Seen::NoSuchQueue;
+            return ModelOutcome::NoSuchQueue;
         };
         if queue.set_by == Some(request) {
-            return Seen::PermissionChanged;
+            return ModelOutcome::PermissionChanged;
         }
         let info = &mut queue.seen.info;
         match change(info.attributes.policy.as_deref(), info.arn().to_string()) {
             Ok(policy) => info.attributes.policy = policy,
-            Err(rejection) => return Seen::PermissionRejected(rejection),
+            Err(rejection) => return ModelOutcome::PermissionRejected(rejection),
         }
         self.set_by(id, request);
-        Seen::PermissionChanged
+        ModelOutcome::PermissionChanged
     }
 
-    fn change_tags(&mut self, id: QueueId, change: impl Fn(&mut QueueTags)) -> Seen {
+    fn change_tags(&mut self, id: QueueId, change: impl Fn(&mut QueueTags)) -> ModelOutcome {
         let Some(queue) = self.get(id) else {
-            return Seen::NoSuchQueue;
+            return ModelOutcome::NoSuchQueue;
         };
         let mut tags = queue.tags.clone();
         change(&mut tags);
         if tags.len() > 50 {
-            return Seen::TooManyTags;
+            return ModelOutcome::TooManyTags;
         }
         queue.tags = tags;
-        Seen::Tagged
+        ModelOutcome::Tagged
     }
 
-    fn delete(&mut self, id: QueueId) -> Seen {
+    fn delete(&mut self, id: QueueId) -> ModelOutcome {
         let clock = self.clock;
         let Some(queue) = self.get(id) else {
             return match self.queues.get((id.0 as usize).wrapping_sub(1)) {
-                Some(queue) if queue.dropped => Seen::Dropped,
-                Some(_) => Seen::Dropping,
-                None => Seen::NoSuchQueue,
+                Some(queue) if queue.dropped => ModelOutcome::Dropped,
+                Some(_) => ModelOutcome::Dropping,
+                None => ModelOutcome::NoSuchQueue,
             };
         };
         queue.deleted_at = Some(clock);
@@ -662,18 +679,20 @@ impl Model {
         self.ended.extend(ended);
         self.deletions.push(id.0 as usize - 1);
         self.add_work(id, WorkKind::Drop, 0);
-        Seen::Dropping
+        ModelOutcome::Dropping
     }
 
-    fn purge(&mut self, purge: &Purge) -> Seen {
+    fn purge(&mut self, purge: &Purge) -> ModelOutcome {
         let (id, request, clock) = (purge.queue, purge.request_id, self.clock);
         let Some(queue) = self.get(id) else {
-            return Seen::NoSuchQueue;
+            return ModelOutcome::NoSuchQueue;
         };
         match queue.purged {
-            Some((last, _)) if last == request => return Seen::Purging(queue.seen.purge_id),
+            Some((last, _)) if last == request => {
+                return ModelOutcome::Purging(queue.seen.purge_id);
+            }
             Some((_, at)) if clock < at + 60_000 && !purge.allows_recent_purge => {
-                return Seen::PurgeInProgress;
+                return ModelOutcome::PurgeInProgress;
             }
             _ => {}
         }
@@ -681,12 +700,12 @@ impl Model {
         queue.seen.purge_id += 1;
         let purge_id = queue.seen.purge_id;
         self.add_work(id, WorkKind::Purge, purge_id);
-        Seen::Purging(purge_id)
+        ModelOutcome::Purging(purge_id)
     }
 
-    fn work_done(&mut self, done: &WorkDone) -> Seen {
+    fn work_done(&mut self, done: &WorkDone) -> ModelOutcome {
         let Some(queue) = self.queues.get_mut((done.queue.0 as usize).wrapping_sub(1)) else {
-            return Seen::WorkStale;
+            return ModelOutcome::WorkStale;
         };
         match queue.work.get_mut(&done.kind) {
             Some((number, pending)) if *number == done.number => {
@@ -695,40 +714,40 @@ impl Model {
                     None => pending.clear(),
                 }
                 if !pending.is_empty() {
-                    return Seen::WorkPending(pending.iter().copied().collect());
+                    return ModelOutcome::WorkPending(pending.iter().copied().collect());
                 }
             }
-            _ => return Seen::WorkStale,
+            _ => return ModelOutcome::WorkStale,
         }
         queue.work.remove(&done.kind);
         queue.dropped |= done.kind == WorkKind::Drop;
         self.ended.push((done.queue, done.kind, done.number));
-        Seen::WorkEnded
+        ModelOutcome::WorkEnded
     }
 }
 
 impl Model {
-    fn start_move(&mut self, start: &StartMove) -> Seen {
+    fn start_move(&mut self, start: &StartMove) -> ModelOutcome {
         let clock = self.clock;
         let Some(queue) = self.get(start.queue) else {
-            return Seen::NoSuchQueue;
+            return ModelOutcome::NoSuchQueue;
         };
         let (key, tasks) = (queue.key.clone(), queue.tasks.clone());
         let known = tasks.iter().take(10);
         if let Some(task) = known.clone().find(|task| task.id == start.request_id.0) {
-            return Seen::MoveStarted(task.clone());
+            return ModelOutcome::MoveStarted(task.clone());
         }
         if self.dead_letter_sources(&key).is_empty() {
-            return Seen::NotADeadLetterQueue;
+            return ModelOutcome::NotADeadLetterQueue;
         }
         if let Some(destination) = &start.destination {
             let target = self.live(&QueueKey::from(destination));
             if target.is_none_or(|target| target.key.name.is_fifo() != key.name.is_fifo()) {
-                return Seen::NoSuchDestination;
+                return ModelOutcome::NoSuchDestination;
             }
         }
         if known.into_iter().any(|task| task.status.is_active()) {
-            return Seen::MoveRunning;
+            return ModelOutcome::MoveRunning;
         }
         let task = MoveTask {
             id: start.request_id.0,
@@ -742,7 +761,7 @@ impl Model {
             started_at: Timestamp(clock),
         };
         self.get(start.queue).unwrap().tasks.insert(0, task.clone());
-        Seen::MoveStarted(task)
+        ModelOutcome::MoveStarted(task)
     }
 
     fn task(
@@ -754,34 +773,34 @@ impl Model {
         tasks.find(|task| wanted(task))
     }
 
-    fn cancel_move(&mut self, cancel: &CancelMove) -> Seen {
+    fn cancel_move(&mut self, cancel: &CancelMove) -> ModelOutcome {
         let Some(task) = self.task(cancel.queue, |task| task.id == cancel.task_id) else {
-            return Seen::NoSuchTask;
+            return ModelOutcome::NoSuchTask;
         };
         if !task.status.is_active() {
-            return Seen::MoveNotRunning;
+            return ModelOutcome::MoveNotRunning;
         }
         task.status = MoveStatus::Cancelling;
-        Seen::MoveCancelling(task.clone())
+        ModelOutcome::MoveCancelling(task.clone())
     }
 
-    fn report_move(&mut self, report: &ReportMove) -> Seen {
+    fn report_move(&mut self, report: &ReportMove) -> ModelOutcome {
         if let Some(task) = self.task(report.queue, |task| task.number == report.number)
             && task.status.is_active()
         {
             task.moved = task.moved.max(report.moved);
             task.status = report.end.unwrap_or(task.status);
         }
-        Seen::Done
+        ModelOutcome::Done
     }
 }
 
-fn new_queue(create: &CreateQueue, id: QueueId, clock: u64) -> SeenQueue {
+fn new_queue(create: &CreateQueue, id: QueueId, clock: u64) -> VisibleQueue {
     let by_group =
         create.attributes.fifo.as_ref().is_some_and(|fifo| {
             matches!(fifo.deduplication_scope, DeduplicationScope::MessageGroup)
         });
-    SeenQueue {
+    VisibleQueue {
         info: QueueInfo {
             id,
             account: create.key.account.clone(),

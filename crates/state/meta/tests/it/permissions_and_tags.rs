@@ -104,7 +104,11 @@ fn a_permission_is_added_and_removed_once() {
     assert_eq!(run.one(add("l", 3)), rejected(PermissionError::LabelExists));
     assert_eq!(run.record().info.version, 2);
     let work = read::work_of(&run.store, QUEUE, WorkKind::Configure).unwrap();
-    assert_eq!(work.map(|item| item.number), Some(2), "the shards must be reconfigured");
+    assert_eq!(
+        work.map(|item| item.number),
+        Some(2),
+        "the shards must be reconfigured"
+    );
 
     assert!(changed(&run.one(remove("l", 4))));
     assert!(changed(&run.one(remove("l", 4))), "a retry");
@@ -122,7 +126,7 @@ fn a_permission_is_added_and_removed_once() {
 }
 
 #[test]
-fn what_cannot_become_a_statement_is_refused() {
+fn invalid_permissions_are_rejected() {
     let mut run = Run::new("a");
     let mut rejection = |change: fn(&mut AddPermission)| {
         let Command::AddPermission(mut add) = add("l", 2) else {
@@ -162,7 +166,11 @@ fn a_queue_has_fifty_tags_at_most() {
             .into(),
     }));
     assert_eq!(run.one(more.clone()), outcome(TagsOutcome::TooMany));
-    assert_eq!(run.tags()["0"], "new", "a rejected command must not change any tag");
+    assert_eq!(
+        run.tags()["0"],
+        "new",
+        "a rejected command must not change any tag"
+    );
     let untag = Command::UntagQueue(Box::new(UntagQueue {
         queue: QUEUE,
         keys: vec!["49".to_owned(), "49".to_owned(), "none".to_owned()],
@@ -172,11 +180,15 @@ fn a_queue_has_fifty_tags_at_most() {
     assert_eq!(run.tags().len(), 50);
     let malformed = Outcome::Rejected(MetaRejection::Malformed("tags"));
     assert_eq!(run.one(tag(51, "")), malformed);
-    assert_eq!(run.record().info.version, 1, "changing tags must not reconfigure the shards");
+    assert_eq!(
+        run.record().info.version,
+        1,
+        "changing tags must not reconfigure the shards"
+    );
 }
 
 #[test]
-fn tags_go_with_their_queue_and_count_when_it_is_created_again() {
+fn tags_are_compared_on_creation_and_deleted_with_their_queue() {
     let mut run = Run::new("a");
     run.one(tag(2, "v"));
     let mut again = |number: u64, tags: &[(&str, &str)]| {
@@ -218,7 +230,7 @@ fn tags_go_with_their_queue_and_count_when_it_is_created_again() {
 /// Each call is valid in isolation. The second call comes from a node that has not applied the
 /// first call yet.
 #[test]
-fn values_that_cannot_stand_together_are_refused_where_they_meet() {
+fn conflicting_attributes_are_rejected_when_applied() {
     let mut run = Run::new("a.fifo");
     let key = AttributeChanges {
         kms_master_key_id: Some(Some("key".to_owned())),

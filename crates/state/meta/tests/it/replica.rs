@@ -59,7 +59,10 @@ impl Replica {
     /// Simulates a clean restart by reopening the store.
     pub(crate) fn restart(&mut self) {
         let opened = Replica::open(self.store.clone());
-        assert_eq!(opened.meta, self.meta, "the in-memory state must match the stored rows");
+        assert_eq!(
+            opened.meta, self.meta,
+            "the in-memory state must match the stored rows"
+        );
         assert_eq!(opened.applied, self.applied);
         *self = opened;
     }

@@ -13,7 +13,7 @@ use squorum_types::{
 
 pub(crate) const SHARD_COUNT: u16 = 8;
 
-pub(crate) fn found() -> Bootstrap {
+pub(crate) fn bootstrap() -> Bootstrap {
     Bootstrap {
         cluster_id: ClusterId([7; 16]),
         shard_count: SHARD_COUNT,
@@ -97,7 +97,7 @@ pub(crate) fn apply(
 pub(crate) fn bootstrapped() -> (MemoryStore, Meta) {
     let store = MemoryStore::new();
     let mut meta = Meta::open(&store).unwrap();
-    let entry = entry(1_000_000, &[Command::Bootstrap(found())]);
+    let entry = entry(1_000_000, &[Command::Bootstrap(bootstrap())]);
     apply(&store, &mut meta, &entry).unwrap();
     (store, meta)
 }

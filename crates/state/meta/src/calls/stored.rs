@@ -1,6 +1,6 @@
 //! Converts outcomes to and from their stored form.
 
-use squorum_proto::meta::call_row::Outcome as Kept;
+use squorum_proto::meta::call_row::Outcome as StoredOutcome;
 use squorum_proto::{MalformedError, meta as proto};
 use squorum_types::QueueId;
 use squorum_types::service::MoveTask;
@@ -13,31 +13,31 @@ use crate::command::{
 use crate::{FeatureLevel, Outcome};
 
 /// Encodes an outcome for storage. Returns `None` if the command had no effect.
-pub(super) fn encode(outcome: &Outcome) -> Option<Kept> {
+pub(super) fn encode(outcome: &Outcome) -> Option<StoredOutcome> {
     let unit = proto::Unit {};
     Some(match outcome {
-        Outcome::Done => Kept::Done(unit),
+        Outcome::Done => StoredOutcome::Done(unit),
         Outcome::RaiseFeatureLevel(RaiseFeatureLevelOutcome::Raised(level)) => {
-            Kept::Raised((*level).into())
+            StoredOutcome::Raised((*level).into())
         }
         Outcome::CreateQueue(CreateQueueOutcome::Created(record)) => {
-            Kept::Created(record.info.id.0)
+            StoredOutcome::Created(record.info.id.0)
         }
-        Outcome::SetAttributes(SetAttributesOutcome::Set) => Kept::AttributesSet(unit),
-        Outcome::DeleteQueue(DeleteQueueOutcome::Dropping(_)) => Kept::Dropping(unit),
-        Outcome::Purge(PurgeOutcome::Purging { purge_id }) => Kept::Purging(*purge_id),
+        Outcome::SetAttributes(SetAttributesOutcome::Set) => StoredOutcome::AttributesSet(unit),
+        Outcome::DeleteQueue(DeleteQueueOutcome::Dropping(_)) => StoredOutcome::Dropping(unit),
+        Outcome::Purge(PurgeOutcome::Purging { purge_id }) => StoredOutcome::Purging(*purge_id),
         Outcome::StartMove(StartMoveOutcome::Started(task)) => {
-            Kept::MoveStarted(task.as_ref().into())
+            StoredOutcome::MoveStarted(task.as_ref().into())
         }
         Outcome::CancelMove(CancelMoveOutcome::Cancelling(task)) => {
-            Kept::MoveCancelling(task.as_ref().into())
+            StoredOutcome::MoveCancelling(task.as_ref().into())
         }
-        Outcome::AdmitNode(Ok(())) => Kept::NodeAdmitted(unit),
-        Outcome::RemoveNode(Ok(())) => Kept::NodeRemoved(unit),
-        Outcome::Permission(PermissionOutcome::Changed) => Kept::PermissionChanged(unit),
-        Outcome::Tags(TagsOutcome::Changed) => Kept::TagsChanged(unit),
+        Outcome::AdmitNode(Ok(())) => StoredOutcome::NodeAdmitted(unit),
+        Outcome::RemoveNode(Ok(())) => StoredOutcome::NodeRemoved(unit),
+        Outcome::Permission(PermissionOutcome::Changed) => StoredOutcome::PermissionChanged(unit),
+        Outcome::Tags(TagsOutcome::Changed) => StoredOutcome::TagsChanged(unit),
         Outcome::Identities(IdentitiesOutcome::Changed { revision }) => {
-            Kept::IdentitiesChanged(*revision)
+            StoredOutcome::IdentitiesChanged(*revision)
         }
         // `Bootstrap` and `WorkDone` are idempotent, because they identify the cluster or the work
         // item that they apply to.
@@ -61,29 +61,33 @@ pub(super) fn encode(outcome: &Outcome) -> Option<Kept> {
 
 /// Decodes a stored outcome. Fails for `Created` and `Dropping`, which can only be reconstructed
 /// with the help of the command.
-pub(super) fn decode(kept: Kept) -> Result<Outcome, MalformedError> {
+pub(super) fn decode(stored: StoredOutcome) -> Result<Outcome, MalformedError> {
     let task = |task: proto::MoveTask| MoveTask::try_from(&task).map(Box::new);
-    Ok(match kept {
-        Kept::Created(_) | Kept::Dropping(_) => return Err(MalformedError("outcome")),
-        Kept::Done(_) => Outcome::Done,
-        Kept::Raised(level) => {
+    Ok(match stored {
+        StoredOutcome::Created(_) | StoredOutcome::Dropping(_) => {
+            return Err(MalformedError("outcome"));
+        }
+        StoredOutcome::Done(_) => Outcome::Done,
+        StoredOutcome::Raised(level) => {
             let level = FeatureLevel::decode(level).ok_or(MalformedError("feature level"))?;
             Outcome::RaiseFeatureLevel(RaiseFeatureLevelOutcome::Raised(level))
         }
-        Kept::AttributesSet(_) => Outcome::SetAttributes(SetAttributesOutcome::Set),
-        Kept::DroppingQueue(queue) => {
+        StoredOutcome::AttributesSet(_) => Outcome::SetAttributes(SetAttributesOutcome::Set),
+        StoredOutcome::DroppingQueue(queue) => {
             Outcome::DeleteQueue(DeleteQueueOutcome::Dropping(QueueId(queue)))
         }
-        Kept::Purging(purge_id) => Outcome::Purge(PurgeOutcome::Purging { purge_id }),
-        Kept::MoveStarted(started) => Outcome::StartMove(StartMoveOutcome::Started(task(started)?)),
-        Kept::MoveCancelling(cancelling) => {
+        StoredOutcome::Purging(purge_id) => Outcome::Purge(PurgeOutcome::Purging { purge_id }),
+        StoredOutcome::MoveStarted(started) => {
+            Outcome::StartMove(StartMoveOutcome::Started(task(started)?))
+        }
+        StoredOutcome::MoveCancelling(cancelling) => {
             Outcome::CancelMove(CancelMoveOutcome::Cancelling(task(cancelling)?))
         }
-        Kept::NodeAdmitted(_) => Outcome::AdmitNode(Ok(())),
-        Kept::NodeRemoved(_) => Outcome::RemoveNode(Ok(())),
-        Kept::PermissionChanged(_) => Outcome::Permission(PermissionOutcome::Changed),
-        Kept::TagsChanged(_) => Outcome::Tags(TagsOutcome::Changed),
-        Kept::IdentitiesChanged(revision) => {
+        StoredOutcome::NodeAdmitted(_) => Outcome::AdmitNode(Ok(())),
+        StoredOutcome::NodeRemoved(_) => Outcome::RemoveNode(Ok(())),
+        StoredOutcome::PermissionChanged(_) => Outcome::Permission(PermissionOutcome::Changed),
+        StoredOutcome::TagsChanged(_) => Outcome::Tags(TagsOutcome::Changed),
+        StoredOutcome::IdentitiesChanged(revision) => {
             Outcome::Identities(IdentitiesOutcome::Changed { revision })
         }
     })
