@@ -34,7 +34,8 @@ pub struct Member {
     pub state: MemberState,
     /// The member that will be removed when this member becomes active.
     pub replaces: Option<NodeId>,
-    /// The name that the member last reported. Empty if unknown, and below feature level 5.
+    /// The name that the member last reported. Empty if the name is unknown or the cluster is below
+    /// feature level 5.
     pub name: String,
 }
 

@@ -67,7 +67,7 @@ pub enum Outcome {
 pub enum MetaRejection {
     #[error("the cluster has not been bootstrapped")]
     NotBootstrapped,
-    #[error("the command has an invalid {0}")]
+    #[error("malformed command: invalid {0}")]
     Malformed(&'static str),
     #[error("{attribute} applies to FIFO queues only")]
     FifoOnly { attribute: &'static str },
