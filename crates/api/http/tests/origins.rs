@@ -1,4 +1,4 @@
-//! Connections through several listeners, and behind load balancers that speak the PROXY protocol.
+//! Tests for multiple listeners and for load balancers that use the PROXY protocol.
 
 #![allow(clippy::unwrap_used)]
 
@@ -14,8 +14,8 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 use tokio::time::timeout;
 
-/// Far beyond what anything here takes; only a test that fails waits for so long.
-const PATIENCE: Duration = Duration::from_secs(60);
+/// A generous timeout that expires only if a test fails.
+const TEST_TIMEOUT: Duration = Duration::from_secs(60);
 const NEVER: Duration = Duration::from_secs(86_400);
 const LIMITS: Limits = Limits {
     connections_max: 1,
@@ -35,7 +35,7 @@ const LIMITS: Limits = Limits {
 };
 const REQUEST: &[u8] = b"GET / HTTP/1.0\r\n\r\n";
 
-/// Answers where a request comes from.
+/// A handler that responds with the origin of the request.
 struct Echo;
 
 impl Handler for Echo {
@@ -52,7 +52,8 @@ impl Handler for Echo {
     }
 }
 
-/// A plain listener and one that demands PROXY headers, of one server for one connection.
+/// Starts a server that allows one connection. Returns the addresses of a plain listener and of a
+/// listener that requires PROXY headers.
 async fn serve(trusted_proxies: &[&str], limits: Limits) -> [SocketAddr; 2] {
     let listener = |name: &str| Listener {
         name: Some(name.into()),
@@ -73,20 +74,20 @@ async fn serve(trusted_proxies: &[&str], limits: Limits) -> [SocketAddr; 2] {
     addresses
 }
 
-/// The answer's body for `parts`, each sent in a packet of its own, or whatever else comes until the connection
-/// ends.
-async fn answer(address: SocketAddr, parts: impl IntoIterator<Item = &[u8]>) -> String {
+/// Sends each of `parts` in a separate packet and reads until the connection closes. Returns the
+/// body of a successful response, or otherwise everything that was received.
+async fn response_to(address: SocketAddr, parts: impl IntoIterator<Item = &[u8]>) -> String {
     let mut client = TcpStream::connect(address).await.unwrap();
     client.set_nodelay(true).unwrap();
     for part in parts {
-        // The other side may have hung up.
+        // The server may have closed the connection already.
         let _ = client.write_all(part).await;
         tokio::task::yield_now().await;
     }
     let mut bytes = Vec::new();
-    let read = timeout(PATIENCE, client.read_to_end(&mut bytes)).await;
-    // A reset ends it as well.
-    let _ = read.expect("the connection ends");
+    let read = timeout(TEST_TIMEOUT, client.read_to_end(&mut bytes)).await;
+    // A connection reset also counts as a close.
+    let _ = read.expect("the server should close the connection");
     let text = String::from_utf8(bytes).unwrap();
     match text.split_once("\r\n\r\n") {
         Some((head, body)) if head.contains(" 200 ") => body.to_owned(),
@@ -113,9 +114,9 @@ fn ends() -> (SocketAddr, SocketAddr) {
 }
 
 #[tokio::test]
-async fn a_header_says_whose_connection_it_is() {
+async fn a_proxy_header_identifies_the_client() {
     let [plain, behind] = serve(&["127.0.0.0/8"], LIMITS).await;
-    assert_eq!(answer(plain, [REQUEST]).await, "127.0.0.1 plain");
+    assert_eq!(response_to(plain, [REQUEST]).await, "127.0.0.1 plain");
     for (header, address) in [
         (version_1(), "192.0.2.1"),
         (version_2(v2::Command::Proxy), "192.0.2.1"),
@@ -123,13 +124,13 @@ async fn a_header_says_whose_connection_it_is() {
     ] {
         let all = [&header, REQUEST].concat();
         let expected = format!("{address} behind");
-        assert_eq!(answer(behind, [all.as_slice()]).await, expected);
-        assert_eq!(answer(behind, all.chunks(1)).await, expected);
+        assert_eq!(response_to(behind, [all.as_slice()]).await, expected);
+        assert_eq!(response_to(behind, all.chunks(1)).await, expected);
     }
 }
 
 #[tokio::test]
-async fn without_its_header_a_connection_is_closed() {
+async fn a_connection_without_a_required_header_is_closed() {
     let soon = Limits {
         head_timeout: Duration::from_millis(50),
         ..LIMITS
@@ -138,27 +139,27 @@ async fn without_its_header_a_connection_is_closed() {
     let begun = &version_1()[..20];
     for bytes in [REQUEST, b"PROXY TCP4\r\n", begun, b""] {
         assert_eq!(
-            answer(behind, [bytes]).await,
+            response_to(behind, [bytes]).await,
             "",
             "{}",
             bytes.escape_ascii()
         );
     }
-    // The only connection is free again, and headers mean nothing where none is demanded.
-    assert_eq!(answer(plain, [REQUEST]).await, "127.0.0.1 plain");
+    // The only connection slot is free again. A plain listener does not interpret PROXY headers.
+    assert_eq!(response_to(plain, [REQUEST]).await, "127.0.0.1 plain");
     let header = [&version_1(), REQUEST].concat();
-    let rejected = answer(plain, [header.as_slice()]).await;
+    let rejected = response_to(plain, [header.as_slice()]).await;
     assert!(rejected.starts_with("HTTP/1.1 400"), "{rejected}");
 }
 
 #[tokio::test]
-async fn headers_of_strangers_count_unless_somebody_is_trusted() {
+async fn proxy_headers_are_restricted_only_if_trusted_proxies_are_configured() {
     let header = [&version_1(), REQUEST].concat();
     let [_, behind] = serve(&[], LIMITS).await;
     assert_eq!(
-        answer(behind, [header.as_slice()]).await,
+        response_to(behind, [header.as_slice()]).await,
         "192.0.2.1 behind"
     );
     let [_, behind] = serve(&["10.0.0.0/8"], LIMITS).await;
-    assert_eq!(answer(behind, [header.as_slice()]).await, "");
+    assert_eq!(response_to(behind, [header.as_slice()]).await, "");
 }

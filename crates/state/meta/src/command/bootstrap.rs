@@ -10,28 +10,30 @@ use crate::{
     MetaError, cluster, keys, rows,
 };
 
-/// Founds the cluster, once.
+/// Initializes the cluster. Repeating the command does not initialize the cluster again.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Bootstrap {
     pub cluster_id: ClusterId,
-    /// At least 1.
+    /// Number of shards, which must be at least 1.
     pub shard_count: u16,
     pub receipt_handle_key: ReceiptHandleKey,
-    /// The founding node.
+    /// The node that bootstraps the cluster.
     pub node: NodeId,
     pub settings: ClusterSettings,
     pub feature_level: FeatureLevel,
-    /// The founding nodes, in the order of their ids.
+    /// The initial members, sorted by node ID.
     pub members: Vec<Member>,
-    /// Who may use the cluster from its first request on; `None`: anybody.
+    /// Initial records, such as root access keys, that restrict access from the first request
+    /// onward. If `None`, the cluster starts with authentication disabled.
     pub identities: Option<Box<ChangeIdentities>>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum BootstrapOutcome {
-    /// By this command, or before under the same id and then with the values of that time.
+    /// The cluster was bootstrapped by this command or by an earlier command with the same cluster
+    /// ID. In the second case, the existing values are returned.
     Bootstrapped(Box<Cluster>),
-    /// Nothing happened: there is a cluster already.
+    /// A cluster with a different ID already exists, so nothing was changed.
     OtherCluster(ClusterId),
 }
 
@@ -45,7 +47,7 @@ impl From<&Bootstrap> for proto::Bootstrap {
             settings: Some(bootstrap.settings.into()),
             feature_level: Some(bootstrap.feature_level.into()),
             members: bootstrap.members.iter().map(Into::into).collect(),
-            identities: bootstrap.identities.as_deref().map(Into::into),
+            records: bootstrap.identities.as_deref().map(Into::into),
         }
     }
 }
@@ -53,7 +55,7 @@ impl From<&Bootstrap> for proto::Bootstrap {
 impl Bootstrap {
     pub(super) fn decode(bootstrap: &proto::Bootstrap) -> Result<Bootstrap, MalformedError> {
         let members = bootstrap.members.iter().map(Member::try_from);
-        let identities = bootstrap.identities.as_ref().map(ChangeIdentities::decode);
+        let records = bootstrap.records.as_ref().map(ChangeIdentities::decode);
         Ok(Bootstrap {
             cluster_id: cluster::decode_cluster_id(&bootstrap.cluster_id)?,
             shard_count: cluster::decode_shard_count(bootstrap.shard_count)?,
@@ -62,7 +64,7 @@ impl Bootstrap {
             settings: bootstrap.settings.unwrap_or_default().into(),
             feature_level: cluster::decode_feature_level(bootstrap.feature_level)?,
             members: members.collect::<Result<_, _>>()?,
-            identities: identities.transpose()?.map(Box::new),
+            identities: records.transpose()?.map(Box::new),
         })
     }
 
@@ -75,7 +77,7 @@ impl Bootstrap {
                 return Ok(BootstrapOutcome::OtherCluster(cluster.id));
             }
             let bootstrapped = BootstrapOutcome::Bootstrapped(Box::new(cluster.clone()));
-            // Clusters were founded before members were kept.
+            // Clusters that were bootstrapped by early versions have no membership row yet.
             if context.membership()?.members.is_empty() {
                 put_initial_members(context, self.members);
             }
@@ -93,8 +95,8 @@ impl Bootstrap {
         };
         put_cluster(context, cluster.clone());
         put_initial_members(context, self.members);
-        if let Some(identities) = self.identities {
-            identities.apply(context, &cluster)?;
+        if let Some(records) = self.identities {
+            records.apply(context, &cluster)?;
         }
         Ok(BootstrapOutcome::Bootstrapped(Box::new(cluster)))
     }

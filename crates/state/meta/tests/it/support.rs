@@ -13,7 +13,7 @@ use squorum_types::{
 
 pub(crate) const SHARD_COUNT: u16 = 8;
 
-pub(crate) fn found() -> Bootstrap {
+pub(crate) fn bootstrap() -> Bootstrap {
     Bootstrap {
         cluster_id: ClusterId([7; 16]),
         shard_count: SHARD_COUNT,
@@ -48,7 +48,7 @@ pub(crate) fn request(number: u64) -> RequestId {
     RequestId(id)
 }
 
-/// As the front end and the node make it.
+/// Builds a `CreateQueue` command in the same way as the API layer and the node.
 pub(crate) fn create(key: QueueKey, given: AttributeChanges, request_id: RequestId) -> CreateQueue {
     let mut attributes = if key.name.is_fifo() {
         QueueAttributes::fifo()
@@ -93,11 +93,11 @@ pub(crate) fn apply(
     Ok(applied)
 }
 
-/// A founded cluster at 1,000,000 ms.
+/// Returns a cluster that was bootstrapped at 1,000,000 ms.
 pub(crate) fn bootstrapped() -> (MemoryStore, Meta) {
     let store = MemoryStore::new();
     let mut meta = Meta::open(&store).unwrap();
-    let entry = entry(1_000_000, &[Command::Bootstrap(found())]);
+    let entry = entry(1_000_000, &[Command::Bootstrap(bootstrap())]);
     apply(&store, &mut meta, &entry).unwrap();
     (store, meta)
 }
