@@ -197,7 +197,7 @@ def test_sealed_messages_are_deduplicated(sealed_node):
 @pytest.mark.parametrize(
     ("text", "told"),
     [
-        ("", "has no key"),
+        ("", "contains no keys"),
         ("one:short", "line 1 of"),
         (None, "cannot read"),
     ],

@@ -116,7 +116,7 @@ def test_a_failed_reload_is_retried(make_node, tmp_path, openssl):
         (tmp_path / name).symlink_to(f"..data/{name}")
     (tmp_path / "..data").symlink_to("old")
     node = start_with(make_node, tmp_path / "cert.pem", tmp_path / "key.pem")
-    node.expected_errors.append(re.compile("the new certificate is bad.* begins on"))
+    node.expected_errors.append(re.compile("the new certificate is bad.* not valid until"))
 
     (tmp_path / "index").touch()
     (tmp_path / "ca.cnf").write_text(

@@ -140,7 +140,7 @@ def test_retired_keys_expire(make_node, tmp_path):
         ({"account": client.ACCOUNT, "keys": ["sns"]}, 400, "either `account`"),
         ({"keys": ["master"]}, 400, "unknown variant"),
         ({"keys": ["session", "deduplication"], "revoke": True}, 400, "cannot be revoked"),
-        ({"keys": ["session", "deduplication"]}, 409, "requires encryption"),
+        ({"keys": ["session", "deduplication"]}, 409, "require encryption"),
     ],
 )
 def test_an_invalid_rotation_changes_nothing(node, body, status, reason):

@@ -5,69 +5,73 @@ use squorum_policy::{PolicyDecision, PolicyType};
 
 use crate::UserIdentity;
 
-/// A request that was answered.
+/// A completed request, to be recorded in the audit log.
 #[derive(Clone, Debug)]
 pub struct Event<'a> {
-    /// When it was answered, in milliseconds since the Unix epoch.
+    /// The time of the response, in milliseconds since the Unix epoch.
     pub time_ms: u64,
-    /// A UUID of its own.
+    /// A UUID that identifies this event.
     pub event_id: &'a str,
     pub request_id: &'a str,
-    /// As in the scope of a signature: `sqs`, `iam`, `sts`; `squorum` for the admin port.
+    /// The service name as it appears in a SigV4 credential scope, such as `sqs`, `iam` or `sts`.
+    /// Requests to the admin port use `squorum`.
     pub service: &'a str,
-    /// For example `CreateQueue`.
+    /// The API action, such as `CreateQueue`.
     pub action: &'a str,
     pub region: &'a str,
-    /// `None`: the server itself made the request.
+    /// The client's IP address, or `None` if the server made the request itself.
     pub source_address: Option<IpAddr>,
-    /// The name of the listener or the endpoint that it came through.
+    /// The name of the listener or endpoint that received the request.
     pub endpoint: Option<&'a str>,
     pub user_agent: Option<&'a str>,
     pub identity: UserIdentity<'a>,
-    /// The decoded parameters. The log hides their secrets.
+    /// The decoded request parameters. Secrets are redacted when the event is written.
     pub parameters: Option<Value>,
-    /// Only of actions that change something. The log hides its secrets, too.
+    /// The response, which is recorded only for actions that modify state. Secrets are redacted
+    /// when the event is written.
     pub response: Option<Value>,
     pub error: Option<EventError<'a>>,
     pub decided_by: Option<AuditedDecision<'a>>,
-    /// The resources that were authorized or denied, in that order.
+    /// The resources to which access was allowed or denied, in the order they were checked.
     pub resources: &'a [Resource],
-    /// The account that the request was about.
+    /// The account that the request targeted.
     pub account: &'a str,
     pub is_read_only: bool,
-    /// It was about messages: sent, received, deleted. Everything else is management.
+    /// Whether this is a data event, such as sending, receiving or deleting messages. All other
+    /// events are management events.
     pub is_data: bool,
 }
 
-/// Why a request failed, as the client was told.
+/// The error code and message that were returned to the client.
 #[derive(Clone, Copy, Debug)]
 pub struct EventError<'a> {
     pub code: &'a str,
     pub message: &'a str,
 }
 
-/// What a request acted on.
+/// A resource that a request accessed.
 #[derive(Clone, Debug)]
 pub struct Resource {
     pub arn: String,
     pub account: String,
-    /// For example `AWS::SQS::Queue`.
+    /// The CloudTrail resource type, such as `AWS::SQS::Queue`.
     pub resource_type: &'static str,
 }
 
-/// What settled whether a request was allowed.
+/// The policy and statement that determined whether a request was allowed.
 #[derive(Clone, Copy, Debug)]
 pub struct AuditedDecision<'a> {
     pub policy_type: PolicyType,
-    /// The ARN of a managed policy, the name of an inline one; `None` for a resource's own policy, and where no
-    /// policy of this type allowed the request.
+    /// The ARN of a managed policy or the name of an inline policy. This is `None` for a
+    /// resource-based policy, and for an implicit deny.
     pub policy: Option<&'a str>,
-    /// The `Sid` of the statement.
+    /// The `Sid` element of the deciding statement.
     pub statement: Option<&'a str>,
 }
 
 impl<'a> AuditedDecision<'a> {
-    /// `None`: nobody had to be asked.
+    /// Extracts the deciding policy from a decision. Returns `None` if the request was allowed
+    /// without any policy, as the root user's requests are.
     pub fn of(decision: &'a PolicyDecision) -> Option<AuditedDecision<'a>> {
         let reason = match decision {
             PolicyDecision::Allowed(reason) => reason.as_ref()?,

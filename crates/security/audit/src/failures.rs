@@ -7,18 +7,19 @@ use parking_lot::Mutex;
 
 use self::table::Table;
 
-/// Patience with signatures that fail: clients hear of them at a bounded pace, each address by itself.
+/// Rate-limits the responses to requests with invalid signatures, separately for each client
+/// address.
 ///
-/// A valid signature is served at once whatever this says, also from the same address: there may be many clients
-/// behind one load balancer.
+/// Requests with a valid signature are never delayed, even if they come from a throttled address,
+/// because many clients may share one load balancer.
 #[derive(Debug, Default)]
 pub struct Failures(Mutex<Table>);
 
 impl Failures {
-    /// Notes that a signature failed. Returns how long to wait before the client is told, often no time at all.
-    /// Whoever waits is to let go of the request's body first.
+    /// Records a signature failure and returns how long to delay the error response. The delay is
+    /// often zero. The caller should drop the request body before it waits.
     ///
-    /// `now_ms` is of a clock that never steps.
+    /// `now_ms` must come from a monotonic clock.
     pub fn note(&self, address: IpAddr, now_ms: u64) -> Duration {
         self.0.lock().note(address, now_ms)
     }

@@ -1,19 +1,19 @@
-//! What operators learn of those who call: who did what, and whose signatures fail.
+//! The audit log, and rate limiting for failed signatures.
 //!
 //! ```text
-//! log            AuditLog: takes events, never waits
+//! log               AuditLog: accepts events without blocking
 //!    │
-//!    ├─ record   an event → one line of JSON in CloudTrail's words, of bounded length
+//!    ├─ record      formats an event as one size-limited line of CloudTrail JSON
 //!    │     │
-//!    │     parameters   what clients sent and got, without its secrets
-//!    │     text         what users wrote, cut and escaped so that an event is one line
+//!    │     parameters   redacts secrets from requests and responses
+//!    │     text         truncates and escapes strings supplied by clients
 //!    │
-//!    └─ queue → writer → unwritten   lines that wait, the thread that writes them, what is left to write
+//!    └─ queue → writer → write_buffer   passes lines to the thread that writes them
 //!
-//! failures       how long a client waits to hear that its signature is wrong
+//! failures          delays the responses to requests with invalid signatures
 //! ```
 //!
-//! The two know nothing of each other.
+//! The `log` and `failures` modules are independent of each other.
 
 mod event;
 mod failures;
@@ -34,7 +34,7 @@ pub use self::log::{AuditLog, NodeLabel};
 pub use self::parameters::HIDDEN;
 pub use self::user_identity::UserIdentity;
 
-/// The error of a request that got no response.
+/// The error recorded for a request whose connection closed before the response was sent.
 pub const ABANDONED: EventError<'static> = EventError {
     code: "RequestAbandoned",
     message: "The connection ended before the response. The request may have had its effect.",

@@ -10,14 +10,16 @@ use crate::queue::Queue;
 use crate::writer::{Writer, open};
 use crate::{Event, record};
 
-/// Where events are written, as JSON in CloudTrail's words, one a line. Cheap to clone; off unless opened.
+/// A handle to the audit log, which contains one CloudTrail-style JSON event per line.
 ///
-/// Lines wait in memory while the file takes none, up to a bound; those beyond it are lost and counted. The thread
-/// that writes them ends with the last clone.
+/// The handle is cheap to clone. The default value is a disabled log.
+///
+/// If the file cannot be written, lines are buffered in memory. Once the buffer is full, new lines
+/// are dropped and counted. The writer thread exits when the last handle is dropped.
 #[derive(Clone, Debug, Default)]
 pub struct AuditLog(Option<Arc<Opened>>);
 
-/// Who writes the log.
+/// The name and ID of the node that writes the log.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NodeLabel {
     pub name: String,
@@ -35,8 +37,10 @@ impl AuditLog {
         AuditLog::default()
     }
 
-    /// Appends to a file, which must not be another node's as well; `-` is standard output. A new file can be read
-    /// by its owner alone. An error names the path.
+    /// Opens `target` for appending, or uses standard output if `target` is `-`.
+    ///
+    /// The file must not be shared with another node. A new file is readable only by its owner.
+    /// Errors include the path.
     pub fn open(target: &Path, node: NodeLabel) -> io::Result<AuditLog> {
         match target.as_os_str() == "-" {
             true => {
@@ -56,44 +60,49 @@ impl AuditLog {
         Ok(AuditLog(Some(Arc::new(Opened { node, queue }))))
     }
 
-    /// Whether it is worth making events.
+    /// Returns `true` if audit logging is enabled. Callers can use this to skip building events.
     pub fn is_on(&self) -> bool {
         self.0.is_some()
     }
 
-    /// Never waits and never fails.
+    /// Queues an event for writing. This method never blocks on I/O and never fails.
     pub fn write(&self, event: &Event<'_>) {
         if let Some(opened) = &self.0 {
             opened.queue.push(&record::line(event, &opened.node));
         }
     }
 
-    /// After a rotation: has the file opened anew by its name, and the old one go on if that fails.
+    /// Makes the writer thread reopen the file after log rotation. If reopening fails, the thread
+    /// continues to write to the old file.
     pub fn reopen(&self) {
         if let Some(opened) = &self.0 {
             opened.queue.reopen();
         }
     }
 
-    /// Lines that found no room.
+    /// Returns the number of lines that were dropped because the buffer was full.
     pub fn lost_lines(&self) -> u64 {
         self.0
             .as_ref()
             .map_or(0, |opened| opened.queue.lost_lines())
     }
 
-    /// Counted once all lines that were taken together are written.
+    /// Returns the number of lines written. The count is updated after each complete batch.
     pub fn written_lines(&self) -> u64 {
         let opened = self.0.as_ref();
         opened.map_or(0, |opened| opened.queue.written_lines())
     }
 
-    /// Waits until everything is written, for the end of the process.
+    /// Waits up to `timeout` for all queued lines to be written. Call this before the process
+    /// exits.
     pub fn flush(&self, timeout: Duration) {
         let opened = self.0.as_ref();
         let lines = opened.map_or(0, |opened| opened.queue.flush(timeout));
         if lines > 0 {
-            tracing::warn!(lines, "the end of the audit log could not be written");
+            tracing::warn!(
+                lines,
+                "timed out while flushing the audit log; some events were not written"
+            );
         }
     }
 }

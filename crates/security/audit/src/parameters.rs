@@ -1,16 +1,18 @@
-//! What clients sent and got, as CloudTrail shows it.
+//! Converts request parameters and responses to CloudTrail's format and redacts their secrets.
 
 use serde_json::Value;
 
 use crate::text::{TEXT_BYTES_MAX, cut};
 
-/// What AWS writes in the place of secrets.
+/// The placeholder that CloudTrail writes instead of a secret.
 pub const HIDDEN: &str = "HIDDEN_DUE_TO_SECURITY_REASONS";
 
-/// Bytes that a policy takes on the line, at most. It is longer than any that AWS takes.
+/// Maximum size of a policy document in a log line, in bytes. This exceeds the size of any policy
+/// that AWS accepts.
 const POLICY_BYTES_MAX: usize = 64 * 1024;
 
-/// Names, in lower case, whose values nobody sees: what messages hold, and what gives access to them.
+/// Lowercase names of the fields that are always redacted, because they contain message content or
+/// grant access to it.
 const HIDDEN_NAMES: [&str; 13] = [
     "authorization",
     "body",
@@ -27,15 +29,16 @@ const HIDDEN_NAMES: [&str; 13] = [
     "subject",
 ];
 
-/// Parts of names, in lower case, that tell a secret under whatever name.
+/// Lowercase substrings that mark a field as secret wherever they occur in its name.
 const HIDDEN_PARTS: [&str; 5] = ["password", "privatekey", "secret", "signature", "token"];
 
-/// What a member is, by its name.
+/// The kind of a JSON field, as determined by its name.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Member {
-    /// Its own members have names of AWS, or none.
+    /// An ordinary field. Any nested fields have names defined by AWS.
     Plain,
-    /// Its own members have names of users, or names that are values elsewhere: they stay as they are.
+    /// A map whose keys are data, such as tag keys or attribute names. The keys keep their original
+    /// case.
     Map,
     Policy,
 }
@@ -51,8 +54,10 @@ impl Member {
     }
 }
 
-/// The value without secrets and without overlong texts, its members named as in CloudTrail. It is no deeper than
-/// what the parser of JSON takes.
+/// Returns a copy of `value` with secrets redacted, long strings truncated and fields named as in
+/// CloudTrail.
+///
+/// The recursion is bounded by the JSON parser's nesting limit.
 pub(crate) fn redact(value: &Value) -> Value {
     redact_member(Member::Plain, value)
 }
@@ -67,7 +72,7 @@ fn redact_member(member: Member, value: &Value) -> Value {
             Value::String(cut(text, bytes_max).into_owned())
         }
         Value::Array(values) => {
-            // IAM has a list of tags where SQS has a map.
+            // IAM represents tags as a list of structures, whereas SQS uses a map.
             let member = match member {
                 Member::Map => Member::Plain,
                 _ => member,
@@ -93,16 +98,18 @@ fn redact_member(member: Member, value: &Value) -> Value {
     }
 }
 
-/// `MessageAttribute.1.Value.StringValue` is hidden as well as `MessageAttributes`.
+/// Returns `true` if the field must be redacted. This covers both JSON names such as
+/// `MessageAttributes` and Query protocol names such as `MessageAttribute.1.Value.StringValue`.
 fn is_hidden(name: &str) -> bool {
     let name = name.to_ascii_lowercase();
     name.split('.').any(|part| HIDDEN_NAMES.contains(&part))
         || HIDDEN_PARTS.iter().any(|part| name.contains(part))
 }
 
-/// `QueueUrl` is `queueUrl` in CloudTrail, and `MD5OfMessageBody` is `mD5OfMessageBody`.
+/// Lowercases the first letter of a field name, as CloudTrail does. For example, `QueueUrl` becomes
+/// `queueUrl` and `MD5OfMessageBody` becomes `mD5OfMessageBody`.
 fn member_name(name: &str) -> String {
-    // The one name of SQS that does not follow the rule.
+    // This is the only SQS parameter that CloudTrail leaves unchanged.
     if name == "AWSAccountIds" {
         return name.to_owned();
     }

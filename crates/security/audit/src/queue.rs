@@ -4,17 +4,17 @@ use parking_lot::{Condvar, Mutex};
 
 use crate::unwritten::Unwritten;
 
-/// Bytes of lines that may wait while others are written. It bounds their number, too: none is shorter than some
-/// hundred bytes.
+/// Maximum total size of the lines queued for the writer thread, in bytes. Every line is at least a
+/// few hundred bytes long, so this also limits the number of lines.
 const WAITING_BYTES_MAX: usize = 4 * 1024 * 1024;
 
-/// Between those who write events and the thread that writes lines.
+/// A bounded queue that passes lines from request handlers to the writer thread.
 #[derive(Debug, Default)]
 pub(crate) struct Queue {
     state: Mutex<State>,
-    /// The thread has something to do.
+    /// Signaled when the writer thread has new work.
     changed: Condvar,
-    /// The thread has written what it had taken.
+    /// Signaled when the writer thread has finished writing a batch.
     written: Condvar,
 }
 
@@ -22,16 +22,16 @@ pub(crate) struct Queue {
 struct State {
     waiting: Vec<u8>,
     waiting_lines: u64,
-    /// Lines that the thread has taken, and has not written yet.
+    /// Number of lines in the batch that the writer thread is currently writing.
     taken_lines: u64,
     written_lines: u64,
     lost_lines: u64,
     must_reopen: bool,
-    /// Nobody writes events any more.
+    /// Whether all handles to the log have been dropped.
     is_closed: bool,
 }
 
-/// What the thread does next.
+/// The next action for the writer thread.
 pub(crate) enum Next {
     Write,
     Reopen,
@@ -39,7 +39,7 @@ pub(crate) enum Next {
 }
 
 impl Queue {
-    /// Takes a line if it finds room. Never waits for whoever reads it.
+    /// Appends a line, or drops it if the queue is full. Never waits for the writer thread.
     pub(crate) fn push(&self, line: &[u8]) {
         let mut state = self.state.lock();
         if state.waiting.len() + line.len() > WAITING_BYTES_MAX {
@@ -71,7 +71,8 @@ impl Queue {
         self.state.lock().written_lines
     }
 
-    /// Waits until the lines that are there by now are written, but no longer than `timeout`. Returns how many are not.
+    /// Waits up to `timeout` for all lines queued so far to be written. Returns the number of lines
+    /// that remain unwritten.
     pub(crate) fn flush(&self, timeout: Duration) -> u64 {
         let deadline = Instant::now() + timeout;
         let mut state = self.state.lock();
@@ -84,8 +85,10 @@ impl Queue {
         awaited_lines.saturating_sub(state.written_lines)
     }
 
-    /// Waits for something to do. What the last try left unwritten is tried again after `pause`, unless the log is
-    /// closed.
+    /// Blocks until the writer thread has work to do.
+    ///
+    /// If the previous attempt left data in the write buffer, the write is retried after `pause`,
+    /// unless the log has been closed.
     pub(crate) fn next(&self, unwritten: &mut Unwritten, pause: Duration) -> Next {
         let retry_at = Instant::now() + pause;
         let mut state = self.state.lock();

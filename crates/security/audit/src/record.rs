@@ -1,4 +1,4 @@
-//! An event as CloudTrail writes it.
+//! Serializes events in the CloudTrail record format.
 
 use serde::Serialize;
 use serde_json::{Serializer, Value, json};
@@ -7,7 +7,8 @@ use crate::parameters::redact;
 use crate::text::{OneLine, Text, iso_8601};
 use crate::{Event, NodeLabel, UserIdentity};
 
-/// Bytes of a line, at most. Parameters that would make it longer are left out.
+/// Maximum size of a line, in bytes. If a record is larger, its request parameters and response are
+/// omitted.
 const LINE_BYTES_MAX: usize = 128 * 1024;
 
 #[derive(Serialize)]
@@ -55,7 +56,7 @@ struct Resource<'a> {
     arn: Text<'a>,
 }
 
-/// What CloudTrail has no field for.
+/// Squorum-specific fields that have no equivalent in CloudTrail.
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
 struct Own<'a> {
@@ -69,7 +70,7 @@ struct Own<'a> {
     deciding_statement: Option<Text<'a>>,
 }
 
-/// An event as a line, with its end.
+/// Serializes an event as a single line of JSON, including the trailing newline.
 pub(crate) fn line(event: &Event<'_>, node: &NodeLabel) -> Vec<u8> {
     let mut record = Record::new(event, node);
     let mut line = record.to_line();
@@ -128,13 +129,14 @@ impl<'a> Record<'a> {
     fn to_line(&self) -> Vec<u8> {
         let mut line = Vec::with_capacity(2048);
         self.serialize(&mut Serializer::with_formatter(&mut line, OneLine))
-            .expect("texts, numbers and members named by texts always become JSON");
+            .expect("a record has only string keys, so serializing it cannot fail");
         line.push(b'\n');
         line
     }
 }
 
-/// `sqs.amazonaws.com`, but `squorum` for what AWS does not have.
+/// Returns the `eventSource` value, such as `sqs.amazonaws.com`. The admin API has no AWS
+/// equivalent and uses `squorum`.
 fn event_source(service: &str) -> Text<'_> {
     match service {
         "squorum" => service.into(),
@@ -142,7 +144,8 @@ fn event_source(service: &str) -> Text<'_> {
     }
 }
 
-/// CloudTrail names the service where a service made the request.
+/// Returns the `sourceIPAddress` value. As in CloudTrail, this is the service name if a service
+/// made the request.
 fn source_address<'a>(event: &Event<'a>) -> Text<'a> {
     match event.source_address {
         Some(address) => address.to_canonical().to_string().into(),

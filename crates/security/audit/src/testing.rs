@@ -1,4 +1,4 @@
-//! Events for tests.
+//! Test fixtures for audit events.
 
 use squorum_policy::{Identity, Principal};
 
@@ -20,7 +20,7 @@ pub(crate) fn user() -> Principal {
     Principal::without_policies("123456789012".to_owned(), identity)
 }
 
-/// A request that changes nothing and went well.
+/// Returns the event for a successful read-only request.
 pub(crate) fn event<'a>(request_id: &'a str, identity: UserIdentity<'a>) -> Event<'a> {
     Event {
         time_ms: 1_767_323_045_678,

@@ -6,10 +6,10 @@ use serde_json::ser::Formatter;
 use squorum_types::printable::needs_escape;
 use squorum_types::{Timestamp, calendar};
 
-/// Bytes that a text takes on the line, at most; policies may take more.
+/// Maximum size of a string in a log line, in bytes. Policy documents have a higher limit.
 pub(crate) const TEXT_BYTES_MAX: usize = 1024;
 
-/// A text on the line, which is cut if it is too long.
+/// A string that is truncated to [`TEXT_BYTES_MAX`] when it is serialized.
 #[derive(Clone, Debug)]
 pub(crate) struct Text<'a>(Cow<'a, str>);
 
@@ -25,7 +25,7 @@ impl Serialize for Text<'_> {
     }
 }
 
-/// The beginning of a text that takes more than `bytes_max` bytes on the line, and an ellipsis.
+/// Truncates `text` and appends an ellipsis if its escaped form is longer than `bytes_max` bytes.
 pub(crate) fn cut(text: &str, bytes_max: usize) -> Cow<'_, str> {
     const ELLIPSIS: char = '…';
     let mut bytes = 0;
@@ -42,7 +42,7 @@ pub(crate) fn cut(text: &str, bytes_max: usize) -> Cow<'_, str> {
     text.into()
 }
 
-/// How many bytes a character takes at most once it is escaped.
+/// Returns an upper bound on the size of a character after JSON escaping, in bytes.
 fn line_bytes(character: char) -> usize {
     match character {
         '"' | '\\' => 2,
@@ -51,7 +51,8 @@ fn line_bytes(character: char) -> usize {
     }
 }
 
-/// JSON on one line, whatever its texts hold. JSON itself asks for escapes below U+0020 only.
+/// A JSON formatter that escapes every character that could break a line or affect a terminal.
+/// Standard JSON escapes only the control characters below U+0020.
 pub(crate) struct OneLine;
 
 impl Formatter for OneLine {
@@ -72,7 +73,8 @@ impl Formatter for OneLine {
     }
 }
 
-/// For example `2026-01-02T03:04:05Z`. Times that no calendar has are the epoch.
+/// Formats a timestamp in ISO 8601, such as `2026-01-02T03:04:05Z`. An out-of-range timestamp is
+/// formatted as the Unix epoch.
 pub(crate) fn iso_8601(time_ms: u64) -> String {
     calendar::iso_8601(Timestamp(time_ms).to_utc_or_epoch())
 }
@@ -92,7 +94,10 @@ mod tests {
             assert!(written.is_ok());
             let bytes = line.len() - "\"\"".len();
             let share = TEXT_BYTES_MAX - 5..=TEXT_BYTES_MAX;
-            assert!(share.contains(&bytes), "{character:?} takes {bytes} bytes");
+            assert!(
+                share.contains(&bytes),
+                "{character:?} was serialized to {bytes} bytes"
+            );
         }
     }
 }

@@ -1,7 +1,8 @@
-/// Bytes that a pipe takes in one piece, without mixing them with what others write.
+/// Maximum size of an atomic write to a pipe (`PIPE_BUF`). Larger writes can be interleaved with
+/// the output of other processes.
 const PIECE_BYTES_MAX: usize = 4096;
 
-/// Lines that are being written.
+/// The batch of lines that the writer thread is writing, and its progress through them.
 #[derive(Debug, Default)]
 pub(crate) struct Unwritten {
     lines: Vec<u8>,
@@ -13,15 +14,15 @@ impl Unwritten {
         self.written_bytes == self.lines.len()
     }
 
-    /// Takes the next lines, and leaves an empty buffer in their place.
+    /// Replaces the contents of the buffer with `lines`, leaving `lines` empty.
     pub(crate) fn take(&mut self, lines: &mut Vec<u8>) {
         self.lines.clear();
         self.written_bytes = 0;
         std::mem::swap(&mut self.lines, lines);
     }
 
-    /// What to write next: the rest of a line that was begun, as many whole lines as go in one piece, or one line
-    /// that does not.
+    /// Returns the bytes to write next. The chunk always ends at a line boundary. It contains as
+    /// many lines as fit in an atomic write, or a single line if that line is too long to fit.
     pub(crate) fn piece(&self) -> &[u8] {
         let rest = &self.lines[self.written_bytes..];
         let is_end = |byte: &u8| *byte == b'\n';
@@ -37,8 +38,8 @@ impl Unwritten {
         self.written_bytes += bytes;
     }
 
-    /// From now on the lines go elsewhere, and the one that was begun goes there whole. Returns how many bytes of it
-    /// were written.
+    /// Rewinds to the start of a partially written line, so that the whole line can be written to a
+    /// new file. Returns the number of bytes of that line that had already been written.
     pub(crate) fn begin_anew(&mut self) -> usize {
         let written = &self.lines[..self.written_bytes];
         let line_start = written.iter().rposition(|byte| *byte == b'\n');
@@ -48,7 +49,8 @@ impl Unwritten {
         begun
     }
 
-    /// Ends a line that somebody else has begun.
+    /// Inserts a newline before the unwritten data, to terminate a partial line left by another
+    /// process.
     pub(crate) fn end_line_first(&mut self) {
         self.lines.insert(self.written_bytes, b'\n');
     }
@@ -58,7 +60,7 @@ impl Unwritten {
 mod tests {
     use super::*;
 
-    /// Whatever others write to the same pipe comes between lines.
+    /// Checks that output from other processes that share the pipe can only appear between lines.
     #[test]
     fn pieces_end_with_lines_and_only_a_long_line_is_longer_than_a_pipe_takes() {
         let lines = [1000, 3000, 97, 5000, 4000, 10].map(|length| "x".repeat(length - 1) + "\n");

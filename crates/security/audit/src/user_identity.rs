@@ -4,10 +4,11 @@ use squorum_policy::{Identity, Principal};
 use crate::parameters::HIDDEN;
 use crate::text::{Text, iso_8601};
 
-/// Longer than any access key id. A secret that was typed in its place is.
+/// Maximum length of an access key ID that is logged. A longer value is redacted, because it may be
+/// a secret access key that was entered by mistake.
 const ACCESS_KEY_ID_BYTES_MAX: usize = 32;
 
-/// Who made a request, as CloudTrail tells it.
+/// The `userIdentity` element of a CloudTrail record, which describes the caller.
 #[derive(Clone, Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct UserIdentity<'a> {
@@ -39,7 +40,7 @@ struct SessionContext<'a> {
     source_identity: Option<Text<'a>>,
 }
 
-/// The role that a session acts as.
+/// The role that was assumed to create a session.
 #[derive(Clone, Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
 struct SessionIssuer<'a> {
@@ -59,7 +60,8 @@ struct SessionAttributes {
 }
 
 impl<'a> UserIdentity<'a> {
-    /// Somebody whose signature is valid, or who sent none and was judged as anonymous.
+    /// Returns the identity of an authenticated principal, or of the anonymous principal if the
+    /// request was unsigned.
     pub fn of(principal: &'a Principal, access_key_id: Option<&'a str>) -> UserIdentity<'a> {
         let known = UserIdentity {
             principal_id: Some(principal.unique_id().into()),
@@ -92,7 +94,8 @@ impl<'a> UserIdentity<'a> {
         }
     }
 
-    /// Somebody whose signature is wrong, or was not checked: all that is known is the access key that he names.
+    /// Returns the identity of a caller whose signature was invalid or was not checked. Only the
+    /// access key ID from the request is recorded.
     pub fn unproven(access_key_id: Option<&'a str>) -> UserIdentity<'a> {
         let shown = access_key_id.map(|id| match id.len() <= ACCESS_KEY_ID_BYTES_MAX {
             true => id,
@@ -104,7 +107,7 @@ impl<'a> UserIdentity<'a> {
         }
     }
 
-    /// The service that made the request.
+    /// Returns the name of the service that made the request, if any.
     pub(crate) fn invoked_by(&self) -> Option<Text<'a>> {
         self.invoked_by.clone()
     }
@@ -123,7 +126,7 @@ impl<'a> UserIdentity<'a> {
     }
 }
 
-/// `None` for lasting credentials.
+/// Returns the session context of temporary credentials, or `None` for a long-term access key.
 fn session_context(principal: &Principal) -> Option<SessionContext<'_>> {
     let attributes = SessionAttributes {
         creation_date: iso_8601(principal.token_issued_at_ms?),

@@ -1,4 +1,4 @@
-//! The thread that writes lines.
+//! The background thread that writes the audit log.
 
 use std::fs::{File, OpenOptions};
 use std::io::{self, ErrorKind, Write};
@@ -10,14 +10,14 @@ use std::time::Duration;
 use crate::queue::{Next, Queue};
 use crate::unwritten::Unwritten;
 
-/// Before the next try to write to a file or a pipe that takes nothing.
+/// The delay before retrying a failed write.
 const FAILURE_PAUSE: Duration = Duration::from_secs(1);
-/// The same for a pipe that is full and says so instead of waiting.
+/// The delay before retrying a write to a non-blocking pipe that is full.
 const FULL_PIPE_PAUSE: Duration = Duration::from_millis(10);
 
 pub(crate) struct Writer {
     file: File,
-    /// `None`: standard output.
+    /// The path of the log file, or `None` for standard output.
     path: Option<PathBuf>,
     queue: Arc<Queue>,
     unwritten: Unwritten,
@@ -39,7 +39,8 @@ impl Writer {
         }
     }
 
-    /// Returns when nobody writes events any more, and the lines are written or cannot be.
+    /// Runs until the log is closed and the remaining lines have either been written or failed to
+    /// write.
     pub(crate) fn run(mut self) {
         let mut pause = Duration::ZERO;
         loop {
@@ -54,8 +55,10 @@ impl Writer {
         }
     }
 
-    /// Writes until nothing is left, or says how long to wait before the next try. A line that was begun stays
-    /// begun, so that none is torn by a disk that is full for a while.
+    /// Writes all buffered lines. Returns the delay before the next attempt, or zero on success.
+    ///
+    /// The next attempt resumes where this one stopped, so a temporarily full disk does not corrupt
+    /// a line.
     fn write(&mut self) -> Duration {
         while !self.unwritten.is_empty() {
             let written = match self.file.write(self.unwritten.piece()) {
@@ -68,7 +71,7 @@ impl Writer {
                 Err(error) if error.kind() == ErrorKind::WouldBlock => return FULL_PIPE_PAUSE,
                 Err(error) => {
                     if !self.is_failing {
-                        tracing::warn!(%error, "the audit log cannot be written: its lines wait");
+                        tracing::warn!(%error, "could not write to the audit log; buffering events in memory");
                     }
                     self.is_failing = true;
                     return FAILURE_PAUSE;
@@ -77,7 +80,7 @@ impl Writer {
         }
         if std::mem::take(&mut self.is_failing) {
             let lost_lines = self.queue.lost_lines();
-            tracing::warn!(lost_lines, "the audit log is written again");
+            tracing::warn!(lost_lines, "resumed writing to the audit log");
         }
         Duration::ZERO
     }
@@ -87,7 +90,7 @@ impl Writer {
         let file = match open(path) {
             Ok(file) => file,
             Err(error) => {
-                tracing::warn!(%error, "the audit log goes on in its old file");
+                tracing::warn!(%error, "could not reopen the audit log; continuing to write to the old file");
                 return;
             }
         };
@@ -99,10 +102,11 @@ impl Writer {
     }
 }
 
-/// Opens a file to append to it, or makes one that only its owner reads. Errors name the path.
+/// Opens a file for appending, creating it with mode 0600 if necessary. Errors include the path.
 pub(crate) fn open(path: &Path) -> io::Result<File> {
     let mut options = OpenOptions::new();
-    // Reading tells how the file ends; and a named pipe opens without waiting for its reader.
+    // Read access is needed to check for a trailing partial line. It also lets a named pipe be
+    // opened without waiting for a reader.
     options.read(true).append(true).create(true).mode(0o600);
     options.open(path).map_err(|error| {
         let path = path.display();
@@ -110,21 +114,22 @@ pub(crate) fn open(path: &Path) -> io::Result<File> {
     })
 }
 
-/// Whether a process has ended while it wrote a line.
+/// Returns `true` if the file ends with a partial line, which happens when a process exits in the
+/// middle of a write.
 fn ends_within_line(file: &File) -> bool {
     let length = file.metadata().map_or(0, |metadata| metadata.len());
     let mut last = [b'\n'];
     length > 0 && file.read_exact_at(&mut last, length - 1).is_ok() && last != [b'\n']
 }
 
-/// Removes the beginning of a line from the end of a file. What a pipe has taken stays taken.
+/// Removes a partial line of `bytes` bytes from the end of a regular file. Does nothing for a pipe.
 fn take_back(file: &File, bytes: usize) {
     if let Ok(metadata) = file.metadata()
         && metadata.is_file()
         && bytes > 0
         && let Err(error) = file.set_len(metadata.len().saturating_sub(bytes as u64))
     {
-        tracing::warn!(%error, "the audit log's old file ends within a line");
+        tracing::warn!(%error, "could not remove a partial line from the end of the old audit log file");
     }
 }
 
@@ -143,7 +148,7 @@ mod tests {
         let old = directory.path().join("audit.log.1");
         let mut writer = Writer::new(open(&path).unwrap(), Some(path.clone()), Arc::default());
         writer.unwritten.take(&mut b"one\ntwo\nthree\n".to_vec());
-        // The disk has room for so much.
+        // Simulate a disk that fills up in the middle of the second line.
         writer.file.write_all(b"one\ntw").unwrap();
         writer.unwritten.wrote(6);
         fs::rename(&path, &old).unwrap();

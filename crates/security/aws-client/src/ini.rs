@@ -8,18 +8,21 @@ use std::fmt;
 
 use thiserror::Error;
 
-/// The section whose settings all other sections inherit. It is not the profile `default`.
+/// The name of the section whose settings all other sections inherit. This is distinct from the
+/// profile named `default`.
 const INHERITED: &str = "DEFAULT";
 
-/// One section of a file.
+/// A section of an INI file.
 #[derive(Clone)]
 pub struct Section {
     pub name: String,
-    /// Keys are in lower case. The lines of a multi-line value are separated by `\n`.
+    /// The section's settings, with lowercase keys. The lines of a multi-line value are separated
+    /// by `\n`.
     pub settings: BTreeMap<String, String>,
 }
 
-/// A syntax error. It does not quote the line, which may contain a secret.
+/// An INI syntax error. The message does not quote the offending line, because it may contain a
+/// secret.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
 pub enum IniError {
     #[error("line {0} is neither a section nor a setting")]
@@ -30,7 +33,8 @@ pub enum IniError {
     MixedEncodings(usize),
 }
 
-/// Returns the sections in order. Unlike the AWS CLI, this accepts repeated sections and keys.
+/// Parses an INI file and returns its sections in order. Unlike the AWS CLI, this function accepts
+/// duplicate sections and keys.
 pub fn parse_ini(text: &str) -> Result<Vec<Section>, IniError> {
     let mut sections: Vec<Section> = Vec::new();
     // The last key and its indentation. Lines that are indented further continue its value.
@@ -79,13 +83,14 @@ fn inherit(sections: Vec<Section>) -> Vec<Section> {
 }
 
 impl Section {
-    /// Returns a setting unless it is absent or empty.
+    /// Returns the value of a setting, or `None` if it is missing or empty.
     pub fn get(&self, key: &str) -> Option<&str> {
         let value = self.settings.get(key)?.trim();
         (!value.is_empty()).then_some(value)
     }
 
-    /// Returns `name` for the section `[profile name]`, in which the name may be quoted.
+    /// Returns the profile name from a section header of the form `[profile name]`. The name may be
+    /// quoted.
     pub fn profile_name(&self) -> Option<&str> {
         let (kind, name) = self.name.split_once(char::is_whitespace)?;
         (kind == "profile").then(|| name.trim().trim_matches(['"', '\'']))

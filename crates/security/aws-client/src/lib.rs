@@ -20,9 +20,11 @@ pub use self::user_credentials::{
     user_region,
 };
 
-/// Returns a loader of the standard AWS configuration whose credential providers use `transport`.
+/// Returns a loader for the standard AWS configuration, with credential providers that use
+/// `transport`.
 ///
-/// Unless the caller overrides them, the credential and region chains end with instance metadata.
+/// Unless the caller overrides them, the credential and region chains fall back to the instance
+/// metadata service.
 pub fn config_loader(transport: Transport) -> ConfigLoader {
     aws_config::defaults(BehaviorVersion::latest()).http_client(transport)
 }

@@ -1,4 +1,5 @@
-//! Reads the shared AWS files and presents them to `aws-config` in the syntax that it accepts.
+//! Reads the shared AWS credentials and config files and converts them to the syntax that
+//! `aws-config` accepts.
 
 use std::collections::BTreeMap;
 use std::io::{self, ErrorKind};
@@ -16,13 +17,13 @@ const PROCESS: &str = "credential_process";
 pub enum ProfilesError {
     #[error("cannot read {}: {error}", path.display())]
     Read { path: PathBuf, error: io::Error },
-    #[error("cannot use {}: {error}", path.display())]
+    #[error("cannot parse {}: {error}", path.display())]
     Syntax { path: PathBuf, error: IniError },
     #[error("the profile {0} is in neither the AWS credentials file nor the AWS config file")]
     NotFound(String),
 }
 
-/// The profiles of the credentials file and the config file, and the one that is selected.
+/// The profiles from the AWS credentials and config files, and the name of the selected profile.
 #[derive(Debug)]
 pub struct Profiles {
     selected: String,
@@ -30,11 +31,12 @@ pub struct Profiles {
 }
 
 impl Profiles {
-    /// Reads the files that the AWS CLI would read. A file that does not exist is empty.
+    /// Reads the same files as the AWS CLI. A missing file is treated as empty.
     pub fn load() -> Result<Profiles, ProfilesError> {
         let credentials = read("AWS_SHARED_CREDENTIALS_FILE", "~/.aws/credentials")?;
         let config = match read("AWS_CONFIG_FILE", "~/.aws/config") {
-            // After `sudo -u`, HOME may still be that of another user.
+            // After `sudo -u`, `HOME` may still point to another user's directory, which is
+            // unreadable.
             Err(ProfilesError::Read { .. }) => Vec::new(),
             config => config?,
         };
@@ -84,7 +86,7 @@ impl Profiles {
     }
 }
 
-/// Returns an environment variable unless it is unset or empty.
+/// Returns the value of an environment variable, or `None` if it is unset or empty.
 pub fn variable(name: &str) -> Option<String> {
     std::env::var(name).ok().filter(|value| !value.is_empty())
 }
@@ -108,7 +110,7 @@ fn read(name: &str, default: &str) -> Result<Vec<Section>, ProfilesError> {
     }
 }
 
-/// Merges sections by profile name. The first value of a setting wins.
+/// Merges sections by profile name. If a setting occurs more than once, the first value is used.
 fn merge(credentials: Vec<Section>, config: Vec<Section>) -> BTreeMap<String, Section> {
     let is_profile = |it: &Section| it.name == DEFAULT_PROFILE || it.profile_name().is_some();
     let has_key = |section: &Section| section.get("aws_access_key_id").is_some();
@@ -119,12 +121,13 @@ fn merge(credentials: Vec<Section>, config: Vec<Section>) -> BTreeMap<String, Se
     let config = config.into_iter().filter(is_profile);
     for mut section in credentials.into_iter().chain(config) {
         let name = name_of(&section);
-        // The AWS CLI prefers a key in the credentials file to a process; `aws-config` does not.
+        // The AWS CLI prefers an access key in the credentials file over `credential_process`, but
+        // `aws-config` does not.
         if with_keys.contains(&name) {
             section.settings.remove(PROCESS);
         }
         if let Some(earlier) = profiles.remove(&name) {
-            // A token belongs to the key beside it.
+            // A session token is only valid with the access key from the same section.
             if has_key(&earlier) {
                 section.settings.remove("aws_session_token");
             }
@@ -142,7 +145,8 @@ fn is_plain_key(key: &str) -> bool {
 fn sdk_value(key: &str, value: &str) -> String {
     match key {
         "source_profile" => escape(value),
-        // `aws-config` cuts a line at " #" or " ;", but not a continuation line. The shell skips `:`.
+        // `aws-config` treats " #" and " ;" as the start of a comment, except on continuation
+        // lines. Put the command on a continuation line, after the shell's no-op `:`.
         PROCESS => format!(":\n {}", value.replace('\n', " ")),
         _ => value.lines().next().unwrap_or_default().to_owned(),
     }

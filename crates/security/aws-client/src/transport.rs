@@ -21,15 +21,17 @@ use tokio::time::timeout;
 type BoxError = Box<dyn Error + Send + Sync>;
 
 const RESPONSE_BYTES_MAX: usize = 256 * 1024;
-/// The deadline of a request for which the SDK sets no read timeout.
+/// The timeout for requests on which the SDK sets no read timeout.
 const DEFAULT_DEADLINE: Duration = Duration::from_secs(10);
 
-/// Sends each request on a new connection. The default value trusts the system's CAs.
+/// An HTTP client for the SDK that opens a new connection for each request. By default it trusts
+/// the system's CAs.
 #[derive(Clone, Debug, Default)]
 pub struct Transport {
-    /// Loaded on first use, so that plain HTTP works on a system without CA certificates.
+    /// The TLS configuration. It is loaded on first use, so that plain HTTP works on a system
+    /// without CA certificates.
     tls: Arc<OnceLock<Arc<ClientConfig>>>,
-    /// If set, receives every request, whatever its URL.
+    /// If set, all requests are sent to this address regardless of their URL.
     destination: Option<Address>,
 }
 

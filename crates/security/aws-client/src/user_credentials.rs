@@ -1,8 +1,8 @@
-//! Resolves the credentials and the region of a user who runs a command.
+//! Resolves the AWS credentials and region for CLI commands.
 //!
-//! The sources are the environment and the selected profile, including `credential_process` and
-//! `role_arn`. Instance and container metadata are never used, and roles are assumed at a Squorum
-//! endpoint, never at AWS.
+//! They are read from the environment and from the selected profile, which may use
+//! `credential_process` or `role_arn`. Instance and container metadata are never used. Roles are
+//! always assumed through a Squorum endpoint, never through AWS.
 
 use std::error::Error;
 use std::time::Duration;
@@ -26,7 +26,8 @@ use thiserror::Error;
 use crate::Transport;
 use crate::profiles::{Profiles, variable};
 
-/// Long enough for a `credential_process` that asks the user to unlock a password manager.
+/// The timeout for loading credentials. It allows time for a `credential_process` that prompts the
+/// user to unlock a password manager.
 const DEADLINE: Duration = Duration::from_secs(60);
 
 #[derive(Debug, Error)]
@@ -60,9 +61,9 @@ pub async fn user_region(profiles: Option<&Profiles>) -> Option<String> {
     region.map(|region| region.to_string())
 }
 
-/// Returns the credentials of the selected profile, or `None` if it defines none.
+/// Returns the credentials of the selected profile, or `None` if the profile has no credentials.
 ///
-/// Roles are assumed at `sts`, through `transport`.
+/// If the profile specifies a role, the `AssumeRole` request is sent to `sts` using `transport`.
 pub async fn profile_credentials(
     mut profiles: Profiles,
     region: &str,
@@ -118,7 +119,8 @@ async fn provide(provider: &impl ProvideCredentials) -> Result<Credentials, Cred
     provided.unwrap_or_else(|_| Err(CredentialsError::provider_timed_out(DEADLINE)))
 }
 
-/// The SDK wraps the useful message in several layers of generic ones.
+/// Returns the message of the innermost error. The SDK wraps the useful message in several generic
+/// errors.
 fn root_cause(error: &(dyn Error + 'static)) -> String {
     let chain = std::iter::successors(Some(error), |error| (*error).source());
     let cause = chain.last().unwrap_or(error);
@@ -126,7 +128,8 @@ fn root_cause(error: &(dyn Error + 'static)) -> String {
     message.map_or_else(|| cause.to_string(), str::to_owned)
 }
 
-/// Replaces the providers that `credential_source` can name and that query a metadata service.
+/// A credential provider that always fails. It replaces the `credential_source` providers that
+/// would query a metadata service.
 #[derive(Debug)]
 struct NoMetadata;
 

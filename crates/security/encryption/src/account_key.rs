@@ -10,20 +10,24 @@ use parking_lot::Mutex;
 use crate::aead::{NONCE_BYTES, decrypt};
 use crate::{DataKey, DecryptError, Key};
 
-/// Of the form below. Part of the persisted format, as is the form: never change.
+/// The version of the ciphertext format. This value and the layout that it identifies are stored on
+/// disk and must never change.
 pub(crate) const VERSION: u8 = 1;
 pub(crate) const SALT_BYTES: usize = 16;
-/// Before the ciphertext: version, salt, nonce. The tag comes after it.
+/// The size of the header that precedes the encrypted content. The header contains the version, the
+/// salt and the nonce. The authentication tag follows the content.
 pub(crate) const HEAD_BYTES: usize = 1 + SALT_BYTES + NONCE_BYTES;
-/// What the derived keys are for. Part of the persisted format.
+/// The HKDF `info` label for deriving data keys. This string is part of the persistent format.
 const PURPOSE: &[u8] = b"squorum data key";
-/// Keys that were derived to open content, at most: each is of some minutes of one node.
+/// Maximum number of data keys cached for decryption. Each data key covers a few minutes of writes
+/// on one node.
 const DERIVED_MAX: usize = 1024;
 
-/// Opens all content of an account, and makes the keys that seal it.
+/// An account's encryption key. It derives the data keys that encrypt the account's messages, and
+/// it can decrypt all of those messages.
 pub struct AccountKey {
     key: Key,
-    // Held for a lookup or an insertion.
+    // The lock is held only for a lookup or an insertion.
     derived: Mutex<HashMap<[u8; SALT_BYTES], Arc<LessSafeKey>>>,
 }
 
@@ -35,7 +39,8 @@ impl AccountKey {
         }
     }
 
-    /// `salt` is random, so that nobody else ever has the same key.
+    /// Derives a new data key. `salt` must be random, so that no other process derives the same key
+    /// for encryption.
     pub fn data_key(&self, salt: [u8; SALT_BYTES]) -> DataKey {
         DataKey {
             cipher: self.derive(&salt),
@@ -44,7 +49,8 @@ impl AccountKey {
         }
     }
 
-    /// Opens what a [`DataKey`] has sealed with the same context.
+    /// Decrypts a ciphertext produced by a [`DataKey`]. `context` must match the context used for
+    /// encryption.
     pub fn decrypt(&self, context: &[u8], ciphertext: Vec<u8>) -> Result<Vec<u8>, DecryptError> {
         let (head, _) = ciphertext
             .split_first_chunk::<HEAD_BYTES>()
@@ -75,7 +81,7 @@ impl AccountKey {
     fn derive(&self, salt: &[u8; SALT_BYTES]) -> LessSafeKey {
         let secret = Salt::new(HKDF_SHA256, salt).extract(self.key.as_bytes());
         let key = secret.expand(&[PURPOSE], &AES_256_GCM);
-        let key = key.expect("a key is shorter than what can be derived");
+        let key = key.expect("an AES-256 key is within the HKDF output limit");
         LessSafeKey::new(UnboundKey::from(key))
     }
 }

@@ -1,4 +1,4 @@
-//! AES-256 in Galois/Counter Mode.
+//! Authenticated encryption with AES-256-GCM.
 
 use aws_lc_rs::aead::{AES_256_GCM, Aad, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
 use thiserror::Error;
@@ -7,17 +7,19 @@ use crate::Key;
 
 pub(crate) const NONCE_BYTES: usize = NONCE_LEN;
 
-/// The content was changed, is of another place, or was sealed by another key.
+/// A decryption failure. The ciphertext was modified, or it was encrypted with a different key or
+/// context.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
-#[error("the content was changed, or sealed by another key")]
+#[error("the ciphertext was modified or was encrypted with a different key")]
 pub struct DecryptError;
 
 pub(crate) fn cipher(key: &Key) -> LessSafeKey {
     let key = UnboundKey::new(&AES_256_GCM, key.as_bytes());
-    LessSafeKey::new(key.expect("the key has the length of the algorithm"))
+    LessSafeKey::new(key.expect("the key is 256 bits long"))
 }
 
-/// Seals what stands in `ciphertext` from `start` on, and appends the tag. No key may ever see a nonce twice.
+/// Encrypts `ciphertext[start..]` in place and appends the authentication tag. A nonce must never
+/// be reused with the same key.
 pub(crate) fn encrypt(
     cipher: &LessSafeKey,
     nonce: [u8; NONCE_BYTES],
@@ -28,11 +30,12 @@ pub(crate) fn encrypt(
     let nonce = Nonce::assume_unique_for_key(nonce);
     let tag =
         cipher.seal_in_place_separate_tag(nonce, Aad::from(context), &mut ciphertext[start..]);
-    let tag = tag.expect("no content is longer than 64 GiB");
+    let tag = tag.expect("the plaintext is within the AES-GCM limit of 64 GiB");
     ciphertext.extend_from_slice(tag.as_ref());
 }
 
-/// Opens what stands in `ciphertext` from `start` on, and leaves nothing else there.
+/// Decrypts `ciphertext[start..]` in place and returns the buffer, which then contains only the
+/// plaintext.
 pub(crate) fn decrypt(
     cipher: &LessSafeKey,
     nonce: [u8; NONCE_BYTES],
@@ -56,7 +59,8 @@ mod tests {
 
     use super::*;
 
-    /// Those for the one form that is used: keys of 256 bits, nonces of 96, tags of 128.
+    /// Runs the Wycheproof test vectors for the parameters that Squorum uses: 256-bit keys, 96-bit
+    /// nonces and 128-bit tags.
     #[test]
     fn vectors_of_wycheproof() {
         let set = TestSet::load(TestName::AesGcm).unwrap();

@@ -6,24 +6,29 @@ use aws_lc_rs::aead::LessSafeKey;
 use crate::account_key::{HEAD_BYTES, SALT_BYTES, VERSION};
 use crate::aead::{NONCE_BYTES, encrypt};
 
-/// Messages that one data key seals, at most.
+/// Maximum number of messages that one data key may encrypt.
 const COUNT_MAX: u64 = 1 << 32;
 
-/// Seals content for a while, on one node. It is never stored: its salt is, beside what it has sealed.
+/// A short-lived key that encrypts messages on one node.
+///
+/// The key itself is never stored. Each ciphertext includes the salt from which the key can be
+/// derived again.
 pub struct DataKey {
     pub(crate) cipher: LessSafeKey,
     pub(crate) salt: [u8; SALT_BYTES],
-    /// Of what it has sealed. A nonce is a count, as no other process ever derives this key.
+    /// Number of messages encrypted so far. The counter can serve as the nonce, because no other
+    /// process ever encrypts with this key.
     pub(crate) count: AtomicU64,
 }
 
 impl DataKey {
-    /// Whether it has sealed as much as a key may.
+    /// Returns `true` if the key has reached its usage limit and must be replaced.
     pub fn is_used_up(&self) -> bool {
         self.count.load(Ordering::Relaxed) >= COUNT_MAX
     }
 
-    /// Room for content of a length, to be filled and [sealed](Self::seal).
+    /// Returns a buffer that contains the ciphertext header and has capacity for `length` bytes of
+    /// plaintext. Append the plaintext, then pass the buffer to [`encrypt`](Self::encrypt).
     pub fn room(&self, length: usize) -> Vec<u8> {
         const TAG_BYTES: usize = 16;
         let mut room = Vec::with_capacity(HEAD_BYTES + length + TAG_BYTES);
@@ -33,7 +38,8 @@ impl DataKey {
         room
     }
 
-    /// Seals what was appended to a [room](Self::room). It opens only with the same context.
+    /// Encrypts the plaintext in a buffer created by [`new_buffer`](Self::new_buffer). Decryption
+    /// requires the same `context`.
     pub fn encrypt(&self, context: &[u8], mut room: Vec<u8>) -> Vec<u8> {
         let mut nonce = [0; NONCE_BYTES];
         let count = self.count.fetch_add(1, Ordering::Relaxed);

@@ -1,6 +1,7 @@
 use aws_lc_rs::hmac;
 
-/// Turns a digest that anyone can compute into one that cannot confirm a guess without the key.
+/// A key for converting plain digests into keyed digests. Without the key, a keyed digest cannot be
+/// used to confirm a guess about the content.
 #[derive(Debug)]
 pub struct DigestKey(hmac::Key);
 
@@ -9,8 +10,9 @@ impl DigestKey {
         DigestKey(hmac::Key::new(hmac::HMAC_SHA256, secret))
     }
 
-    /// Returns the first half of HMAC-SHA-256 over `scope` and `digest`. Equal digests in different
-    /// scopes give unrelated results. This is part of the stored format.
+    /// Returns the first 16 bytes of the HMAC-SHA-256 of `scope` and `digest`. Equal digests in
+    /// different scopes produce unrelated results. This computation is part of the persistent
+    /// format.
     pub fn apply(&self, scope: u128, digest: [u8; 16]) -> [u8; 16] {
         let tag = hmac::sign(&self.0, [scope.to_be_bytes(), digest].as_flattened());
         let mut keyed = [0; 16];

@@ -4,7 +4,7 @@ use zeroize::Zeroizing;
 
 pub(crate) const KEY_BYTES: usize = 32;
 
-/// 256 random bits. Never printed, and gone from memory when dropped.
+/// A 256-bit secret key. It is omitted from debug output and zeroed when dropped.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Key(Zeroizing<[u8; KEY_BYTES]>);
 
@@ -13,7 +13,7 @@ impl Key {
         Key(Zeroizing::new(bytes))
     }
 
-    /// `None` unless there are 32 bytes.
+    /// Returns `None` if `bytes` is not exactly 32 bytes long.
     pub fn from_slice(bytes: &[u8]) -> Option<Key> {
         bytes.try_into().ok().map(Key::new)
     }

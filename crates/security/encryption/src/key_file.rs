@@ -10,7 +10,8 @@ use crate::key::KEY_BYTES;
 use crate::master_keys::read_private;
 use crate::{MasterKeyError, MasterKeys};
 
-/// Adds a new key to a file of master keys, which is made if there is none. It seals once all nodes have it.
+/// Generates a master key and appends it to the key file, creating the file if necessary. The
+/// cluster starts encrypting with the new key once every node has it.
 pub fn add_master_key(path: &Path, id: &str) -> Result<(), MasterKeyError> {
     if has_id(path, id) {
         let (path, id) = (path.display().to_string(), id.to_owned());
@@ -28,7 +29,8 @@ pub fn add_master_key(path: &Path, id: &str) -> Result<(), MasterKeyError> {
         }
     }
     let mut key = Zeroizing::new([0; KEY_BYTES]);
-    rand::fill(&mut *key).map_err(|_| written(io::Error::other("no random bytes")))?;
+    rand::fill(&mut *key)
+        .map_err(|_| written(io::Error::other("the random number generator failed")))?;
     let encoded = Zeroizing::new(STANDARD.encode(*key));
     for part in [id, ":", &encoded, "\n"] {
         text.push_str(part);
@@ -37,7 +39,7 @@ pub fn add_master_key(path: &Path, id: &str) -> Result<(), MasterKeyError> {
     crate::secret_file::write(path, &text).map_err(written)
 }
 
-/// Returns `id`, with a number appended if the file already has a key with that id.
+/// Returns `id`, with a numeric suffix if the file already contains a key with that ID.
 pub fn unused_master_key_id(path: &Path, id: &str) -> String {
     let keys = MasterKeys::read(path).unwrap_or_default();
     let numbered = (2..keys.names().count() + 2).map(|number| format!("{id}-{number}"));

@@ -1,16 +1,18 @@
-//! Encryption at rest: bytes that nobody reads or changes without the master key.
+//! Encryption at rest. Without the master key, encrypted data can be neither read nor modified
+//! undetected.
 //!
 //! ```text
-//!   master key        in a file that every node has: MasterKeys
-//!      │ seals
-//!   account key       stored sealed, one for each account: AccountKey
-//!      │ derives, by a random salt
-//!   data key          for some minutes of messages that one node takes: DataKey
-//!      │ seals
-//!   content           beside the salt, so that whoever has the account key opens it
+//!   master key        MasterKeys: read from a file on every node
+//!      │ encrypts
+//!   account key       AccountKey: one per account, stored encrypted
+//!      │ derives, using a random salt
+//!   data key          DataKey: used by one node for a few minutes
+//!      │ encrypts
+//!   content           stored with the salt, so the account key can decrypt it
 //! ```
 //!
-//! What is sealed is bound to its context, such as the id of a message: moved elsewhere it does not open.
+//! Each ciphertext is bound to a context, such as a message ID. Decryption fails if the ciphertext
+//! is moved to a different context.
 
 mod account_key;
 mod aead;

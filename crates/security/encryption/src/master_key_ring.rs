@@ -5,14 +5,15 @@ use parking_lot::{Mutex, RwLock};
 
 use crate::{Key, MasterKeyError, MasterKeys};
 
-/// The master keys that a node has: from a file, which can be read again, and one by one from elsewhere.
+/// The master keys available to a node. They come from a reloadable key file or are added
+/// individually, for example from a KMS.
 #[derive(Debug, Default)]
 pub struct MasterKeyRing {
     file: Option<PathBuf>,
-    // Held for a copy or a replacement.
+    // The lock is held only to clone or replace the value.
     keys: RwLock<Arc<MasterKeys>>,
-    /// Those that the file does not have.
-    // Held while `keys` is written.
+    /// The keys that were added individually and are not in the key file.
+    // This lock must be held while `keys` is modified.
     added: Mutex<Vec<(String, Key)>>,
     /// The names of the keys that a reload must not remove.
     needed: Mutex<Vec<String>>,
@@ -33,12 +34,13 @@ impl MasterKeyRing {
         Arc::clone(&self.keys.read())
     }
 
-    /// Sets the names of the keys that stored data is encrypted with.
+    /// Sets the names of the keys that are needed to decrypt stored data.
     pub fn set_needed(&self, names: Vec<String>) {
         *self.needed.lock() = names;
     }
 
-    /// Reloads the file. If it is invalid or drops a needed key, the previous keys stay in use.
+    /// Reloads the key file. If the file is invalid or lacks a key that is still needed, returns an
+    /// error and keeps the previous keys.
     pub fn read_again(&self) -> Result<(), MasterKeyError> {
         if let Some(file) = &self.file {
             let added = self.added.lock();
@@ -57,12 +59,13 @@ impl MasterKeyRing {
         Ok(())
     }
 
-    /// Whether there is a key with this id.
+    /// Returns `true` if a key with this ID exists.
     pub fn has(&self, id: &str) -> bool {
         self.keys.read().has_id(id)
     }
 
-    /// Adds a key, which seals from now on. Without effect if there is one with this id.
+    /// Adds a key and makes it the newest one, which is used for encryption. Does nothing if a key
+    /// with this ID already exists.
     pub fn add(&self, id: &str, key: &Key) {
         let mut added = self.added.lock();
         let mut keys = self.keys.write();

@@ -14,11 +14,13 @@ use crate::aead::{NONCE_BYTES, cipher, decrypt, encrypt};
 use crate::{DecryptError, Key};
 
 const ID_CHARACTERS_MAX: usize = 64;
-/// What tells keys apart that have the same id on different nodes. Part of the persisted format.
+/// The message that is authenticated to compute a key's fingerprint. The fingerprint distinguishes
+/// different keys that have the same ID on different nodes. This string is part of the persistent
+/// format.
 const FINGERPRINT_OF: &[u8] = b"squorum master key";
 const FINGERPRINT_BYTES: usize = 4;
 
-/// Why a file of master keys is of no use. No key is repeated.
+/// An error from reading or writing a master key file. The messages never include key material.
 #[derive(Debug, Error)]
 pub enum MasterKeyError {
     #[error("cannot read {}: {error}", path.display())]
@@ -30,24 +32,30 @@ pub enum MasterKeyError {
          root owns the file (in Kubernetes, set defaultMode: 0440 and fsGroup)"
     )]
     Readable { path: String, mode: u32 },
-    #[error("{0} has no key: a line is ID:KEY, with 32 random bytes in base64")]
+    #[error(
+        "{0} contains no keys: each line must have the form ID:KEY, where KEY is 32 random \
+         bytes in base64"
+    )]
     Empty(String),
     #[error(
-        "line {line} of {path} is not ID:KEY, with up to {ID_CHARACTERS_MAX} letters, digits, hyphens and underscores, \
-         and 32 random bytes in base64"
+        "line {line} of {path} is not in the form ID:KEY, where ID is up to \
+         {ID_CHARACTERS_MAX} letters, digits, hyphens or underscores and KEY is 32 random \
+         bytes in base64"
     )]
     Line { path: String, line: usize },
-    #[error("{path} has the key {id} twice")]
+    #[error("{path} contains more than one key with the ID {id}")]
     Twice { path: String, id: String },
-    #[error("{path} already has a key with the id {id}; choose another --id")]
+    #[error("{path} already has a key with the ID {id}; choose another --id")]
     IdInUse { path: String, id: String },
     #[error("{} lacks the master key {name}, which stored data still needs", path.display())]
     LacksNeededKey { path: PathBuf, name: String },
 }
 
-/// The master keys of a cluster. The last one seals, all of them open.
+/// The master keys of a cluster. The last key is used for encryption, and all keys can be used for
+/// decryption.
 ///
-/// A key's name is its id and a fingerprint: another key with the same id is another key.
+/// A key's name consists of its ID and a fingerprint, so two different keys with the same ID have
+/// different names.
 #[derive(Clone, Default)]
 pub struct MasterKeys(Vec<MasterKey>);
 
@@ -59,7 +67,7 @@ struct MasterKey {
 }
 
 impl MasterKeys {
-    /// Reads a file with a line `ID:KEY` for each key.
+    /// Reads a key file, which contains one `ID:KEY` line per key.
     pub fn read(path: &Path) -> Result<MasterKeys, MasterKeyError> {
         MasterKeys::parse(&read_private(path)?, path.display().to_string())
     }
@@ -94,7 +102,7 @@ impl MasterKeys {
         self.cipher(name).is_some()
     }
 
-    /// The same keys with one more, which seals.
+    /// Returns a copy of this set with `key` added as the newest key.
     pub(crate) fn with(&self, id: &str, key: &Key) -> MasterKeys {
         let mut keys = self.clone();
         keys.0.push(MasterKey::new(id, key));
@@ -105,12 +113,13 @@ impl MasterKeys {
         self.0.iter().map(|key| key.name.as_str())
     }
 
-    /// The name of the key that seals.
+    /// Returns the name of the newest key, which is used for encryption.
     pub fn newest(&self) -> &str {
         self.0.last().map_or("", |key| &key.name)
     }
 
-    /// Seals something small, such as a key, by one of the keys. `nonce` is random. `None`: there is no such key.
+    /// Encrypts a small secret, such as an account key, with the named master key. `nonce` must be
+    /// random. Returns `None` if no key has that name.
     pub fn encrypt(
         &self,
         name: &str,
@@ -126,7 +135,8 @@ impl MasterKeys {
         Some(ciphertext)
     }
 
-    /// Opens what was sealed by the key of this name and the same context. `None`: there is no such key.
+    /// Decrypts a secret with the named master key. `context` must match the context used for
+    /// encryption. Returns `None` if no key has that name.
     pub fn decrypt(
         &self,
         name: &str,
@@ -171,7 +181,8 @@ pub(crate) fn read_private(path: &Path) -> Result<Zeroizing<String>, MasterKeyEr
     let file = std::fs::File::open(path).map_err(failed)?;
     let metadata = file.metadata().map_err(failed)?;
     let mode = metadata.mode() & 0o777;
-    // Reading a directory fails with a more useful error.
+    // Skip the permission check for a directory, because the read below fails with a more useful
+    // error.
     if !metadata.is_dir() && !is_private(metadata.uid(), mode) {
         let path = path.display().to_string();
         return Err(MasterKeyError::Readable { path, mode });
@@ -180,8 +191,9 @@ pub(crate) fn read_private(path: &Path) -> Result<Zeroizing<String>, MasterKeyEr
     Ok(crate::secret_file::decode(&bytes))
 }
 
-/// Applies PostgreSQL's rule for private keys: only the owner has access, except that the group may
-/// read a file that root owns. Kubernetes secrets and systemd credentials have that form.
+/// Checks file permissions with the rule that PostgreSQL uses for private keys. Only the owner may
+/// have access, except that a file owned by root may be group-readable. Kubernetes secrets and
+/// systemd credentials need that exception.
 fn is_private(owner: u32, mode: u32) -> bool {
     let forbidden = if owner == 0 { 0o037 } else { 0o077 };
     mode & forbidden == 0
@@ -245,13 +257,16 @@ mod tests {
     #[test]
     fn what_is_wrong_is_said_without_keys() {
         for (text, told) in [
-            ("", "has no key"),
-            ("# one:%", "has no key"),
-            ("one:%\n%", "line 2 of keys is not ID:KEY"),
+            ("", "contains no keys"),
+            ("# one:%", "contains no keys"),
+            ("one:%\n%", "line 2 of keys is not in the form ID:KEY"),
             ("one:AAEC", "line 1 of keys"),
             ("o ne:%", "line 1 of keys"),
             (":%", "line 1 of keys"),
-            ("one:%\none:%", "keys has the key one twice"),
+            (
+                "one:%\none:%",
+                "keys contains more than one key with the ID one",
+            ),
         ] {
             let error = parse(text).unwrap_err();
             assert!(

@@ -1,4 +1,4 @@
-//! Ids and secrets, in AWS's forms.
+//! Generates access keys and unique IDs in the formats that AWS uses.
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
@@ -6,13 +6,14 @@ use squorum_types::{AccountId, Entropy};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum AccessKeyKind {
-    /// `AKIA…`
+    /// A long-term access key, with the prefix `AKIA`.
     Lasting,
-    /// `ASIA…`
+    /// A temporary access key, with the prefix `ASIA`.
     Session,
 }
 
-/// 20 characters, which hold the account: some tools read it from there.
+/// Generates a 20-character access key ID. As on AWS, the ID encodes the account number, which some
+/// tools extract from it.
 pub fn new_access_key_id(
     kind: AccessKeyKind,
     account: &AccountId,
@@ -20,7 +21,7 @@ pub fn new_access_key_id(
 ) -> String {
     let account: u128 = account.as_str().parse().unwrap_or_default();
     let random = u128::from(entropy.next_u64() >> (64 - 39));
-    // A set bit, 40 bits of account, 39 random ones.
+    // The layout is a leading 1 bit, the 40-bit account number and 39 random bits.
     let bits = (1 << 79) | (account << 39) | random;
     let prefix = match kind {
         AccessKeyKind::Lasting => "AKIA",
@@ -29,20 +30,21 @@ pub fn new_access_key_id(
     prefix.to_owned() + &base32(bits, 16)
 }
 
-/// 40 characters of 30 random bytes.
+/// Generates a secret access key, which is 30 random bytes encoded as 40 base64 characters.
 pub fn new_secret(entropy: &dyn Entropy) -> String {
     let mut random = [0; 30];
     entropy.fill(&mut random);
     STANDARD.encode(random)
 }
 
-/// `AIDA…` of a user, `AROA…` of a role, `ANPA…` of a policy: 21 characters.
+/// Generates a 21-character unique ID. The prefix is `AIDA` for a user, `AROA` for a role and
+/// `ANPA` for a managed policy.
 pub fn new_unique_id(prefix: &str, entropy: &dyn Entropy) -> String {
     let random = u128::from(entropy.next_u64()) << 64 | u128::from(entropy.next_u64());
     prefix.to_owned() + &base32(random >> (128 - 85), 17)
 }
 
-/// The lowest `5 * count` bits.
+/// Encodes the lowest `5 * count` bits as `count` base32 characters.
 fn base32(bits: u128, count: u32) -> String {
     const DIGITS: &[u8; 32] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZ234567";
     let digit = |place: u32| DIGITS[(bits >> (5 * place) & 31) as usize];
@@ -58,7 +60,7 @@ mod tests {
 
     #[test]
     fn ids_hold_their_account() {
-        // AWS's AKIARZPUZDIKNGW42DFU is of 123456789012.
+        // On AWS, the access key ID AKIARZPUZDIKNGW42DFU belongs to account 123456789012.
         let account = AccountId::parse("123456789012").unwrap();
         let id = new_access_key_id(AccessKeyKind::Lasting, &account, &Counting::default());
         assert_eq!(id.len(), 20);

@@ -1,15 +1,16 @@
-//! The AWS managed policies, reduced to the statements about services that Squorum provides.
+//! The AWS managed policies. Each one contains only the statements that apply to the services
+//! Squorum provides.
 
 /// A policy that exists in every account and cannot be changed.
 #[derive(Clone, Copy, Debug)]
 pub struct AwsManaged {
     pub name: &'static str,
-    /// The policy's ID at AWS.
+    /// The policy ID that AWS uses.
     pub id: &'static str,
-    /// The version at AWS from which `document` is derived.
+    /// The AWS policy version on which `document` is based.
     pub version: u32,
-    /// The first feature level that knows the policy. An older node cannot authorize a principal
-    /// whose record refers to it.
+    /// The feature level that introduced this policy. An older node cannot authorize a principal
+    /// that has the policy attached.
     pub feature_level: u32,
     pub document: &'static str,
 }
@@ -21,7 +22,8 @@ impl AwsManaged {
         format!("{}{}", Self::ARN_PREFIX, self.name)
     }
 
-    /// Returns whether `arn` names an AWS managed policy, whether or not Squorum has it.
+    /// Returns `true` if `arn` has the form of an AWS managed policy ARN, even if Squorum does not
+    /// provide that policy.
     pub fn is_arn(arn: &str) -> bool {
         arn.starts_with(Self::ARN_PREFIX)
     }
@@ -82,7 +84,8 @@ pub const AWS_MANAGED: [AwsManaged; 9] = [
         feature_level: 3,
         document: r#"{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Action":["iam:GenerateCredentialReport","iam:GenerateServiceLastAccessedDetails","iam:Get*","iam:List*","iam:SimulateCustomPolicy","iam:SimulatePrincipalPolicy"],"Resource":"*"}]}"#,
     },
-    // `squorum:*` is excluded because AWS gives no customer control over the service's machines.
+    // `squorum:*` is excluded because on AWS this policy does not allow administering the service's
+    // own servers.
     AwsManaged {
         name: "PowerUserAccess",
         id: "ANPAJYRXTHIB4FOVS3ZXS",

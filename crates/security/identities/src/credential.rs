@@ -8,32 +8,33 @@ use squorum_policy::Principal;
 use squorum_sigv4::SigningKey;
 use squorum_types::{AccountId, Timestamp};
 
-/// Days, regions and services that one access key signs for at the same time, at most. More are derived anew.
+/// Maximum number of signing keys cached per access key. Each combination of date, region and
+/// service needs its own signing key. An evicted key is derived again when needed.
 const SIGNING_KEYS_MAX: usize = 16;
 
-/// An access key, and who holds it.
+/// An access key and the principal that it belongs to.
 pub struct Credential {
     pub access_key_id: String,
     pub account: AccountId,
     pub principal: Principal,
-    /// Of a session.
+    /// The expiry time of temporary credentials, or `None` for a long-term access key.
     pub expires_at: Option<Timestamp>,
     secret: String,
     signing_keys: Mutex<Vec<Arc<ScopedKey>>>,
 }
 
-/// What signs on one day, in one region, for one service.
+/// A SigV4 signing key together with its credential scope (date, region and service).
 #[derive(Debug)]
 pub struct ScopedKey {
     pub key: SigningKey,
     day: String,
     region: String,
     service: String,
-    /// 0: never.
+    /// The time of the last successful verification, or 0 if there has been none.
     used_at_ms: AtomicU64,
 }
 
-/// When an access key was used last, and for what.
+/// The time, service and region of an access key's most recent use.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct KeyUsed {
     pub at: Timestamp,
@@ -59,15 +60,16 @@ impl Credential {
         }
     }
 
-    /// Nobody: what a signature by an unknown access key is checked with, so that the time that takes tells
-    /// nothing.
+    /// Returns a dummy credential for verifying requests with an unknown access key ID. Verifying
+    /// these requests anyway prevents the response time from revealing whether the key exists.
     pub fn of_nobody() -> Credential {
         let account = AccountId::default();
         let principal = Principal::anonymous();
         Credential::new(String::new(), String::new(), account, principal, None)
     }
 
-    /// What its signatures of a day are made with. Derived once.
+    /// Returns the signing key for a credential scope. The key is derived on first use and then
+    /// cached.
     pub fn signing_key(&self, day: &str, region: &str, service: &str) -> Arc<ScopedKey> {
         let is_it = |known: &&Arc<ScopedKey>| {
             known.day == day && known.region == region && known.service == service
@@ -90,12 +92,13 @@ impl Credential {
         key
     }
 
-    /// For clients that cannot sign.
+    /// Returns `true` if `text` is the secret access key. This authenticates clients that cannot
+    /// sign requests.
     pub fn has_secret(&self, text: &str) -> bool {
         !self.secret.is_empty() && is_same_secret(text, &self.secret)
     }
 
-    /// As far as this node has seen.
+    /// Returns the most recent use of the access key on this node.
     pub fn last_use(&self) -> Option<KeyUsed> {
         let known = self.signing_keys.lock();
         let used = |key: &ScopedKey| key.used_at_ms.load(Ordering::Relaxed);
@@ -109,13 +112,14 @@ impl Credential {
     }
 }
 
-/// Compares digests, so that the time it takes tells nothing of how much is right.
+/// Compares two secrets by their SHA-256 digests, so that timing does not reveal how much of a
+/// secret was guessed correctly.
 pub fn is_same_secret(one: &str, other: &str) -> bool {
     Sha256::digest(one) == Sha256::digest(other)
 }
 
 impl ScopedKey {
-    /// Notes that a signature by this key was right.
+    /// Records that a signature was successfully verified with this key.
     pub fn note_use(&self, now: Timestamp) {
         self.used_at_ms.store(now.0, Ordering::Relaxed);
     }

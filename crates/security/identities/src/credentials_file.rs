@@ -5,55 +5,62 @@ use std::fmt;
 use squorum_types::AccountId;
 use thiserror::Error;
 
-/// Shorter ids are taken from nobody; longer ones AWS has none of.
+/// The allowed length of an access key ID. The upper bound is the same as on AWS.
 const ID_CHARACTERS: std::ops::RangeInclusive<usize> = 4..=128;
-/// A secret that can be guessed protects nothing.
+/// Minimum length of a secret access key. Shorter secrets are too easy to guess.
 const SECRET_CHARACTERS_MIN: usize = 16;
-/// A cluster is founded by one command, which has room for an account and a key holder of each.
+/// Maximum number of root access keys in the file. Bootstrap writes all of them in a single
+/// command, and each key may need both an account record and an owner record.
 const ROOT_KEYS_MAX: usize = 31;
 
-/// A section of the file.
+/// A profile from the credentials file.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Profile {
     pub name: String,
     pub access_key_id: String,
     pub secret: String,
-    /// `aws_account_id`, where the file says it.
+    /// The value of the optional `aws_account_id` setting.
     pub account: Option<String>,
 }
 
-/// Why a file is of no use. No secret is repeated.
+/// An error in a credentials file. The messages never include a secret.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum CredentialsFileError {
-    #[error("it has no section with an access key")]
+    #[error("the file has no section with an access key")]
     NoProfile,
     #[error(
         "section [{0}] has a comment or an indented line after the secret, or the secret is not \
          UTF-8; the AWS CLI would read that as part of the secret"
     )]
     AmbiguousSecret(String),
-    #[error("section [{profile}] lacks {setting}")]
+    #[error("section [{profile}] is missing {setting}")]
     Missing {
         profile: String,
         setting: &'static str,
     },
     #[error(
-        "section [{0}] has an access key id that is not 4 to 128 letters, digits and underscores"
+        "section [{0}] has an invalid access key ID: expected 4 to 128 letters, digits or \
+         underscores"
     )]
     Id(String),
     #[error("section [{0}] has a secret shorter than {SECRET_CHARACTERS_MIN} characters")]
     ShortSecret(String),
-    #[error("section [{profile}] has the account {account}, which is not twelve digits")]
+    #[error("section [{profile}] has an invalid account ID {account}: expected 12 digits")]
     Account { profile: String, account: String },
-    #[error("access key id {0} is there twice")]
+    #[error("access key ID {0} appears more than once")]
     Twice(String),
-    #[error("it has {0} access keys; a cluster is founded with {ROOT_KEYS_MAX} at most")]
+    #[error(
+        "the file has {0} access keys, but a cluster can be bootstrapped with at most \
+         {ROOT_KEYS_MAX}"
+    )]
     TooMany(usize),
 }
 
 impl Profile {
-    /// The account whose root key this is: the one that it names, or that its name or its id is; else the
-    /// default one.
+    /// Returns the account that this root access key belongs to.
+    ///
+    /// The account is taken from `aws_account_id` if that is set. Otherwise it is the profile name
+    /// or the access key ID, if either is a valid account ID, or else the default account.
     fn root_of(&self) -> Result<AccountId, CredentialsFileError> {
         if let Some(account) = &self.account {
             return AccountId::parse(account).ok_or_else(|| CredentialsFileError::Account {
@@ -66,7 +73,7 @@ impl Profile {
     }
 }
 
-/// Validates the keys and assigns each to the root of an account.
+/// Validates the access keys and assigns each one to the root user of an account.
 pub fn check_root_keys(
     profiles: Vec<Profile>,
 ) -> Result<Vec<(AccountId, Profile)>, CredentialsFileError> {

@@ -1,25 +1,29 @@
-//! Who would be refused if the cluster were closed: what its owner has to know before he closes it.
+//! Records the requests that would be denied if authentication were enabled. Operators review them
+//! before they enable authentication.
 
 use std::collections::BTreeMap;
 
 use parking_lot::Mutex;
 use squorum_types::Timestamp;
 
-/// Different refusals that are kept, at most: the latest ones.
+/// Maximum number of distinct denials to keep. The least recently seen denial is evicted first.
 const KEPT_MAX: usize = 1024;
-/// Strangers choose the texts; longer ones are cut.
+/// Maximum length of each stored string, in bytes. The strings come from unauthenticated clients,
+/// so longer ones are truncated.
 const TEXT_BYTES_MAX: usize = 512;
 
-/// Requests that were served and would not be.
+/// A group of similar requests that were served, but would be denied if authentication were
+/// enabled.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ObservedDenial {
-    /// An access key's id, or `anonymous`.
+    /// The access key ID, or `anonymous` for unsigned requests.
     pub access_key_id: String,
     pub source_address: String,
-    /// For example `sqs:SendMessage`; empty if the signature alone is enough to refuse.
+    /// The denied action, such as `sqs:SendMessage`. Empty if the request would be rejected because
+    /// of its signature.
     pub action: String,
     pub resource: String,
-    /// As the client would be told.
+    /// The error message that the client would receive.
     pub reason: String,
     pub count: u64,
     pub last_at: Timestamp,
@@ -27,7 +31,7 @@ pub struct ObservedDenial {
 
 #[derive(Debug, Default)]
 pub struct ObservedDenials {
-    // Held for one request that would be refused.
+    // The lock is held only while one denial is recorded or the denials are copied.
     kept: Mutex<BTreeMap<[String; 4], ObservedDenial>>,
 }
 
@@ -63,7 +67,7 @@ impl ObservedDenials {
         kept.insert(key, rejection);
     }
 
-    /// The latest first.
+    /// Returns the recorded denials, most recent first.
     pub fn read(&self) -> Vec<ObservedDenial> {
         let mut denials: Vec<_> = self.kept.lock().values().cloned().collect();
         denials.sort_by_key(|rejection| std::cmp::Reverse(rejection.last_at));

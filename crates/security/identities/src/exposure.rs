@@ -1,7 +1,7 @@
-//! Decides whether a secret was ever stored in plaintext.
+//! Determines whether a secret has ever been stored in plaintext.
 //!
-//! Encrypting a record does not erase its earlier versions from log segments, SST files or backups, so
-//! such a secret stays exposed until it is replaced.
+//! Encrypting a record does not erase its earlier versions from log segments, SST files or backups.
+//! A secret that was once stored in plaintext therefore remains exposed until it is replaced.
 
 use squorum_proto::identity::{AccessKey, ClusterKey, EncryptionRecord, EncryptionStart};
 use squorum_records::{Record, RecordError, RecordKey, Records};
@@ -12,20 +12,22 @@ use crate::cluster_keys::KeyPurpose;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Exposure {
     Certain,
-    /// Encryption began before feature level 6, and the secret may be older than that.
+    /// Encryption was enabled before feature level 6, and the secret may have been created before
+    /// that.
     Possible,
 }
 
-/// Returns the `is_always_encrypted` flag for a secret that is generated now.
+/// Returns the `is_always_encrypted` flag for a secret that is being generated.
 ///
-/// Encryption never ends, so every later write of the secret is encrypted too, including rejected ones,
-/// which also reach the log. The flag must not be computed again when a write is retried.
+/// Encryption cannot be disabled, so every later write of the secret is also encrypted. That
+/// includes rejected writes, which still reach the log. The flag must not be recomputed when a
+/// write is retried.
 pub fn is_always_encrypted(records: &impl Records) -> Result<bool, RecordError> {
     let has_flag = Feature::ExposureTracking.is_enabled_at(records.feature_level());
     Ok(has_flag && records.read(&RecordKey::encryption())?.is_some())
 }
 
-/// Returns the record that turns encryption on in a running cluster, or changes its master key.
+/// Returns the record that enables encryption in a running cluster or changes its master key.
 pub fn with_master_key(
     previous: Option<&Record<EncryptionRecord>>,
     master_key: &str,
@@ -49,7 +51,7 @@ pub fn with_master_key(
     Record { revision, value }
 }
 
-/// Returns the earliest revision and time at which encryption is known to have been on.
+/// Returns the earliest revision and time at which encryption is known to have been enabled.
 fn encrypted_since(encryption: &Record<EncryptionRecord>) -> (u64, u64) {
     match encryption.value.first_revision {
         0 => (encryption.revision, encryption.value.begun_at_ms),
@@ -65,7 +67,7 @@ fn of_unflagged_secret(encryption: Option<&Record<EncryptionRecord>>) -> Option<
     }
 }
 
-/// Returns `None` if the key was always encrypted.
+/// Returns the exposure of a cluster key, or `None` if the key has always been encrypted.
 pub fn of_cluster_key(
     encryption: Option<&Record<EncryptionRecord>>,
     purpose: KeyPurpose,
@@ -73,21 +75,24 @@ pub fn of_cluster_key(
 ) -> Option<Exposure> {
     match purpose {
         _ if key.is_always_encrypted => None,
-        // The original key is in the cluster's row, which is never encrypted.
+        // The original receipt handle key is stored in the cluster's row, which is never encrypted.
         KeyPurpose::ReceiptHandle => Some(Exposure::Certain),
         _ => of_unflagged_secret(encryption),
     }
 }
 
-/// Returns `None` if the secret was always encrypted. `holder_revision` is the revision of the key's
-/// `AccessKeyOwner` record, which is written when the key is created and when its user is renamed.
+/// Returns the exposure of an access key's secret, or `None` if the secret has always been
+/// encrypted.
+///
+/// `holder_revision` is the revision of the key's `AccessKeyOwner` record. That record is written
+/// when the key is created and when its user is renamed.
 pub fn of_access_key(
     encryption: Option<&Record<EncryptionRecord>>,
     key: &AccessKey,
     holder_revision: u64,
 ) -> Option<Exposure> {
     let is_newer = |(revision, at_ms)| {
-        // The time rules out an old key of a renamed user.
+        // Renaming a user also increases the revision, so check the creation time as well.
         holder_revision == revision || (holder_revision > revision && key.created_at_ms > at_ms)
     };
     match of_unflagged_secret(encryption)? {

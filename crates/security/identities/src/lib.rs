@@ -1,20 +1,21 @@
 //! Users, roles, access keys, managed policies and sessions.
 //!
 //! ```text
-//! service           the interface through which requests are authenticated
+//! service           the interface for authenticating requests
 //!    │
-//! refusals          requests that would be denied if authentication were on
-//! securing          creates the root keys and turns authentication on
-//! resolve           an access key → its principal, with all attached policies
-//! named_principals  binds the ARNs in a resource policy to unique ids
+//! denials           records requests that would be denied with authentication enabled
+//! setup             creates the root access keys and enables authentication
+//! resolve           looks up an access key's principal and its attached policies
+//! named_principals  binds the ARNs in a resource-based policy to unique IDs
 //!    │
-//! session           session tokens, which no node stores
-//! access_key        generates ids and secrets
-//! cluster_keys      the cluster's own keys, and their rotation
-//! exposure          whether a secret was ever stored in plaintext
+//! session           signs and verifies session tokens
+//! access_key        generates IDs and secrets
+//! cluster_keys      loads and rotates the cluster's own keys
+//! exposure          determines whether a secret has ever been stored in plaintext
 //! ```
 //!
-//! They are stored in `squorum-records`, and `squorum-policy` evaluates their policies.
+//! Identities are stored with `squorum-records`, and their policies are evaluated by
+//! `squorum-policy`.
 
 mod access_key;
 mod arn;

@@ -1,8 +1,8 @@
-//! Binds the users and roles that a resource policy names to their unique ids.
+//! Binds the users and roles in a resource-based policy to their unique IDs.
 //!
-//! An ARN in a policy means the principal that had this ARN when the policy was written. Deleting a
-//! user and creating another with the same name therefore grants nothing. As on AWS, the policy then
-//! shows the unique id of the deleted principal.
+//! An ARN in a policy refers to the principal that had the ARN when the policy was saved. If a user
+//! is deleted and another is created with the same name, the new user does not inherit any access.
+//! As on AWS, the policy then contains the unique ID of the deleted principal instead of its ARN.
 
 use serde_json::Value;
 use squorum_policy::PolicyError;
@@ -22,7 +22,8 @@ pub enum BindError {
     Store(#[from] RecordError),
 }
 
-/// Returns the users and roles that a policy names. Fails if one of them does not exist.
+/// Returns the ARN and unique ID of each user and role in a policy. Fails if one of them does not
+/// exist.
 pub fn bind(records: &impl Records, policy: &str) -> Result<Vec<NamedPrincipal>, BindError> {
     let invalid = |_| PolicyError("This policy contains invalid Json".to_owned());
     let mut document: Value = serde_json::from_str(policy).map_err(invalid)?;
@@ -39,7 +40,7 @@ pub fn bind(records: &impl Records, policy: &str) -> Result<Vec<NamedPrincipal>,
     Ok(principals)
 }
 
-/// Returns the policy with the ARNs of deleted principals replaced by their unique ids.
+/// Returns the policy with the ARNs of deleted principals replaced by their unique IDs.
 pub fn effective(
     records: &impl Records,
     policy: &str,
@@ -54,7 +55,7 @@ pub fn effective(
     if deleted.is_empty() {
         return Ok(policy.to_owned());
     }
-    // A policy that was stored while authentication was off may not be valid JSON.
+    // A policy that was stored while authentication was disabled may not be valid JSON.
     let Ok(mut document) = serde_json::from_str::<Value>(policy) else {
         return Ok(policy.to_owned());
     };
@@ -66,7 +67,7 @@ pub fn effective(
     Ok(document.to_string())
 }
 
-/// Like [`effective`], for the policy of a queue. Returns `None` if the queue has no policy.
+/// Applies [`effective`] to a queue's policy. Returns `None` if the queue has no policy.
 pub fn effective_for_queue(
     records: &impl Records,
     queue: &QueueInfo,
@@ -79,7 +80,8 @@ pub fn effective_for_queue(
         .map(|PolicyPrincipal { arn, id }| NamedPrincipal { arn, id })
         .collect();
     if principals.is_empty() {
-        // A policy that was set before feature level 6 has its principals in a separate record.
+        // For a policy that was set before feature level 6, the principals are stored in a separate
+        // record.
         let key = RecordKey::queue_principals(&queue.arn().to_string());
         let record = records.get::<QueuePrincipals>(&key)?;
         principals = record.map(|it| it.value.principals).unwrap_or_default();
@@ -109,7 +111,8 @@ pub fn one_or_more(value: Option<&mut Value>) -> &mut [Value] {
     }
 }
 
-/// Returns the unique id of the user or role with this ARN. A session's ARN gives the id of its role.
+/// Returns the unique ID of the user or role with this ARN. For a role session ARN, returns the ID
+/// of the role.
 fn unique_id(records: &impl Records, arn: &str) -> Result<Option<String>, RecordError> {
     let parts: Vec<&str> = arn.splitn(6, ':').collect();
     let [_, _, service, _, account, path] = parts[..] else {

@@ -1,4 +1,4 @@
-//! From an access key to whoever holds it.
+//! Resolves an access key to its principal.
 
 use std::sync::Arc;
 
@@ -14,18 +14,20 @@ use crate::cluster_keys::{self, KeyPurpose};
 use crate::{AwsManaged, Credential, role_arn, user_arn};
 use squorum_records::{RecordError, RecordKey, Records};
 
-/// Why nobody is known by an access key.
+/// An error from resolving an access key.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum CredentialError {
-    /// There is no such key, it is inactive, or its token is not of this cluster.
+    /// The access key does not exist or is inactive, or the session token was not issued by this
+    /// cluster.
     #[error("The security token included in the request is invalid.")]
     Unknown,
     #[error(transparent)]
     Identity(#[from] RecordError),
 }
 
-/// The holder of an access key, with every policy that is attached to him. Whether a session is over is for
-/// whoever uses it to see.
+/// Looks up an access key and returns its principal, including all attached policies.
+///
+/// The caller must check whether temporary credentials have expired.
 pub fn resolve(
     identities: &impl Records,
     access_key_id: &str,
@@ -77,7 +79,8 @@ fn of_session(
     let account = account(&token.account)?;
     let mut principal = session_principal(identities, &account, &token)?;
     principal.token_issued_at_ms = Some(token.issued_at_ms);
-    // A tag's first value counts, so session tags override those of the role.
+    // Lookups use the first matching tag, so insert the session tags first to override the role's
+    // tags.
     let tags = token
         .tags
         .iter()
@@ -97,7 +100,8 @@ fn of_session(
         let policies = attached(identities, &inline, &managed_policies)?;
         principal.session_policies = Some(policies);
     }
-    // A token that was forged with a leaked key must not outlive that key.
+    // Limit the session to the lifetime of the signing key, in case the token was forged with a
+    // leaked key.
     let expires_at = Some(Timestamp(token.expires_at_ms).min(cluster_keys::valid_until(key)));
     let id = token.access_key_id;
     Ok(Credential::new(id, secret, account, principal, expires_at))
@@ -133,7 +137,7 @@ fn session_principal(
     Ok(Principal::root(account.as_str()))
 }
 
-/// A user with every policy that is attached to him.
+/// Returns the principal for a user, including all attached policies.
 pub fn user_principal(
     identities: &impl Records,
     entity: &Entity,
@@ -146,7 +150,7 @@ pub fn user_principal(
     with_policies(identities, entity, identity)
 }
 
-/// A session of a role.
+/// Returns the principal for a role session, including the role's policies.
 pub fn role_principal(
     identities: &impl Records,
     entity: &Entity,
@@ -202,7 +206,8 @@ fn attached(
     inline.chain(managed_policies).collect()
 }
 
-/// Sessions do not keep a policy from being deleted. One that is gone allows them nothing any more.
+/// Returns the ARNs of the managed policies that still exist. A policy can be deleted while a
+/// session refers to it, and it then no longer grants the session anything.
 fn still_there(identities: &impl Records, arns: &[String]) -> Result<Vec<String>, RecordError> {
     let mut found = Vec::new();
     for arn in arns {
@@ -217,19 +222,22 @@ fn still_there(identities: &impl Records, arns: &[String]) -> Result<Vec<String>
     Ok(found)
 }
 
-/// A policy that is gone cannot have been attached: nobody is judged without it.
+/// Loads the default version of a managed policy.
+///
+/// An attached policy cannot be deleted, so a missing policy is an internal error. Skipping it
+/// could allow a request that the policy denies.
 fn managed(identities: &impl Records, arn: &str) -> Result<AttachedPolicy, CredentialError> {
     let policy = match AwsManaged::find(arn) {
         Some(known) => parse(known.document)?,
         None => {
-            let key = policy_key(arn).ok_or_else(|| damaged("the ARN of a policy"))?;
+            let key = policy_key(arn).ok_or_else(|| damaged("the ARN of an attached policy"))?;
             let record = identities.get::<ManagedPolicy>(&key)?;
             let policy = record.ok_or_else(|| damaged("an attached policy"))?.value;
             let mut versions = policy.versions.iter();
             let current = versions.find(|version| version.number == policy.default_version);
             parse(
                 &current
-                    .ok_or_else(|| damaged("a policy's version"))?
+                    .ok_or_else(|| damaged("the default version of a policy"))?
                     .document,
             )?
         }
@@ -241,27 +249,28 @@ fn managed(identities: &impl Records, arn: &str) -> Result<AttachedPolicy, Crede
     })
 }
 
-/// The record that the ARN of a managed policy leads to.
+/// Returns the record key for the ARN of a customer managed policy.
 pub fn policy_key(arn: &str) -> Option<RecordKey> {
     let (account, path) = arn.strip_prefix("arn:aws:iam::")?.split_once(":policy/")?;
     let name = path.rsplit('/').next()?;
     Some(RecordKey::managed_policy(&AccountId::parse(account)?, name))
 }
 
-/// Policies were checked when they were attached.
+/// Parses an attached policy. Policies are validated when they are attached, so a failure is an
+/// internal error.
 fn parse(document: &str) -> Result<Arc<Policy>, CredentialError> {
     let policy = Policy::parse(document, PolicyKind::Identity);
     policy.map(Arc::new).map_err(|error| {
-        let reason = format!("an attached policy cannot be read: {error}");
+        let reason = format!("cannot parse an attached policy: {error}");
         RecordError::Internal { reason }.into()
     })
 }
 
 fn account(text: &str) -> Result<AccountId, CredentialError> {
-    AccountId::parse(text).ok_or_else(|| damaged("an account"))
+    AccountId::parse(text).ok_or_else(|| damaged("an account ID"))
 }
 
 fn damaged(what: &str) -> CredentialError {
-    let reason = format!("{what} is missing or damaged");
+    let reason = format!("{what} is missing or corrupt");
     RecordError::Internal { reason }.into()
 }

@@ -1,4 +1,4 @@
-//! How a cluster gets its first access keys, and stops to take anybody.
+//! Creates the root access keys and enables authentication.
 
 use std::collections::BTreeSet;
 
@@ -12,10 +12,11 @@ use crate::exposure::is_always_encrypted;
 use crate::{AccessKeyKind, Profile, new_access_key_id, new_secret};
 use squorum_records::{Change, ChangeError, Record, RecordError, RecordKey, Records};
 
-/// Keys of an account's root, at most: a second one is for the time in which clients go over.
+/// Maximum number of access keys per root user. Having two keys lets clients switch over during a
+/// rotation.
 const ROOT_KEYS_MAX: usize = 2;
 
-/// A new access key of an account's root. Its secret is told once.
+/// A newly created root access key. The secret is shown to the operator only once.
 #[derive(Clone, PartialEq, Eq)]
 pub struct RootKey {
     pub account: AccountId,
@@ -25,7 +26,9 @@ pub struct RootKey {
 
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum SecuringError {
-    #[error("the cluster is open: `squorum secure --prepare` makes the first access keys")]
+    #[error(
+        "the cluster has no root access keys yet; run `squorum secure --prepare` to create them"
+    )]
     NotPrepared,
     #[error(transparent)]
     Change(#[from] ChangeError),
@@ -37,7 +40,8 @@ impl From<RecordError> for SecuringError {
     }
 }
 
-/// Makes a key for the root of the default account and of each of these, unless the cluster has keys already.
+/// Creates a root access key for the default account and for each of `accounts`. Returns no keys if
+/// the cluster has already been prepared.
 pub async fn prepare(
     identities: &impl Records,
     accounts: BTreeSet<AccountId>,
@@ -52,7 +56,8 @@ pub async fn prepare(
             keys.push(new_root_key(identities, account).await?);
         }
     }
-    // Last: until then nobody takes the keys, and whoever prepares again makes new ones.
+    // Write this record last. The new keys are not accepted until it exists, and a retry after an
+    // earlier failure creates new keys.
     let access = Access {
         state: AccessState::Prepared.into(),
         session_key: random_secret(identities.entropy()),
@@ -62,13 +67,13 @@ pub async fn prepare(
     };
     let change = Change::default().put(&RecordKey::access(), &Record::new(access));
     match identities.commit(change).await {
-        // Somebody else has prepared it, with other keys.
+        // A concurrent request prepared the cluster first, with different keys.
         Err(ChangeError::Conflict) => Ok(Vec::new()),
         changed => Ok(changed.map(|()| keys)?),
     }
 }
 
-/// From now on every request is judged.
+/// Enables authentication, so that every subsequent request is authenticated and authorized.
 pub async fn close(identities: &impl Records) -> Result<(), SecuringError> {
     let closed = identities.update(|| {
         let access = identities.get::<Access>(&RecordKey::access())?;
@@ -84,13 +89,15 @@ pub async fn close(identities: &impl Records) -> Result<(), SecuringError> {
     closed.await
 }
 
-/// Makes one more key for an account's root, in place of the older of two.
+/// Creates a root access key for an account. If the root user already has two keys, the older one
+/// is deleted.
 pub async fn new_root_key(
     identities: &impl Records,
     account: AccountId,
 ) -> Result<RootKey, SecuringError> {
     let stored = identities.update(|| {
-        // A rejected attempt may have put its secret into the log in plaintext, so none is reused.
+        // Generate a new key on every attempt, because a rejected attempt may have written its
+        // secret to the log in plaintext.
         let entropy = identities.entropy();
         let key = RootKey {
             access_key_id: new_access_key_id(AccessKeyKind::Lasting, &account, entropy),
@@ -124,18 +131,19 @@ fn with_root_key(identities: &impl Records, key: &RootKey) -> Result<Change, Rec
     Ok(change.put(&new, &Record::new(holder(&key.account))))
 }
 
-/// By this seeds compare the keys that they would found a cluster with.
+/// Returns a digest of the root access keys. Seeds compare digests to check that they would
+/// bootstrap the cluster with the same keys.
 pub fn digest_of(keys: &[(AccountId, Profile)]) -> [u8; 32] {
     let lines = keys.iter().map(|(account, profile)| {
         let (id, secret) = (&profile.access_key_id, &profile.secret);
         format!("{account}\0{id}\0{secret}\n")
     });
-    // In any order they are the same keys.
+    // Sort the keys so that the digest does not depend on their order.
     let lines: BTreeSet<String> = lines.collect();
     Sha256::digest(lines.into_iter().collect::<String>()).into()
 }
 
-/// What a cluster is founded with that is closed from its first request on.
+/// Returns the initial records for a cluster that is bootstrapped with authentication enabled.
 pub fn bootstrap_change(
     keys: &[(AccountId, Profile)],
     entropy: &dyn Entropy,
@@ -225,7 +233,7 @@ mod tests {
         let access: Record<Access> = identities.get(&RecordKey::access()).unwrap().unwrap();
         assert_eq!(access.value.state(), AccessState::Closed);
 
-        // The second new key takes the place of the oldest.
+        // Creating a third key deletes the oldest one.
         new_root_key(&identities, other.clone()).await.unwrap();
         let latest = new_root_key(&identities, other.clone()).await.unwrap();
         let first = keys.iter().find(|key| key.account == other).unwrap();

@@ -1,4 +1,4 @@
-//! The interface through which requests are authenticated.
+//! The interface for authenticating requests.
 
 use std::sync::Arc;
 
@@ -7,18 +7,19 @@ use squorum_records::{RecordError, Records};
 
 use crate::{Credential, CredentialError};
 
-/// Whether the cluster authenticates requests.
+/// The authentication state of the cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Access {
     pub state: AccessState,
-    /// Increases with every change to a record.
+    /// A counter that increases whenever any record changes.
     pub revision: u64,
 }
 
-/// Users, roles, access keys and policies, as this node knows them.
+/// Provides access to this node's replica of the users, roles, access keys and policies.
 pub trait Identities: Records {
-    /// Waits until this node knows every change that was acknowledged more than a second ago. This
-    /// returns immediately unless the node is lagging or partitioned.
+    /// Returns the authentication state, after waiting until this node has applied every change
+    /// that was acknowledged more than a second ago. There is no wait unless the node is lagging or
+    /// partitioned.
     fn access(&self) -> impl Future<Output = Result<Access, RecordError>> + Send;
 
     /// Looks up an access key and its principal. `token` is the session token, if there is one.

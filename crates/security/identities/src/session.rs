@@ -1,5 +1,8 @@
-//! Sessions that no node keeps: the client brings all of it in a token that only the cluster can make. The
-//! secret of the session follows from the token and the cluster's session key, and is in neither.
+//! Stateless session tokens.
+//!
+//! Nodes do not store sessions. Instead, the client sends the session data with each request, in a
+//! token signed by the cluster. The session's secret access key is derived from the token and the
+//! cluster's session key, so it does not have to be stored either.
 
 use base64::Engine;
 use base64::engine::general_purpose::{STANDARD, STANDARD_NO_PAD};
@@ -10,10 +13,11 @@ use sha2::Sha256;
 use squorum_proto::identity::SessionToken;
 
 const TAG_BYTES: usize = 32;
-/// Longer than any token that was made: its policies and its tags are limited.
+/// Maximum length of a token that is accepted. Session policies and tags have size limits, so every
+/// token that the cluster issues is shorter.
 const TOKEN_BYTES_MAX: usize = 16 * 1024;
 
-/// What the client of a session gets.
+/// The temporary credentials that are returned to the client.
 #[derive(Clone, PartialEq, Eq)]
 pub struct SessionCredentials {
     pub access_key_id: String,
@@ -27,7 +31,7 @@ impl std::fmt::Debug for SessionCredentials {
     }
 }
 
-/// Makes the token of a session, and its secret.
+/// Encodes and signs a session token, and derives the session's secret access key.
 pub fn encrypt_token(session_key: &[u8], token: &SessionToken) -> SessionCredentials {
     let content = token.encode_to_vec();
     let tag = mac(session_key, b"token", &content);
@@ -38,7 +42,8 @@ pub fn encrypt_token(session_key: &[u8], token: &SessionToken) -> SessionCredent
     }
 }
 
-/// What a token says, and the session's secret; `None` if this cluster did not make it.
+/// Verifies a session token and returns its contents and the session's secret access key. Returns
+/// `None` if the token was not signed with `session_key`.
 pub fn open_token(session_key: &[u8], text: &str) -> Option<(SessionToken, String)> {
     if text.len() > TOKEN_BYTES_MAX || session_key.is_empty() {
         return None;
@@ -47,7 +52,7 @@ pub fn open_token(session_key: &[u8], text: &str) -> Option<(SessionToken, Strin
     let (tag, content) = bytes.split_at_checked(TAG_BYTES)?;
     let mut expected = keyed(session_key, b"token");
     expected.update(content);
-    // In constant time.
+    // `verify_slice` compares in constant time.
     expected.verify_slice(tag).ok()?;
     let token = SessionToken::decode(Bytes::copy_from_slice(content)).ok()?;
     Some((token, secret(session_key, content)))
@@ -63,9 +68,10 @@ fn mac(key: &[u8], purpose: &[u8], content: &[u8]) -> [u8; 32] {
     mac.finalize().into_bytes().into()
 }
 
-/// What is made for one purpose is of no use for another.
+/// Returns an HMAC with `purpose` as a prefix, so that a tag computed for one purpose is not valid
+/// for another.
 fn keyed(key: &[u8], purpose: &[u8]) -> Hmac<Sha256> {
-    let mut mac = Hmac::<Sha256>::new_from_slice(key).expect("keys of any length are taken");
+    let mut mac = Hmac::<Sha256>::new_from_slice(key).expect("HMAC accepts keys of any length");
     mac.update(purpose);
     mac.update(&[0]);
     mac

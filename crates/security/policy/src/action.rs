@@ -1,6 +1,7 @@
-//! Names of actions.
+//! Classifies actions by name.
 
-/// Actions on a queue that its policy cannot let other accounts do, whatever it says: `sqs:*` means the rest.
+/// The SQS actions for which a queue policy cannot grant cross-account access. For other accounts,
+/// `sqs:*` covers only the remaining actions.
 const NEVER_SHARED: [&str; 12] = [
     "AddPermission",
     "CancelMessageMoveTask",
@@ -16,7 +17,8 @@ const NEVER_SHARED: [&str; 12] = [
     "UntagQueue",
 ];
 
-/// What a policy has to allow for an action. A batch needs what one message needs: `sqs:SendMessage`.
+/// Returns the permission that an action requires. A batch action requires the same permission as
+/// its single-message form. For example, `sqs:SendMessageBatch` requires `sqs:SendMessage`.
 pub(crate) fn permission(action: &str) -> &str {
     match sqs(action) {
         Some(_) => action.strip_suffix("Batch").unwrap_or(action),
@@ -28,8 +30,8 @@ pub(crate) fn is_shared(action: &str) -> bool {
     !is_one_of(action, &NEVER_SHARED)
 }
 
-/// Returns true for the permissions that starting a role session needs. The role's trust policy must
-/// allow each of them.
+/// Returns `true` if the action is one of the permissions involved in assuming a role. The role's
+/// trust policy must allow each of these permissions.
 pub(crate) fn assumes_role(action: &str) -> bool {
     let starts_with = |prefix: &&str| {
         let start = action.get(..prefix.len());
@@ -40,7 +42,7 @@ pub(crate) fn assumes_role(action: &str) -> bool {
         .any(starts_with)
 }
 
-/// Whether it shows or replaces the policy of a queue or a topic.
+/// Returns `true` if the action can read or replace the policy of a queue or topic.
 pub(crate) fn opens_locked_resource(action: &str) -> bool {
     let of_topics = ["sns:GetTopicAttributes", "sns:SetTopicAttributes"];
     is_one_of(action, &["GetQueueAttributes", "SetQueueAttributes"])
@@ -49,7 +51,8 @@ pub(crate) fn opens_locked_resource(action: &str) -> bool {
             .any(|known| known.eq_ignore_ascii_case(action))
 }
 
-/// The name of an SQS action, without its prefix.
+/// Returns the action name without its `sqs:` prefix, or `None` if the action belongs to another
+/// service.
 pub(crate) fn sqs(action: &str) -> Option<&str> {
     let (service, name) = action.split_once(':')?;
     service.eq_ignore_ascii_case("sqs").then_some(name)

@@ -1,33 +1,36 @@
-//! Limits the work of evaluating policies.
+//! Limits the cost of policy evaluation.
 //!
-//! The work is the product of a policy's size and the size of the request's values, and a client can
-//! choose both. Every comparison is therefore charged before it runs.
+//! The cost is proportional to the size of the policy multiplied by the size of the request's
+//! values, and a client can control both. Every comparison is therefore charged to a budget before
+//! it runs.
 
 use std::cell::Cell;
 
 use thiserror::Error;
 
-/// The steps that evaluations have taken. One step is about a nanosecond.
+/// Counts the steps spent on policy evaluation. One step takes about a nanosecond.
 #[derive(Debug, Default)]
 pub struct Budget {
     spent: Cell<usize>,
 }
 
-/// The evaluation was stopped, so the request must be denied: a Deny may not have been evaluated.
+/// The error returned when an evaluation exceeds its budget. The request must be denied, because a
+/// `Deny` statement may have been skipped.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
 #[error("the request's values are too long to be compared with the policies that apply to it")]
 pub struct OverBudget;
 
 impl Budget {
-    /// Enough to match 8 KiB of patterns against the longest header. A typical request takes a few
-    /// hundred steps.
+    /// Maximum number of steps in a budget. This is enough to match 8 KiB of patterns against the
+    /// longest possible header. A typical request takes a few hundred steps.
     pub const STEPS_MAX: usize = 24_000_000;
 
     pub fn spent(&self) -> usize {
         self.spent.get()
     }
 
-    /// Charges work that is about to be done. Returns false if it must be skipped.
+    /// Charges `steps` for upcoming work. Returns `false` if the budget is exhausted, in which case
+    /// the work must be skipped.
     #[must_use]
     pub(crate) fn spend(&self, steps: usize) -> bool {
         self.spent.set(self.spent().saturating_add(steps));

@@ -2,16 +2,16 @@ use crate::key::Key;
 use crate::values::Arn;
 use crate::{Budget, KeyValue, Request};
 
-/// The cost of finding a key, and of each value of a multivalued key.
+/// The cost of looking up a condition key, and the additional cost per value of a multivalued key.
 const LOOKUP_STEPS: usize = 128;
 const ELEMENT_STEPS: usize = 8;
 
-/// A request as statements see it.
+/// The request context that statements are evaluated against.
 pub(crate) struct Context<'a> {
     pub(crate) request: &'a Request<'a>,
-    /// The permission that the action needs.
+    /// The permission that the requested action requires.
     pub(crate) action: &'a str,
-    /// `None`: what it acts on is not one thing with a name.
+    /// The parsed resource ARN, or `None` if the request does not target a specific resource.
     pub(crate) resource: Option<Arn<'a>>,
     pub(crate) budget: &'a Budget,
 }

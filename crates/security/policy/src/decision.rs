@@ -4,26 +4,28 @@ use std::fmt;
 use crate::Request;
 use crate::action::{assumes_role, permission, sqs};
 
-/// What comes of a request.
+/// The result of evaluating the policies that apply to a request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum PolicyDecision {
-    /// `None`: the account's root may do everything that nobody denies.
+    /// The request is allowed. The reason is `None` for the root user, which is allowed by default
+    /// unless a statement denies the request.
     Allowed(Option<Reason>),
-    /// A statement denies it.
+    /// The request is explicitly denied by a statement.
     Denied(Reason),
-    /// No statement of policies of this type allows it.
+    /// The request is implicitly denied, because no policy of the given type allows it.
     NotAllowed(PolicyType),
 }
 
-/// The statement that decides.
+/// The statement that determined a decision.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Reason {
     pub policy_type: PolicyType,
-    /// The ARN of a managed policy, the name of an inline one; `None` for the resource's own.
+    /// The ARN of a managed policy or the name of an inline policy. This is `None` for a
+    /// resource-based policy.
     pub policy: Option<String>,
     pub is_managed: bool,
     pub sid: Option<String>,
-    /// The position of the statement in its policy, from 0.
+    /// The zero-based index of the statement in its policy.
     pub statement_index: usize,
 }
 
@@ -58,7 +60,8 @@ impl PolicyDecision {
         matches!(self, PolicyDecision::Allowed(_))
     }
 
-    /// The whole error that a refused client gets, as AWS words it; empty if the request is allowed.
+    /// Returns the access denied message in the wording that AWS uses, or an empty string if the
+    /// request is allowed.
     pub fn rejection(&self, request: &Request<'_>) -> String {
         if self.is_allowed() {
             return String::new();
@@ -67,7 +70,7 @@ impl PolicyDecision {
         let action = written(request.action);
         let resource = request.resource;
         let because = match assumes_role(request.action) {
-            // No reason: it would tell strangers whom a role trusts.
+            // Omit the reason, because it would reveal information about the role's trust policy.
             true => String::new(),
             false => format!(" {}", self.because(request.action)),
         };
@@ -76,7 +79,8 @@ impl PolicyDecision {
         )
     }
 
-    /// Why it is refused, as AWS ends its error; empty if it is not.
+    /// Returns the final clause of the access denied message, which gives the reason for the
+    /// denial. Returns an empty string if the request is allowed.
     pub fn because(&self, action: &str) -> impl fmt::Display {
         match self {
             PolicyDecision::Allowed(_) => String::new(),
@@ -95,7 +99,8 @@ impl PolicyDecision {
     }
 }
 
-/// An action as refusals name it: the permission that is missing, which SQS writes in lower case.
+/// Formats an action for an access denied message. The message contains the required permission,
+/// which SQS writes in lowercase.
 fn written(action: &str) -> Cow<'_, str> {
     let action = permission(action);
     match sqs(action) {

@@ -1,11 +1,11 @@
 use thiserror::Error;
 
-/// Why a document is refused, in AWS's words.
+/// The error for an invalid policy document. The message matches the one that AWS returns.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 #[error("{0}")]
 pub struct PolicyError(pub String);
 
-/// What is wrong with a document.
+/// The ways in which a policy document can be invalid.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub(crate) enum Malformed {
     #[error("This policy contains invalid Json")]
@@ -14,10 +14,10 @@ pub(crate) enum Malformed {
         "1 validation error detected: Value at 'policyDocument' failed to satisfy constraint: Member must have length less than or equal to 131072"
     )]
     TooLong,
-    /// A member is missing, is there twice, is unknown, or is of the wrong kind.
+    /// An element is missing, duplicated, unknown or of the wrong type.
     #[error("Syntax errors in policy.")]
     Syntax,
-    /// A value that its element cannot have: a date that is none, `allow` for `Allow`.
+    /// An element has an invalid value, such as a malformed date, or `allow` instead of `Allow`.
     #[error("The policy failed legacy parsing")]
     Legacy,
     #[error("Statement IDs (SID) in a single policy must be unique.")]

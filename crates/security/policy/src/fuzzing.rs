@@ -1,4 +1,4 @@
-//! What the fuzz target in `fuzz/` does with an input; the test below does the same with the inputs that were kept.
+//! The body of the fuzz target in `fuzz/`. The test in this module replays the saved corpus.
 
 use std::sync::Arc;
 
@@ -10,7 +10,7 @@ use crate::{
 const ACCOUNT: &str = "111122223333";
 const QUEUE: &str = "arn:aws:sqs:us-east-1:111122223333:ana-queue";
 
-/// Every key has a value.
+/// A request context in which every condition key has a value.
 struct Everything;
 
 impl Keys for Everything {
@@ -25,8 +25,11 @@ impl Keys for Everything {
     }
 }
 
-/// Reads a document as a policy of each kind and judges callers of each kind by it. Panics if a queue's policy that
-/// is taken means something else when it was stored; true if the document is a policy of any kind.
+/// Parses the input as each kind of policy and evaluates it for each kind of principal. Returns
+/// `true` if the input is a valid policy of any kind.
+///
+/// Panics if [`Policy::parse`] and [`Policy::parse_stored`] interpret a valid queue policy
+/// differently.
 pub fn policy(input: &[u8]) -> bool {
     let Ok(text) = std::str::from_utf8(input) else {
         return false;
@@ -134,6 +137,6 @@ mod tests {
             let input = std::fs::read(file.unwrap().path()).unwrap();
             taken += u64::from(super::policy(&input));
         }
-        assert!(taken > 10, "{taken} were policies");
+        assert!(taken > 10, "only {taken} inputs were valid policies");
     }
 }

@@ -1,11 +1,12 @@
-//! Keys of requests: those that follow from the caller, and those that whoever took the request knows.
+//! Condition keys. Some are derived from the principal, and the rest are supplied by the service
+//! that handles the request.
 
 use std::borrow::Cow;
 
 use crate::values::{Date, equal_ignoring_case, folding_steps};
 use crate::{Identity, KeyValue, Keys, Principal};
 
-/// The name of a key, whose letters may be upper or lower case.
+/// A condition key. Key names are case-insensitive.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Key {
     MultiFactorAuthPresent,
@@ -22,7 +23,7 @@ pub(crate) enum Key {
     UserId,
     UserName,
     ViaAwsService,
-    /// In lower case. Only [`Keys`] knows its value.
+    /// The lowercase name of a key whose value is supplied by [`Keys`].
     Other(String),
 }
 
@@ -50,7 +51,8 @@ impl Key {
         }
     }
 
-    /// `None`: the request has no such key. An empty set is none, too.
+    /// Returns the value of the key, or `None` if the key is absent from the request. An empty set
+    /// is treated as absent.
     pub(crate) fn value<'a>(
         &self,
         principal: &'a Principal,
@@ -106,21 +108,23 @@ impl Key {
             (Key::TokenIssueTime, _) => Date::from_unix_ms(principal.token_issued_at_ms?)
                 .to_string()
                 .into(),
-            // Lasting keys have no such key, not even `false`; sessions cannot begin with a second factor here.
+            // As on AWS, this key is absent for long-term access keys. It is always `false` for
+            // sessions, because Squorum does not support MFA.
             (Key::MultiFactorAuthPresent, _) => {
                 principal.token_issued_at_ms?;
                 bool_text(false).into()
             }
             (Key::UserId, _) => principal.unique_id().into(),
             (Key::UserName, Identity::User { name, .. }) => name.into(),
-            // No part of the server acts in the name of a user.
+            // Squorum never makes requests on behalf of a user.
             (Key::ViaAwsService, _) => bool_text(false).into(),
             _ => return None,
         };
         Some(value)
     }
 
-    /// Whether a condition on it can leave out people whom the owner does not know.
+    /// Returns `true` if the key identifies the caller or its network, so that a condition on the
+    /// key can prevent public access.
     pub(crate) fn tells_who_calls(&self) -> bool {
         match self {
             Key::PrincipalAccount

@@ -1,26 +1,25 @@
-//! Who may do what: policies as AWS has them, and their evaluation.
+//! Parsing and evaluation of AWS IAM policies.
 //!
 //! ```text
-//! authorized   proof that somebody was allowed to do what is about to be done
+//! evaluate     evaluates a request against all applicable policies
 //!    │
-//! judge        a request and every policy that applies → a verdict
+//! policy       parsed policies: statements with their principals, actions and resources
 //!    │
-//! policy       a document, parsed: statements, whom, what and where they are about
+//! condition    condition operators
 //!    │
-//! condition    what else must be true: operators on keys
+//! pattern      strings with wildcards and policy variables
 //!    │
-//! pattern      texts with wildcards and variables
-//!    │
-//! values       dates, addresses, numbers, ARNs
-//! json, error  documents as they are written, and what is wrong with them
+//! values       dates, IP addresses, numbers and ARNs
+//! json, error  raw policy documents and validation errors
 //!
-//! principal    who asks, and the policies that are attached to him
-//! request      what he asks for, and the keys that conditions may name
-//! budget       the limit on the work of an evaluation
-//! verdict      allowed or not, by which policy, in AWS's words
+//! principal    the caller and its attached policies
+//! request      the requested action and resource, and the condition keys
+//! budget       the limit on the cost of an evaluation
+//! decision     the result of an evaluation and its access denied message
 //! ```
 //!
-//! Pure: no HTTP, no clock, no store. Times, addresses and tags come as [`Keys`].
+//! This crate performs no I/O and does not read the clock. Times, addresses and tags are passed in
+//! through [`Keys`].
 
 mod action;
 mod budget;

@@ -2,49 +2,53 @@ use std::sync::Arc;
 
 use crate::Policy;
 
-/// Who makes a request, with every policy that is attached to him.
+/// The caller of a request, together with all of its attached policies.
 #[derive(Clone, Debug)]
 pub struct Principal {
-    /// Twelve digits; empty if he is anonymous or a service.
+    /// The 12-digit account ID. Empty for anonymous callers and services.
     pub account: String,
     pub identity: Identity,
-    /// Of the user or the role: `aws:PrincipalTag/…`.
+    /// The principal's tags, which policies can reference as `aws:PrincipalTag/<key>`.
     pub tags: Vec<(String, String)>,
-    /// The keys of the session tags that pass to sessions that this one starts.
+    /// The keys of the transitive session tags, which are inherited by the next session in a role
+    /// chain.
     pub transitive_tag_keys: Vec<String>,
-    /// `aws:SourceIdentity` of a role session.
+    /// The source identity of a role session (`aws:SourceIdentity`).
     pub source_identity: Option<String>,
-    /// When the credentials of a session were issued, in milliseconds since the Unix epoch; `None` for lasting keys.
+    /// The time at which temporary credentials were issued, in milliseconds since the Unix epoch.
+    /// This is `None` for long-term access keys.
     pub token_issued_at_ms: Option<u64>,
-    /// Identity-based policies: inline and managed ones.
+    /// The identity-based policies, both inline and managed.
     pub policies: Vec<AttachedPolicy>,
     pub boundary: Option<AttachedPolicy>,
-    /// What the session was limited to when it began; `None`: to nothing. An empty list limits to nothing, too.
+    /// The session policies that were passed when the session was created. `None` means that the
+    /// session is not restricted, whereas an empty list allows nothing.
     pub session_policies: Option<Vec<AttachedPolicy>>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Identity {
-    /// The request has no signature.
+    /// The caller of an unsigned request.
     Anonymous,
-    /// The account itself.
+    /// The root user of the account.
     Root,
     User {
         name: String,
         arn: String,
-        /// `AIDA…`; another one if a user of this name is made anew.
+        /// The user's unique ID (`AIDA…`). A user that is deleted and recreated gets a new ID.
         id: String,
     },
-    /// Somebody who has assumed a role.
+    /// A session of an assumed role.
     Session {
-        /// `arn:aws:sts::<account>:assumed-role/<role>/<session>`
+        /// The session ARN, in the form `arn:aws:sts::<account>:assumed-role/<role>/<session>`.
         arn: String,
         role_arn: String,
-        /// `AROA…`
+        /// The role's unique ID (`AROA…`).
         role_id: String,
         session: String,
     },
-    /// A part of the server that acts for a resource, for example `sns.amazonaws.com` for a topic.
+    /// A service principal that acts on behalf of a resource, such as `sns.amazonaws.com` for a
+    /// topic.
     Service {
         name: String,
         source_arn: String,
@@ -54,7 +58,7 @@ pub enum Identity {
 
 #[derive(Clone, Debug)]
 pub struct AttachedPolicy {
-    /// The ARN of a managed policy, the name of an inline one.
+    /// The ARN of a managed policy or the name of an inline policy.
     pub name: String,
     pub is_managed: bool,
     pub policy: Arc<Policy>,
@@ -83,7 +87,8 @@ impl Principal {
         }
     }
 
-    /// As refusals name him: an ARN, or `anonymous`.
+    /// Returns the name used in access denied messages. This is the principal's ARN, a service
+    /// name, or `anonymous`.
     pub fn arn(&self) -> String {
         match &self.identity {
             Identity::Anonymous => "anonymous".to_owned(),
@@ -93,7 +98,7 @@ impl Principal {
         }
     }
 
-    /// Returns the ARN of the resource for which a service acts.
+    /// Returns the ARN of the resource on whose behalf a service principal acts.
     pub fn source_arn(&self) -> Option<&str> {
         match &self.identity {
             Identity::Service { source_arn, .. } => Some(source_arn),
@@ -101,7 +106,8 @@ impl Principal {
         }
     }
 
-    /// `aws:userid`: of a session `AROA…:name`.
+    /// Returns the value of `aws:userid`. For a role session, this is the role ID and the session
+    /// name, separated by a colon.
     pub fn unique_id(&self) -> String {
         match &self.identity {
             Identity::Anonymous => "anonymous".to_owned(),

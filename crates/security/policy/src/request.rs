@@ -2,29 +2,30 @@ use std::borrow::Cow;
 
 use crate::{Policy, Principal};
 
-/// What somebody asks for.
+/// A request to be authorized.
 #[derive(Clone, Copy)]
 pub struct Request<'a> {
     pub principal: &'a Principal,
-    /// For example `sqs:SendMessage`.
+    /// The action, such as `sqs:SendMessage`.
     pub action: &'a str,
-    /// The ARN of what he acts on.
+    /// The ARN of the target resource.
     pub resource: &'a str,
-    /// The account that owns it.
+    /// The account that owns the resource.
     pub resource_account: &'a str,
-    /// The policy of the resource itself, if it has one.
+    /// The resource-based policy, if the resource has one.
     pub resource_policy: Option<&'a Policy>,
     pub keys: &'a dyn Keys,
 }
 
-/// The keys that conditions may name, but for those that follow from the principal.
+/// Supplies the values of the condition keys that are not derived from the principal.
 pub trait Keys {
-    /// `name` is in lower case with its prefix, for example `aws:sourceip` or `aws:requesttag/team`. `None`: the
-    /// request has no such key.
+    /// Returns the value of a condition key, or `None` if the key is absent from the request.
+    /// `name` is lowercase and includes the prefix, as in `aws:sourceip` or `aws:requesttag/team`.
     fn value(&self, name: &str) -> Option<KeyValue<'_>>;
 
-    /// Lets a simulation replace a key that varies between the sessions of one principal. `own` is the
-    /// principal's value.
+    /// Returns the value of a key that can differ between sessions of the same principal. By
+    /// default this is `own`, the principal's actual value. The policy simulator overrides this
+    /// method to substitute other values.
     fn session_value<'a>(
         &'a self,
         _name: std::fmt::Arguments<'_>,
@@ -37,11 +38,12 @@ pub trait Keys {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum KeyValue<'a> {
     One(Cow<'a, str>),
-    /// Of keys that can have several, such as `aws:TagKeys`, even if there is only one.
+    /// The values of a multivalued key, such as `aws:TagKeys`. This variant is used even if there
+    /// is only one value.
     Set(Vec<Cow<'a, str>>),
 }
 
-/// No keys at all.
+/// An empty set of condition keys.
 impl Keys for () {
     fn value(&self, _name: &str) -> Option<KeyValue<'_>> {
         None

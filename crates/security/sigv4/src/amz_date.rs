@@ -7,14 +7,15 @@ const MONTHS: [&str; 12] = [
     "Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec",
 ];
 
-/// A time as signatures have it, to the second: `20260102T030405Z`.
+/// A SigV4 timestamp with a resolution of one second, such as `20260102T030405Z`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct AmzDate {
     pub unix_seconds: u64,
 }
 
 impl AmzDate {
-    /// As `X-Amz-Date` has it; its first eight characters are the day.
+    /// Formats the timestamp for `X-Amz-Date`. The first eight characters are the date used in the
+    /// credential scope.
     pub fn text(self) -> [u8; 16] {
         let [year, month, day, hour, minute, second] = self.fields();
         let mut text = *b"00000000T000000Z";
@@ -34,7 +35,8 @@ impl AmzDate {
         text
     }
 
-    /// Reads what `X-Amz-Date` and `Date` have: `20260102T030405Z` or `Fri, 02 Jan 2026 03:04:05 GMT`.
+    /// Parses the value of an `X-Amz-Date` or `Date` header, such as `20260102T030405Z` or
+    /// `Fri, 02 Jan 2026 03:04:05 GMT`.
     pub(crate) fn parse(text: &str) -> Option<AmzDate> {
         let number = |place: std::ops::Range<usize>| {
             let digits = text.get(place)?;
@@ -56,7 +58,8 @@ impl AmzDate {
         date.filter(|_| is_utc)
     }
 
-    /// `None` if there is no such time, or it is before 1970.
+    /// Builds a timestamp from calendar fields. Returns `None` if the fields are invalid or the
+    /// time is before 1970.
     fn from_fields(fields: [u64; 6]) -> Option<AmzDate> {
         let [year, month, day, hour, minute, second] = fields;
         let narrow = |number: u64| u8::try_from(number).ok();
@@ -67,7 +70,8 @@ impl AmzDate {
         Some(AmzDate { unix_seconds })
     }
 
-    /// Returns the year, month, day, hour, minute and second, up to the end of the year 9999.
+    /// Returns the year, month, day, hour, minute and second. Later times are clamped to the end of
+    /// the year 9999.
     fn fields(self) -> [u64; 6] {
         let seconds = i64::try_from(self.unix_seconds).unwrap_or(i64::MAX);
         let time = UtcDateTime::from_unix_timestamp(seconds).unwrap_or(UtcDateTime::MAX);

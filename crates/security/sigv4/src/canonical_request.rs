@@ -4,11 +4,14 @@ use http::request::Parts;
 use crate::path::write_path;
 use crate::query::write_query;
 
-/// Longer than that of most requests.
+/// The initial buffer capacity, which is enough for most canonical requests.
 const BYTES: usize = 1_024;
 
-/// The text that is signed. `None` if the request lacks a header that is listed, or if the list
-/// repeats headers so often that the text would be longer than the request.
+/// Builds the SigV4 canonical request.
+///
+/// Returns `None` if a signed header is missing from the request. Also returns `None` if
+/// `signed_headers` repeats names so often that the canonical headers would be larger than the
+/// headers that were sent.
 pub(crate) fn canonical_request(
     head: &Parts,
     signed_headers: &str,
@@ -50,7 +53,7 @@ fn write_header(
     let mut values = head.headers.get_all(name).iter();
     match values.next() {
         Some(value) => write_value(text, value.as_bytes())?,
-        // HTTP/2 has the host in `:authority`.
+        // HTTP/2 sends the host in the `:authority` pseudo-header.
         None if name == HOST => write_value(text, head.uri.authority()?.as_str().as_bytes())?,
         None => return None,
     }
@@ -62,7 +65,8 @@ fn write_header(
     Some(())
 }
 
-/// Without blanks around it, and with one where there are several.
+/// Writes a header value, trimming leading and trailing whitespace and collapsing other whitespace
+/// to single spaces.
 fn write_value(text: &mut Vec<u8>, value: &[u8]) {
     let words = value.split(|byte| matches!(byte, b' ' | b'\t'));
     for (count, word) in words.filter(|word| !word.is_empty()).enumerate() {

@@ -6,39 +6,40 @@ use http::request::Parts;
 use crate::canonical_request::canonical_request;
 use crate::{AmzDate, SignatureError, SigningKey, TERMINATOR, sha256_hex};
 
-/// How far the clock of whoever signs may be off.
+/// Maximum allowed clock skew between the client and the server.
 const CLOCK_DIFFERENCE_SECONDS_MAX: u64 = 15 * 60;
 
-/// What a request says of its signature; read, not believed.
+/// The signature fields of a request, which have been parsed but not yet verified.
 pub struct SignatureClaim<'a> {
     pub access_key_id: Cow<'a, str>,
-    /// Of a session.
+    /// The session token, if the request uses temporary credentials.
     pub token: Option<Cow<'a, str>>,
-    /// As in `20260102`.
+    /// The date in the credential scope, such as `20260102`.
     pub day: Cow<'a, str>,
     pub region: Cow<'a, str>,
     pub service: Cow<'a, str>,
     pub(crate) terminator: Cow<'a, str>,
     pub(crate) signed_at: AmzDate,
-    /// Names in lower case with semicolons between them.
+    /// The lowercase names of the signed headers, separated by semicolons.
     pub(crate) signed_headers: Cow<'a, str>,
     pub(crate) signature: [u8; 32],
     pub(crate) time_source: TimeSource,
 }
 
-/// Where the time comes from, which settles what else has to be signed and how long the signature counts.
+/// The location of the request's timestamp. It determines which headers must be signed and how long
+/// the signature is valid.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum TimeSource {
     AmzDateHeader,
     DateHeader,
-    /// Of a presigned request.
+    /// The query string of a presigned URL.
     Query {
         expires_seconds: u64,
     },
 }
 
 impl SignatureClaim<'_> {
-    /// Whether it is for this service, and for the day on which it was signed.
+    /// Checks that the credential scope matches `service` and the date of the request's timestamp.
     pub fn check_scope(&self, service: &str) -> Result<(), SignatureError> {
         if self.terminator != TERMINATOR {
             return Err(SignatureError::Terminator);
@@ -52,7 +53,8 @@ impl SignatureClaim<'_> {
         Ok(())
     }
 
-    /// For servers that serve some regions only.
+    /// Checks the region in the credential scope. This is needed only if the server is limited to
+    /// specific regions.
     pub fn check_region(&self, is_served: impl FnOnce(&str) -> bool) -> Result<(), SignatureError> {
         match is_served(&self.region) {
             true => Ok(()),
@@ -60,7 +62,8 @@ impl SignatureClaim<'_> {
         }
     }
 
-    /// Whether it was signed lately, by a clock that may be off by 15 minutes. `now_ms` is since the Unix epoch.
+    /// Checks that the signature has not expired and is not dated in the future, allowing 15
+    /// minutes of clock skew. `now_ms` is in milliseconds since the Unix epoch.
     pub fn check_time(&self, now_ms: u64) -> Result<(), SignatureError> {
         let signed_at = self.signed_at;
         let unix_seconds = now_ms / 1_000;
@@ -92,8 +95,11 @@ impl SignatureClaim<'_> {
         Ok(())
     }
 
-    /// Whether whoever has the key has signed this request. `key` is that of the claim's day, region and service; for
-    /// an access key that nobody has, any key, so that the time that takes tells nothing.
+    /// Verifies the signature of the request. `key` must be the signing key for the request's
+    /// credential scope.
+    ///
+    /// If the access key ID is unknown, call this method with a dummy key, so that the response
+    /// time does not reveal whether the access key exists.
     pub fn check(&self, head: &Parts, body: &[u8], key: &SigningKey) -> Result<(), SignatureError> {
         self.check_signed_headers(head)?;
         let body_sha256 = sha256_hex(body);
@@ -110,7 +116,8 @@ impl SignatureClaim<'_> {
         }
     }
 
-    /// Headers that the server obeys have to be signed: the host, the date, and every `x-amz-*`, but not `x-amzn-*`.
+    /// Checks that the signature covers every header that affects the request's meaning. These are
+    /// the host, the date and all `x-amz-*` headers. The `x-amzn-*` headers may be unsigned.
     fn check_signed_headers(&self, head: &Parts) -> Result<(), SignatureError> {
         let is_amz = |name: &str| name.starts_with("x-amz-");
         let sent = head.headers.keys().filter(|name| is_amz(name.as_str()));
@@ -128,7 +135,8 @@ impl SignatureClaim<'_> {
         if !has_host {
             return Err(SignatureError::HostNotSigned);
         }
-        // No name is there twice, and the canonical request has no name of a header that was not sent.
+        // Comparing counts is sufficient, because the signed names are unique and building the
+        // canonical request fails if a signed header is missing.
         match has_date && signed == sent.count() {
             true => Ok(()),
             false => Err(SignatureError::DoesNotMatch),

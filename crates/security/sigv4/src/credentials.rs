@@ -1,11 +1,11 @@
 use std::fmt;
 
-/// Who signs.
+/// AWS credentials for signing requests.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Credentials {
     pub access_key_id: String,
     pub secret: String,
-    /// Of a session.
+    /// The session token, which is present only for temporary credentials.
     pub token: Option<String>,
 }
 

@@ -1,6 +1,6 @@
 use sha2::{Digest, Sha256};
 
-/// As signatures write digests.
+/// Returns the SHA-256 digest of `bytes` in lowercase hexadecimal.
 pub fn sha256_hex(bytes: &[u8]) -> [u8; 64] {
     hex(&Sha256::digest(bytes).into())
 }
@@ -15,7 +15,7 @@ pub(crate) fn hex(bytes: &[u8; 32]) -> [u8; 64] {
     text
 }
 
-/// `None` unless it is 64 digits in lower case.
+/// Decodes exactly 64 lowercase hexadecimal digits. Returns `None` for any other input.
 pub(crate) fn from_hex(text: &str) -> Option<[u8; 32]> {
     let digit = |byte: u8| match byte {
         b'0'..=b'9' => Some(byte - b'0'),

@@ -2,7 +2,7 @@ use thiserror::Error;
 
 use crate::AmzDate;
 
-/// Why a signature is refused, in AWS's words.
+/// An error from parsing or verifying a signature. The messages match those that AWS returns.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum SignatureError {
     #[error(
@@ -32,7 +32,7 @@ pub enum SignatureError {
     )]
     Day,
 
-    /// Names each part that is missing.
+    /// Required parts of the signature are missing. The message lists each of them.
     #[error("{0}")]
     Incomplete(String),
     #[error(
@@ -47,19 +47,20 @@ pub enum SignatureError {
     Expires,
     #[error("'Host' or ':authority' must be a 'SignedHeader' in the AWS Authorization.")]
     HostNotSigned,
-    /// In the header and in the query, or one part twice.
+    /// The request is signed in both the header and the query string, or it repeats a part of the
+    /// signature.
     #[error(
         "Only one auth mechanism allowed; only the X-Amz-Algorithm query parameter, Signature query string parameter or the Authorization header should be specified"
     )]
     Ambiguous,
-    /// Signature Version 2, or 4A.
+    /// The request uses an unsupported algorithm, such as Signature Version 2 or SigV4a.
     #[error(
         "The authorization mechanism you have provided is not supported. Please use AWS4-HMAC-SHA256."
     )]
     Unsupported,
 }
 
-/// Which of AWS's errors it is.
+/// The AWS error code for a [`SignatureError`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SignatureErrorKind {
     SignatureDoesNotMatch,
@@ -87,7 +88,8 @@ impl SignatureError {
     }
 }
 
-/// Whole minutes, which is all that AWS has; presigned requests may have seconds.
+/// Formats the time between two timestamps. AWS always uses whole minutes, but the lifetime of a
+/// presigned URL may need seconds.
 fn span(later: AmzDate, earlier: AmzDate) -> String {
     let seconds = later.unix_seconds.saturating_sub(earlier.unix_seconds);
     match seconds % 60 {

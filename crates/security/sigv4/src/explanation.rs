@@ -1,11 +1,12 @@
-//! Describes what the server verified, so that a client can see what a proxy changed.
+//! Explains a signature mismatch by showing the request as the server received it. This helps users
+//! find out what a proxy has changed.
 
 use http::request::Parts;
 
 use crate::canonical_request::canonical_request;
 use crate::{ALGORITHM, SignatureClaim, TERMINATOR, is_normal_path, sha256_hex};
 
-/// The start of every explanation. The wording is that of AWS.
+/// The text that starts every explanation. It matches the wording that AWS uses.
 pub const EXPLANATION_START: &str = "\n\nThe Canonical String for this request should have been\n";
 pub(crate) const HIDDEN: &str = "HIDDEN_DUE_TO_SECURITY_REASONS";
 const TOKEN: &str = "x-amz-security-token";
@@ -13,9 +14,9 @@ const LINE_CHARACTERS_MAX: usize = 2_048;
 const LINES_MAX: usize = 64;
 
 impl SignatureClaim<'_> {
-    /// Returns the canonical request and the string to sign, to be appended to the error message.
+    /// Returns the canonical request and the string to sign, for appending to the error message.
     ///
-    /// The session token and the values of unknown headers are hidden. The query string may still
+    /// The session token and the values of unknown headers are redacted. The query string may still
     /// contain a message body, so the result must not be logged.
     pub fn explain(&self, head: &Parts, body: &[u8]) -> String {
         let Some(request) = canonical_request(head, &self.signed_headers, &sha256_hex(body)) else {
@@ -61,12 +62,13 @@ fn hide_in_query(query: &str) -> String {
         Some((name, _)) if name.eq_ignore_ascii_case(TOKEN) => format!("{name}={HIDDEN}"),
         _ => pair.to_owned(),
     });
-    // Every pair takes at least one character, so further ones would be cut off anyway.
+    // Each pair takes at least one character, so any further pairs would be truncated anyway.
     let shown: Vec<_> = pairs.take(LINE_CHARACTERS_MAX).collect();
     shown.join("&")
 }
 
-/// A client can list any header as signed, including one in which a proxy passes a secret.
+/// Redacts a header's value unless the header is known to be harmless. A client can list any header
+/// as signed, including one that a proxy adds to pass a secret.
 fn hide_in_header(line: &str) -> String {
     const PREFIXES: [&str; 4] = ["accept", "amz-sdk-", "content-", "x-amz-"];
     const NAMES: [&str; 4] = ["date", "host", "user-agent", "x-amzn-query-mode"];

@@ -1,5 +1,7 @@
-//! What the fuzz target in `fuzz/` does with an input; the test below does the same with the inputs that
-//! were kept. It panics when a signature is right for two requests that a server would not take for the same.
+//! The body of the fuzz target in `fuzz/`. The test in this module replays the saved corpus.
+//!
+//! The target panics if one signature is valid for two requests that the server would interpret
+//! differently.
 
 use std::collections::BTreeMap;
 
@@ -12,11 +14,11 @@ use crate::{Credentials, SigningKey, is_normal_path, read_claim, sign};
 #[path = "../tests/it/wire.rs"]
 mod wire;
 
-/// 2026-01-02, 03:04:05.
+/// The fixed test time, 2026-01-02T03:04:05Z.
 const NOW_MS: u64 = 1_767_323_045_000;
 const ACCESS_KEY_ID: &str = "AKIAIOSFODNN7EXAMPLE";
 
-/// What a server obeys of a request.
+/// The parts of a request that affect how the server handles it.
 #[derive(Debug, PartialEq, Eq)]
 struct Meaning {
     access_key_id: String,
@@ -24,13 +26,16 @@ struct Meaning {
     method: String,
     path: String,
     parameters: BTreeMap<Vec<u8>, Vec<u8>>,
-    /// Those that are signed, and every `x-amz-*`.
+    /// The signed headers and all `x-amz-*` headers.
     headers: BTreeMap<String, Vec<u8>>,
     body: Vec<u8>,
 }
 
-/// A request behind three bytes: where one byte of it is changed, and into what. It is signed, unless it has a signature
-/// that is right, and the change must be noticed. True if there was something to notice.
+/// Modifies one byte of a signed request and checks that verification detects any change in
+/// meaning. Returns `true` if the input contained a usable request.
+///
+/// The input consists of a two-byte offset, the replacement byte and an HTTP request. The request
+/// is signed first unless it already has a valid signature.
 pub fn signature(input: &[u8]) -> bool {
     let [high, low, byte, text @ ..] = input else {
         return false;
@@ -55,7 +60,10 @@ pub fn signature(input: &[u8]) -> bool {
     let changed = wire::parse(&text).and_then(|(head, body)| understood(&head, &body));
     if let Some(changed) = changed {
         let text = String::from_utf8_lossy(&text);
-        assert_eq!(changed, meaning, "byte {place} went unnoticed: {text}");
+        assert_eq!(
+            changed, meaning,
+            "the change to byte {place} was not detected: {text}"
+        );
     }
     true
 }
@@ -71,7 +79,8 @@ fn on_the_wire(head: &Parts, body: &[u8]) -> Vec<u8> {
     text
 }
 
-/// `None` if it is refused. The secret of an access key is its id.
+/// Verifies a request and returns its meaning, or `None` if it is rejected. Each access key uses
+/// its own ID as its secret.
 fn understood(head: &Parts, body: &[u8]) -> Option<Meaning> {
     let claim = read_claim(head).ok()??;
     let id = &*claim.access_key_id;
@@ -129,6 +138,6 @@ mod tests {
             let input = std::fs::read(file.unwrap().path()).unwrap();
             signed += u64::from(super::signature(&input));
         }
-        assert!(signed > 10, "{signed} could be signed");
+        assert!(signed > 10, "only {signed} inputs could be signed");
     }
 }

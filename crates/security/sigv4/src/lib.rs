@@ -1,15 +1,17 @@
-//! AWS Signature Version 4: what a request says of its signature, whether that is right, and how requests are signed.
+//! Signing and verification of requests with AWS Signature Version 4 (SigV4).
 //!
 //! ```text
-//! read    the header or the query → a claim          sign    adds the headers of a signature
+//! read    parses the header or the query string      sign    adds the signature headers
 //!   │                                                  │
-//! claim   is it for this service, of this time, right? │
+//! claim   checks the scope, time and signature         │
 //!   └───────────────────────┬──────────────────────────┘
-//!                  canonical_request   the text that both sides make of a request
-//!                     signing_key      what it is signed with
+//!                  canonical_request   builds the normalized request that is signed
+//!                     signing_key      derives the key and computes the signature
 //! ```
 //!
-//! Pure: no clock, no IO. A claim is believed after [`SignatureClaim::check_scope`], [`SignatureClaim::check_time`] and [`SignatureClaim::check`].
+//! This crate performs no I/O and does not read the clock. A request is authenticated only after
+//! [`SignatureClaim::check_scope`], [`SignatureClaim::check_time`] and [`SignatureClaim::check`]
+//! have all succeeded.
 
 mod amz_date;
 mod canonical_request;

@@ -1,6 +1,7 @@
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_encode};
 
-/// What RFC 3986 does not leave as it is, slashes aside.
+/// The bytes that are percent-encoded in a path: everything except `/` and the unreserved
+/// characters of RFC 3986.
 const ENCODED: &AsciiSet = &NON_ALPHANUMERIC
     .remove(b'-')
     .remove(b'_')
@@ -8,8 +9,11 @@ const ENCODED: &AsciiSet = &NON_ALPHANUMERIC
     .remove(b'~')
     .remove(b'/');
 
-/// Whether a path is what it says: no `.`, no `..`, no empty segment but the last. Signatures are made over the path
-/// that is left without them, so that whoever takes paths as they are has to refuse others.
+/// Returns `true` if a path is normalized. A normalized path has no `.` or `..` segments, and only
+/// its last segment may be empty.
+///
+/// Signatures cover the normalized path, so a server that routes on the raw path must reject paths
+/// that are not normalized.
 pub fn is_normal_path(path: &str) -> bool {
     let Some(path) = path.strip_prefix('/') else {
         return false;
@@ -19,7 +23,8 @@ pub fn is_normal_path(path: &str) -> bool {
     !matches!(last, "." | "..") && segments.all(|segment| !matches!(segment, "" | "." | ".."))
 }
 
-/// Writes a path as every service but S3 signs it: what was encoded is encoded again.
+/// Writes the canonical URI. The path is normalized and percent-encoded a second time, as every AWS
+/// service except S3 requires.
 pub(crate) fn write_path(text: &mut Vec<u8>, path: &str) {
     if is_normal_path(path) {
         return write_encoded(text, path);

@@ -7,9 +7,9 @@ use crate::query::parameters;
 use crate::read::{Fields, claim};
 use crate::{ALGORITHM, SignatureClaim, SignatureError};
 
-/// A week.
+/// Maximum lifetime of a presigned URL, which is seven days.
 const EXPIRES_SECONDS_MAX: u64 = 604_800;
-/// The validity of a URL without `X-Amz-Expires`.
+/// The lifetime of a presigned URL that has no `X-Amz-Expires` parameter.
 const EXPIRES_SECONDS_DEFAULT: u64 = 15 * 60;
 const FIELDS: [&str; 5] = [
     "X-Amz-Algorithm",
@@ -22,12 +22,12 @@ const EXPIRES: &str = "X-Amz-Expires";
 const TOKEN: &str = "X-Amz-Security-Token";
 const VERSION_2: [&str; 2] = ["AWSAccessKeyId", "Signature"];
 
-/// The query of a request, which may have a signature.
+/// The signature parameters found in a request's query string, if any.
 #[derive(Default)]
 pub(crate) struct Presigned<'a> {
-    /// The parameters that belong to signatures, by names in lower case.
+    /// The signature parameters, indexed by lowercase name.
     parameters: HashMap<Vec<u8>, Cow<'a, [u8]>>,
-    /// In any letter case.
+    /// Whether any parameter name occurs more than once, ignoring case.
     pub(crate) has_duplicates: bool,
 }
 
@@ -37,7 +37,8 @@ impl<'a> Presigned<'a> {
         if query.is_empty() {
             return presigned;
         }
-        // Names are remembered by a randomly keyed hash, which takes less memory than a copy.
+        // Store a randomly keyed hash of each name, which takes less memory than a copy of the
+        // name.
         let mut seen = HashSet::new();
         for (name, value) in parameters(query) {
             let name = name.to_ascii_lowercase();
@@ -50,7 +51,7 @@ impl<'a> Presigned<'a> {
         presigned
     }
 
-    /// Whether it names any part of a signature.
+    /// Returns `true` if the query string contains any SigV4 parameter.
     pub(crate) fn is_signed(&self) -> bool {
         let mut names = FIELDS.iter().chain([&EXPIRES, &TOKEN]);
         !self.parameters.is_empty() && names.any(|name| self.has(name))
@@ -93,7 +94,8 @@ impl<'a> Presigned<'a> {
         })
     }
 
-    /// `None` if it is missing, or no text.
+    /// Removes a parameter and returns its value. Returns `None` if the parameter is missing or is
+    /// not valid UTF-8.
     fn take(&mut self, name: &str) -> Option<Cow<'a, str>> {
         match self
             .parameters

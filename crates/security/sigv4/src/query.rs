@@ -1,4 +1,5 @@
-//! The query of a request, as the Query protocol reads it: `+` is a blank, and an escape that is none stays.
+//! Parses and canonicalizes query strings. As in the AWS Query protocol, `+` is decoded as a space
+//! and invalid percent escapes are left unchanged.
 
 use std::borrow::Cow;
 
@@ -10,7 +11,7 @@ const ENCODED: &AsciiSet = &NON_ALPHANUMERIC
     .remove(b'.')
     .remove(b'~');
 
-/// Names and values, decoded.
+/// Returns the decoded name and value of each query parameter.
 pub(crate) fn parameters(query: &str) -> impl Iterator<Item = (Cow<'_, [u8]>, Cow<'_, [u8]>)> {
     let pairs = query.split('&').filter(|pair| !pair.is_empty());
     pairs.map(|pair| {
@@ -19,11 +20,13 @@ pub(crate) fn parameters(query: &str) -> impl Iterator<Item = (Cow<'_, [u8]>, Co
     })
 }
 
-/// Writes all parameters but the signature itself, by name and value.
+/// Writes the canonical query string, which contains all parameters except the signature, sorted by
+/// name and then by value.
 pub(crate) fn write_query(text: &mut Vec<u8>, query: &str) {
     let signed =
         parameters(query).filter(|(name, _)| !name.eq_ignore_ascii_case(b"x-amz-signature"));
-    // One buffer holds all pairs, each as a name, a NUL and a value. NUL sorts before any encoded byte.
+    // Store all pairs in one buffer, with a NUL between name and value. NUL is smaller than any
+    // encoded byte, so sorting the pairs orders them by name first.
     let (mut buffer, mut pairs) = (Vec::new(), Vec::new());
     for (name, value) in signed {
         let start = buffer.len();

@@ -12,14 +12,16 @@ use crate::{ALGORITHM, AmzDate, SignatureClaim, SignatureError, X_AMZ_DATE, X_AM
 
 const FIELDS: [&str; 3] = ["Credential", "Signature", "SignedHeaders"];
 
-/// What a request says of its signature. `Ok(None)`: it has none at all, and whoever sends it is anonymous.
+/// Parses the signature from a request's `Authorization` header or query string. Returns `Ok(None)`
+/// if the request is unsigned, which makes the caller anonymous.
 pub fn read_claim(head: &Parts) -> Result<Option<SignatureClaim<'_>>, SignatureError> {
     let presigned = Presigned::read(head.uri.query().unwrap_or_default());
     match only(head, &AUTHORIZATION)? {
         None if presigned.is_version_2() => Err(SignatureError::Unsupported),
         None if !presigned.is_signed() => Ok(None),
         Some(_) if presigned.is_signed() => Err(SignatureError::Ambiguous),
-        // Their order is not signed, and of two with one name it settles which one counts.
+        // Reject duplicate parameters. Their order determines which value is used, but the
+        // signature does not cover the order.
         _ if presigned.has_duplicates => Err(SignatureError::Ambiguous),
         None => presigned.claim().map(Some),
         Some(authorization) => from_header(head, authorization).map(Some),
@@ -34,7 +36,7 @@ fn from_header<'a>(
     let pairs = match algorithm {
         ALGORITHM => pairs,
         _ if algorithm.starts_with("AWS") => return Err(SignatureError::Unsupported),
-        // Another scheme, such as Basic, has nothing of a signature.
+        // Another scheme, such as Basic, has no signature fields and is reported as incomplete.
         _ => "",
     };
     let mut fields = [None; FIELDS.len()];
@@ -80,7 +82,8 @@ fn incomplete(fields: [Option<&str>; FIELDS.len()], date: Option<&str>) -> Signa
     SignatureError::Incomplete(sentences.join(" "))
 }
 
-/// An access key id with slashes is usually a secret in the wrong place, so it is not repeated.
+/// Returns the error for a malformed `Credential` field. If the access key ID contains slashes, it
+/// is redacted, because it is usually a secret access key entered by mistake.
 fn malformed_credential(credential: &str) -> SignatureError {
     SignatureError::Credential(match credential.rmatch_indices('/').nth(3) {
         Some((scope, _)) if credential[..scope].contains('/') => {
@@ -90,7 +93,8 @@ fn malformed_credential(credential: &str) -> SignatureError {
     })
 }
 
-/// The value of a header that may come once. One that is no text is of no signature.
+/// Returns the value of a header that may occur at most once. A value that is not visible ASCII is
+/// reported as a signature mismatch.
 fn only<'a>(head: &'a Parts, name: &HeaderName) -> Result<Option<&'a str>, SignatureError> {
     let mut values = head.headers.get_all(name).iter();
     let value = values.next().map(|value| value.to_str());
@@ -100,7 +104,7 @@ fn only<'a>(head: &'a Parts, name: &HeaderName) -> Result<Option<&'a str>, Signa
     }
 }
 
-/// What a signature consists of, wherever it is.
+/// The raw fields of a signature, from either the `Authorization` header or the query string.
 pub(crate) struct Fields<'a> {
     pub(crate) credential: Cow<'a, str>,
     pub(crate) signature: Cow<'a, str>,

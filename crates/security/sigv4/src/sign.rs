@@ -9,7 +9,7 @@ use crate::{
     sha256_hex,
 };
 
-/// What proxies and HTTP clients change on the way.
+/// Headers that are never signed, because proxies and HTTP clients may change them in transit.
 const NEVER_SIGNED: [&str; 9] = [
     "connection",
     "expect",
@@ -22,7 +22,7 @@ const NEVER_SIGNED: [&str; 9] = [
     "x-amzn-trace-id",
 ];
 
-/// Adds the headers of a signature to a request, and its host, if it has none.
+/// Signs a request by adding the SigV4 headers. Also adds a `Host` header if the request has none.
 pub fn sign(
     request: &mut Parts,
     body: &[u8],
@@ -37,7 +37,7 @@ pub fn sign(
     let time = signed_at.to_string();
     let day = &time[..8];
     let headers = &mut request.headers;
-    // Of an earlier try.
+    // Remove the headers left by an earlier attempt to send this request.
     headers.remove(AUTHORIZATION);
     headers.remove(X_AMZ_SECURITY_TOKEN);
     headers.insert(X_AMZ_DATE, header_value(&time));
@@ -54,7 +54,7 @@ pub fn sign(
     names.sort_unstable();
     let names = names.join(";");
     let text = canonical_request(request, &names, &sha256_hex(body));
-    let text = text.expect("the names are those of headers that are there");
+    let text = text.expect("the signed headers were taken from the request");
     let key = SigningKey::derive(&credentials.secret, day, region, service);
     let signature = key.sign(&text, signed_at, region, service);
     let signature: String = signature.into_iter().map(char::from).collect();
@@ -68,7 +68,8 @@ pub fn sign(
         .insert(AUTHORIZATION, header_value(&authorization));
 }
 
-/// As HTTP clients send it: without the port that the scheme has anyway.
+/// Returns the value for the `Host` header. The scheme's default port is omitted, as HTTP clients
+/// do.
 fn host(uri: &Uri) -> Option<String> {
     let authority = uri.authority()?;
     let default_port = match uri.scheme() {
@@ -83,11 +84,12 @@ fn host(uri: &Uri) -> Option<String> {
     )
 }
 
-/// Leaves out what no header can have; no key that a server gave has it.
+/// Converts `text` to a header value, dropping control characters. Valid credentials never contain
+/// such characters.
 fn header_value(text: &str) -> HeaderValue {
     let bytes: Vec<u8> = text
         .bytes()
         .filter(|byte| *byte >= b' ' && *byte != 127)
         .collect();
-    HeaderValue::from_bytes(&bytes).expect("what headers cannot have was left out")
+    HeaderValue::from_bytes(&bytes).expect("control characters were removed")
 }

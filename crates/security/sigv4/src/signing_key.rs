@@ -6,17 +6,18 @@ use sha2::Sha256;
 use crate::digest::{hex, sha256_hex};
 use crate::{ALGORITHM, AmzDate, TERMINATOR};
 
-/// What signs the requests of one access key on one day, in one region, to one service.
+/// A SigV4 signing key, which is derived from a secret access key for one date, region and service.
 #[derive(Clone)]
 pub struct SigningKey(Hmac<Sha256>);
 
 impl SigningKey {
-    /// `day` as in `20260102`.
+    /// Derives a signing key. `day` has the form `YYYYMMDD`.
     pub fn derive(secret: &str, day: &str, region: &str, service: &str) -> SigningKey {
         SigningKey(mac(&derive(secret, day, region, service)))
     }
 
-    /// The signature of a canonical request, for the region and the service that the key is for.
+    /// Returns the hexadecimal signature of a canonical request. `region` and `service` must be the
+    /// ones that the key was derived for.
     pub fn sign(
         &self,
         canonical_request: &[u8],
@@ -28,7 +29,8 @@ impl SigningKey {
         hex(&mac.finalize().into_bytes().into())
     }
 
-    /// Compares in constant time.
+    /// Returns `true` if `signature` is valid for the canonical request. The comparison takes
+    /// constant time.
     pub(crate) fn verify(
         &self,
         signature: &[u8; 32],
@@ -41,7 +43,7 @@ impl SigningKey {
         mac.verify_slice(signature).is_ok()
     }
 
-    /// The HMAC of the string to sign.
+    /// Returns the HMAC state after the string to sign has been added.
     fn signed(
         &self,
         canonical_request: &[u8],
@@ -79,7 +81,7 @@ fn hmac_sha256(key: &[u8], text: &[u8]) -> [u8; 32] {
 }
 
 fn mac(key: &[u8]) -> Hmac<Sha256> {
-    Hmac::new_from_slice(key).expect("keys of any length are taken")
+    Hmac::new_from_slice(key).expect("HMAC accepts keys of any length")
 }
 
 impl fmt::Debug for SigningKey {

@@ -1,4 +1,4 @@
-//! An authority for clusters that have none, and the certificates of their nodes.
+//! A simple CA that issues node certificates, for clusters that do not have their own CA.
 
 use std::io;
 use std::net::IpAddr;
@@ -21,29 +21,33 @@ const NODE: &str = "node.pem";
 const NODE_KEY: &str = "node-key.pem";
 const AUTHORITY_LIFE: Duration = Duration::days(3650);
 const CERTIFICATE_LIFE: Duration = Duration::days(365);
-/// Certificates begin in the past, for machines whose clocks are slow.
+/// The amount by which certificates are backdated, so that machines with slow clocks accept them.
 const CLOCK_DIFFERENCE_MAX: Duration = Duration::days(1);
 
-/// Why certificates cannot be made.
+/// An error from creating a CA or issuing a certificate.
 #[derive(Debug, Error)]
 pub enum CaError {
-    #[error("{} has only one of {CA} and {CA_KEY}: both are needed, or neither", .0.display())]
+    #[error("{} contains only one of {CA} and {CA_KEY}; restore the missing file, or remove the \
+         other one to create a new CA", .0.display())]
     Half(PathBuf),
-    #[error("the authority in {} is of no use: {reason}", path.display())]
+    #[error("cannot load the CA in {}: {reason}", path.display())]
     Damaged { path: PathBuf, reason: String },
-    #[error("{0:?} is no name of a host")]
+    #[error("{0:?} is not a valid host name or IP address")]
     Host(String),
-    #[error("{0:?} is no name of a node: 1 to 63 letters, digits, hyphens, underscores and dots")]
+    #[error(
+        "{0:?} is not a valid node name: use 1 to 63 letters, digits, hyphens, underscores or \
+         dots"
+    )]
     Name(String),
     #[error("cannot write {}: {source}", path.display())]
     Write { path: PathBuf, source: io::Error },
     #[error(transparent)]
     Certificate(#[from] CertificateError),
-    #[error("cannot make a certificate: {0}")]
+    #[error("cannot generate a certificate: {0}")]
     Generate(#[from] rcgen::Error),
 }
 
-/// A directory with an authority, and a folder of certificates for each node.
+/// A CA that is stored in a directory. Each node's certificate is written to its own subdirectory.
 #[derive(Debug)]
 pub struct CertificateAuthority {
     directory: PathBuf,
@@ -53,16 +57,16 @@ pub struct CertificateAuthority {
     pub is_new: bool,
 }
 
-/// Certificates that were made for a node.
+/// The location and expiry time of a newly issued node certificate.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Issued {
-    /// With `ca.pem`, `node.pem` and `node-key.pem`.
+    /// The directory that contains `ca.pem`, `node.pem` and `node-key.pem`.
     pub directory: PathBuf,
     pub expires_at: OffsetDateTime,
 }
 
 impl CertificateAuthority {
-    /// Reads the authority in a directory, or makes it there.
+    /// Loads the CA from `directory`, or creates a new CA there if none exists.
     pub fn open(directory: &Path, now: OffsetDateTime) -> Result<CertificateAuthority, CaError> {
         let files = PairFiles {
             certificate: directory.join(CA),
@@ -78,7 +82,8 @@ impl CertificateAuthority {
     fn make(directory: &Path, now: OffsetDateTime) -> Result<CertificateAuthority, CaError> {
         let key = KeyPair::generate()?;
         let mut parameters = CertificateParams::default();
-        // Clients tell authorities apart by their names.
+        // Clients identify a CA by its subject name, so include part of the key ID to make the name
+        // unique.
         let id = parameters.key_identifier(&key);
         let id: String = id
             .iter()
@@ -88,12 +93,13 @@ impl CertificateAuthority {
         parameters.distinguished_name = named(&format!("Squorum CA {id}"));
         parameters.not_before = now - CLOCK_DIFFERENCE_MAX;
         parameters.not_after = now + AUTHORITY_LIFE;
-        // No other authority below it.
+        // A path length of 0 forbids intermediate CAs.
         parameters.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
         parameters.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];
         let certificate = parameters.self_signed(&key)?.pem();
         make_directory(directory)?;
-        // The key first: without its certificate the directory says that it has half an authority.
+        // Write the key first. If the process stops before the certificate is written, the next run
+        // reports an incomplete CA.
         write(&directory.join(CA_KEY), &key.serialize_pem())?;
         write(&directory.join(CA), &certificate)?;
         Ok(CertificateAuthority {
@@ -119,7 +125,7 @@ impl CertificateAuthority {
         let bundle = squorum_encryption::secret_file::read_text(&files.certificate);
         let bundle = bundle.map_err(|error| damaged(&error))?;
         if !bundle.contains("-----BEGIN ") {
-            return Err(damaged(&format!("{CA} must be in PEM")));
+            return Err(damaged(&format!("{CA} must be in PEM format")));
         }
         let certificates = read_certificates(&files.certificate)?;
         let issuer = Issuer::from_ca_cert_der(&certificates[0], key);
@@ -132,8 +138,10 @@ impl CertificateAuthority {
         })
     }
 
-    /// Makes a certificate for a node, in place of the one it may have. It proves who the node is to clients,
-    /// by the hosts, and to other nodes, by its name.
+    /// Issues a certificate for a node, replacing any existing one.
+    ///
+    /// Clients verify the certificate against `hosts`. Other nodes verify the node name, which is
+    /// stored as a `squorum://` URI.
     pub fn issue(
         &self,
         name: &str,
@@ -179,7 +187,8 @@ fn named(name: &str) -> DistinguishedName {
     names
 }
 
-/// An address, or a name that may begin with `*.`.
+/// Converts a host to a subject alternative name. The host is an IP address or a DNS name, which
+/// may start with `*.`.
 fn subject(host: &str) -> Result<SanType, CaError> {
     let wrong = || CaError::Host(host.to_owned());
     if let Ok(address) = host.trim_matches(['[', ']']).parse::<IpAddr>() {

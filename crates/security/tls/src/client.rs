@@ -7,7 +7,8 @@ use crate::files::{damaged, read_certificates};
 use crate::server_verifier::ServerVerifier;
 use crate::{CertificateError, provider};
 
-/// Returns a client configuration that trusts the certificates in `ca`, or else the system's CAs.
+/// Returns a client configuration that trusts the certificates in the file `ca`. If `ca` is `None`,
+/// the system's CAs are trusted.
 pub fn client_config(ca: Option<&Path>) -> Result<Arc<ClientConfig>, CertificateError> {
     let mut roots = RootCertStore::empty();
     let trusted = match ca {
@@ -38,7 +39,7 @@ pub fn client_config(ca: Option<&Path>) -> Result<Arc<ClientConfig>, Certificate
     };
     let config = ClientConfig::builder_with_provider(provider)
         .with_safe_default_protocol_versions()
-        .expect("the provider has suites for both versions")
+        .expect("the crypto provider supports TLS 1.2 and 1.3")
         .dangerous()
         .with_custom_certificate_verifier(Arc::new(verifier))
         .with_no_client_auth();

@@ -3,12 +3,12 @@ use std::path::PathBuf;
 
 use thiserror::Error;
 
-/// Why certificates are of no use.
+/// An error from loading or validating a certificate or private key.
 #[derive(Debug, Error)]
 pub enum CertificateError {
     #[error("cannot read {}: {error}", path.display())]
     Read { path: PathBuf, error: io::Error },
-    #[error("{} has no {what} in PEM: {found}", path.display())]
+    #[error("{} contains no PEM-encoded {what}: {found}", path.display())]
     Missing {
         path: PathBuf,
         what: &'static str,
@@ -32,7 +32,7 @@ pub enum CertificateError {
         path.display()
     )]
     Version { path: PathBuf, version: u32 },
-    #[error("{} has a {what} that cannot be read: {reason}", path.display())]
+    #[error("{} contains an invalid {what}: {reason}", path.display())]
     Damaged {
         path: PathBuf,
         what: &'static str,
@@ -40,16 +40,19 @@ pub enum CertificateError {
     },
     #[error("the key in {} does not match the first certificate in {}", key.display(), certificate.display())]
     Mismatch { certificate: PathBuf, key: PathBuf },
-    #[error("nodes that trust {} refuse the certificate in {}: {reason}", ca.display(), certificate.display())]
+    #[error("nodes that trust {} would reject the certificate in {}: {reason}", ca.display(), certificate.display())]
     Untrusted {
         certificate: PathBuf,
         ca: PathBuf,
         reason: String,
     },
-    #[error("the certificate in {} ended on {ended}", path.display())]
+    #[error("the certificate in {} expired on {ended}", path.display())]
     Expired { path: PathBuf, ended: String },
-    #[error("the certificate in {} begins on {begins}: is the clock right?", path.display())]
+    #[error("the certificate in {} is not valid until {begins}; check the system clock", path.display())]
     NotYetValid { path: PathBuf, begins: String },
-    #[error("no certificate authority of this machine can be read; name one by --ca: {0}")]
+    #[error(
+        "cannot load any CA certificates from the system trust store (use --ca to specify a CA \
+         file): {0}"
+    )]
     NoAuthorities(String),
 }

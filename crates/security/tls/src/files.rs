@@ -1,4 +1,4 @@
-//! Reads certificates and private keys in PEM or DER.
+//! Reads certificates and private keys in PEM or DER format.
 
 use std::fs::File;
 use std::path::Path;
@@ -16,7 +16,7 @@ const KEY: &str = "private key";
 const SERVER_AUTHENTICATION: Oid<'static> = oid!(1.3.6.1.5.5.7.3.1);
 const ANY_PURPOSE: Oid<'static> = oid!(2.5.29.37.0);
 
-/// Returns the certificates of a file in order. There is at least one.
+/// Returns the certificates in a file, in order. Fails if the file contains none.
 pub(crate) fn read_certificates(
     path: &Path,
 ) -> Result<Vec<CertificateDer<'static>>, CertificateError> {
@@ -44,8 +44,8 @@ pub(crate) fn read_certificates(
     }
 }
 
-/// Removes OpenSSL's trust settings, which follow the certificate. Returns `None` if they reject
-/// any purpose or do not allow server authentication.
+/// Strips the OpenSSL trust settings that follow a `TRUSTED CERTIFICATE`. Returns `None` if the
+/// settings reject any purpose or do not allow server authentication.
 fn trusted_for_servers(der: &[u8]) -> Option<CertificateDer<'static>> {
     let (settings, _) = Any::from_der(der).ok()?;
     let certificate = der[..der.len() - settings.len()].to_vec().into();
@@ -77,7 +77,7 @@ fn elements(mut der: &[u8]) -> impl Iterator<Item = Any<'_>> {
     })
 }
 
-/// Returns the first private key of a file.
+/// Returns the first private key in a file.
 pub(crate) fn read_key(path: &Path) -> Result<PrivateKeyDer<'static>, CertificateError> {
     let bytes = read(path)?;
     if let Ok(key) = PrivateKeyDer::try_from(&bytes[..]) {
@@ -105,7 +105,8 @@ fn read(path: &Path) -> Result<impl std::ops::Deref<Target = Vec<u8>>, Certifica
     })
 }
 
-/// Returns the error for a file without the expected item, and says what the file contains instead.
+/// Returns the error for a file that lacks the expected certificate or key. The message describes
+/// what the file contains instead.
 fn missing(
     path: &Path,
     what: &'static str,

@@ -1,5 +1,4 @@
-//! What the fuzz target in `fuzz/` does with an input; the test below does the same with the inputs that
-//! were kept.
+//! The body of the fuzz target in `fuzz/`. The test in this module replays the saved corpus.
 
 use std::io::ErrorKind;
 use std::sync::{Arc, LazyLock};
@@ -9,62 +8,69 @@ use time::OffsetDateTime;
 
 use crate::{CertificateAuthority, NodeIdentity};
 
-/// Types of records that a node sends before it knows who is there: a change of ciphers, alerts, its handshake and
-/// what is encrypted of it.
+/// The TLS record types that a node may send to an unauthenticated peer: `change_cipher_spec`,
+/// `alert`, `handshake` and `application_data`. TLS 1.3 uses the last type for the encrypted part
+/// of the handshake.
 const RECORDS: [u8; 4] = [20, 21, 22, 23];
 
 static NODE: LazyLock<Arc<ServerConfig>> = LazyLock::new(|| {
     let directory = std::env::temp_dir().join(format!("squorum-handshakes-{}", std::process::id()));
     let now = OffsetDateTime::now_utc();
     let authority =
-        CertificateAuthority::open(&directory, now).expect("a new directory can be written");
+        CertificateAuthority::open(&directory, now).expect("the temporary directory is writable");
     let issued = authority.issue("node1", &[], now);
-    let issued = issued.expect("the name can be a node's");
-    let identity = NodeIdentity::open(&issued.directory).expect("the files were just written");
+    let issued = issued.expect("the node name is valid");
+    let identity =
+        NodeIdentity::open(&issued.directory).expect("the newly issued certificate is valid");
     let _ = std::fs::remove_dir_all(&directory);
     identity.server()
 });
 
-/// What somebody without a certificate sends to the port between nodes. Panics if he is let in, or is answered
-/// anything but TLS. True if a handshake began.
+/// Feeds `input` to the peer port's TLS server, as if it came from a client without a certificate.
+/// Returns `true` if the server started a handshake.
+///
+/// Panics if the handshake completes or if the server sends anything other than TLS records.
 pub fn node_handshake(mut input: &[u8]) -> bool {
     let connection = ServerConnection::new(Arc::clone(&NODE));
-    let mut connection = connection.expect("the configuration was made for servers");
+    let mut connection = connection.expect("the server configuration is valid");
     let mut answer = Vec::new();
     let mut has_begun = false;
     while !input.is_empty() {
         match connection.read_tls(&mut input) {
             Ok(0) => break,
             Ok(_) => {}
-            // It takes no more before what it has is looked at.
+            // rustls returns this error when its buffer is full and has to be processed first.
             Err(error) => assert_eq!(error.kind(), ErrorKind::Other, "{error}"),
         }
         let state = connection.process_new_packets();
         while connection.wants_write() {
             connection
                 .write_tls(&mut answer)
-                .expect("memory takes everything");
+                .expect("writing to a Vec cannot fail");
         }
         let Ok(state) = state else { break };
         assert_eq!(
             state.plaintext_bytes_to_read(),
             0,
-            "bytes of nobody are read"
+            "the server accepted data from an unauthenticated client"
         );
         has_begun |= !answer.is_empty();
     }
-    assert!(connection.is_handshaking(), "nobody was let in");
+    assert!(
+        connection.is_handshaking(),
+        "the handshake completed without a client certificate"
+    );
     check_records(&answer);
     has_begun
 }
 
 fn check_records(mut answer: &[u8]) {
     while let Some(([kind, _, _, high, low], rest)) = answer.split_first_chunk() {
-        assert!(RECORDS.contains(kind), "a record of type {kind}");
+        assert!(RECORDS.contains(kind), "unexpected TLS record type {kind}");
         let length = usize::from(u16::from_be_bytes([*high, *low]));
         answer = &rest[length..];
     }
-    assert!(answer.is_empty(), "a record is cut off");
+    assert!(answer.is_empty(), "the last TLS record is truncated");
 }
 
 #[cfg(test)]
@@ -81,6 +87,6 @@ mod tests {
             let input = std::fs::read(file.unwrap().path()).unwrap();
             begun += u64::from(super::node_handshake(&input));
         }
-        assert!(begun > 0, "{begun} handshakes began");
+        assert!(begun > 0, "no input started a handshake");
     }
 }

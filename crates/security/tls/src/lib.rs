@@ -1,13 +1,14 @@
-//! TLS: the certificates that ports serve, whom clients trust, and an authority for clusters that have none.
+//! TLS configuration for servers, clients and peer connections, and a simple CA for clusters that
+//! do not have their own.
 //!
 //! ```text
-//!   certificate and key ──► Pair: checked ──► ServedCertificate: read again when the files change
+//!   certificate and key ──► Pair (validated) ──► ServedCertificate: reloaded when the files change
 //!                                                  │
 //!   ca.pem ──► client_config                       └──► server_config
 //!     ▲
-//!     ├── Authority: `squorum certificates`
+//!     ├── CertificateAuthority: used by `squorum certificates`
 //!     ▼
-//!   node.pem, node-key.pem ──► NodeIdentity: both ends of a connection between nodes
+//!   node.pem, node-key.pem ──► NodeIdentity: mutual TLS between nodes
 //! ```
 
 mod authority;
@@ -34,7 +35,8 @@ use std::sync::Arc;
 
 use rustls::crypto::CryptoProvider;
 
-/// One for everything, so that no other has to be compiled in.
+/// Returns the crypto provider. All TLS configurations use the same provider, so that only one has
+/// to be compiled in.
 fn provider() -> Arc<CryptoProvider> {
     Arc::new(rustls::crypto::aws_lc_rs::default_provider())
 }

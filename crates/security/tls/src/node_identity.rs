@@ -1,4 +1,5 @@
-//! How nodes prove to each other who they are: by a certificate of the cluster's authority that names a node.
+//! Mutual TLS between nodes. Each node presents a certificate that is signed by the cluster's CA
+//! and contains a node name.
 
 use std::net::Ipv4Addr;
 use std::path::{Path, PathBuf};
@@ -21,15 +22,16 @@ use x509_parser::prelude::{FromDer, GeneralName, X509Certificate};
 use crate::files::{damaged, read_certificates};
 use crate::{CertificateError, PairFiles, provider};
 
-/// What the URI of a node's certificate begins with; its name follows.
+/// The prefix of the URI in a node certificate. The rest of the URI is the node name.
 const SCHEME: &str = "squorum://";
 const ALPN: &[u8] = b"squorum";
 
-/// The certificate of this node and the authority of all others, from one directory.
+/// This node's certificate and the CA certificates for verifying its peers, all loaded from one
+/// directory.
 #[derive(Debug)]
 pub struct NodeIdentity {
     directory: PathBuf,
-    // Held for a copy or a replacement.
+    // The lock is held only to clone or replace the value.
     configurations: RwLock<Configurations>,
     failed_reads: AtomicU64,
 }
@@ -42,7 +44,7 @@ struct Configurations {
 }
 
 impl NodeIdentity {
-    /// Reads `ca.pem`, `node.pem` and `node-key.pem`.
+    /// Loads `ca.pem`, `node.pem` and `node-key.pem` from `directory`.
     pub fn open(directory: &Path) -> Result<NodeIdentity, CertificateError> {
         Ok(NodeIdentity {
             configurations: RwLock::new(read(directory)?),
@@ -51,18 +53,18 @@ impl NodeIdentity {
         })
     }
 
-    /// The files that it consists of.
+    /// Returns the paths of the CA certificate, the node certificate and the private key.
     pub fn files(&self) -> Vec<PathBuf> {
         let (ca, pair) = files(&self.directory);
         vec![ca, pair.certificate, pair.key]
     }
 
-    /// For connections to other nodes.
+    /// Returns the TLS configuration for outgoing peer connections.
     pub fn client(&self) -> Arc<ClientConfig> {
         Arc::clone(&self.configurations.read().client)
     }
 
-    /// For connections of other nodes.
+    /// Returns the TLS configuration for incoming peer connections.
     pub fn server(&self) -> Arc<ServerConfig> {
         Arc::clone(&self.configurations.read().server)
     }
@@ -71,12 +73,12 @@ impl NodeIdentity {
         self.configurations.read().expires_at
     }
 
-    /// Until the certificate ends.
+    /// Returns the number of seconds until the certificate expires.
     pub fn seconds_left(&self) -> i64 {
         (self.expires_at() - OffsetDateTime::now_utc()).whole_seconds()
     }
 
-    /// How often changed files were bad.
+    /// Returns the number of times that reloading the files has failed.
     pub fn failed_reads(&self) -> u64 {
         self.failed_reads.load(Ordering::Relaxed)
     }
@@ -105,7 +107,7 @@ fn read(directory: &Path) -> Result<Configurations, CertificateError> {
     let (ca, files) = files(directory);
     let pair = files.read(OffsetDateTime::now_utc())?;
     let certificate = &files.certificate;
-    let no_name = "it names no node: `squorum certificates` makes one that does";
+    let no_name = "it has no node name; use `squorum certificates` to issue a node certificate";
     if name_in(&pair.key.cert[0]).is_none() {
         return Err(damaged(certificate, "certificate", &no_name));
     }
@@ -128,7 +130,7 @@ fn read(directory: &Path) -> Result<Configurations, CertificateError> {
         ca,
         reason: error.to_string(),
     })?;
-    // What is wrong with it now is wrong with the pair.
+    // The CA has been validated, so report any remaining error against the node certificate.
     let failed = |error: Error| damaged(certificate, "certificate", &error);
     let resolver = Arc::new(rustls::sign::SingleCertAndKey::from(Arc::clone(&pair.key)));
     let mut client = ClientConfig::builder_with_provider(provider())
@@ -151,7 +153,8 @@ fn read(directory: &Path) -> Result<Configurations, CertificateError> {
     })
 }
 
-/// The node that a certificate names: by the only URI among its names, letter for letter.
+/// Returns the node name in a certificate. The subject alternative names must include exactly one
+/// URI, and it must start with [`SCHEME`]. The comparison is case-sensitive.
 fn name_in(certificate: &CertificateDer<'_>) -> Option<String> {
     let (_, certificate) = X509Certificate::from_der(certificate).ok()?;
     let names = certificate.subject_alternative_name().ok()??;
@@ -167,13 +170,15 @@ fn name_in(certificate: &CertificateDer<'_>) -> Option<String> {
     (is_name(name) && uris.next().is_none()).then(|| name.to_owned())
 }
 
-/// Whether a node, and the folder of its certificates, can be called so.
+/// Returns `true` if `name` is valid both as a node name and as the name of its certificate
+/// directory.
 pub(crate) fn is_name(name: &str) -> bool {
     let is_allowed = |byte: u8| byte.is_ascii_alphanumeric() || b"-_.".contains(&byte);
     (1..=63).contains(&name.len()) && name.bytes().all(is_allowed) && !matches!(name, "." | "..")
 }
 
-/// Believes certificates that the cluster's authority has signed and that name a node.
+/// A verifier that accepts certificates that are signed by the cluster's CA and contain a node
+/// name.
 #[derive(Debug)]
 struct NodeVerifier {
     chain: Arc<dyn ClientCertVerifier>,
@@ -181,7 +186,8 @@ struct NodeVerifier {
 }
 
 impl NodeVerifier {
-    /// Checks this node's chain as the others do, at both ends of a connection.
+    /// Verifies this node's own certificate chain as its peers would, both as a client and as a
+    /// server certificate.
     fn check_own(&self, chain: &[CertificateDer<'_>]) -> Result<(), Error> {
         let (own, intermediates) = chain.split_first().ok_or(Error::NoCertificatesPresented)?;
         let (any_host, now) = (ServerName::from(Ipv4Addr::UNSPECIFIED), UnixTime::now());

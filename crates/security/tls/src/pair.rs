@@ -9,14 +9,15 @@ use x509_parser::prelude::{FromDer, X509Certificate, X509Version};
 use crate::files::{damaged, read_certificates, read_key};
 use crate::{CertificateError, provider};
 
-/// Where a certificate, with those between it and the authority, and its key are.
+/// The paths of a certificate file and its private key. The certificate file also contains any
+/// intermediate certificates.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PairFiles {
     pub certificate: PathBuf,
     pub key: PathBuf,
 }
 
-/// A certificate with its key, checked.
+/// A validated certificate chain and its private key.
 #[derive(Clone, Debug)]
 pub struct Pair {
     pub(crate) key: Arc<CertifiedKey>,
@@ -24,7 +25,8 @@ pub struct Pair {
 }
 
 impl PairFiles {
-    /// Reads both files. The key has to be the certificate's, and that has to be valid now.
+    /// Reads both files. Fails if the key does not match the certificate or if the certificate is
+    /// not valid at `now`.
     pub fn read(&self, now: OffsetDateTime) -> Result<Pair, CertificateError> {
         let (path, what) = (&self.certificate, "certificate");
         let certificates = read_certificates(path)?;

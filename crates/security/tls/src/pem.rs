@@ -1,4 +1,4 @@
-//! Finds the blocks of a PEM file, also after an editor or a secret manager has reformatted it.
+//! Finds the blocks in a PEM file, even if an editor or a secret manager has reformatted it.
 
 use rustls::pki_types::pem::{Error, PemObject};
 
@@ -23,9 +23,9 @@ impl Block<'_> {
     }
 }
 
-/// Returns the blocks in order. They may be indented, quoted or joined on one line.
+/// Returns the PEM blocks in order. Blocks may be indented, quoted or joined on one line.
 ///
-/// A block whose first line follows other text, such as a comment sign, is skipped.
+/// A block is skipped if other text, such as a comment marker, precedes its `BEGIN` line.
 pub(crate) fn blocks(text: &str) -> Result<Vec<Block<'_>>, String> {
     let mut blocks = Vec::new();
     let mut rest = text;

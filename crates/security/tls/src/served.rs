@@ -9,12 +9,12 @@ use time::OffsetDateTime;
 
 use crate::{CertificateError, Pair, PairFiles, provider};
 
-/// The certificate that a port shows. New files take its place when they are read [again](Self::read_again), unless
-/// they are bad.
+/// The certificate that a listener presents to clients. It can be replaced at runtime with
+/// [`reload`](Self::reload).
 #[derive(Debug)]
 pub struct ServedCertificate {
     files: PairFiles,
-    // Held for a copy or a replacement.
+    // The lock is held only to clone or replace the value.
     pair: RwLock<Pair>,
     failed_reads: AtomicU64,
 }
@@ -33,12 +33,12 @@ impl ServedCertificate {
         self.pair.read().expires_at
     }
 
-    /// Until it ends.
+    /// Returns the number of seconds until the certificate expires.
     pub fn seconds_left(&self) -> i64 {
         (self.expires_at() - OffsetDateTime::now_utc()).whole_seconds()
     }
 
-    /// How often changed files were bad.
+    /// Returns the number of times that reloading the files has failed.
     pub fn failed_reads(&self) -> u64 {
         self.failed_reads.load(Ordering::Relaxed)
     }
@@ -52,7 +52,7 @@ impl ServedCertificate {
         let pair = self.files.read(OffsetDateTime::now_utc())?;
         let expires_at = pair.expires_at;
         *self.pair.write() = pair;
-        tracing::info!(%expires_at, "serves a new certificate");
+        tracing::info!(%expires_at, "reloaded the TLS certificate");
         Ok(())
     }
 }
@@ -63,7 +63,7 @@ impl ResolvesServerCert for ServedCertificate {
     }
 }
 
-/// For a port that speaks HTTP/1.1 over TLS 1.2 and 1.3.
+/// Returns the configuration for a listener that serves HTTP/1.1 over TLS 1.2 and 1.3.
 pub fn server_config(
     certificate: Arc<ServedCertificate>,
 ) -> Result<Arc<ServerConfig>, rustls::Error> {
@@ -72,7 +72,8 @@ pub fn server_config(
         .with_no_client_auth()
         .with_cert_resolver(certificate);
     config.alpn_protocols = vec![b"http/1.1".to_vec()];
-    // Clients that come back need no new handshake, whatever they did meanwhile.
+    // Enable session tickets, so that returning clients can skip the full handshake without relying
+    // on a server-side session cache.
     config.ticketer = crypto::aws_lc_rs::Ticketer::new()?;
     Ok(Arc::new(config))
 }

@@ -25,7 +25,7 @@ pub(crate) struct ServerVerifier {
 }
 
 impl ServerVerifier {
-    /// Returns whether `leaf` is a trusted certificate or is directly signed by one.
+    /// Returns `true` if `leaf` is a trusted certificate or is directly signed by one.
     fn trusts_directly(&self, der: &CertificateDer<'_>, leaf: &X509Certificate<'_>) -> bool {
         let has_signed = |issuer: X509Certificate<'_>| {
             let key = &issuer.public_key().subject_public_key.data;
@@ -40,7 +40,7 @@ impl ServerVerifier {
             || self.trusted.iter().filter_map(parse).any(has_signed)
     }
 
-    /// Returns whether no CA that could be part of the chain has name constraints.
+    /// Returns `true` if none of the roots and intermediates has name constraints.
     fn has_no_name_constraints(&self, intermediates: &[CertificateDer<'_>]) -> bool {
         let is_free = |der| parse(der).is_some_and(|ca| is_unconstrained(&ca));
         let mut roots = self.roots.roots.iter();

@@ -19,7 +19,8 @@ fn files(directory: &Path) -> PairFiles {
     }
 }
 
-/// What a client that calls `host` and trusts `ca` makes of the certificate.
+/// Connects to a server that presents `certificate`, using a client that trusts `ca` and expects
+/// `host`. Returns the data that the server sends.
 async fn greet(certificate: &Arc<ServedCertificate>, ca: &Path, host: &str) -> io::Result<String> {
     let acceptor = TlsAcceptor::from(server_config(Arc::clone(certificate)).unwrap());
     let connector = TlsConnector::from(client_config(Some(ca)).unwrap());
@@ -99,8 +100,8 @@ fn what_is_of_no_use_is_said() {
     let files = files(&authority.issue("node1", &[], now).unwrap().directory);
     let error = |now| files.read(now).unwrap_err().to_string();
     let year = time::Duration::days(366);
-    assert!(error(now + year).contains(" ended on "));
-    assert!(error(now - year).contains("is the clock right?"));
+    assert!(error(now + year).contains(" expired on "));
+    assert!(error(now - year).contains("check the system clock"));
     let swapped = PairFiles {
         certificate: files.key.clone(),
         key: files.certificate.clone(),
@@ -108,7 +109,8 @@ fn what_is_of_no_use_is_said() {
     let rejected = swapped.read(now).unwrap_err().to_string();
     assert!(
         rejected.ends_with(
-            "node-key.pem has no certificate in PEM: its first block is labeled PRIVATE KEY"
+            "node-key.pem contains no PEM-encoded certificate: its first block is labeled \
+             PRIVATE KEY"
         ),
         "{rejected}"
     );

@@ -1,4 +1,4 @@
-//! Who is a node, and who is not.
+//! Tests which certificates are accepted on peer connections.
 
 #![allow(clippy::unwrap_used)]
 
@@ -14,7 +14,8 @@ use time::OffsetDateTime;
 use tokio::io::{AsyncReadExt, AsyncWriteExt, duplex};
 use tokio_rustls::{TlsAcceptor, TlsConnector};
 
-/// What the node answers to a client of this configuration, if it lets it in.
+/// Connects to `node` with the given client configuration. Returns the data that the node sends if
+/// the handshake succeeds.
 async fn greet(node: &NodeIdentity, client: std::sync::Arc<ClientConfig>) -> io::Result<String> {
     let (dialled, accepted) = duplex(1 << 16);
     let acceptor = TlsAcceptor::from(node.server());
@@ -31,7 +32,8 @@ async fn greet(node: &NodeIdentity, client: std::sync::Arc<ClientConfig>) -> io:
         Ok(text)
     };
     let (served, greeted): (io::Result<()>, io::Result<_>) = tokio::join!(served, greeted);
-    // A client of TLS 1.3 is done before the server has looked at its certificate.
+    // In TLS 1.3 the client finishes its handshake before the server has verified the client
+    // certificate, so check that both sides agree on the outcome.
     assert_eq!(served.is_ok(), greeted.is_ok());
     greeted
 }
@@ -57,7 +59,7 @@ async fn nodes_of_one_authority_know_each_other() {
     let foreign = identity(other.path(), "node2");
     assert!(greet(&one, foreign.client()).await.is_err());
     assert!(greet(&foreign, one.client()).await.is_err());
-    // This one trusts the node, so it is the node that has to refuse.
+    // This client trusts the node's CA, so the rejection has to come from the node.
     let mut trusting = ClientConfig::clone(&one.client());
     trusting.client_auth_cert_resolver = foreign.client().client_auth_cert_resolver.clone();
     assert!(is_alert(&greet(&one, trusting.into()).await));
@@ -84,7 +86,8 @@ fn a_path_is_no_name() {
     }
 }
 
-/// The authority signs certificates for clients' sake, too: those are no nodes.
+/// The CA may also sign certificates for client connections. Those must not be accepted as node
+/// certificates.
 #[tokio::test]
 async fn near_misses_of_the_name_are_turned_away() {
     let directory = tempfile::tempdir().unwrap();

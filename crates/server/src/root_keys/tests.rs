@@ -44,7 +44,7 @@ async fn the_number_of_keys_is_limited() {
     assert_eq!(roots(&file(31)).await.unwrap().len(), 31);
     assert_eq!(
         roots(&file(32)).await.unwrap_err(),
-        "it has 32 access keys; a cluster is founded with 31 at most"
+        "the file has 32 access keys, but a cluster can be bootstrapped with at most 31"
     );
 }
 
@@ -53,28 +53,34 @@ async fn errors_name_the_cause_without_secrets() {
     let id = "[a]\naws_access_key_id = AKIDEXAMPLE\n";
     let key = format!("{id}aws_secret_access_key=%");
     for (text, expected) in [
-        ("", "it has no section with an access key"),
-        ("[a]\nrole_arn = x", "it has no section with an access key"),
+        ("", "the file has no section with an access key"),
+        (
+            "[a]\nrole_arn = x",
+            "the file has no section with an access key",
+        ),
         ("[a]\nhidden", "line 2 is neither a section nor a setting"),
-        (id, "section [a] lacks aws_secret_access_key"),
+        (id, "section [a] is missing aws_secret_access_key"),
         (
             "[a]\naws_secret_access_key=%",
-            "[a] lacks aws_access_key_id",
+            "[a] is missing aws_access_key_id",
         ),
         (
             &format!("{key}\n[b]\naws_access_key=x"),
-            "[b] lacks aws_access_key_id",
+            "[b] is missing aws_access_key_id",
         ),
         (
             &format!("{id}aws_secret_access_key=hidden"),
             "shorter than 16",
         ),
-        (&key.replace("AKID", "a b"), "is not 4 to 128 letters"),
+        (&key.replace("AKID", "a b"), "expected 4 to 128 letters"),
         (
             &format!("{key}\naws_account_id=1"),
-            "1, which is not twelve digits",
+            "account ID 1: expected 12 digits",
         ),
-        (&format!("{key}\n{key}"), "AKIDEXAMPLE is there twice"),
+        (
+            &format!("{key}\n{key}"),
+            "AKIDEXAMPLE appears more than once",
+        ),
         (&format!("{key} # hidden"), "a comment or an indented line"),
         (
             &format!("{key}\n  hidden = 1"),

@@ -1,9 +1,10 @@
-//! Who failed lately, and when each next failure is told.
+//! Tracks recent signature failures and computes the delay for each error response.
 //!
-//! A network's failures take turns, one every interval. Those within the first second are told at once, so that a
-//! client with a wrong key sees its error without delay; those beyond wait for their turn, at most for a few
-//! seconds. So one that tries again and again in a row hears ten answers a second, and one on many connections has
-//! each of them wait.
+//! Each failure from a network is assigned a time slot, one interval after the previous slot.
+//! Failures whose slots fall within the next second are reported immediately, so a client with a
+//! wrong key sees its error without delay. Later failures are delayed, by a few seconds at most. As
+//! a result, a client that retries in a loop gets ten responses per second, and a client that opens
+//! many connections has to wait on all of them.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BinaryHeap, HashMap};
@@ -12,15 +13,16 @@ use std::time::Duration;
 
 #[derive(Clone, Copy, Debug)]
 struct Limits {
-    /// Between two turns.
+    /// The time between two consecutive slots.
     interval_ms: u64,
-    /// How many failures are told at once; one at least.
+    /// Number of failures in a burst that are reported without delay. Must be at least 1.
     free_failures: u64,
-    /// Shorter than the time-out of any SDK.
+    /// Maximum delay of a response. This is shorter than the timeout of any AWS SDK.
     delay_ms_max: u64,
-    /// Networks that are remembered. The one that was quiet for the longest time is forgotten first.
+    /// Maximum number of tracked networks. The network whose last failure is oldest is evicted
+    /// first.
     networks_max: usize,
-    /// Clients that wait at the same time.
+    /// Maximum number of responses that can be delayed concurrently.
     waiting_max: usize,
 }
 
@@ -36,16 +38,17 @@ const LIMITS: Limits = Limits {
 pub(super) struct Table {
     limits: Limits,
     networks: HashMap<IpAddr, Network>,
-    /// Networks by their last failure.
+    /// The tracked networks, keyed by the sequence number of their most recent failure.
     by_failure: BTreeMap<u64, IpAddr>,
     failures: u64,
-    /// When each of those who wait is told.
+    /// The times at which the currently delayed responses are due.
     waiting: BinaryHeap<Reverse<u64>>,
 }
 
 #[derive(Clone, Copy, Debug)]
 struct Network {
-    /// The turn of its last failure. A turn that is less than the free ones ahead is told at once.
+    /// The slot assigned to the network's most recent failure. A failure is reported immediately if
+    /// its slot falls within the burst window.
     turn_ms: u64,
     last_failure: u64,
 }
@@ -67,8 +70,9 @@ impl Table {
         while self.waiting.peek().is_some_and(|end| end.0 <= now_ms) {
             self.waiting.pop();
         }
-        // Beyond the bound a client is told at once: that frees its connection, and SDKs take a wrong signature as
-        // final. They would repeat a call that is throttled, and come three times as often.
+        // If too many responses are already delayed, respond immediately to free the connection. A
+        // throttling error would be worse: SDKs do not retry after a signature error, but they do
+        // retry throttled calls, which would triple the load.
         if delay_ms == 0 || self.waiting.len() >= self.limits.waiting_max {
             return Duration::ZERO;
         }
@@ -98,7 +102,8 @@ impl Table {
         turn_ms
     }
 
-    /// How far ahead the turn of a failure is that is told at once.
+    /// Returns the length of the burst window. Failures with a slot at most this far in the future
+    /// are not delayed.
     fn free_ms(&self) -> u64 {
         (self.limits.free_failures - 1) * self.limits.interval_ms
     }
@@ -110,7 +115,8 @@ impl Default for Table {
     }
 }
 
-/// The first 64 bits of an IPv6 address: whoever has one has all that begin with them.
+/// Returns the address under which failures are counted. IPv6 addresses are truncated to their /64
+/// prefix, because a client normally controls the whole prefix.
 fn network_of(address: IpAddr) -> IpAddr {
     match address.to_canonical() {
         IpAddr::V4(address) => address.into(),

@@ -13,14 +13,15 @@ use super::*;
 use crate::UserIdentity;
 use crate::testing::{event, node};
 
-/// Only a test that fails waits for so long.
+/// A generous timeout that only a failing test reaches.
 const PATIENCE: Duration = Duration::from_secs(60);
 
 fn write(log: &AuditLog, request_id: &str) {
     log.write(&event(request_id, UserIdentity::unproven(None)));
 }
 
-/// Writes events named 0, 1, 2 ... until some are lost. Returns how many were not.
+/// Writes events with request IDs 0, 1, 2 and so on until the log starts dropping them. Returns the
+/// number of events that were not dropped.
 fn write_until_lost(log: &AuditLog) -> u64 {
     let mut events = 0;
     while log.lost_lines() < 10 {
@@ -30,7 +31,7 @@ fn write_until_lost(log: &AuditLog) -> u64 {
     events - log.lost_lines()
 }
 
-/// The ids of the requests, one a line. Every line is whole.
+/// Returns the request ID of each line. Panics if a line is incomplete.
 fn request_ids(text: &str) -> Vec<String> {
     assert!(text.is_empty() || text.ends_with('\n'));
     let id = |line| serde_json::from_str::<Value>(line).unwrap()["requestID"].take();
@@ -59,7 +60,7 @@ fn a_new_file_is_its_owners_and_an_old_one_goes_on() {
     let mode = fs::metadata(&path).unwrap().permissions().mode();
     assert_eq!(mode & 0o777, 0o600);
 
-    // A power cut may leave a line without its end.
+    // Simulate a partial line left by a power failure.
     let text = fs::read_to_string(&path).unwrap() + "{\"eventV";
     fs::write(&path, &text).unwrap();
     let log = AuditLog::open(&path, node()).unwrap();
@@ -103,13 +104,14 @@ fn a_reader_that_sleeps_or_is_gone_holds_nobody_up() {
     drop(log);
     let deadline = Instant::now() + PATIENCE;
     while queue.strong_count() > 0 {
-        assert!(Instant::now() < deadline, "the thread goes on");
+        assert!(Instant::now() < deadline, "the writer thread did not exit");
         thread::sleep(Duration::from_millis(1));
     }
 
     let (mut reader, log) = pipe();
     let kept = write_until_lost(&log);
-    // The thread ends with the log, and the pipe with it, but not before all is read.
+    // Dropping the log stops the writer thread and closes the pipe, but only after all buffered
+    // lines have been written.
     drop(log);
     let mut text = String::new();
     reader.read_to_string(&mut text).unwrap();

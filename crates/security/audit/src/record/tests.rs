@@ -57,7 +57,8 @@ fn an_event_is_written_in_the_words_of_cloudtrail() {
     assert_eq!(String::from_utf8(line(&event, &node())).unwrap(), expected);
 }
 
-/// Texts of every length around the bounds, of characters that readers of lines or terminals obey.
+/// Generates strings with lengths around the size limits. They include characters that have a
+/// special meaning to terminals and line-based parsers.
 fn text() -> impl Strategy<Value = String> {
     let character = prop_oneof![
         any::<char>(),
@@ -98,7 +99,7 @@ proptest! {
         let is_obeyed = |found: char| found.is_control() || "\u{2028}\u{2029}\u{202e}".contains(found);
         prop_assert!(!text.contains(is_obeyed));
         let read: Value = serde_json::from_str(text).unwrap();
-        // A text is there as it was written, or its beginning is.
+        // The logged value is either the original string or a prefix of it.
         let shown = read["userAgent"].as_str().unwrap();
         let beginning = shown.strip_suffix('…').unwrap_or(shown);
         prop_assert!(texts[3] == shown || texts[3].starts_with(beginning) && texts[3].len() > 150);

@@ -8,17 +8,19 @@ use tokio::net::{TcpStream, lookup_host};
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 
-/// The head start of each address over the next one, as recommended by RFC 8305.
+/// The delay between connection attempts to successive addresses, as recommended by RFC 8305.
 const ATTEMPT_DELAY: Duration = Duration::from_millis(250);
 const ADDRESSES_MAX: usize = 16;
 
-/// Connects to the first address of `host` that accepts. The caller sets the deadline.
+/// Resolves `host` and returns the first connection that succeeds. The caller is responsible for
+/// the timeout.
 pub(super) async fn dial(host: &str, port: u16) -> io::Result<TcpStream> {
     let addresses: Vec<SocketAddr> = lookup_host((host, port)).await?.collect();
     first_to_connect(addresses, TcpStream::connect).await
 }
 
-/// Starts overlapping attempts in order, so that a silent address does not use up the deadline.
+/// Starts staggered connection attempts and returns the first one that succeeds. The attempts
+/// overlap so that an unresponsive address cannot use up the whole timeout.
 async fn first_to_connect<A, T, F>(addresses: Vec<A>, connect: impl Fn(A) -> F) -> io::Result<T>
 where
     T: Send + 'static,
@@ -26,7 +28,10 @@ where
 {
     let mut waiting = addresses.into_iter().take(ADDRESSES_MAX);
     let mut attempts = JoinSet::new();
-    let mut last_error = io::Error::new(io::ErrorKind::NotFound, "the host has no address");
+    let mut last_error = io::Error::new(
+        io::ErrorKind::NotFound,
+        "the host name did not resolve to any address",
+    );
     loop {
         let finished = match waiting.next() {
             Some(address) => {

@@ -1,4 +1,5 @@
-//! One request on one connection, for whoever asks seldom. The caller sets the deadline.
+//! A minimal HTTP client for infrequent requests. It opens a new connection for each request, and
+//! the caller is responsible for the timeout.
 
 mod dial;
 
@@ -17,17 +18,20 @@ use tokio_rustls::TlsConnector;
 use tokio_rustls::rustls::ClientConfig;
 use tokio_rustls::rustls::pki_types::ServerName;
 
-/// A port of a host, which speaks TLS or not.
+/// The scheme, host and port of an HTTP or HTTPS server.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Address {
     pub is_encrypted: bool,
-    /// With brackets around an IPv6 address.
+    /// The host name or IP address. An IPv6 address is enclosed in brackets.
     pub host: String,
     pub port: u16,
 }
 
 impl Address {
-    /// Of a URL with nothing else in it; `port` is the default one, encrypted or not.
+    /// Parses an `http` or `https` URL that has no path or query string.
+    ///
+    /// If the URL has no port, `port` is called to get the default. Its argument is `true` for
+    /// HTTPS.
     pub fn parse(url: &str, port: impl FnOnce(bool) -> u16) -> Option<Address> {
         let uri: Uri = url.parse().ok()?;
         let is_encrypted = match uri.scheme_str()? {
@@ -50,7 +54,8 @@ impl Address {
         format!("{}:{}", self.host, self.port)
     }
 
-    /// Without the brackets, which HTTP demands and resolvers do not take.
+    /// Returns the host without the brackets around an IPv6 address. HTTP requires the brackets,
+    /// but resolvers reject them.
     fn name(&self) -> &str {
         self.host.trim_matches(['[', ']'])
     }
@@ -66,20 +71,21 @@ impl fmt::Display for Address {
     }
 }
 
-/// Why there is no answer.
+/// An error that prevented an HTTP response from being received.
 #[derive(Debug, Error)]
 pub enum ExchangeError {
     #[error("cannot connect: {0}")]
     Connect(#[source] io::Error),
-    #[error("cannot speak TLS with it: {0}")]
+    #[error("TLS handshake failed: {0}")]
     Encrypt(#[source] io::Error),
-    #[error("the connection broke: {0}")]
+    #[error("connection lost: {0}")]
     Broken(#[source] hyper::Error),
-    #[error("the answer is no use: {0}")]
+    #[error("invalid response: {0}")]
     Unusable(String),
 }
 
-/// Sends a request and reads the whole answer, of `answer_bytes_max` at most. `tls` is for an encrypted address.
+/// Sends a request and reads the entire response. Fails if the response body exceeds
+/// `response_bytes_max`. `tls` is required for an HTTPS address.
 pub async fn exchange(
     address: &Address,
     tls: Option<Arc<ClientConfig>>,
@@ -100,7 +106,7 @@ pub async fn exchange(
     let mut asked = std::pin::pin!(asked);
     tokio::select! {
         answer = &mut asked => answer,
-        // It may end as soon as the answer is there.
+        // The connection can close before the buffered response has been read.
         _ = connection => asked.await,
     }
 }

@@ -1,4 +1,4 @@
-//! Keys of the service that a node reuses for a while.
+//! A cache of the data keys that the KMS has generated or decrypted.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -10,14 +10,17 @@ use tokio::time::Instant;
 
 use crate::kms::KmsError;
 
-/// Keys in memory, at most.
+/// Maximum number of cached keys.
 const KEYS_MAX: usize = 4096;
-/// For so long after the service has failed, callers with an old key do not wait for it again.
+/// The period after a KMS failure during which expired keys are returned without calling the KMS
+/// again.
 const OUTAGE_PAUSE: Duration = Duration::from_secs(30);
 
-/// Keys by name. Callers who need the same key share one call, so nobody waits behind a line of timeouts.
+/// A cache of data keys, indexed by name.
 ///
-/// An old key serves on while the service is away, and ends when the service refuses it.
+/// Concurrent lookups of the same key share one KMS call, so their timeouts do not add up. An
+/// expired key remains in use while the KMS is unavailable, but it is evicted as soon as the KMS
+/// rejects it.
 #[derive(Debug)]
 pub struct KeyCache<K>(Mutex<State<K>>);
 
@@ -41,7 +44,8 @@ impl<K> Default for KeyCache<K> {
 }
 
 impl<K: Clone> KeyCache<K> {
-    /// The key of this name. `ask` calls the service if there is none, or if it is older than `age_max`.
+    /// Returns the key with the given name. Calls `fetch` if the key is not cached or is older than
+    /// `age_max`.
     pub async fn get<F: Future<Output = Result<K, KmsError>>>(
         &self,
         name: &str,
@@ -67,7 +71,7 @@ impl<K: Clone> KeyCache<K> {
         self.0.lock().usable(name, age_max)
     }
 
-    /// Keeps a key that the service has just given.
+    /// Caches a key that the KMS has just returned.
     pub fn insert(&self, name: &str, key: K) {
         self.0.lock().insert(name, key);
     }
@@ -84,9 +88,10 @@ impl<K: Clone> State<K> {
         (given_at.elapsed() < age_max || is_paused()).then(|| key.clone())
     }
 
-    /// The call that is under way for this key, or a new one.
+    /// Returns the in-flight call for this key, or registers a new one.
     fn call(&mut self, name: &str) -> Call<K> {
-        // A call whose callers have all left is never answered.
+        // Remove the calls whose callers have all been cancelled, because those calls will never
+        // complete.
         self.calls.retain(|_, call| Arc::strong_count(call) > 1);
         Arc::clone(self.calls.entry(name.to_owned()).or_default())
     }
@@ -100,7 +105,8 @@ impl<K: Clone> State<K> {
             }
             Err(error) => {
                 if let Some((old, _)) = self.keys.get(name) {
-                    tracing::warn!(%error, "data keys serve beyond their reuse period");
+                    tracing::warn!(%error, "could not refresh a data key; using cached keys beyond their reuse \
+                         period");
                     self.failed_at = Some(Instant::now());
                     return Ok(old.clone());
                 }
@@ -132,7 +138,7 @@ mod tests {
 
     async fn hang() -> Result<u8, KmsError> {
         sleep(TIMEOUT).await;
-        Err(KmsError::Unavailable("no answer".to_owned()))
+        Err(KmsError::Unavailable("no response".to_owned()))
     }
 
     async fn refuse() -> Result<u8, KmsError> {

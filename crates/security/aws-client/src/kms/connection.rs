@@ -17,10 +17,11 @@ use tokio::time::Instant;
 
 use crate::kms::region;
 
-/// Failures rebuild the client at most once in this time.
+/// Minimum age of a client before a failure causes it to be rebuilt.
 const AGE_MIN: Duration = Duration::from_secs(1);
 const AGE_MAX: Duration = Duration::from_secs(15 * 60);
-/// The default backoff of one second would use up the deadline of a call.
+/// The delay before the first retry. The SDK's default of one second would use up most of a call's
+/// timeout.
 const INITIAL_BACKOFF: Duration = Duration::from_millis(50);
 const DEFAULT_REGION: &str = "us-east-1";
 
@@ -53,7 +54,8 @@ impl Connection {
         client
     }
 
-    /// Makes the next call load its credentials again. Returns false if they were just loaded.
+    /// Discards the client so that the next call reloads the credentials. Returns `false` and keeps
+    /// the client if it was built less than [`AGE_MIN`] ago.
     pub(crate) fn reset(&self) -> bool {
         let mut client = self.client.lock();
         client.take_if(|(_, built)| built.elapsed() >= AGE_MIN);
@@ -69,10 +71,12 @@ impl Connection {
                 loader = loader.profile_files(profiles.sdk_files());
                 loader = loader.profile_name(profiles.sdk_name());
             }
-            // The environment may have credentials. If not, the SDK reports the same files.
+            // Continue, because the environment may provide credentials. Otherwise the SDK reports
+            // an error for the same files.
             Err(error) => tracing::debug!(%error, "cannot read the AWS profiles"),
         }
-        // Unlike the default chain, this one never queries instance metadata.
+        // Unlike the SDK's default region chain, this chain never queries the instance metadata
+        // service.
         let region = RegionProviderChain::first_try(self.implied_region.clone())
             .or_else(EnvironmentVariableRegionProvider::new())
             .or_else(profile_region)

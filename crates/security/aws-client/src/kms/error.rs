@@ -1,7 +1,8 @@
 //! Classifies failed KMS calls.
 //!
-//! Only errors that are known to concern the key count as a rejection of the key. Everything else,
-//! including expired credentials and unknown error codes, is transient, so callers retry it.
+//! Only errors that are known to be caused by the key are treated as permanent. All other errors,
+//! including expired credentials and unknown error codes, are treated as transient and can be
+//! retried.
 
 use std::error::Error;
 
@@ -10,21 +11,22 @@ use aws_smithy_runtime_api::client::orchestrator::HttpResponse;
 use squorum_types::service::KeyDenial;
 use thiserror::Error;
 
-/// Text from the KMS appears in logs, status findings and responses.
+/// Maximum length of an error message from the KMS. The message is included in logs, status
+/// findings and responses.
 const MESSAGE_CHARACTERS_MAX: usize = 500;
 const CAUSES_MAX: usize = 8;
 
-/// The reason that a data key cannot be generated or unwrapped.
+/// An error from generating or decrypting a data key.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum KmsError {
-    /// The KMS cannot be reached, or it failed for a reason other than the key.
+    /// The KMS is unreachable, or it failed for a reason unrelated to the key.
     #[error("the KMS is unavailable: {0}")]
     Unavailable(String),
     #[error(transparent)]
     Rejected(#[from] KmsDenial),
 }
 
-/// An error that SQS passes on to its clients, with the message of the KMS.
+/// A KMS error that is returned to the SQS client, together with the original message.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 #[error("{message}")]
 pub struct KmsDenial {
@@ -33,7 +35,8 @@ pub struct KmsDenial {
 }
 
 impl KmsError {
-    /// Returns true if the same call may succeed without a change to the key or its policy.
+    /// Returns `true` if the call might succeed on retry, without any change to the key or its
+    /// policy.
     pub fn is_transient(&self) -> bool {
         match self {
             KmsError::Unavailable(_) => true,
@@ -54,7 +57,7 @@ impl KmsError {
             "OptInRequired" => KeyDenial::OptInRequired,
             "ThrottlingException" | "Throttling" => KeyDenial::Throttled,
             _ => {
-                let response = format!("it returned {status} {code} {message}");
+                let response = format!("received HTTP {status} {code} {message}");
                 return KmsError::Unavailable(printable(response.trim_end()));
             }
         };
@@ -63,18 +66,18 @@ impl KmsError {
     }
 }
 
-/// A failed request.
+/// A failed KMS request.
 #[derive(Debug)]
 pub(crate) struct Failure {
     pub(crate) error: KmsError,
-    /// The request might succeed with freshly loaded credentials.
+    /// Whether the request might succeed after the credentials are reloaded.
     pub(crate) suspects_credentials: bool,
 }
 
 impl Failure {
     pub(crate) fn malformed(reason: &str) -> Failure {
         Failure {
-            error: KmsError::Unavailable(format!("its response is malformed: {reason}")),
+            error: KmsError::Unavailable(format!("malformed response: {reason}")),
             suspects_credentials: false,
         }
     }
@@ -103,7 +106,8 @@ impl<E: ProvideErrorMetadata + Error + 'static> From<SdkError<E, HttpResponse>> 
     }
 }
 
-/// Joins the causes of an SDK error, without the outer layers that only name its category.
+/// Formats the source chain of an SDK error, skipping the outer errors that only describe its
+/// category.
 fn causes(error: &(dyn Error + 'static)) -> String {
     let chain = std::iter::successors(Some(error), |error| (*error).source());
     let chain: Vec<String> = chain.take(CAUSES_MAX).map(ToString::to_string).collect();

@@ -25,31 +25,33 @@ use self::connection::Connection;
 use self::error::Failure;
 pub use self::error::{KmsDenial, KmsError};
 
-/// The deadline of one call, including its retries. It is shorter than the time clients wait for a send.
+/// The timeout for a KMS call, including retries. It is shorter than the time that clients wait for
+/// a send to complete.
 const TIMEOUT: Duration = Duration::from_secs(3);
-/// Each call takes a file descriptor, and storage must not run out of them.
+/// Maximum number of concurrent KMS calls. Each call uses a file descriptor, so the limit keeps
+/// descriptors available for storage.
 const CONCURRENT_CALLS_MAX: usize = 32;
 const LOG_INTERVAL: Duration = Duration::from_secs(10);
-/// The encryption context binds a wrapped key to its cluster and appears in the KMS's audit log. The name
-/// is part of the persisted format.
+/// The encryption context key that binds a wrapped data key to its cluster. It also appears in the
+/// KMS's audit log. This string is part of the persistent format.
 const CLUSTER_CONTEXT: &str = "squorum:cluster";
 
-/// A data key that the KMS has unwrapped.
+/// A data key that the KMS has decrypted.
 #[derive(Clone, Debug)]
 pub struct DecryptedKey {
     pub key: Key,
-    /// The KMS key that wraps it, if the response names one.
+    /// The ARN of the KMS key that wraps the data key, if the response included it.
     pub kms_key_arn: Option<String>,
 }
 
-/// A new data key that this node is known to be able to unwrap.
+/// A newly generated data key. This node has verified that it can decrypt the wrapped copy.
 #[derive(Clone, Debug)]
 pub struct GeneratedKey {
     pub plaintext: DecryptedKey,
     pub wrapped: Vec<u8>,
 }
 
-/// A KMS endpoint, called with the node's AWS credentials.
+/// A KMS client that signs its requests with the node's AWS credentials.
 #[derive(Debug)]
 pub struct Kms {
     connection: Connection,
@@ -59,7 +61,8 @@ pub struct Kms {
 }
 
 impl Kms {
-    /// Makes no request. If `key_id` is an ARN, it determines the region.
+    /// Creates a client without contacting the KMS. If `key_id` is an ARN, the client uses the
+    /// region in that ARN.
     pub fn new(address: &Address, key_id: &str, transport: Transport) -> Kms {
         Kms {
             connection: Connection::new(address, key_id, transport),
@@ -69,10 +72,11 @@ impl Kms {
         }
     }
 
-    /// Generates a data key under the KMS key with this id, ARN or alias.
+    /// Generates a data key under a KMS key, which is identified by its ID, ARN or alias.
     ///
-    /// The key is verified with Decrypt first. Otherwise a node that may call only GenerateDataKey would
-    /// store data that it cannot read after a restart.
+    /// The new key is checked with a `Decrypt` call before it is returned. Without this check, a
+    /// node that is only allowed to call `GenerateDataKey` would store data that it cannot read
+    /// after a restart.
     pub async fn generate(&self, key_id: &str, cluster: &str) -> Result<GeneratedKey, KmsError> {
         let generated = self.call(|client| async move {
             let request = client
@@ -82,19 +86,19 @@ impl Kms {
                 .encryption_context(CLUSTER_CONTEXT, cluster);
             let response = Box::pin(request.send()).await?;
             let wrapped = response.ciphertext_blob.map(Blob::into_inner);
-            let wrapped = wrapped.ok_or_else(|| Failure::malformed("it has no CiphertextBlob"))?;
+            let wrapped = wrapped.ok_or_else(|| Failure::malformed("CiphertextBlob is missing"))?;
             Ok((key_of(response.plaintext)?, wrapped))
         });
         let (key, wrapped) = Box::pin(generated).await?;
         let plaintext = self.decrypt(&wrapped, cluster).await?;
         if plaintext.key != key {
-            let reason = "Decrypt returns a different key than GenerateDataKey";
+            let reason = "Decrypt returned a different key than GenerateDataKey";
             return Err(KmsError::Unavailable(reason.to_owned()));
         }
         Ok(GeneratedKey { plaintext, wrapped })
     }
 
-    /// Unwraps a data key.
+    /// Decrypts a wrapped data key.
     pub async fn decrypt(&self, wrapped: &[u8], cluster: &str) -> Result<DecryptedKey, KmsError> {
         let decrypted = self.call(|client| async move {
             let request = client
@@ -110,12 +114,14 @@ impl Kms {
         Box::pin(decrypted).await
     }
 
-    /// Returns the error of the last call if it was transient, and `None` if the KMS is responding.
+    /// Returns the error message if the most recent call failed with a transient error, or `None`
+    /// otherwise.
     pub fn outage(&self) -> Option<String> {
         self.outage.lock().clone()
     }
 
-    /// Runs a request, and once more with reloaded credentials if they may be the cause of its failure.
+    /// Runs a request. If the failure may have been caused by stale credentials, reloads them and
+    /// retries once.
     async fn call<T, F>(&self, request: impl Fn(Client) -> F) -> Result<T, KmsError>
     where
         F: Future<Output = Result<T, Failure>>,
@@ -152,5 +158,5 @@ impl Kms {
 
 fn key_of(plaintext: Option<Blob>) -> Result<Key, Failure> {
     let key = plaintext.and_then(|bytes| Key::from_slice(bytes.as_ref()));
-    key.ok_or_else(|| Failure::malformed("it has no 32-byte Plaintext"))
+    key.ok_or_else(|| Failure::malformed("Plaintext is missing or is not 32 bytes long"))
 }

@@ -1,6 +1,7 @@
 //! Derives the signing region from the KMS settings.
 
-/// Returns the region in the key's ARN or, failing that, in the name of an AWS endpoint.
+/// Returns the region from the key's ARN, falling back to the region in the host name of an AWS
+/// endpoint.
 pub(crate) fn implied_by<'a>(key_id: &'a str, host: &'a str) -> Option<&'a str> {
     let of_arn = key_id
         .strip_prefix("arn:")

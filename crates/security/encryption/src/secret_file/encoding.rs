@@ -16,7 +16,8 @@ impl Encoding {
     }
 }
 
-/// Encodes text that is appended to a file which begins with `start`.
+/// Encodes `text` for appending to an existing file. The encoding is detected from `start`, the
+/// first bytes of that file.
 pub fn encode_like(start: &[u8], text: &str) -> Vec<u8> {
     match Encoding::of(start) {
         Encoding::Utf8 => text.as_bytes().to_vec(),

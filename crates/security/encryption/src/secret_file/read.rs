@@ -8,10 +8,11 @@ use zeroize::Zeroizing;
 
 use super::encoding::Encoding;
 
-/// Far larger than a bundle of all public CAs. The limit stops a path such as `/dev/zero`.
+/// Maximum file size, which is far larger than a bundle of all public CAs. The limit protects
+/// against endless files such as `/dev/zero`.
 const FILE_BYTES_MAX: u64 = 16 << 20;
 const BYTE_ORDER_MARK: char = '\u{feff}';
-/// Written by DOS tools such as `copy a+b`.
+/// The end-of-file character that DOS commands such as `copy a+b` append.
 const END_OF_FILE_MARK: char = '\u{1a}';
 
 /// Reads a file and [decodes](decode) it.
@@ -21,7 +22,8 @@ pub fn read_text(path: &Path) -> io::Result<Zeroizing<String>> {
 
 /// Reads an open file to its end. Fails if the file is implausibly large.
 pub fn read_bytes(file: &File) -> io::Result<Zeroizing<Vec<u8>>> {
-    // A buffer that grows would leave copies of secrets in freed memory.
+    // Allocate the full size up front, because reallocating would leave copies of secrets in freed
+    // memory.
     let expected = file.metadata()?.len().min(FILE_BYTES_MAX) + 1;
     let mut bytes = Zeroizing::new(Vec::with_capacity(expected as usize));
     file.take(FILE_BYTES_MAX + 1).read_to_end(&mut bytes)?;
@@ -34,8 +36,8 @@ pub fn read_bytes(file: &File) -> io::Result<Zeroizing<Vec<u8>>> {
 
 /// Decodes UTF-8 or UTF-16, removes byte order marks, and converts all line endings to `\n`.
 ///
-/// Invalid sequences become U+FFFD, so that a comment in a legacy encoding does no harm. Callers
-/// must reject that character in the values that they use.
+/// Invalid sequences are replaced with U+FFFD, so that a comment in a legacy encoding does not
+/// cause an error. Callers must reject that character in the values that they use.
 pub fn decode(bytes: &[u8]) -> Zeroizing<String> {
     let decoded = Zeroizing::new(match Encoding::of(bytes) {
         Encoding::Utf16Le => decode_utf16(bytes, u16::from_le_bytes),
@@ -47,7 +49,7 @@ pub fn decode(bytes: &[u8]) -> Zeroizing<String> {
     let mut characters = content.chars().peekable();
     while let Some(character) = characters.next() {
         match character {
-            // Concatenated files have a mark at the start of each part.
+            // A concatenated file can have a byte order mark at the start of each part.
             BYTE_ORDER_MARK => {}
             '\r' if matches!(characters.peek(), Some('\r' | '\n')) => {}
             '\r' => text.push('\n'),

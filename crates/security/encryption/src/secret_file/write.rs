@@ -1,25 +1,26 @@
-//! Replaces key files, which running nodes reload.
+//! Atomically replaces key files, so that a running node can reload them at any time.
 
 use std::fs::{self, File, Permissions};
 use std::io::{self, Write};
 use std::os::unix::fs::{MetadataExt, OpenOptionsExt, PermissionsExt, fchown};
 use std::path::Path;
 
-/// Creates a file with mode 0600, or replaces one atomically and durably.
+/// Creates a file with mode 0600, or replaces an existing file atomically and durably.
 ///
-/// A replaced file keeps its owner, group, mode and symbolic links, so that the node's user can
-/// still read a file that root has renewed.
+/// Symbolic links are followed, and an existing file keeps its owner, group and mode. The node's
+/// user can therefore still read the file after root has replaced it.
 pub fn write(path: &Path, text: &str) -> io::Result<()> {
     let path = fs::canonicalize(path).or_else(|_| std::path::absolute(path))?;
     let draft = path.with_added_extension("squorum-draft");
-    // A run that was interrupted leaves its draft.
+    // Remove any temporary file left by an interrupted run.
     let _ = fs::remove_file(&draft);
     let mut options = File::options();
     let options = options.write(true).create_new(true).mode(0o600);
     let mut file = options.open(&draft)?;
     if let Ok(old) = fs::metadata(&path) {
         fchown(&file, Some(old.uid()), None)?;
-        // If the group cannot be kept, its permissions must not pass to another group.
+        // If the group cannot be preserved, clear the group permissions so that a different group
+        // does not gain access.
         let keeps_group = fchown(&file, None, Some(old.gid())).is_ok();
         let mask = if keeps_group { 0o666 } else { 0o606 };
         file.set_permissions(Permissions::from_mode(old.mode() & mask))?;
@@ -44,7 +45,7 @@ mod tests {
         write(&neighbour, "other")?;
         write(&file, "old")?;
         symlink(&file, &link)?;
-        // Only root can give a file away.
+        // Changing the owner succeeds only when the test runs as root.
         let _ = chown(&file, Some(4711), Some(4712));
         let old = fs::metadata(&file)?;
         assert_eq!(old.mode() & 0o777, 0o600);

@@ -1,8 +1,9 @@
 //! The keys that the cluster generates for its own use.
 //!
-//! Each purpose has a *key ring*: the current key, the retired keys that still verify, and during a
-//! rotation the pending key. Until its first rotation, a signing key may have no ring record. It is then
-//! read from where it was originally stored, and counts as key 1.
+//! Each purpose has a *key ring*, which holds the current key, the retired keys that are still
+//! valid for verification, and the pending key during a rotation. A signing key that has never been
+//! rotated may not have a key ring record. In that case it is read from its original location and
+//! treated as key number 1.
 
 mod rotation;
 #[cfg(test)]
@@ -17,7 +18,7 @@ use squorum_types::{Entropy, Timestamp};
 pub use self::rotation::{RotationError, activate, stage};
 use crate::exposure::is_always_encrypted;
 
-/// The values are part of the stored format.
+/// The purpose of a cluster key. The discriminants are part of the persistent format.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[repr(u8)]
 pub enum KeyPurpose {
@@ -27,7 +28,7 @@ pub enum KeyPurpose {
     ReceiptHandle = 2,
     /// Signs SNS notifications.
     Sns = 3,
-    /// Keys the deduplication digests of FIFO queues and topics.
+    /// Computes the keyed deduplication digests of FIFO queues and topics.
     Deduplication = 4,
 }
 
@@ -44,9 +45,10 @@ impl KeyPurpose {
     }
 }
 
-/// Reads a ring. It has no keys if the cluster has not needed one yet.
+/// Loads the key ring for a purpose. The ring is empty if the cluster has not needed such a key
+/// yet.
 ///
-/// The original receipt-handle key is not a record, so the node adds that one itself.
+/// The original receipt handle key is not stored as a record, so the caller has to add it.
 pub fn load(records: &impl Records, purpose: KeyPurpose) -> Result<Record<KeyRing>, RecordError> {
     let stored = records.get::<KeyRing>(&purpose.record_key())?;
     let mut ring = stored.unwrap_or_else(|| Record::new(KeyRing::default()));
@@ -76,7 +78,7 @@ fn original_key(
     })
 }
 
-/// Returns a key with the number 1.
+/// Returns the first key of a ring, which has the number 1.
 pub fn first_key(secret: Bytes, is_always_encrypted: bool) -> ClusterKey {
     ClusterKey {
         number: 1,
@@ -93,7 +95,7 @@ pub fn random_secret(entropy: &dyn Entropy) -> Bytes {
     secret.into()
 }
 
-/// Returns a ring with one new key. The caller must store it encrypted.
+/// Returns a key ring with one newly generated key. The caller must store the ring encrypted.
 pub fn new_encrypted_ring(entropy: &dyn Entropy) -> Record<KeyRing> {
     Record::new(KeyRing {
         keys: vec![first_key(random_secret(entropy), true)],
@@ -106,12 +108,12 @@ pub fn all_keys(ring: &KeyRing) -> impl Iterator<Item = &ClusterKey> {
     ring.keys.iter().rev().chain(&ring.pending)
 }
 
-/// Returns the keys that verify at `now`.
+/// Returns the keys that are valid for verification at time `now`.
 pub fn valid_keys(ring: &KeyRing, now: Timestamp) -> impl Iterator<Item = &ClusterKey> {
     all_keys(ring).filter(move |key| now < valid_until(key))
 }
 
-/// Returns the time at which a key stops verifying.
+/// Returns the time at which a key expires.
 pub fn valid_until(key: &ClusterKey) -> Timestamp {
     match key.expires_at_ms {
         0 => Timestamp(u64::MAX),
@@ -119,8 +121,8 @@ pub fn valid_until(key: &ClusterKey) -> Timestamp {
     }
 }
 
-/// Returns the number of the deduplication key for a new FIFO queue or topic, and creates the first such
-/// key if necessary. Returns 0 if the cluster cannot store a key encrypted.
+/// Returns the number of the deduplication key that a new FIFO queue or topic should use, creating
+/// the first key if necessary. Returns 0 if the cluster cannot store the key encrypted.
 pub async fn current_deduplication_key(records: &impl Records) -> Result<u32, ChangeError> {
     if !is_always_encrypted(records)? {
         return Ok(0);

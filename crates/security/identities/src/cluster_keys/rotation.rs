@@ -1,6 +1,6 @@
-//! Rotates a key in two steps, so that no node sees a token whose key it does not know.
+//! Rotates a key in two steps, so that no node receives a token signed with an unknown key.
 //!
-//! [`stage`] adds the new key for verification only. Once every node knows it, [`activate`] makes it the
+//! [`stage`] adds the new key for verification only. Once every node has it, [`activate`] makes it the
 //! current key and retires or revokes the older ones.
 
 use bytes::Bytes;
@@ -12,11 +12,13 @@ use thiserror::Error;
 use super::{KeyPurpose, valid_until};
 
 const HOUR_MS: u64 = 60 * 60 * 1000;
-/// Covers nodes that sign with the old key until they have applied the rotation.
+/// Extra lifetime for a retired key. Nodes continue to sign with the old key until they have
+/// applied the rotation.
 const MARGIN_MS: u64 = 60 * 1000;
-/// Bounds the keys that a token is checked against.
+/// Maximum number of valid signing keys in a ring. This limits the number of keys that a token is
+/// checked against.
 const SIGNING_KEYS_MAX: usize = 64;
-/// Deduplication keys are never removed.
+/// Maximum number of deduplication keys. These keys are never removed.
 const DEDUPLICATION_KEYS_MAX: usize = 1024;
 
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
@@ -31,9 +33,12 @@ pub enum RotationError {
     TooManyDeduplicationKeys,
     #[error("deduplication keys cannot be revoked, because existing queues and topics need them")]
     NotRevocable,
-    #[error("a deduplication key requires encryption; give every node the master key first")]
+    #[error(
+        "deduplication keys require encryption at rest; configure the master key on every node \
+         first"
+    )]
     NotEncrypted,
-    #[error("another rotation of the same key started in the meantime")]
+    #[error("another rotation of the same key was started concurrently")]
     Superseded,
     #[error(transparent)]
     Change(#[from] ChangeError),
@@ -45,19 +50,21 @@ impl From<RecordError> for RotationError {
     }
 }
 
-/// Returns how long the tokens of a key can remain in use, or `None` if there is no limit.
+/// Returns the maximum lifetime of a token signed for this purpose, or `None` if there is no limit.
 fn token_lifetime_ms(purpose: KeyPurpose) -> Option<u64> {
     match purpose {
         KeyPurpose::Session => Some(36 * HOUR_MS),
-        // A standard queue accepts a handle for as long as it retains the message.
+        // A standard queue accepts a receipt handle for as long as it retains the message.
         KeyPurpose::ReceiptHandle => Some(14 * 24 * HOUR_MS),
-        // The maximum retention period, once in a queue and once more after a move.
+        // A notification can be kept for the maximum retention period twice: in its original
+        // queue, and again after it is moved.
         KeyPurpose::Sns => Some(28 * 24 * HOUR_MS),
         KeyPurpose::Deduplication => None,
     }
 }
 
-/// Makes `key` the pending key, replacing any that an interrupted rotation left, and removes expired keys.
+/// Makes `key` the pending key and removes expired keys. A pending key left by an interrupted
+/// rotation is replaced.
 pub fn stage(
     ring: &mut KeyRing,
     purpose: KeyPurpose,
@@ -80,7 +87,8 @@ pub fn stage(
         }
         _ => {}
     }
-    // A number is never reused, because reports may already have named the abandoned key.
+    // Never reuse the number of an abandoned pending key, because it may already have appeared in a
+    // report.
     let abandoned = ring.pending.as_ref().map_or(0, |key| key.number);
     ring.pending = Some(ClusterKey {
         number: next_number(ring).max(abandoned.saturating_add(1)),
@@ -89,7 +97,7 @@ pub fn stage(
     Ok(())
 }
 
-/// Makes the staged `key` the current key.
+/// Makes the staged `key` the current key, and retires or revokes the older keys.
 pub fn activate(
     ring: &mut KeyRing,
     purpose: KeyPurpose,
@@ -99,7 +107,7 @@ pub fn activate(
 ) -> Result<(), RotationError> {
     let pending = ring.pending.take_if(|pending| pending.secret == key.secret);
     let mut pending = pending.ok_or(RotationError::Superseded)?;
-    // The first key may have been created since this one was staged.
+    // The ring's first key may have been created after this key was staged.
     pending.number = pending.number.max(next_number(ring));
     if revoke {
         ring.keys.clear();

@@ -1,4 +1,4 @@
-//! Policies of every kind, by which callers of every kind are judged.
+//! Fuzzes the parsing and evaluation of every kind of policy, for every kind of principal.
 
 #![no_main]
 

@@ -5,11 +5,11 @@ use crate::json::Json;
 use crate::pattern::{ArnPattern, Case, Pattern, Syntax};
 use crate::values::{Arn, Date, Network, parse_address, parse_number};
 
-/// The cost of preparing a value of the request, and of comparing it with one value of the policy.
+/// The cost of preparing a request value, and the cost of comparing it with one policy value.
 const VALUE_STEPS: usize = 32;
 const COMPARISON_STEPS: usize = 4;
 
-/// The values that a policy names for a key, of the kind that the operator compares.
+/// The values that a condition lists for a key, parsed into the type that its operator compares.
 #[derive(Clone, Debug)]
 pub(super) enum Expected {
     Text(Vec<Pattern>),
@@ -21,7 +21,7 @@ pub(super) enum Expected {
     Bool(Vec<bool>),
     Address(Vec<Network>),
     Binary(Vec<String>),
-    /// `true`: the key is absent.
+    /// The values of a `Null` condition. The value `true` requires the key to be absent.
     Absence(Vec<bool>),
 }
 
@@ -49,7 +49,7 @@ impl Expected {
                     wildcards: true,
                     variables: has_variables,
                 };
-                // What is no ARN fits none.
+                // Skip values that are not ARNs, because they can never match.
                 let arns = values.iter();
                 let arns = arns.filter_map(|value| ArnPattern::parse(value, syntax));
                 Expected::Arn(arns.collect())
@@ -66,8 +66,10 @@ impl Expected {
         })
     }
 
-    /// Whether a value of the request is one of these. `None` if it is of another kind: that is neither right
-    /// nor wrong, and no condition on it holds.
+    /// Returns whether a request value matches any of the policy values.
+    ///
+    /// Returns `None` if the request value has the wrong type. In that case the condition is false,
+    /// even if its operator is negated.
     pub(super) fn fits(&self, value: &str, context: &Context<'_>) -> Option<bool> {
         context.budget.spend(self.steps(value)).then_some(())?;
         Some(match self {
@@ -106,7 +108,8 @@ impl Expected {
         })
     }
 
-    /// Returns the cost of [`Expected::fits`], apart from what patterns charge themselves.
+    /// Returns the cost of [`Expected::matches`], excluding pattern matching, which is charged
+    /// separately.
     fn steps(&self, value: &str) -> usize {
         let (comparisons, parsed_bytes) = match self {
             Expected::Text(_) | Expected::TextIgnoringCase(_) | Expected::Like(_) => (0, 0),
@@ -120,7 +123,8 @@ impl Expected {
         VALUE_STEPS + comparisons * COMPARISON_STEPS + parsed_bytes
     }
 
-    /// Whether none of the values is so wide that anybody fits.
+    /// Returns `true` if the values restrict the caller, meaning that no value is broad enough to
+    /// match everyone.
     pub(super) fn names_somebody(&self) -> bool {
         match self {
             Expected::Text(_) | Expected::TextIgnoringCase(_) | Expected::Binary(_) => true,

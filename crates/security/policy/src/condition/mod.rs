@@ -1,4 +1,4 @@
-//! `Condition`: what else must be true of a request for a statement to apply.
+//! The `Condition` element, which limits the requests that a statement applies to.
 
 mod expected;
 mod operator;
@@ -11,7 +11,7 @@ use crate::error::Malformed;
 use crate::json::Json;
 use crate::key::Key;
 
-/// One operator on one key.
+/// A condition operator applied to one condition key.
 #[derive(Clone, Debug)]
 pub(crate) struct Condition {
     key: Key,
@@ -20,7 +20,8 @@ pub(crate) struct Condition {
 }
 
 impl Condition {
-    /// All of a statement: an object of operators, each with its keys and their values.
+    /// Parses a statement's `Condition` element. The element maps each operator to an object of
+    /// condition keys and their values.
     pub(crate) fn parse_all(json: &Json, has_variables: bool) -> Result<Vec<Condition>, Malformed> {
         let mut conditions = Vec::new();
         for (name, keys) in json.members()?.iter() {
@@ -48,7 +49,8 @@ impl Condition {
         match (value, self.operator.quantifier) {
             (None, _) => self.operator.holds_without_key(),
             (Some(KeyValue::One(value)), _) => holds(&value),
-            // A plain operator says nothing of several values, and never holds.
+            // A multivalued key requires `ForAllValues` or `ForAnyValue`. Without one of them, the
+            // condition is false.
             (Some(KeyValue::Set(_)), Quantifier::One) => false,
             (Some(KeyValue::Set(values)), Quantifier::All) => {
                 values.iter().all(|value| holds(value))
@@ -59,7 +61,7 @@ impl Condition {
         }
     }
 
-    /// Whether it leaves out people whom the owner does not know.
+    /// Returns `true` if the condition limits access to specific principals, accounts or networks.
     pub(crate) fn keeps_strangers_out(&self) -> bool {
         self.key.tells_who_calls()
             && !self.operator.is_negated

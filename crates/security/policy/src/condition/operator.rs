@@ -1,18 +1,20 @@
-/// For example `ForAnyValue:StringNotLikeIfExists`.
+/// A parsed condition operator, such as `ForAnyValue:StringNotLikeIfExists`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Operator {
     pub(super) quantifier: Quantifier,
     pub(super) comparison: Comparison,
-    /// Holds if none of the policy's values fits.
+    /// Whether the operator is negated. A negated operator is true if none of the policy values
+    /// match.
     pub(super) is_negated: bool,
-    /// `…IfExists`: holds if the request has no such key.
+    /// Whether the operator has the `IfExists` suffix, which makes it true if the key is absent
+    /// from the request.
     if_exists: bool,
 }
 
-/// How many of a key's values must be right.
+/// The set operator, which determines how many of a key's values must match.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Quantifier {
-    /// The key has one only.
+    /// No set operator. The key must be single-valued.
     One,
     All,
     Any,
@@ -22,7 +24,7 @@ pub(super) enum Quantifier {
 pub(super) enum Comparison {
     Text,
     TextIgnoringCase,
-    /// Text with wildcards.
+    /// String comparison with wildcards.
     Like,
     Arn,
     Number(Relation),
@@ -30,7 +32,7 @@ pub(super) enum Comparison {
     Bool,
     Address,
     Binary,
-    /// `Null`: whether the request has the key at all.
+    /// The `Null` operator, which checks whether the key is absent from the request.
     Absence,
 }
 
@@ -77,7 +79,10 @@ impl Operator {
         })
     }
 
-    /// `ForAllValues` holds, as all of no values are right; so it is safe only beside a `Null`.
+    /// Returns the result of the operator when the key is absent from the request.
+    ///
+    /// `ForAllValues` is vacuously true in that case, so policies should combine it with a `Null`
+    /// condition.
     pub(super) fn holds_without_key(self) -> bool {
         self.if_exists
             || match self.quantifier {
@@ -88,7 +93,7 @@ impl Operator {
     }
 }
 
-/// What an operator compares, and whether it is negated.
+/// Parses a base operator name. Returns the comparison and whether it is negated.
 fn comparison(name: &str) -> Option<(Comparison, bool)> {
     let plain = match name {
         "StringEquals" => Comparison::Text,
@@ -109,7 +114,7 @@ fn comparison(name: &str) -> Option<(Comparison, bool)> {
     Some((plain, false))
 }
 
-/// Operators on numbers and dates, which have the same six.
+/// Parses the name of a numeric or date operator. Both families have the same six comparisons.
 fn ordered(name: &str) -> Option<(Comparison, bool)> {
     let (comparison, relation): (fn(Relation) -> Comparison, _) = match name.strip_prefix("Numeric")
     {

@@ -1,7 +1,8 @@
 use crate::policy::Statement;
 use crate::{AttachedPolicy, PolicyDecision, PolicyType, Reason};
 
-/// A [`PolicyDecision`] that borrows its reason: most are looked at once and forgotten.
+/// A borrowed form of [`PolicyDecision`]. It avoids copying the reason, because most decisions are
+/// checked once and then dropped.
 #[derive(Clone, Debug)]
 pub(crate) enum DecisionRef<'a> {
     Allowed(Option<Ground<'a>>),
@@ -9,11 +10,11 @@ pub(crate) enum DecisionRef<'a> {
     NotAllowed(PolicyType),
 }
 
-/// A statement that fits, and where it stands.
+/// A statement that matches the request, and the policy that contains it.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Ground<'a> {
     pub(super) policy_type: PolicyType,
-    /// `None`: the resource's own.
+    /// The policy that contains the statement, or `None` for the resource-based policy.
     pub(super) policy: Option<&'a AttachedPolicy>,
     pub(super) statement: &'a Statement,
 }

@@ -1,15 +1,18 @@
-//! From a request and every policy that applies to a verdict.
+//! Evaluates a request against all applicable policies, using the following rules.
 //!
-//! 1. A Deny that fits refuses, whichever policy it stands in.
-//! 2. Anonymous callers, services and other accounts need an Allow of the resource's policy; users of other accounts
-//!    need one of their own account, too.
-//! 3. In the account that owns the resource, an Allow of the resource's policy is worth what it calls the caller by:
-//!    see [`Owed`]. Without one the caller's own policies decide.
-//! 4. Some actions on queues are never shared with others, whatever a policy says.
-//! 5. To assume a role is the same, but that the role's trust policy always has to allow it, and that no root can.
-//! 6. The root of the account that owns a queue or a topic reads and sets its attributes whatever its policy denies, as
-//!    somebody must be able to replace a policy that denies everything to all. That takes nothing else, so nothing
-//!    else is excepted.
+//! 1. An explicit deny in any policy denies the request.
+//! 2. Anonymous callers, services and principals from other accounts must be allowed by the
+//!    resource-based policy. Users from other accounts must also be allowed by a policy in their
+//!    own account.
+//! 3. Within the account that owns the resource, the effect of an `Allow` in the resource-based
+//!    policy depends on how the statement identifies the caller (see [`Required`]). Without such an
+//!    `Allow`, the caller's own policies decide.
+//! 4. Some queue actions are never allowed across accounts, regardless of any policy.
+//! 5. The same rules apply to assuming a role, except that the role's trust policy must always
+//!    allow the request, and a root user cannot assume a role.
+//! 6. The root user of the account that owns a queue or topic can always get and set its
+//!    attributes, even if its policy denies that. Otherwise a policy that denies everything to
+//!    everyone could never be replaced. No other action is exempt.
 
 mod decision;
 mod owed;
@@ -23,7 +26,8 @@ use crate::context::Context;
 use crate::policy::{Effect, NamedAs, Who, is_owner};
 use crate::{AttachedPolicy, Budget, Identity, OverBudget, PolicyDecision, PolicyType, Request};
 
-/// Evaluates all policies that apply to a request. A request that exceeds its [`Budget`] is not allowed.
+/// Evaluates all policies that apply to a request. The request is denied if the evaluation exceeds
+/// its [`Budget`].
 pub fn evaluate(request: &Request<'_>) -> PolicyDecision {
     evaluate_within(request, &Budget::default())
         .unwrap_or(PolicyDecision::NotAllowed(PolicyType::Identity))
@@ -39,7 +43,8 @@ pub fn evaluate_within(
     Ok(decision.into())
 }
 
-/// Reads all policies, as each may deny; then sees whether those allow it that have to. `Err` is a Deny.
+/// Checks every policy for an explicit deny, then checks that all required policies allow the
+/// request. An explicit deny is returned as `Err`.
 fn weigh<'a>(context: &Context<'a>) -> Result<DecisionRef<'a>, Ground<'a>> {
     let caller = context.request.principal;
     let granted = read_resource_policy(context)?;
@@ -70,7 +75,8 @@ fn weigh<'a>(context: &Context<'a>) -> Result<DecisionRef<'a>, Ground<'a>> {
     })
 }
 
-/// The Allow that calls the caller by the closest name.
+/// Evaluates the resource-based policy. Returns the matching `Allow` statement that identifies the
+/// caller most specifically, or a matching `Deny` statement as `Err`.
 fn read_resource_policy<'a>(
     context: &Context<'a>,
 ) -> Result<Option<(NamedAs, Ground<'a>)>, Ground<'a>> {
@@ -105,7 +111,8 @@ fn read_resource_policy<'a>(
     Ok(found)
 }
 
-/// The first Allow of policies that are attached to the caller.
+/// Evaluates policies attached to the caller. Returns the first matching `Allow` statement, or a
+/// matching `Deny` statement as `Err`.
 fn read<'a>(
     policy_type: PolicyType,
     policies: &'a [AttachedPolicy],
@@ -115,7 +122,8 @@ fn read<'a>(
     for policy in policies {
         for statement in policy.policy.statements() {
             let is_deny = statement.effect == Effect::Deny;
-            // The policy of a resource gives nothing to whoever it is attached to by mistake.
+            // A resource-based policy must not grant anything if it is attached to a principal by
+            // mistake.
             let may_allow = allowed.is_none() && matches!(statement.who, Who::Holder);
             if (is_deny || may_allow) && statement.fits(context) {
                 let ground = Ground {

@@ -3,19 +3,24 @@ use crate::action::{assumes_role, is_shared};
 use crate::context::Context;
 use crate::policy::NamedAs;
 
-/// What has to allow a request besides the resource's policy.
+/// The policies that must allow a request in addition to the resource-based policy.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Owed {
-    /// The policy names the caller himself, or everybody.
+    /// No other policy is required, because the resource-based policy allows this specific caller
+    /// or everyone.
     Nothing,
-    /// It names his role: his boundary and the policies of his session.
+    /// The permissions boundary and the session policies must allow the request. This applies if
+    /// the resource-based policy allows the caller's role.
     Limits,
-    /// It names his account, is silent, or belongs to another account: his own policies and the limits.
+    /// An identity-based policy, the permissions boundary and the session policies must all allow
+    /// the request. This applies if the resource-based policy allows only the caller's account,
+    /// does not mention the caller, or belongs to another account.
     Everything,
 }
 
 impl Owed {
-    /// `None`: nothing helps, as the resource's policy does not allow what it has to.
+    /// Determines which other policies must allow the request. Returns `None` if none of them could
+    /// allow it, for example because a required grant in the resource-based policy is missing.
     pub(super) fn new(context: &Context<'_>, granted: Option<NamedAs>) -> Option<Owed> {
         let request = context.request;
         let caller = request.principal;

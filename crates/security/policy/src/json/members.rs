@@ -1,12 +1,12 @@
 use super::Json;
 use crate::error::Malformed;
 
-/// Those of an object, each with a name of its own.
+/// The fields of a JSON object, which are known to have unique names.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct ObjectFields<'a>(pub(super) &'a [(String, Json)]);
 
 impl<'a> ObjectFields<'a> {
-    /// The same ones, if no others are among them.
+    /// Returns the fields unchanged, or an error if any field is not listed in `names`.
     pub(crate) fn only(self, names: &[&str]) -> Result<ObjectFields<'a>, Malformed> {
         let mut members = self.iter();
         match members.all(|(name, _)| names.contains(&name)) {

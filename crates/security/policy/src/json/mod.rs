@@ -1,4 +1,4 @@
-//! Documents as they were written.
+//! A JSON representation of policy documents that preserves duplicate fields.
 
 mod members;
 mod reader;
@@ -11,16 +11,16 @@ pub(crate) use self::members::ObjectFields;
 use self::reader::Depth;
 use crate::error::Malformed;
 
-/// As long as IAM takes a document, blanks included.
+/// Maximum size of a policy document, including whitespace. This matches the limit in IAM.
 const TEXT_BYTES_MAX: usize = 131_072;
-/// No element of a policy stands deeper than seven.
+/// Maximum nesting depth of a document. A valid policy has at most seven levels.
 const DEPTH_MAX: usize = 16;
 
-/// With every member, also where one is there twice.
+/// A JSON value. Objects keep all of their fields, including duplicates.
 #[derive(Debug)]
 pub(crate) enum Json {
     Null,
-    /// A number, `true` or `false`.
+    /// A number or a boolean, stored as text.
     Bare(Box<str>),
     Text(Box<str>),
     List(Box<[Json]>),
@@ -42,8 +42,10 @@ impl Json {
         Ok(json)
     }
 
-    /// Those of an object. Two names that differ in upper and lower case only count as one that is there twice:
-    /// nobody can say which one was meant.
+    /// Returns the fields of an object.
+    ///
+    /// Fails if the value is not an object or has duplicate fields. Names that differ only in case
+    /// are treated as duplicates, because the author's intent would be ambiguous.
     pub(crate) fn members(&self) -> Result<ObjectFields<'_>, Malformed> {
         let Json::Object(members) = self else {
             return Err(Malformed::Syntax);
@@ -62,7 +64,7 @@ impl Json {
         }
     }
 
-    /// A value that stands alone counts as a list of one.
+    /// Returns the elements of a list. Any other value is treated as a list of one element.
     pub(crate) fn one_or_more(&self) -> &[Json] {
         match self {
             Json::List(values) => values,
@@ -74,7 +76,7 @@ impl Json {
         self.one_or_more().iter().map(Json::text).collect()
     }
 
-    /// Texts, numbers and truth values, all as texts.
+    /// Returns one or more strings, numbers or booleans, all converted to strings.
     pub(crate) fn scalars(&self) -> Result<Vec<&str>, Malformed> {
         let values = self.one_or_more().iter();
         let values = values.map(|value| match value {

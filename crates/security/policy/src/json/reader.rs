@@ -4,14 +4,14 @@ use serde::de::{DeserializeSeed, Deserializer, Error, MapAccess, SeqAccess, Visi
 
 use super::Json;
 
-/// Reads a value that holds others at most so deep.
+/// Deserializes a JSON value with a limit on its nesting depth.
 #[derive(Clone, Copy)]
 pub(super) struct Depth(pub(super) usize);
 
 impl Depth {
     fn below<E: Error>(self) -> Result<Depth, E> {
         let below = self.0.checked_sub(1).map(Depth);
-        below.ok_or_else(|| E::custom("too deep"))
+        below.ok_or_else(|| E::custom("the document is nested too deeply"))
     }
 }
 

@@ -3,12 +3,14 @@ use super::{Case, Pattern, Syntax};
 use crate::context::Context;
 use crate::values::{ARN_PARTS, Arn};
 
-/// An ARN with wildcards, each of which stays inside its part: `*` for an account is no name of a queue.
+/// An ARN pattern. Each of the six components is matched separately, so a `*` in the account
+/// component cannot match part of the resource name.
 #[derive(Clone, Debug)]
 pub(crate) struct ArnPattern([Pattern; ARN_PARTS]);
 
 impl ArnPattern {
-    /// `None` if it has too few parts. A colon in a variable's name ends no part.
+    /// Parses an ARN pattern, or returns `None` if it has too few components. A colon inside a
+    /// policy variable does not separate components.
     pub(crate) fn parse(text: &str, syntax: Syntax) -> Option<ArnPattern> {
         let mut parts = Vec::with_capacity(ARN_PARTS);
         let mut rest = text;
@@ -21,29 +23,30 @@ impl ArnPattern {
         parts.try_into().ok().map(ArnPattern)
     }
 
-    /// Of parts that are known already.
+    /// Creates a pattern from components that have already been parsed.
     pub(crate) fn new(parts: [Pattern; ARN_PARTS]) -> ArnPattern {
         ArnPattern(parts)
     }
 
-    /// Compares the last part first: it differs most often.
+    /// Returns `true` if the ARN matches. The components are compared in reverse order, because the
+    /// resource name is the most likely to differ.
     pub(crate) fn matches(&self, arn: &Arn<'_>, context: &Context<'_>) -> bool {
         let mut parts = self.0.iter().zip(arn.parts()).rev();
         parts.all(|(pattern, part)| pattern.matches(part, Case::Counts, context))
     }
 
-    /// Whether things of every account fit. Some ARNs have none, such as those of buckets; then the name says
-    /// whose they are.
+    /// Returns `true` if the pattern matches resources in any account. For ARNs without an account,
+    /// such as those of S3 buckets, the resource name is checked instead.
     pub(crate) fn fits_any_account(&self) -> bool {
         let [.., account, resource] = &self.0;
         account.fits_anything() || (account.is_empty() && resource.fits_anything())
     }
 }
 
-/// Where the first colon is that stands in no variable.
+/// Returns the offset of the first colon that is not inside a policy variable.
 fn end_of_part(text: &str, syntax: Syntax) -> Option<usize> {
     let (mut at, mut scanner) = (0, VariableScanner::new(text));
-    // Every round takes at least one byte.
+    // The loop terminates because every iteration consumes at least one byte.
     while let Some(byte) = text.as_bytes().get(at) {
         match byte {
             b':' => return Some(at),

@@ -1,32 +1,34 @@
-//! Matches several wildcard patterns in one pass over a text, without backtracking.
+//! Matches a string against several wildcard patterns in a single pass, without backtracking.
 //!
-//! This is the shift-and algorithm. Each pattern has a start state and one state for each of its bytes
-//! other than `*`. A state is a bit, so one operation advances 64 of them.
+//! This is the shift-and algorithm. Each pattern has a start state and one state for every byte
+//! other than `*`. Each state is represented by one bit, so a single operation advances 64 states.
 
 use super::{Case, MANY, ONE, is_continuation};
 use crate::Budget;
 
-/// Callers collect about this many bytes of patterns for one pass, so that its table stays in the cache.
+/// The approximate total size of the patterns matched in one pass, in bytes. The limit keeps the
+/// transition table in the CPU cache.
 pub(super) const BATCH_BYTES: usize = 4_096;
 
 const WORD_BITS: usize = u64::BITS as usize;
-/// The cost of building the table, for each word of states.
+/// The cost of building the transition table, per 64-bit word of states.
 const BUILD_STEPS: usize = 512;
-/// The cost of reading a byte of the text, in addition to one step for each word.
+/// The fixed cost per input byte. Each word of states adds one more step per byte.
 const BYTE_STEPS: usize = 2;
 
-/// The properties of 64 states.
+/// The bit masks for a group of 64 states.
 #[derive(Clone, Copy, Default)]
 struct Word {
     active: u64,
     accepting: u64,
-    /// States that any first byte of a character enters: those of `?`.
+    /// The states for `?`, which are entered on the first byte of any character.
     any: u64,
-    /// States that stay active on any byte: those before a `*`.
+    /// The states that precede a `*`, which stay active on any byte.
     looping: u64,
 }
 
-/// Returns whether one of the patterns matches the whole text. They must not contain variables.
+/// Returns `true` if any of the patterns matches the entire text. The patterns must not contain
+/// variables.
 pub(super) fn any_matches(
     patterns: &[impl AsRef<[u8]>],
     text: &[u8],
@@ -41,7 +43,8 @@ pub(super) fn any_matches(
     }
     let (mut words, entered) = build(patterns, width, case);
     for &byte in text {
-        // A `?` consumes the first byte of a character, and stays active during its other bytes.
+        // A `?` state is entered on the first byte of a character and stays active through its
+        // continuation bytes.
         let continues = if is_continuation(byte) { u64::MAX } else { 0 };
         let mut carry = 0;
         for (word, entered) in words.iter_mut().zip(&entered[usize::from(byte) * width..]) {
@@ -53,8 +56,10 @@ pub(super) fn any_matches(
     words.iter().any(|word| word.active & word.accepting != 0)
 }
 
-/// Also returns the states that each byte enters, as 256 rows of `width` words. No byte enters a start
-/// state, which separates the patterns.
+/// Builds the automaton. Returns the state masks and the transition table, which has one row of
+/// `width` words for each of the 256 byte values.
+///
+/// No byte leads to a start state, so a match cannot continue from one pattern into the next.
 fn build(patterns: &[impl AsRef<[u8]>], width: usize, case: Case) -> (Vec<Word>, Vec<u64>) {
     let (mut words, mut entered) = (vec![Word::default(); width], vec![0; 256 * width]);
     let locate = |state: usize| (state / WORD_BITS, 1_u64 << (state % WORD_BITS));

@@ -1,4 +1,4 @@
-//! The strings of a policy, which may contain wildcards and variables.
+//! String patterns, which may contain wildcards and policy variables.
 
 mod arn;
 mod automaton;
@@ -14,31 +14,33 @@ use self::variable::Variable;
 use crate::context::Context;
 use crate::values::{equal_ignoring_case, folding_steps};
 
-// These bytes never occur in UTF-8, so they cannot come from a policy's text or a variable's value.
-/// `*`: any string, including the empty one.
+// These marker bytes never occur in UTF-8, so they cannot be confused with literal text or with the
+// value of a variable.
+/// The marker for `*`, which matches any string, including the empty string.
 const MANY: u8 = 0xff;
-/// `?`: one character.
+/// The marker for `?`, which matches exactly one character.
 const ONE: u8 = 0xfe;
-/// The value of the pattern's next variable.
+/// The placeholder for a policy variable.
 const VARIABLE: u8 = 0xfd;
 
-/// The cost of starting to match a pattern.
+/// The fixed cost of matching a pattern.
 const PATTERN_STEPS: usize = 16;
 /// Case folding changes the length of a string by at most this factor.
 const FOLDING_FACTOR: usize = 12;
 
 #[derive(Clone, Debug)]
 pub(crate) struct Pattern {
-    /// UTF-8, with [`MANY`], [`ONE`] and [`VARIABLE`] between characters.
+    /// The UTF-8 text of the pattern, with wildcards and variables replaced by [`MANY`], [`ONE`]
+    /// and [`VARIABLE`].
     bytes: Box<[u8]>,
     variables: Box<[Variable]>,
 }
 
-/// Whether `A` is `a`.
+/// The case sensitivity of a comparison.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Case {
     Counts,
-    /// In ASCII, of which the names of actions are.
+    /// Ignores ASCII case only, which is sufficient for action names.
     Ignored,
 }
 
@@ -47,12 +49,14 @@ impl Pattern {
         syntax::parse(text, syntax)
     }
 
-    /// Returns whether the whole text matches. A pattern with a variable that has no value never does.
+    /// Returns `true` if the pattern matches the entire text. A pattern never matches if one of its
+    /// variables has no value.
     pub(crate) fn matches(&self, text: &str, case: Case, context: &Context<'_>) -> bool {
         Pattern::any_matches(std::slice::from_ref(self), text, case, context)
     }
 
-    /// Patterns that require a search share passes over the text.
+    /// Returns `true` if any of the patterns matches the entire text. Patterns that require a
+    /// search are batched, so that they share a pass over the text.
     pub(crate) fn any_matches(
         patterns: &[Pattern],
         text: &str,
@@ -88,7 +92,7 @@ impl Pattern {
         !batch.is_empty() && automaton::any_matches(&batch, text, case, budget)
     }
 
-    /// Compares a pattern that has no wildcards with a text.
+    /// Compares the pattern with `text`, ignoring case. The pattern must not contain wildcards.
     pub(crate) fn equals_ignoring_case(&self, text: &str, context: &Context<'_>) -> bool {
         let Some(expanded) = self.expand(text.len() * FOLDING_FACTOR, context) else {
             return false;
@@ -120,7 +124,8 @@ impl Pattern {
         Some(Cow::Owned(expanded))
     }
 
-    /// Whether it is made of wildcards alone, so that almost every text fits.
+    /// Returns `true` if the pattern consists only of wildcards and includes a `*`, so that it
+    /// matches almost any string.
     pub(crate) fn fits_anything(&self) -> bool {
         self.bytes.contains(&MANY) && self.bytes.iter().all(|byte| matches!(*byte, MANY | ONE))
     }

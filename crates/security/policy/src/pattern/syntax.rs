@@ -1,7 +1,7 @@
 use super::variable::{Variable, VariableScanner};
 use super::{MANY, ONE, Pattern, VARIABLE};
 
-/// Which signs mean something in a text.
+/// The special syntax that is recognized when a pattern is parsed.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Syntax {
     pub(crate) wildcards: bool,
@@ -11,7 +11,7 @@ pub(crate) struct Syntax {
 pub(super) fn parse(text: &str, syntax: Syntax) -> Pattern {
     let (mut bytes, mut variables) = (Vec::with_capacity(text.len()), Vec::new());
     let (mut at, mut scanner) = (0, VariableScanner::new(text));
-    // Every round consumes at least one byte.
+    // The loop terminates because every iteration consumes at least one byte.
     while let Some(&byte) = text.as_bytes().get(at) {
         let starts_variable = syntax.variables && byte == b'$';
         let variable = starts_variable.then(|| scanner.length_at(at)).flatten();

@@ -4,10 +4,11 @@ use crate::KeyValue;
 use crate::context::Context;
 use crate::key::Key;
 
-/// Longer than any name of a tag with any default.
+/// Maximum length of a policy variable, in bytes. This is enough for any tag key together with a
+/// default value.
 const VARIABLE_BYTES_MAX: usize = 1024;
 
-/// `${aws:username}` or `${aws:PrincipalTag/team, 'default'}`.
+/// A policy variable, such as `${aws:username}` or `${aws:PrincipalTag/team, 'default'}`.
 #[derive(Clone, Debug)]
 pub(super) struct Variable {
     key: Key,
@@ -15,7 +16,7 @@ pub(super) struct Variable {
 }
 
 impl Variable {
-    /// Takes what stands between the braces.
+    /// Parses the text between the braces of a variable.
     pub(super) fn parse(inside: &str) -> Variable {
         let (name, default) = match inside.split_once(',') {
             Some((name, default)) => (name, Some(default.trim())),
@@ -28,7 +29,8 @@ impl Variable {
         }
     }
 
-    /// Only a key with a single value can be put into a text.
+    /// Returns the value of the variable, or its default if the key is absent. Returns `None` for a
+    /// multivalued key, which cannot be substituted into a string.
     pub(super) fn value<'a>(&'a self, context: &'a Context<'_>) -> Option<Cow<'a, str>> {
         match context.value(&self.key) {
             Some(KeyValue::One(value)) => Some(value),
@@ -38,13 +40,15 @@ impl Variable {
     }
 }
 
-/// Finds the ends of the variables in a text, in linear time. A brace in quotes does not end a variable.
+/// Finds the closing brace of each variable in a string, in linear total time. A brace inside
+/// quotes does not close a variable.
 pub(super) struct VariableScanner<'a> {
     text: &'a [u8],
-    /// The quotes before this offset have been counted.
+    /// The offset up to which quotes have been counted.
     counted: usize,
     quotes: usize,
-    /// The result of the last search that began after an even, or an odd, number of quotes.
+    /// The result of the most recent search, cached separately for searches that start after an
+    /// even and an odd number of quotes.
     ends: [usize; 2],
 }
 
@@ -58,7 +62,8 @@ impl<'a> VariableScanner<'a> {
         }
     }
 
-    /// Returns the length of the variable at an offset, including its braces. Offsets must not decrease.
+    /// Returns the length of the variable that starts at offset `at`, including its braces.
+    /// Successive calls must use non-decreasing offsets.
     pub(super) fn length_at(&mut self, at: usize) -> Option<usize> {
         let inside = self.text[at..].strip_prefix(b"${")?;
         let skipped = self.text[self.counted..at].iter();

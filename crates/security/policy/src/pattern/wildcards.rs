@@ -1,13 +1,15 @@
-//! Matches the two ends of a pattern, which is all that a pattern with at most one `*` needs.
+//! Matches the prefix and suffix of a pattern. This is sufficient for patterns with at most one
+//! `*`.
 
 use super::{Case, MANY, ONE, is_continuation};
 
-/// Returns `None` if the ends match and the part between the first and the last `*` requires a search.
+/// Matches the parts of a pattern before the first `*` and after the last `*`. Returns `None` if
+/// both parts match and the middle of the pattern still requires a search.
 pub(super) fn match_ends(mut pattern: &[u8], mut text: &[u8], case: Case) -> Option<bool> {
     let is_same = |expected: u8, found: u8| {
         expected == found || (case == Case::Ignored && expected.eq_ignore_ascii_case(&found))
     };
-    // Every round of both loops consumes one byte of the pattern.
+    // Both loops terminate because every iteration consumes one byte of the pattern.
     loop {
         (pattern, text) = match (pattern, text) {
             ([MANY, ..], _) => break,
@@ -50,7 +52,8 @@ mod tests {
         variables: false,
     };
 
-    /// Also checks that the automaton agrees wherever the ends decide.
+    /// Matches with the automaton, and asserts that `match_ends` agrees whenever it returns a
+    /// result.
     fn matches(pattern: &str, text: &str, case: Case) -> bool {
         let (bytes, budget) = (parse(pattern, WILDCARDS).bytes, Budget::default());
         let searched = automaton::any_matches(&[&*bytes], text.as_bytes(), case, &budget);
@@ -90,7 +93,7 @@ mod tests {
 
     #[test]
     fn all_short_patterns_match_as_by_backtracking() {
-        // The last bytes of the two characters outside ASCII are the same.
+        // The two non-ASCII characters end with the same byte in UTF-8.
         let texts = strings("aì€", 3);
         for pattern in strings("*?a€", 5) {
             for text in &texts {
@@ -146,7 +149,7 @@ mod tests {
         assert!(matches("sqs:*Mess*", "SQS:SENDmESSAGE", Case::Ignored));
     }
 
-    /// With a search that goes back further than the last `*`, this would not end.
+    /// A naive backtracking matcher would take exponential time on this input.
     #[test]
     fn hostile_patterns_end() {
         let pattern = "*a".repeat(2_000) + "b";

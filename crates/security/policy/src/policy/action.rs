@@ -3,7 +3,8 @@ use crate::context::Context;
 use crate::error::Malformed;
 use crate::pattern::{Case, Pattern, Syntax};
 
-/// `sqs:SendMessage`, `sqs:*Message` or `*`.
+/// A pattern in an `Action` or `NotAction` element, such as `sqs:SendMessage`, `sqs:*Message` or
+/// `*`.
 #[derive(Clone, Debug)]
 pub(super) struct ActionPattern(Pattern);
 

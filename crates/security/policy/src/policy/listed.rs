@@ -1,7 +1,8 @@
 use crate::error::Malformed;
 use crate::json::ObjectFields;
 
-/// `Action` and `NotAction`, `Resource` and `NotResource`: one of these, or none of these.
+/// The patterns of an `Action` or `Resource` element, or of its negated form, `NotAction` or
+/// `NotResource`.
 #[derive(Clone, Debug)]
 pub(super) struct Listed<T> {
     pub(super) is_negated: bool,
@@ -15,7 +16,7 @@ impl<T> Listed<T> {
 }
 
 impl<'a> Listed<&'a str> {
-    /// An element or its negation; never both.
+    /// Parses an element or its negated form. Fails if the statement contains both.
     pub(super) fn parse(
         members: ObjectFields<'a>,
         plain: &str,

@@ -1,4 +1,5 @@
-//! A policy document, parsed once: patterns, keys and values are as they are compared.
+//! Parsed policy documents. Patterns, keys and values are parsed in advance, so that evaluation
+//! only has to compare them.
 
 mod action;
 mod listed;
@@ -22,14 +23,17 @@ use crate::json::{Json, ObjectFields};
 
 const MEMBERS: [&str; 3] = ["Version", "Id", "Statement"];
 
-/// Where a policy is attached, which settles what its statements must and must not name.
+/// The kind of a policy, which determines the elements that its statements must or must not
+/// contain.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum PolicyKind {
-    /// To a resource: statements name principals.
+    /// A resource-based policy. Its statements specify principals.
     Resource,
-    /// To a user, a role, a session, or as a boundary: statements name no principal.
+    /// An identity-based policy, session policy or permissions boundary. Its statements must not
+    /// specify principals.
     Identity,
-    /// To a role, about who may assume it: statements name principals and no resource.
+    /// A role's trust policy, which controls who can assume the role. Its statements specify
+    /// principals but no resources.
     Trust,
 }
 
@@ -39,10 +43,11 @@ pub struct Policy {
 }
 
 impl Policy {
-    /// Reads a document as AWS does, and refuses what AWS refuses, in its words.
+    /// Parses and validates a policy document, with the same rules and error messages as AWS.
     ///
-    /// A queue's policy may leave out `Resource`, which then is that queue, and may have no statement: such ones
-    /// were taken before policies were enforced.
+    /// A queue policy may omit `Resource`, which then defaults to the queue, and it may have no
+    /// statements. Such policies remain valid because versions that did not enforce policies
+    /// accepted them.
     pub fn parse(text: &str, kind: PolicyKind) -> Result<Policy, PolicyError> {
         Ok(Policy::read(&Json::parse(text)?, kind)?)
     }
@@ -73,8 +78,8 @@ impl Policy {
         Policy { statements }
     }
 
-    /// The accounts, users, roles and sessions that statements name under `AWS`, as they are written there, but for
-    /// `*`.
+    /// Returns the accounts, users, roles and sessions listed under `AWS` in the policy's
+    /// statements, exactly as written. The wildcard `*` is not included.
     pub fn principals(&self) -> Vec<&str> {
         let statements = self.statements.iter();
         let named = statements.filter_map(|statement| match &statement.who {
@@ -89,7 +94,8 @@ impl Policy {
     }
 }
 
-/// Whether `${…}` stands for something: since the second version.
+/// Validates the `Version` element. Returns `true` if the version supports policy variables, which
+/// were introduced in 2012-10-17.
 fn read_version(members: ObjectFields<'_>) -> Result<bool, Malformed> {
     match members.get("Version").map(Json::text).transpose()? {
         None | Some("2008-10-17") => Ok(false),

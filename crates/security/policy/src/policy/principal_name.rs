@@ -2,7 +2,7 @@ use crate::values::Arn;
 
 const ACCOUNT_DIGITS: usize = 12;
 
-/// An account, a user, a role or a session, as a statement names it under `AWS`.
+/// An account, user, role or session listed under `AWS` in a `Principal` or `NotPrincipal` element.
 #[derive(Clone, Debug)]
 pub(super) struct PrincipalName {
     pub(super) text: String,
@@ -12,14 +12,16 @@ pub(super) struct PrincipalName {
 #[derive(Clone, Debug)]
 enum Kind {
     Account(String),
-    /// An ARN without its partition: whoever calls is the same in each.
+    /// An ARN with the partition removed, because the partition is ignored when principals are
+    /// compared.
     Arn(String),
-    /// `AIDA…` or `AROA…`.
+    /// The unique ID of a user (`AIDA…`) or a role (`AROA…`).
     Id,
 }
 
 impl PrincipalName {
-    /// `None` for what names nobody: wildcards, groups.
+    /// Parses a principal. Returns `None` for values that are not valid principals, such as groups
+    /// and ARNs with wildcards.
     pub(super) fn parse(text: &str) -> Option<PrincipalName> {
         let kind = match Arn::parse(text) {
             Some(arn) => parse_arn(&arn)?,

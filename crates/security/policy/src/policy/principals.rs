@@ -1,25 +1,27 @@
-//! `Principal` and `NotPrincipal`.
+//! The `Principal` and `NotPrincipal` elements.
 
 use super::principal_name::PrincipalName;
 use crate::error::Malformed;
 use crate::json::Json;
 use crate::{Identity, Principal};
 
-/// What a statement calls the caller by. It settles what else has to allow the request.
+/// The way in which a statement identifies the caller, from least to most specific. This determines
+/// which other policies must also allow the request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum NamedAs {
-    /// His account: that leaves it to the account to say which of its users may.
+    /// The statement specifies the caller's account, which delegates the decision to that account's
+    /// policies.
     Account,
-    /// The role of his session.
+    /// The statement specifies the role that the caller has assumed.
     Role,
-    /// Himself, or everybody.
+    /// The statement specifies the caller directly, or uses `*`.
     Caller,
 }
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Principals {
     everybody: bool,
-    /// Accounts, users, roles and sessions.
+    /// The accounts, users, roles and sessions listed under `AWS`.
     pub(super) names: Vec<PrincipalName>,
     services: Vec<String>,
 }
@@ -48,7 +50,7 @@ impl Principals {
                     }
                     "Service" if name.contains('*') => return Err(invalid()),
                     "Service" => principals.services.push(name.to_owned()),
-                    // Nobody comes here that way.
+                    // Squorum has no principals of these types, so they never match.
                     "Federated" | "CanonicalUser" => {}
                     _ => return Err(Malformed::Syntax),
                 }
@@ -57,7 +59,8 @@ impl Principals {
         Ok(principals)
     }
 
-    /// By which of his names a caller is among these; `None`: by none.
+    /// Returns the most specific way in which this element identifies the caller, or `None` if it
+    /// does not match the caller.
     pub(super) fn find(&self, caller: &Principal) -> Option<NamedAs> {
         if self.everybody {
             return Some(NamedAs::Caller);
@@ -85,8 +88,10 @@ impl Principals {
         named.or_else(|| self.has_account(caller).then_some(NamedAs::Account))
     }
 
-    /// Whether `NotPrincipal` leaves a caller alone. It names a user only together with his account, and a session
-    /// only together with account and role.
+    /// Returns `true` if this `NotPrincipal` element exempts the caller from a `Deny`.
+    ///
+    /// To exempt a user, the element must also list the user's account. To exempt a session, it
+    /// must also list the account and the role.
     pub(super) fn spare(&self, caller: &Principal) -> bool {
         if self.everybody {
             return true;

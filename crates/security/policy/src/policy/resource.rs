@@ -6,13 +6,14 @@ use crate::values::ARN_PARTS;
 
 #[derive(Clone, Debug)]
 pub(super) enum ResourcePattern {
-    /// `*`: also what has no ARN, such as a list of everything.
+    /// The pattern `*`. It also matches requests without a resource ARN, such as list operations.
     All,
     Arn(ArnPattern),
 }
 
 impl ResourcePattern {
-    /// Variables count in the last part only.
+    /// Parses a resource pattern. Policy variables are recognized only in the last component of the
+    /// ARN.
     pub(super) fn parse(
         text: &str,
         kind: PolicyKind,
@@ -28,7 +29,8 @@ impl ResourcePattern {
         }
         let service = parts.get(2).copied().unwrap_or_default();
         if parts.len() < ARN_PARTS {
-            // A short ARN means all that begins so; the policy of one resource has no use for it.
+            // In an identity-based policy, the missing components of a short ARN default to `*`.
+            // Other policies apply to a single resource, so they must use a complete ARN.
             if kind != PolicyKind::Identity {
                 return Err(no_arn());
             }

@@ -23,12 +23,13 @@ const MEMBERS: [&str; 9] = [
 #[derive(Clone, Debug)]
 pub(crate) struct Statement {
     pub(crate) sid: Option<String>,
-    /// The position in the policy, from 0.
+    /// The zero-based index of the statement in its policy.
     pub(crate) index: usize,
     pub(crate) effect: Effect,
     pub(crate) who: Who,
     actions: Listed<ActionPattern>,
-    /// `None`: whatever the policy is attached to.
+    /// The resource patterns, or `None` if the statement applies to the resource that the policy is
+    /// attached to.
     resources: Option<Listed<ResourcePattern>>,
     pub(super) conditions: Vec<Condition>,
 }
@@ -67,7 +68,8 @@ impl Statement {
         })
     }
 
-    /// Denies everything to everybody but the root of the account that owns the resource.
+    /// Returns a statement that denies all actions to everyone except the root user of the account
+    /// that owns the resource.
     pub(super) fn denies_all_but_root() -> Statement {
         let all_actions = Listed {
             is_negated: true,
@@ -80,7 +82,8 @@ impl Statement {
         }
     }
 
-    /// Allows no action. It stands for another one, so that those behind that keep their numbers.
+    /// Returns a statement that has no effect. It replaces an invalid statement, so that later
+    /// statements keep their indexes.
     pub(super) fn says_nothing() -> Statement {
         Statement {
             sid: None,
@@ -96,7 +99,8 @@ impl Statement {
         }
     }
 
-    /// Whether it is about this request, whoever makes it.
+    /// Returns `true` if the statement's actions, resources and conditions match the request. The
+    /// principal is checked separately.
     pub(crate) fn fits(&self, context: &Context<'_>) -> bool {
         let resources = self.resources.as_ref();
         self.actions.has(|action| action.fits(context))
@@ -131,13 +135,14 @@ fn parse_resources(
     }
 }
 
-/// The `Sid` of a statement, if it has one.
+/// Returns the statement's `Sid` element, if it has one.
 pub(super) fn parse_sid(json: &Json) -> Result<Option<&str>, Malformed> {
     let sid = json.members()?.get("Sid");
     sid.map(Json::text).transpose()
 }
 
-/// Queue policies have taken any case.
+/// Parses the `Effect` element. For backward compatibility, the value is case-insensitive in
+/// resource-based policies.
 fn parse_effect(json: &Json, kind: PolicyKind) -> Result<Effect, Malformed> {
     let text = json.text()?;
     let effects = [("Allow", Effect::Allow), ("Deny", Effect::Deny)];

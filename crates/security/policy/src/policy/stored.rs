@@ -2,12 +2,15 @@ use super::{MEMBERS, Policy, PolicyKind, Statement, read_version};
 use crate::json::{Json, ObjectFields};
 
 impl Policy {
-    /// Reads the policy of a queue that was stored before policies were enforced, when any JSON object was taken.
+    /// Parses a stored queue policy that may be invalid. Versions that did not enforce policies
+    /// accepted any JSON object.
     ///
-    /// Statements that cannot be read allow nothing. One that says Deny, or may say so, denies everything to
-    /// everybody but the root of the account that owns the queue: its author wanted to keep somebody out, nobody
-    /// knows whom any more, and a queue that refuses too many is noticed and mended, while one that is open is
-    /// not. The same holds for a text that is no JSON at all. Root can replace the policy.
+    /// An invalid statement never allows anything. If it may have been intended as a `Deny`, it
+    /// denies all actions to everyone except the root user of the account that owns the queue. A
+    /// document that is not valid JSON is treated the same way.
+    ///
+    /// Failing closed is safer, because operators notice a queue that rejects too many requests,
+    /// but not one that accepts too many. The root user can always replace the policy.
     pub fn parse_stored(text: &str) -> Policy {
         let denies_all = || Policy {
             statements: vec![Statement::denies_all_but_root()],
@@ -20,7 +23,7 @@ impl Policy {
         };
         let mut statements = match json.members() {
             Ok(members) => read_statements(members),
-            // Two members of one name: nobody can say which of them was meant.
+            // The document has duplicate fields, so its meaning is ambiguous.
             Err(_) => vec![unreadable(&json)],
         };
         let others = members.iter();
@@ -32,7 +35,8 @@ impl Policy {
 }
 
 fn read_statements(members: ObjectFields<'_>) -> Vec<Statement> {
-    // With variables there is more that a Deny can say.
+    // If the version is invalid, enable variables so that `Deny` statements that use them still
+    // apply.
     let has_variables = read_version(members).unwrap_or(true);
     let statements = members.get("Statement").map(Json::one_or_more);
     let statements = statements.unwrap_or_default().iter().map(|json| {
@@ -42,7 +46,7 @@ fn read_statements(members: ObjectFields<'_>) -> Vec<Statement> {
     statements.collect()
 }
 
-/// What has to be made of a statement that cannot be read.
+/// Returns the replacement for a statement that cannot be parsed.
 fn unreadable(json: &Json) -> Statement {
     match may_deny(json) {
         true => Statement::denies_all_but_root(),
@@ -50,8 +54,10 @@ fn unreadable(json: &Json) -> Statement {
     }
 }
 
-/// Whether something may have been meant as a Deny: it has an effect, and that is not Allow, or it has none but
-/// holds the word. Goes no deeper than documents are read.
+/// Returns `true` if the value may have been intended as a `Deny` statement. That is the case if it
+/// has an `Effect` other than `Allow`, or if it has no `Effect` but contains the word "deny".
+///
+/// The recursion is bounded by the parser's nesting limit.
 fn may_deny(json: &Json) -> bool {
     match json {
         Json::Null | Json::Bare(_) => false,

@@ -1,13 +1,16 @@
 use super::{Effect, Policy, Statement, Who};
 
 impl Policy {
-    /// The statements that allow something to anybody, without a condition that says who: by their `Sid`, or by
-    /// their number, from 1, if they have none.
+    /// Returns the statements that grant public access, meaning that they allow all principals and
+    /// have no condition that restricts the caller. Each statement is identified by its `Sid`, or
+    /// by its one-based position if it has no `Sid`.
     pub fn lets_strangers_in(&self) -> Vec<String> {
         self.names_of(|statement| allows_anybody(statement) && !says_who(statement))
     }
 
-    /// The same for statements with such a condition, which a stranger may have chosen to fit himself.
+    /// Returns the statements that allow all principals but have a condition that restricts the
+    /// caller. Such a statement can still be unsafe, because an attacker may have written the
+    /// condition to match their own requests.
     pub fn lets_strangers_in_on_condition(&self) -> Vec<String> {
         self.names_of(|statement| allows_anybody(statement) && says_who(statement))
     }

@@ -4,14 +4,14 @@ use crate::error::Malformed;
 use crate::json::ObjectFields;
 use crate::{Identity, Request};
 
-/// Whom a statement is about.
+/// The principals that a statement applies to.
 #[derive(Clone, Debug)]
 pub(crate) enum Who {
-    /// Whoever the policy is attached to.
+    /// The user or role that the policy is attached to.
     Holder,
     These(Principals),
     AllBut(Principals),
-    /// But for the root of the account that owns the resource.
+    /// Everyone except the root user of the account that owns the resource.
     EverybodyButRoot,
 }
 
@@ -23,21 +23,24 @@ impl Who {
             (PolicyKind::Identity, _) => Err(Malformed::PrincipalInIdentityPolicy),
             (_, (Some(json), None)) => Principals::parse(json).map(Who::These),
             (_, (None, Some(json))) => Principals::parse(json).map(Who::AllBut),
-            // AWS accepts this. An Allow then grants nothing. A Deny keeps applying, because ignoring it
-            // would open queues that earlier versions kept closed.
+            // AWS accepts a statement without a principal. An `Allow` then grants nothing. A `Deny`
+            // still applies, because ignoring it would expose queues that earlier versions
+            // protected.
             (PolicyKind::Resource, (None, None)) => Ok(Who::EverybodyButRoot),
             (_, (None, None)) => Err(Malformed::NoPrincipal),
             (_, (Some(_), Some(_))) => Err(Malformed::Syntax),
         }
     }
 
-    /// What an Allow of the resource's policy calls the caller by; `None`: it is not about him.
+    /// Returns how an `Allow` statement in a resource-based policy identifies the caller, or `None`
+    /// if the statement does not apply to the caller.
     pub(crate) fn allows(&self, request: &Request<'_>) -> Option<NamedAs> {
         match self {
-            // Written for a user, so that it names nobody.
+            // A statement without a `Principal` element cannot grant access to a resource.
             Who::Holder | Who::EverybodyButRoot => None,
             Who::These(principals) => principals.find(request.principal),
-            // Any name of the caller takes him out, so that it gives no more than was meant.
+            // Exclude the caller on any match, even on its account alone, so that the statement
+            // never grants more than intended.
             Who::AllBut(principals) => match principals.find(request.principal) {
                 Some(_) => None,
                 None => Some(NamedAs::Caller),
@@ -45,20 +48,20 @@ impl Who {
         }
     }
 
-    /// Whether a Deny of the resource's policy is about the caller.
+    /// Returns `true` if a `Deny` statement in a resource-based policy applies to the caller.
     pub(crate) fn denies(&self, request: &Request<'_>) -> bool {
         let caller = request.principal;
         match self {
             Who::Holder => true,
             Who::These(principals) => principals.find(caller).is_some(),
-            // Whoever has a boundary is never spared.
+            // `NotPrincipal` never exempts a principal that has a permissions boundary.
             Who::AllBut(principals) => caller.boundary.is_some() || !principals.spare(caller),
             Who::EverybodyButRoot => !is_owner(request),
         }
     }
 }
 
-/// Whether the caller is the root of the account that owns the resource.
+/// Returns `true` if the caller is the root user of the account that owns the resource.
 pub(crate) fn is_owner(request: &Request<'_>) -> bool {
     let caller = request.principal;
     matches!(caller.identity, Identity::Root) && caller.account == request.resource_account

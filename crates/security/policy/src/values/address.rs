@@ -2,8 +2,8 @@ use std::net::IpAddr;
 
 use ipnet::IpNet;
 
-/// A network with a prefix this short is so large that it does not restrict access. The private IPv6
-/// range is a `/7`.
+/// The longest prefix for which a network is considered public, because it is too large to restrict
+/// access. The private IPv6 range is a `/7`, so it is not considered public.
 const PUBLIC_PREFIX_MAX: u8 = 6;
 
 /// A CIDR block in a policy condition.
@@ -33,7 +33,7 @@ impl Network {
     }
 }
 
-/// IPv4 addresses inside IPv6 are taken for what they are.
+/// Parses an IP address, converting an IPv4-mapped IPv6 address to IPv4.
 pub(crate) fn parse_address(text: &str) -> Option<IpAddr> {
     text.parse()
         .ok()

@@ -1,6 +1,7 @@
 pub(crate) const ARN_PARTS: usize = 6;
 
-/// `arn:partition:service:region:account:resource`, in its parts. Only the last one can hold colons.
+/// The components of an ARN of the form `arn:partition:service:region:account:resource`. Only the
+/// last component can contain colons.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Arn<'a>([&'a str; ARN_PARTS]);
 

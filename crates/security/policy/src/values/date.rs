@@ -10,13 +10,15 @@ const HOUR: i64 = 60 * MINUTE;
 /// A point in time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Date {
-    /// Since the Unix epoch.
+    /// Seconds since the Unix epoch.
     seconds: i64,
     nanoseconds: u32,
 }
 
 impl Date {
-    /// `2026-01-02`, with or without `T03:04`, seconds, fractions and a zone; or seconds since the Unix epoch.
+    /// Parses an ISO 8601 date or a number of seconds since the Unix epoch. A date such as
+    /// `2026-01-02` may be followed by a time such as `T03:04`, with optional seconds, fractional
+    /// seconds and UTC offset.
     pub(crate) fn parse(text: &str) -> Option<Date> {
         let digits = text.strip_prefix('-').unwrap_or(text);
         if are_digits(digits) {
@@ -55,18 +57,18 @@ impl Date {
     }
 }
 
-/// As AWS writes it: to the second.
+/// Formats the date in ISO 8601 without fractional seconds, as AWS does.
 impl fmt::Display for Date {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Ok(date) = OffsetDateTime::from_unix_timestamp(self.seconds) else {
-            // Beyond the year 9999, which has no calendar here.
+            // The `time` crate cannot represent dates after the year 9999.
             return write!(f, "{}", self.seconds);
         };
         f.write_str(&calendar::iso_8601(date))
     }
 }
 
-/// Seconds from the epoch to the beginning of a day.
+/// Parses a calendar date and returns the Unix timestamp of its midnight in UTC.
 fn parse_day(text: &str) -> Option<i64> {
     let mut parts = text.split('-');
     let year = number(parts.next()?, 4)?;
@@ -76,7 +78,7 @@ fn parse_day(text: &str) -> Option<i64> {
     Some(date.with_time(Time::MIDNIGHT).assume_utc().unix_timestamp())
 }
 
-/// Seconds of a day: `03:04` or `03:04:05`.
+/// Parses a time such as `03:04` or `03:04:05` and returns the seconds since midnight.
 fn parse_clock(text: &str) -> Option<i64> {
     let mut parts = text.split(':');
     let hours = number(parts.next()?, 2).filter(|hours| *hours < 24)?;
@@ -89,7 +91,8 @@ fn parse_clock(text: &str) -> Option<i64> {
     is_over.then_some(hours * HOUR + minutes * MINUTE + seconds)
 }
 
-/// Seconds ahead of UTC, which is meant where nothing is said: `Z`, `+02`, `+0200`, `+02:00`.
+/// Parses a UTC offset such as `Z`, `+02`, `+0200` or `+02:00` and returns it in seconds. An empty
+/// string means UTC.
 fn parse_zone(text: &str) -> Option<i64> {
     if matches!(text, "" | "Z" | "z") {
         return Some(0);
@@ -108,14 +111,14 @@ fn parse_zone(text: &str) -> Option<i64> {
     }
 }
 
-/// Nanoseconds; digits beyond them do not count.
+/// Parses fractional seconds and returns them in nanoseconds. Digits after the ninth are ignored.
 fn parse_fraction(text: &str) -> Option<u32> {
     are_digits(text).then_some(())?;
     let kept = &text[..text.len().min(NANOSECOND_DIGITS)];
     format!("{kept:0<NANOSECOND_DIGITS$}").parse().ok()
 }
 
-/// A number of exactly so many digits.
+/// Parses a number that has exactly `digits` digits.
 fn number(text: &str, digits: usize) -> Option<i64> {
     let is_number = text.len() == digits && are_digits(text);
     is_number.then(|| text.parse().ok())?

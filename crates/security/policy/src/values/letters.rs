@@ -1,4 +1,4 @@
-/// Whether two texts differ in upper and lower case only, in any alphabet.
+/// Returns `true` if two strings are equal after Unicode case folding.
 pub(crate) fn equal_ignoring_case(one: &str, other: &str) -> bool {
     if one.is_ascii() && other.is_ascii() {
         return one.eq_ignore_ascii_case(other);
@@ -6,7 +6,8 @@ pub(crate) fn equal_ignoring_case(one: &str, other: &str) -> bool {
     folded(one).eq(folded(other))
 }
 
-/// Returns the cost of [`equal_ignoring_case`]. Characters outside ASCII need table lookups.
+/// Returns the cost of [`equal_ignoring_case`]. Non-ASCII strings cost more because they need table
+/// lookups.
 pub(crate) fn folding_steps(one: &str, other: &str) -> usize {
     let per_byte = if one.is_ascii() && other.is_ascii() {
         1
@@ -16,7 +17,8 @@ pub(crate) fn folding_steps(one: &str, other: &str) -> usize {
     (one.len() + other.len()) / 16 + one.len().min(other.len()) * per_byte
 }
 
-/// Some letters have no single counterpart: `ẞ` is `ß`, which is `SS`, which is `ss`.
+/// Folds the case of a string. This takes three conversions, because some letters have no
+/// one-to-one mapping. For example, `ẞ` becomes `ß`, then `SS`, then `ss`.
 fn folded(text: &str) -> impl Iterator<Item = char> {
     let lower = text.chars().flat_map(char::to_lowercase);
     let upper = lower.flat_map(char::to_uppercase);

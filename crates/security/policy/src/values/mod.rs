@@ -1,4 +1,4 @@
-//! What conditions compare.
+//! The value types that condition operators compare.
 
 mod address;
 mod arn;

@@ -1,6 +1,6 @@
-/// A decimal number: `10.0`, `+10`, `1e2`, `010`.
+/// Parses a finite decimal number, such as `10.0`, `+10`, `1e2` or `010`.
 pub(crate) fn parse_number(text: &str) -> Option<f64> {
-    // Rust reads `inf` and `nan`, too.
+    // Reject `inf` and `nan`, which Rust's parser would accept.
     let is_decimal = text.starts_with(|first: char| matches!(first, '0'..='9' | '.' | '+' | '-'))
         && !text.contains(['i', 'I', 'n', 'N']);
     let number = is_decimal.then(|| text.parse::<f64>().ok())??;

@@ -1,4 +1,4 @@
-//! The work of an evaluation, in steps.
+//! Tests for the cost limit of policy evaluation.
 
 use serde_json::{Value, json};
 use squorum_policy::{
@@ -6,7 +6,7 @@ use squorum_policy::{
     evaluate_within,
 };
 
-/// Gives every key the same value.
+/// A request context in which every condition key has the same value.
 struct Every<'a>(KeyValue<'a>);
 
 impl Keys for Every<'_> {
@@ -15,7 +15,8 @@ impl Keys for Every<'_> {
     }
 }
 
-/// Returns whether a request gets past a Deny with this condition, and the steps that this took.
+/// Evaluates a request against a `Deny` statement with the given condition. Returns whether the
+/// request was allowed and the number of steps spent.
 fn evaluate_counting(
     operator: &str,
     values: Value,

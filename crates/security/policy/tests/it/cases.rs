@@ -2,8 +2,9 @@ use squorum_policy::PolicyDecision;
 
 use crate::notation::Policies;
 
-/// Policies and what becomes of requests: `yes`, `no` if nothing allows them, `deny` if a statement does. `same`
-/// are the policies of the row above.
+/// Test cases in the notation of the `notation` module. Each row lists policies, followed by
+/// requests and their expected decisions: `yes` for allow, `no` for implicit deny and `deny` for
+/// explicit deny. `same` reuses the policies of the previous row.
 const CASES: &str = "
                                                      | U Send: no
 i: Allow * on *                                      | U Send: yes
@@ -106,7 +107,7 @@ fn decisions() {
     assert_eq!(evaluated, 94);
 }
 
-/// The colon in a name ends no part of an ARN.
+/// The colon in a variable name must not be treated as an ARN separator.
 #[test]
 fn variables_stand_anywhere_in_the_arns_of_conditions() {
     let own = "arn:aws:iam::${aws:PrincipalAccount}:user/${aws:username}";
@@ -114,7 +115,7 @@ fn variables_stand_anywhere_in_the_arns_of_conditions() {
     assert!(policies.evaluate("U Send").is_allowed() && !policies.evaluate("S Send").is_allowed());
 }
 
-/// Whatever a value is made of, it stands for itself.
+/// The value of a policy variable is matched literally, even if it contains wildcard characters.
 #[test]
 fn values_are_no_patterns() {
     for policy in [
@@ -136,7 +137,8 @@ fn values_are_no_patterns() {
     }
 }
 
-/// The owner's root can replace a policy that locks everybody out, and do nothing else against it.
+/// The root user of the owning account can replace a policy that denies everything, but cannot
+/// bypass that policy for any other action.
 #[test]
 fn a_locked_queue_is_opened_by_its_owner() {
     let policies = Policies::parse("q: Deny * *");
@@ -156,8 +158,9 @@ fn a_locked_queue_is_opened_by_its_owner() {
     }
 }
 
-/// Whom a role trusts: the caller by name is enough in one account, the account leaves it to the caller's policies,
-/// and another account needs both. What the caller's own policies allow is never enough.
+/// A trust policy that specifies a caller in the same account is sufficient. If it specifies only
+/// the account, or if the caller is in another account, an identity-based policy must also allow
+/// the request. An identity-based policy alone is never sufficient.
 #[test]
 fn roles_are_assumed_by_those_they_trust() {
     let own = " + i: Allow sts:AssumeRole on *";

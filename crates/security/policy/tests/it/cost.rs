@@ -8,10 +8,10 @@ use squorum_policy::{AttachedPolicy, Identity, Policy, PolicyKind, Principal, Re
 const ROUNDS: u32 = 1_000_000;
 const QUEUE: &str = "arn:aws:sqs:us-east-1:111122223333:orders-eu";
 
-/// Prints what it costs to judge a send by nine statements:
+/// Measures the time to authorize a `SendMessage` request against nine statements. Run it with
 /// `cargo test --release -p squorum-policy -- --ignored --nocapture cost`.
 #[test]
-#[ignore = "measures, and states nothing"]
+#[ignore = "benchmark"]
 fn cost() {
     let policies = [
         json!([
@@ -59,7 +59,7 @@ fn cost() {
         assert!(black_box(evaluate(&request)).is_allowed());
     }
     println!(
-        "{} ns a request",
+        "{} ns per request",
         start.elapsed().as_nanos() / u128::from(ROUNDS)
     );
 }

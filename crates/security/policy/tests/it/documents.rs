@@ -1,11 +1,12 @@
-//! What is taken as a policy, and what is told of it.
+//! Tests for the validation and analysis of policy documents.
 
 use serde_json::{Value, json};
 use squorum_policy::{Policy, PolicyKind};
 
 use crate::notation::{OWNER, Policies};
 
-/// A statement that is right for a kind of policy, with these members instead of its own; `null` takes one out.
+/// Returns a policy with one valid statement, after applying `changes` to that statement. A `null`
+/// value removes an element.
 fn document(kind: PolicyKind, changes: Value) -> String {
     let mut statement = match kind {
         PolicyKind::Identity => json!({"Action": "sqs:*", "Resource": "*"}),
@@ -27,7 +28,8 @@ fn rejection(text: &str, kind: PolicyKind) -> String {
     parsed.map_or_else(|error| error.to_string(), |_| String::new())
 }
 
-/// Members of a statement and what is said of them; nothing if they are taken.
+/// Changes to a valid statement, each followed by the expected error message. A row without a
+/// message must be accepted.
 const IDENTITY: &str = r#"
 {}
 {"Resource": "arn:aws:sqs", "Sid": ""}
@@ -115,8 +117,9 @@ fn nothing_stands_twice_or_too_deep() {
     }
 }
 
-/// Who gets in, of the owner's root, a user who may do everything, and a stranger, by policies that were stored
-/// when any object was taken. `ALLOW` is a statement that lets in everybody.
+/// Policies that earlier versions stored without validation, and the callers that each policy
+/// allows. The callers are the owning account's root user, a user with full permissions, and an
+/// anonymous caller. `ALLOW` is replaced with a statement that allows everyone.
 const STORED: [(&str, &str); 13] = [
     (r#"{}"#, "root user"),
     (r#"{"Statement":"odd"}"#, "root user"),
@@ -162,7 +165,8 @@ fn stored_policies_stay_usable_and_never_open_more() {
     }
 }
 
-/// A policy that comes to a wrong place gives nothing there.
+/// A resource-based policy grants nothing when it is used as an identity-based policy, and vice
+/// versa.
 #[test]
 fn policies_count_where_they_belong() {
     let parse = |kind| Policy::parse(&document(kind, json!({})), kind).unwrap();

@@ -1,4 +1,5 @@
-//! Random policies and requests that have much to do with each other.
+//! Generates random policies and requests. Both use the same small set of values, so that
+//! statements often match.
 
 use std::collections::BTreeMap;
 
@@ -90,7 +91,7 @@ fn resources(random: &mut Random, is_whole: bool) -> Value {
         "arn:*:sqs:*:*:${aws:PrincipalTag/team, 'jobs'}",
         "arn:aws:sqs:*:*:a${*}a",
         "arn:aws:sqs:${region, 'us-east-1'}:*:*",
-        // Only in policies of users.
+        // The last two patterns are valid only in identity-based policies.
         "arn:aws:sqs",
         "arn:aws:sqs:us-east-1",
     ];
@@ -125,7 +126,7 @@ fn principals(random: &mut Random) -> Value {
     json!({"AWS": names})
 }
 
-/// Operators, the keys that they are used on, and the values that those are compared with.
+/// Groups of compatible condition operators, keys and values.
 const CONDITIONS: [[&[&str]; 3]; 6] = [
     [
         &[

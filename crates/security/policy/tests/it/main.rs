@@ -1,4 +1,4 @@
-//! The evaluation of policies, by what front ends see of it.
+//! Tests policy evaluation through the crate's public API.
 #![allow(clippy::unwrap_used)]
 
 mod budget;

@@ -1,5 +1,5 @@
-//! What becomes of a request, worked out anew from the rules: slowly, on the documents as they are written, and
-//! with no code of the crate.
+//! A slow reference implementation of policy evaluation. It works directly on the JSON documents
+//! and shares no evaluation code with the crate.
 
 use std::collections::BTreeMap;
 use std::net::{IpAddr, Ipv6Addr};
@@ -7,7 +7,8 @@ use std::net::{IpAddr, Ipv6Addr};
 use serde_json::Value;
 use squorum_policy::{Identity, Principal};
 
-/// Documents; `None`: there is no such policy.
+/// The policy documents that apply to a request. A field is `None` if there is no policy of that
+/// type.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Documents {
     pub(crate) resource: Option<Value>,
@@ -18,17 +19,17 @@ pub(crate) struct Documents {
 
 #[derive(Clone, Debug)]
 pub(crate) struct Call {
-    /// Without policies.
+    /// The caller, without any attached policies.
     pub(crate) caller: Principal,
     pub(crate) has_boundary: bool,
     pub(crate) action: String,
     pub(crate) resource: String,
     pub(crate) owner: String,
-    /// By names in lower case; `true`: there can be several.
+    /// The condition keys, indexed by lowercase name. The flag is `true` for multivalued keys.
     pub(crate) keys: BTreeMap<String, (bool, Vec<String>)>,
 }
 
-/// `yes`, `no` or `deny`.
+/// Returns `yes` for allow, `no` for implicit deny and `deny` for explicit deny.
 pub(crate) fn decision(documents: &Documents, call: &Call) -> &'static str {
     let own_account = call.caller.account == call.owner;
     let is_root = call.caller.identity == Identity::Root;
@@ -92,7 +93,7 @@ fn list(value: &Value) -> Vec<String> {
     }
 }
 
-/// Names of the caller that `element` has.
+/// Returns all the ways in which a principal element identifies the caller.
 fn names_in(element: &Value, call: &Call) -> Vec<&'static str> {
     let mut names = Vec::new();
     let aws = list(&element["AWS"]);
@@ -127,7 +128,8 @@ fn names_in(element: &Value, call: &Call) -> Vec<&'static str> {
     names
 }
 
-/// What an Allow of the resource's policy names, if it is about the caller.
+/// Returns how an `Allow` statement in a resource-based policy identifies the caller, or `None` if
+/// it does not apply to the caller.
 fn granted_to(statement: &Value, call: &Call) -> Option<&'static str> {
     if let Some(spared) = statement.get("NotPrincipal") {
         return names_in(spared, call).is_empty().then_some("himself");
@@ -206,7 +208,7 @@ fn is_resource(pattern: &str, has_variables: bool, call: &Call) -> bool {
         })
 }
 
-/// One sign of a pattern: `Err` is a wildcard.
+/// One character of a pattern. `Ok` is a literal and `Err` is a wildcard.
 type Sign = Result<char, char>;
 
 fn plain(pattern: &str) -> Vec<Sign> {
@@ -256,7 +258,7 @@ fn glob(pattern: &[Sign], text: &str) -> bool {
     }
 }
 
-/// The value of a key: whether it can have several, and those that it has.
+/// Looks up a condition key. Returns whether the key is multivalued, and its values.
 fn value(name: &str, call: &Call) -> Option<(bool, Vec<String>)> {
     let caller = &call.caller;
     let name = name.to_lowercase();
@@ -309,7 +311,7 @@ fn holds(operator: &str, key: &str, expected: &[String], has_variables: bool, ca
             .iter()
             .map(|expected| compare(&relation, value, expected, has_variables, call))
             .collect();
-        // No value of the right kind: neither.
+        // A value of the wrong type fails the condition, even if the operator is negated.
         results.is_some_and(|results| results.contains(&true) != is_negated)
     };
     match quantifier {
@@ -342,7 +344,7 @@ fn compare(
             signs.map(text).map(|text| text.to_lowercase()) == Some(value.to_lowercase())
         }
         "StringLike" => signs.is_some_and(|signs| glob(&signs, value)),
-        // The generator writes no colon that would end a part early.
+        // A simple split is enough, because the generated ARNs contain no extra colons.
         "ArnEquals" | "ArnLike" => {
             let parts = expected.splitn(6, ':').zip(value.splitn(6, ':'));
             let parts: Vec<_> = parts.collect();
@@ -370,7 +372,7 @@ fn ordered(relation: &str, value: i64, expected: i64) -> bool {
         "LessThanEquals" => value <= expected,
         "GreaterThan" => value > expected,
         "GreaterThanEquals" => value >= expected,
-        _ => panic!("{relation} is no relation"),
+        _ => panic!("unknown comparison {relation}"),
     }
 }
 
@@ -378,7 +380,7 @@ fn truth(text: &str) -> Option<bool> {
     text.to_lowercase().parse().ok()
 }
 
-/// The dates that the generator writes.
+/// Converts one of the generator's dates to seconds since the Unix epoch.
 fn seconds(text: &str) -> Option<i64> {
     Some(match text {
         "2026-01-01" | "2026-01-01T02:00:00+02:00" | "1767225600" => 1_767_225_600,
@@ -388,7 +390,7 @@ fn seconds(text: &str) -> Option<i64> {
     })
 }
 
-/// The numbers that the generator writes.
+/// Converts one of the generator's numbers to tenths.
 fn tenths(text: &str) -> Option<i64> {
     Some(match text {
         "5" | "5.0" | "+5" | "05" => 50,
@@ -398,7 +400,7 @@ fn tenths(text: &str) -> Option<i64> {
     })
 }
 
-/// Compares all addresses as those of IPv6.
+/// Returns whether `address` is in `network`. Both are converted to IPv6 for the comparison.
 fn is_in(address: &str, network: &str) -> Option<bool> {
     let bits = |text: &str| -> Option<(u128, u32)> {
         Some(match text.parse().ok()? {
@@ -413,7 +415,7 @@ fn is_in(address: &str, network: &str) -> Option<bool> {
     let prefix = prefix + network.1;
     let cut = |bits: u128| bits.checked_shr(128 - prefix).unwrap_or(0);
     let address = bits(address)?.0;
-    // `::/0` is all of IPv6, and no address of IPv4.
+    // An IPv6 network such as `::/0` does not contain any IPv4 addresses.
     let is_one_family = prefix >= 96 || Ipv6Addr::from_bits(address).to_ipv4_mapped().is_none();
     Some(is_one_family && cut(address) == cut(network.0))
 }

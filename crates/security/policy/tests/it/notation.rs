@@ -1,14 +1,18 @@
-//! Policies and requests in a few words.
+//! A compact notation for policies and requests in tests. For example, this is a queue policy:
 //!
 //! ```text
 //! q: Allow user:ana,role:R Send on jobs if StringEquals SourceVpc vpc-1 and Bool SecureTransport true
 //! ```
 //!
-//! is the policy of a queue; `t:` is that of a role, about who may assume it; `i:`, `b:` and `s:` are the caller's own, his boundary and his session's, whose
-//! statements name nobody. `;` stands between statements, ` + ` between policies, `!` before a list is `Not…`, and
-//! `i-2008:` has the old version. The resource is the queue `q` unless `on` says more.
+//! The prefix gives the policy type: `q:` for a queue policy, `t:` for a trust policy, `i:` for an
+//! identity-based policy, `b:` for a permissions boundary and `s:` for a session policy. The last
+//! three have no principals. `i-2008:` selects the 2008 version of the policy language.
 //!
-//! `S Send jobs SourceVpc=vpc-1` is a request: caller, action, queue if it is not `q`, and keys.
+//! Statements are separated by `;` and policies by ` + `. A `!` before a list selects the negated
+//! element, such as `NotAction`. The resource is the queue `q` unless an `on` clause is present.
+//!
+//! A request such as `S Send jobs SourceVpc=vpc-1` consists of the caller, the action, an optional
+//! queue name (`q` by default) and any condition keys.
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -20,9 +24,9 @@ use squorum_policy::{
     Request, evaluate,
 };
 
-/// Owns every queue.
+/// The account that owns all queues in the tests.
 pub(crate) const OWNER: &str = "111122223333";
-/// Another account.
+/// A second account, for cross-account requests.
 const OTHER: &str = "444455556666";
 const TOPIC: &str = "t";
 
@@ -65,7 +69,7 @@ impl Policies {
                 "i" => policies.identity.push(attached()),
                 "b" => policies.boundary = Some(attached()),
                 "s" => policies.session = Some(vec![attached()]),
-                _ => panic!("{kind} is no kind of policy"),
+                _ => panic!("unknown policy type {kind}"),
             }
         }
         policies
@@ -75,7 +79,7 @@ impl Policies {
         self.ask(request, evaluate)
     }
 
-    /// The error that the client gets.
+    /// Returns the access denied message for a request.
     pub(crate) fn rejection(&self, request: &str) -> String {
         self.ask(request, |request| evaluate(request).rejection(request))
     }
@@ -110,7 +114,7 @@ impl Policies {
     }
 }
 
-/// Keys with values; `TagKeys` has several.
+/// Condition keys and their values. `TagKeys` is multivalued.
 #[derive(Debug, Default)]
 struct Named(BTreeMap<String, String>);
 
@@ -191,7 +195,7 @@ fn statement(text: &str, names_principals: bool) -> Value {
         .filter(|condition| !condition.is_empty())
     {
         let [operator, key, values] = condition.split(' ').collect::<Vec<_>>()[..] else {
-            panic!("{condition} is no condition");
+            panic!("invalid condition: {condition}");
         };
         let values: Vec<String> = values.split(',').map(arn).collect();
         statement["Condition"][operator][format!("aws:{key}")] = json!(values);
@@ -199,13 +203,13 @@ fn statement(text: &str, names_principals: bool) -> Value {
     statement
 }
 
-/// An element or, with `!`, its negation.
+/// Adds an element to a statement, or its negated form if `list` starts with `!`.
 fn put(statement: &mut Value, element: &str, list: &str, value: impl Fn(&str) -> Value) {
     let (element, list) = match list.strip_prefix('!') {
         Some(list) => (format!("Not{element}"), list),
         None => (element.to_owned(), list),
     };
-    // The comma in a variable separates nothing.
+    // A comma inside a policy variable is not a list separator.
     let values: Vec<&str> = match list.contains('{') {
         true => vec![list],
         false => list.split(',').collect(),
@@ -231,7 +235,8 @@ fn queue_arn(name: &str) -> String {
     }
 }
 
-/// `user:ana`, `X/user:ana` of the other account; a text that is no such name is itself.
+/// Expands a shorthand such as `user:ana` to an ARN. The prefix `X/` selects the second account.
+/// Any other text is returned unchanged.
 fn arn(text: &str) -> String {
     let (account, name) = match text.strip_prefix("X/") {
         Some(name) => (OTHER, name),

@@ -58,7 +58,7 @@ fn evaluated(documents: &Documents, call: &Call) -> &'static str {
     }
 }
 
-/// One more statement in one of the policies that there are.
+/// Returns a copy of `documents` with a random statement added to one of the existing policies.
 fn with_one_more(documents: &Documents, random: &mut Random, effect: &str) -> Documents {
     let mut documents = documents.clone();
     let places = [
@@ -83,7 +83,8 @@ fn with_one_more(documents: &Documents, random: &mut Random, effect: &str) -> Do
     documents
 }
 
-/// Against a second evaluator; one more Deny never widens access, and one more Allow never narrows it.
+/// Compares the evaluator with the reference implementation. Also checks that adding a `Deny` never
+/// grants access and that adding an `Allow` never removes access.
 #[test]
 fn random_policies() {
     let seed = std::env::var("SQUORUM_SEED")
@@ -108,14 +109,21 @@ fn random_policies() {
         );
         let denied_more = evaluated(&with_one_more(&documents, random, "Deny"), &call);
         let is_widened = decision != "yes" && denied_more == "yes";
-        assert!(!is_widened, "SQUORUM_SEED={seed}: a Deny widens");
+        assert!(
+            !is_widened,
+            "SQUORUM_SEED={seed}: adding a Deny granted access"
+        );
         let allowed_more = evaluated(&with_one_more(&documents, random, "Allow"), &call);
         let is_narrowed = decision == "yes" && allowed_more != "yes";
-        assert!(!is_narrowed, "SQUORUM_SEED={seed}: an Allow narrows");
+        assert!(
+            !is_narrowed,
+            "SQUORUM_SEED={seed}: adding an Allow removed access"
+        );
         *decisions.entry(decision).or_default() += 1;
     }
     println!("{decisions:?}");
-    // Policies that have nothing to do with the requests would find nothing.
+    // Check that all three decisions are common. Otherwise the generated policies rarely match, and
+    // the test proves little.
     let rare = |decision| {
         decisions
             .get(decision)

@@ -1,4 +1,4 @@
-//! Requests that are signed and then changed.
+//! Fuzzes signature verification with requests that are modified after signing.
 
 #![no_main]
 

@@ -1,4 +1,5 @@
-//! What is taken although few clients write it, and what is refused, in AWS's words.
+//! Tests that unusual but valid requests are accepted, and that invalid requests get the same
+//! errors as on AWS.
 
 use http::Request;
 use http::header::{AUTHORIZATION, HeaderValue};
@@ -10,7 +11,7 @@ use squorum_sigv4::{
 use crate::{head, verify};
 
 const SECRET: &str = "secret";
-/// 2026-10-14, 06:50:54.
+/// The signing time, 2026-10-14T06:50:54Z.
 const SIGNED_AT_MS: u64 = 1_791_960_654_000;
 const MINUTE_MS: u64 = 60_000;
 const NO_MATCH: &str = "The request signature we calculated does not match the signature you provided. \
@@ -38,7 +39,7 @@ fn signed(uri: &str) -> Parts {
     head
 }
 
-/// `Ok`, or the text of the refusal and its error.
+/// Verifies a request at time `now_ms`. On failure, returns the error message and code.
 fn answer_at(head: &Parts, now_ms: u64) -> Result<(), (String, SignatureErrorKind)> {
     let verified = verify(head, b"{}", SECRET, "sqs", now_ms);
     verified.map_err(|error| (error.to_string(), error.kind()))
@@ -49,11 +50,11 @@ fn answer(head: &Parts) -> Result<(), (String, SignatureErrorKind)> {
 }
 
 fn set(head: &mut Parts, name: &'static str, value: &str) {
-    let value = HeaderValue::from_str(value).expect("a value");
+    let value = HeaderValue::from_str(value).expect("valid header value");
     head.headers.insert(name, value);
 }
 
-/// The signed request with a part of its header replaced.
+/// Returns a signed request with `from` replaced by `to` in its `Authorization` header.
 fn with(from: &str, to: &str) -> Parts {
     let mut head = signed("/");
     let authorization = head.headers[AUTHORIZATION]
@@ -65,7 +66,7 @@ fn with(from: &str, to: &str) -> Parts {
     head
 }
 
-/// Signed over a canonical request that is written here.
+/// Signs a request using a handwritten canonical request.
 fn by_hand(mut head: Parts, signed_headers: &str, canonical: &str) -> Parts {
     let body: String = sha256_hex(b"{}").into_iter().map(char::from).collect();
     let key = SigningKey::derive(SECRET, "20261014", "us-east-1", "sqs");
@@ -93,7 +94,8 @@ fn nothing_is_anonymous() {
 
 #[test]
 fn what_few_clients_write_is_taken() {
-    // A date instead of `X-Amz-Date`, the host of HTTP/2, tabs as blanks.
+    // This request uses `Date` instead of `X-Amz-Date`, has its host in the URI as in HTTP/2, and
+    // has a tab in a header value.
     let date = "Wed, 14 Oct 2026 06:50:54 GMT";
     let request = Request::post("http://localhost:9324/").header("Date", date);
     let head = head(request.header("My-Header", "a \t b"));
@@ -106,7 +108,7 @@ fn what_few_clients_write_is_taken() {
 
 #[test]
 fn whoever_signs_needs_no_host_header() {
-    // Nor does it matter what no header can hold.
+    // Control characters in the credentials must not cause a failure either.
     let credentials = Credentials {
         access_key_id: "AKIAIOSFODNN7EXAMPLE\n".to_owned(),
         secret: SECRET.to_owned(),
@@ -158,7 +160,7 @@ fn headers_that_matter_must_be_signed() {
         answer(&no_host),
         Err((text.to_owned(), SignatureErrorKind::IncompleteSignature))
     );
-    // One that is signed twice does not make up for one that is not.
+    // Listing one header twice must not hide the fact that another header is unsigned.
     let twice = by_hand(
         head(
             plain()

@@ -6,9 +6,9 @@ use squorum_sigv4::{Credentials, SigningKey, read_claim, sign};
 
 use crate::head;
 
-/// Prints what a signature costs the server: `--release -- --ignored --nocapture`.
+/// Measures the time to verify a signature. Run it with `--release -- --ignored --nocapture`.
 #[test]
-#[ignore = "a measurement"]
+#[ignore = "benchmark"]
 fn cost_of_a_check() {
     let credentials = Credentials {
         access_key_id: "AKIAIOSFODNN7EXAMPLE".to_owned(),
@@ -42,7 +42,7 @@ fn cost_of_a_check() {
         ];
         assert!(checks.iter().all(Result::is_ok));
     };
-    // The quickest of many short batches: nobody else had the processor meanwhile.
+    // Report the fastest of many short batches, to exclude interference from other processes.
     const BATCH: u32 = 100;
     let batches = (0..5_000).map(|_| {
         let started = Instant::now();

@@ -1,4 +1,4 @@
-//! Signatures of other programs, and ours beside them.
+//! Tests signing and verification against other SigV4 implementations.
 
 mod answers;
 mod cost;
@@ -11,7 +11,7 @@ use http::Request;
 use http::request::Parts;
 use squorum_sigv4::{SignatureError, SigningKey, read_claim};
 
-/// All that a server asks of a request that has a signature.
+/// Runs all the checks that the server performs on a signed request.
 fn verify(
     head: &Parts,
     body: &[u8],
@@ -27,6 +27,6 @@ fn verify(
 }
 
 fn head(request: http::request::Builder) -> Parts {
-    let request: Request<()> = request.body(()).expect("a request");
+    let request: Request<()> = request.body(()).expect("valid request");
     request.into_parts().0
 }

@@ -1,4 +1,4 @@
-//! Random requests, signed by us and by the AWS SDK for Rust.
+//! Property tests that sign random requests with both this crate and the AWS SDK for Rust.
 
 use std::time::{Duration, UNIX_EPOCH};
 
@@ -16,7 +16,8 @@ use crate::verify;
 const MINUTE_MS: u64 = 60_000;
 const EXPIRES_SECONDS: u64 = 3_600;
 
-/// Runs of each random test; `SQUORUM_LONG=1` makes them many. What fails is printed in its smallest form.
+/// Returns a configuration that runs `short` cases, or 100 times as many if `SQUORUM_LONG` is set.
+/// A failing case is shrunk and printed.
 fn runs(short: u32) -> ProptestConfig {
     ProptestConfig {
         cases: match std::env::var_os("SQUORUM_LONG") {
@@ -37,7 +38,7 @@ struct Case {
     now_ms: u64,
 }
 
-/// The secret belongs to the key: a changed id is another one's.
+/// Derives the secret from the access key ID, so that a modified ID refers to a different key.
 fn secret_of(access_key_id: &str) -> String {
     format!("secret of {access_key_id}")
 }
@@ -47,7 +48,8 @@ fn query() -> impl Strategy<Value = String> {
     parameters.prop_map(|parameters| {
         let encode = |text: &str| percent_encode(text.as_bytes(), NON_ALPHANUMERIC).to_string();
         let pairs = parameters.iter().enumerate();
-        // In the order of the names, or not; a blank is `+` as often as not.
+        // Encode spaces alternately as `+` and `%20`. The pairs are reversed below, so that they
+        // are not already sorted.
         let pair = |(place, (name, value)): (usize, (&String, &String))| {
             let value = encode(value).replace("%20", ["+", "%20"][place % 2]);
             format!("{}{place}={value}", encode(name))
@@ -56,7 +58,7 @@ fn query() -> impl Strategy<Value = String> {
     })
 }
 
-/// `path` is a pattern.
+/// Generates test cases whose paths match the regular expression `path`.
 fn cases(path: &'static str) -> impl Strategy<Value = Case> {
     let headers = prop::collection::vec(("(x-amz-|x-amzn-|)[a-e]{1,3}", "[ -~]{0,12}"), 0..4);
     let parts = (prop::sample::select(vec!["GET", "POST"]), path, query());
@@ -77,7 +79,7 @@ fn cases(path: &'static str) -> impl Strategy<Value = Case> {
                 request: request
                     .header("Host", "localhost:9324")
                     .body(body)
-                    .expect("a request"),
+                    .expect("valid request"),
                 credentials: Credentials {
                     secret: secret_of(&id),
                     access_key_id: id,
@@ -149,7 +151,7 @@ impl Case {
     }
 }
 
-/// Another byte that means something else wherever it is.
+/// Returns a different byte that changes the meaning of a request at any position.
 fn other(byte: u8) -> u8 {
     match byte {
         b'0'..=b'8' | b'a'..=b'y' | b'A'..=b'Y' => byte + 1,
@@ -157,7 +159,8 @@ fn other(byte: u8) -> u8 {
     }
 }
 
-/// The request with one byte of its target or of a header changed, a header dropped, or one added.
+/// Returns modified copies of a request. Each copy has one byte of the URI or of a header changed,
+/// or one header removed or added.
 fn changed(head: &Parts) -> Vec<Parts> {
     let mut all = Vec::new();
     let uri = head.uri.to_string().into_bytes();
@@ -168,7 +171,7 @@ fn changed(head: &Parts) -> Vec<Parts> {
         head.uri = String::from_utf8(uri)
             .expect("ASCII")
             .parse()
-            .expect("a URI");
+            .expect("valid URI");
         all.push(head);
     }
     for name in head.headers.keys() {
@@ -194,7 +197,7 @@ fn changed(head: &Parts) -> Vec<Parts> {
                 continue;
             };
             *byte = other(*byte);
-            values[value] = HeaderValue::from_bytes(&bytes).expect("a value");
+            values[value] = HeaderValue::from_bytes(&bytes).expect("valid header value");
             head.headers.remove(name);
             for value in values {
                 head.headers.append(name.clone(), value);

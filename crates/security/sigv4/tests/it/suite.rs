@@ -1,4 +1,4 @@
-//! AWS's own test suite: signed requests in `tests/aws-signing-test-suite`.
+//! Runs the AWS signing test suite in `tests/aws-signing-test-suite`.
 
 use std::fs;
 use std::path::Path;
@@ -15,13 +15,13 @@ const SECRET: &str = "wJalrXUtnFEMI/K7MDENG+bPxRfiCYEXAMPLEKEY";
 fn every_signature_of_aws_is_right() {
     let suite = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/aws-signing-test-suite");
     let mut count = 0;
-    for case in fs::read_dir(suite).expect("the suite") {
-        let case = case.expect("a case").path();
+    for case in fs::read_dir(suite).expect("readable test suite directory") {
+        let case = case.expect("readable directory entry").path();
         for file in ["header-signed-request.txt", "query-signed-request.txt"] {
             let Ok(text) = fs::read_to_string(case.join(file)) else {
                 continue;
             };
-            let (mut head, body) = parse(text.as_bytes()).expect("a request");
+            let (mut head, body) = parse(text.as_bytes()).expect("valid request");
             let claim = read_claim(&head).expect("well-formed").expect("signed");
             let (service, region) = (claim.service.to_string(), claim.region.to_string());
             let credentials = Credentials {
@@ -34,7 +34,7 @@ fn every_signature_of_aws_is_right() {
                 _ => 1_620_747_645_000,
             };
             let verified = verify(&head, &body, SECRET, &service, now_ms);
-            // A token that was added after signing is of nobody.
+            // Squorum rejects a session token that was added after the request was signed.
             let expected = match case.ends_with("post-sts-header-after") {
                 true => Err(SignatureError::DoesNotMatch),
                 false => Ok(()),

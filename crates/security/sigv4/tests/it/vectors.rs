@@ -1,11 +1,11 @@
-//! Requests as botocore signs them, calculated by botocore.
+//! Test vectors whose signatures were computed by botocore.
 
 use http::Request;
 
 use crate::{head, verify};
 
 const SECRET: &str = "wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY";
-/// 2026-01-02, 03:04:05.
+/// The signing time, 2026-01-02T03:04:05Z.
 const NOW_MS: u64 = 1_767_323_045_000;
 const JSON: &str = r#"{"QueueUrl": "http://localhost:9324/000000000000/q", "MessageBody": "x"}"#;
 

@@ -1,11 +1,11 @@
 use http::Request;
 use http::request::Parts;
 
-/// Reads a request as it is on the wire; the version may be missing.
+/// Parses the text of an HTTP request. The HTTP version in the request line is optional.
 pub(crate) fn parse(text: &[u8]) -> Option<(Parts, Vec<u8>)> {
     let end = text.windows(2).position(|pair| pair == b"\n\n");
     let (lines, body) = text.split_at(end.unwrap_or(text.len()));
-    // A line that begins with a blank continues the one before.
+    // A line that starts with a space continues the previous header.
     let lines = str::from_utf8(lines).ok()?.replace("\n ", " ");
     let mut lines = lines.lines();
     let first = lines.next()?;

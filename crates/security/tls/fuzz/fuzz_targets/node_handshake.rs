@@ -1,4 +1,4 @@
-//! What somebody without a certificate sends to the port between nodes.
+//! Fuzzes the TLS handshake on the peer port with input from a client that has no certificate.
 
 #![no_main]
 

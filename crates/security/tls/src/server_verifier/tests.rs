@@ -8,7 +8,8 @@ use time::{Duration, OffsetDateTime};
 
 use super::*;
 
-/// A certificate with the CA flag, as `openssl req -x509` creates it.
+/// Returns the parameters for a certificate with the CA flag set, like those that
+/// `openssl req -x509` creates.
 fn marked_as_ca(common_name: &str, hosts: &[&str]) -> CertificateParams {
     let hosts: Vec<String> = hosts.iter().map(|host| (*host).to_owned()).collect();
     let mut parameters = CertificateParams::new(hosts).unwrap();
@@ -23,7 +24,7 @@ fn self_signed(parameters: &CertificateParams) -> CertificateDer<'static> {
     parameters.self_signed(&key).unwrap().into()
 }
 
-/// Returns the certificates of the CA and of the server.
+/// Signs `leaf` with a new CA. Returns the CA certificate and the server certificate.
 fn issued(ca: CertificateParams, leaf: &CertificateParams) -> [CertificateDer<'static>; 2] {
     let (ca_key, key) = (KeyPair::generate().unwrap(), KeyPair::generate().unwrap());
     let root = ca.self_signed(&ca_key).unwrap();

@@ -23,9 +23,9 @@ fn ten_failures_a_second_are_told_at_once_and_more_wait_for_their_turn() {
             vec![5_000; 100],
             after_ten(turns(30).chain([3_000; 60]).collect()),
         ),
-        // Four quiet seconds make up for any number.
+        // Four seconds without failures restore the full burst allowance.
         ("192.0.2.3", vec![9_000; 11], after_ten(turns(1).collect())),
-        // Whoever has a network has all of its addresses.
+        // All addresses in an IPv6 /64 share one allowance.
         ("2001:db8::1", vec![5_000; 10], vec![0; 10]),
         ("2001:db8::ffff:0:0:1", vec![5_000; 2], vec![100, 200]),
         ("2001:db8:0:1::1", vec![5_000], vec![0]),
@@ -49,10 +49,10 @@ fn the_network_that_was_quiet_for_the_longest_time_is_forgotten() {
         ("192.0.2.1", 0),
         ("192.0.2.2", 0),
         ("192.0.2.1", 100),
-        // The second one is forgotten ...
+        // This failure evicts 192.0.2.2.
         ("192.0.2.3", 0),
         ("192.0.2.1", 200),
-        // ... and then the third one.
+        // This failure evicts 192.0.2.3.
         ("192.0.2.2", 0),
         ("192.0.2.1", 300),
         ("192.0.2.3", 0),
@@ -86,7 +86,8 @@ proptest! {
         }
     }
 
-    /// Nobody hears more than the free answers and one more every interval, unless the longest delay is over.
+    /// Checks that a client never gets more than the initial burst plus one response per interval.
+    /// Responses that reach the maximum delay are excluded.
     #[test]
     fn no_pattern_of_failures_is_told_faster(pauses_ms in prop::collection::vec(0..250_u64, 1..200)) {
         let mut table = Table::new(LIMITS);
