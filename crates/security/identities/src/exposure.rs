@@ -7,7 +7,7 @@ use squorum_proto::identity::{AccessKey, ClusterKey, EncryptionRecord, Encryptio
 use squorum_records::{Record, RecordError, RecordKey, Records};
 use squorum_types::{Feature, Timestamp};
 
-use crate::cluster_keys::KeyPurpose;
+use crate::key_purpose::KeyPurpose;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Exposure {

@@ -25,6 +25,7 @@ mod credential;
 mod credentials_file;
 mod denials;
 pub mod exposure;
+mod key_purpose;
 pub mod named_principals;
 mod resolve;
 mod securing;
