@@ -21,6 +21,6 @@ impl Failures {
     ///
     /// `now_ms` must come from a monotonic clock.
     pub fn note(&self, address: IpAddr, now_ms: u64) -> Duration {
-        self.0.lock().note(address, now_ms)
+        self.0.lock().record_failure(address, now_ms)
     }
 }

@@ -24,8 +24,8 @@ mod record;
 #[cfg(test)]
 mod testing;
 mod text;
-mod unwritten;
 mod user_identity;
+mod write_buffer;
 mod writer;
 
 pub use self::event::{AuditedDecision, Event, EventError, Resource};

@@ -17,7 +17,7 @@ use crate::{Event, record};
 /// If the file cannot be written, lines are buffered in memory. Once the buffer is full, new lines
 /// are dropped and counted. The writer thread exits when the last handle is dropped.
 #[derive(Clone, Debug, Default)]
-pub struct AuditLog(Option<Arc<Opened>>);
+pub struct AuditLog(Option<Arc<Inner>>);
 
 /// The name and ID of the node that writes the log.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -27,7 +27,7 @@ pub struct NodeLabel {
 }
 
 #[derive(Debug)]
-struct Opened {
+struct Inner {
     node: NodeLabel,
     queue: Arc<Queue>,
 }
@@ -57,7 +57,7 @@ impl AuditLog {
         thread::Builder::new()
             .name("audit-log".to_owned())
             .spawn(move || writer.run())?;
-        Ok(AuditLog(Some(Arc::new(Opened { node, queue }))))
+        Ok(AuditLog(Some(Arc::new(Inner { node, queue }))))
     }
 
     /// Returns `true` if audit logging is enabled. Callers can use this to skip building events.
@@ -67,37 +67,35 @@ impl AuditLog {
 
     /// Queues an event for writing. This method never blocks on I/O and never fails.
     pub fn write(&self, event: &Event<'_>) {
-        if let Some(opened) = &self.0 {
-            opened.queue.push(&record::line(event, &opened.node));
+        if let Some(inner) = &self.0 {
+            inner.queue.push(&record::line(event, &inner.node));
         }
     }
 
     /// Makes the writer thread reopen the file after log rotation. If reopening fails, the thread
     /// continues to write to the old file.
     pub fn reopen(&self) {
-        if let Some(opened) = &self.0 {
-            opened.queue.reopen();
+        if let Some(inner) = &self.0 {
+            inner.queue.reopen();
         }
     }
 
     /// Returns the number of lines that were dropped because the buffer was full.
     pub fn lost_lines(&self) -> u64 {
-        self.0
-            .as_ref()
-            .map_or(0, |opened| opened.queue.lost_lines())
+        self.0.as_ref().map_or(0, |inner| inner.queue.lost_lines())
     }
 
     /// Returns the number of lines written. The count is updated after each complete batch.
     pub fn written_lines(&self) -> u64 {
-        let opened = self.0.as_ref();
-        opened.map_or(0, |opened| opened.queue.written_lines())
+        let inner = self.0.as_ref();
+        inner.map_or(0, |inner| inner.queue.written_lines())
     }
 
     /// Waits up to `timeout` for all queued lines to be written. Call this before the process
     /// exits.
     pub fn flush(&self, timeout: Duration) {
-        let opened = self.0.as_ref();
-        let lines = opened.map_or(0, |opened| opened.queue.flush(timeout));
+        let inner = self.0.as_ref();
+        let lines = inner.map_or(0, |inner| inner.queue.flush(timeout));
         if lines > 0 {
             tracing::warn!(
                 lines,
@@ -107,7 +105,7 @@ impl AuditLog {
     }
 }
 
-impl Drop for Opened {
+impl Drop for Inner {
     fn drop(&mut self) {
         self.queue.close();
     }

@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use crate::text::{TEXT_BYTES_MAX, cut};
+use crate::text::{TEXT_BYTES_MAX, truncate};
 
 /// The placeholder that CloudTrail writes instead of a secret.
 pub const HIDDEN: &str = "HIDDEN_DUE_TO_SECURITY_REASONS";
@@ -34,7 +34,7 @@ const HIDDEN_PARTS: [&str; 5] = ["password", "privatekey", "secret", "signature"
 
 /// The kind of a JSON field, as determined by its name.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Member {
+enum FieldKind {
     /// An ordinary field. Any nested fields have names defined by AWS.
     Plain,
     /// A map whose keys are data, such as tag keys or attribute names. The keys keep their original
@@ -43,13 +43,13 @@ enum Member {
     Policy,
 }
 
-impl Member {
-    fn named(name: &str) -> Member {
+impl FieldKind {
+    fn from_name(name: &str) -> FieldKind {
         let name = name.to_ascii_lowercase();
         match name.as_str() {
-            "attributes" | "tags" => Member::Map,
-            _ if name.contains("policy") => Member::Policy,
-            _ => Member::Plain,
+            "attributes" | "tags" => FieldKind::Map,
+            _ if name.contains("policy") => FieldKind::Policy,
+            _ => FieldKind::Plain,
         }
     }
 }
@@ -59,40 +59,40 @@ impl Member {
 ///
 /// The recursion is bounded by the JSON parser's nesting limit.
 pub(crate) fn redact(value: &Value) -> Value {
-    redact_member(Member::Plain, value)
+    redact_field(FieldKind::Plain, value)
 }
 
-fn redact_member(member: Member, value: &Value) -> Value {
+fn redact_field(kind: FieldKind, value: &Value) -> Value {
     match value {
         Value::String(text) => {
-            let bytes_max = match member {
-                Member::Policy => POLICY_BYTES_MAX,
+            let bytes_max = match kind {
+                FieldKind::Policy => POLICY_BYTES_MAX,
                 _ => TEXT_BYTES_MAX,
             };
-            Value::String(cut(text, bytes_max).into_owned())
+            Value::String(truncate(text, bytes_max).into_owned())
         }
         Value::Array(values) => {
             // IAM represents tags as a list of structures, whereas SQS uses a map.
-            let member = match member {
-                Member::Map => Member::Plain,
-                _ => member,
+            let kind = match kind {
+                FieldKind::Map => FieldKind::Plain,
+                _ => kind,
             };
-            let values = values.iter().map(|value| redact_member(member, value));
+            let values = values.iter().map(|value| redact_field(kind, value));
             Value::Array(values.collect())
         }
-        Value::Object(members) => {
-            let members = members.iter().map(|(name, value)| {
+        Value::Object(fields) => {
+            let fields = fields.iter().map(|(name, value)| {
                 let value = match name.len() > TEXT_BYTES_MAX || is_hidden(name) {
                     true => HIDDEN.into(),
-                    false => redact_member(Member::named(name), value),
+                    false => redact_field(FieldKind::from_name(name), value),
                 };
-                let name = cut(name, TEXT_BYTES_MAX);
-                match member {
-                    Member::Map => (name.into_owned(), value),
-                    _ => (member_name(&name), value),
+                let name = truncate(name, TEXT_BYTES_MAX);
+                match kind {
+                    FieldKind::Map => (name.into_owned(), value),
+                    _ => (cloudtrail_name(&name), value),
                 }
             });
-            Value::Object(members.collect())
+            Value::Object(fields.collect())
         }
         Value::Null | Value::Bool(_) | Value::Number(_) => value.clone(),
     }
@@ -108,7 +108,7 @@ fn is_hidden(name: &str) -> bool {
 
 /// Lowercases the first letter of a field name, as CloudTrail does. For example, `QueueUrl` becomes
 /// `queueUrl` and `MD5OfMessageBody` becomes `mD5OfMessageBody`.
-fn member_name(name: &str) -> String {
+fn cloudtrail_name(name: &str) -> String {
     // This is the only SQS parameter that CloudTrail leaves unchanged.
     if name == "AWSAccountIds" {
         return name.to_owned();
@@ -125,9 +125,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn secrets_are_hidden_and_names_are_those_of_cloudtrail() {
+    fn secrets_are_redacted_and_fields_use_cloudtrail_names() {
         let policy = format!("{{\"Version\":\"2012-10-17\"{}}}", " ".repeat(6000));
-        for (sent, shown) in [
+        for (sent, logged) in [
             (
                 json!({"QueueUrl": "http://q", "Entries": [{"Id": "1", "MessageBody": "x", "MessageAttributes": {"a": {}}}]}),
                 json!({"queueUrl": "http://q", "entries": [{"id": "1", "messageBody": HIDDEN, "messageAttributes": HIDDEN}]}),
@@ -157,7 +157,7 @@ mod tests {
                 json!({"x-Amz-Signature": HIDDEN, "AWSAccountIds": ["1"], "label": "é".repeat(510) + "…"}),
             ),
         ] {
-            assert_eq!(redact(&sent), shown);
+            assert_eq!(redact(&sent), logged);
         }
     }
 }

@@ -2,7 +2,7 @@ use std::time::{Duration, Instant};
 
 use parking_lot::{Condvar, Mutex};
 
-use crate::unwritten::Unwritten;
+use crate::write_buffer::WriteBuffer;
 
 /// Maximum total size of the lines queued for the writer thread, in bytes. Every line is at least a
 /// few hundred bytes long, so this also limits the number of lines.
@@ -23,7 +23,7 @@ struct State {
     waiting: Vec<u8>,
     waiting_lines: u64,
     /// Number of lines in the batch that the writer thread is currently writing.
-    taken_lines: u64,
+    batch_lines: u64,
     written_lines: u64,
     lost_lines: u64,
     must_reopen: bool,
@@ -35,7 +35,7 @@ struct State {
 pub(crate) enum Next {
     Write,
     Reopen,
-    End,
+    Exit,
 }
 
 impl Queue {
@@ -76,7 +76,7 @@ impl Queue {
     pub(crate) fn flush(&self, timeout: Duration) -> u64 {
         let deadline = Instant::now() + timeout;
         let mut state = self.state.lock();
-        let awaited_lines = state.written_lines + state.taken_lines + state.waiting_lines;
+        let awaited_lines = state.written_lines + state.batch_lines + state.waiting_lines;
         while state.written_lines < awaited_lines {
             if self.written.wait_until(&mut state, deadline).timed_out() {
                 break;
@@ -89,31 +89,31 @@ impl Queue {
     ///
     /// If the previous attempt left data in the write buffer, the write is retried after `pause`,
     /// unless the log has been closed.
-    pub(crate) fn next(&self, unwritten: &mut Unwritten, pause: Duration) -> Next {
+    pub(crate) fn next(&self, write_buffer: &mut WriteBuffer, pause: Duration) -> Next {
         let retry_at = Instant::now() + pause;
         let mut state = self.state.lock();
-        if unwritten.is_empty() {
-            state.written_lines += std::mem::take(&mut state.taken_lines);
+        if write_buffer.is_empty() {
+            state.written_lines += std::mem::take(&mut state.batch_lines);
             self.written.notify_all();
         }
         loop {
             if std::mem::take(&mut state.must_reopen) {
                 return Next::Reopen;
             }
-            if !unwritten.is_empty() {
+            if !write_buffer.is_empty() {
                 if state.is_closed {
-                    return Next::End;
+                    return Next::Exit;
                 }
                 if Instant::now() >= retry_at {
                     return Next::Write;
                 }
                 self.changed.wait_until(&mut state, retry_at);
             } else if !state.waiting.is_empty() {
-                unwritten.take(&mut state.waiting);
-                state.taken_lines = std::mem::take(&mut state.waiting_lines);
+                write_buffer.take(&mut state.waiting);
+                state.batch_lines = std::mem::take(&mut state.waiting_lines);
                 return Next::Write;
             } else if state.is_closed {
-                return Next::End;
+                return Next::Exit;
             } else {
                 self.changed.wait(&mut state);
             }

@@ -4,7 +4,7 @@ use serde::Serialize;
 use serde_json::{Serializer, Value, json};
 
 use crate::parameters::redact;
-use crate::text::{OneLine, Text, iso_8601};
+use crate::text::{SingleLineFormatter, Text, iso_8601};
 use crate::{Event, NodeLabel, UserIdentity};
 
 /// Maximum size of a line, in bytes. If a record is larger, its request parameters and response are
@@ -43,7 +43,7 @@ struct Record<'a> {
     event_category: &'static str,
     #[serde(skip_serializing_if = "Option::is_none")]
     vpc_endpoint_id: Option<Text<'a>>,
-    squorum: Own<'a>,
+    squorum: SquorumFields<'a>,
 }
 
 #[derive(Serialize)]
@@ -59,7 +59,7 @@ struct Resource<'a> {
 /// Squorum-specific fields that have no equivalent in CloudTrail.
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
-struct Own<'a> {
+struct SquorumFields<'a> {
     node: Text<'a>,
     node_id: Text<'a>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -115,7 +115,7 @@ impl<'a> Record<'a> {
             recipient_account_id: event.account.into(),
             event_category: if event.is_data { "Data" } else { "Management" },
             vpc_endpoint_id: event.endpoint.map(Text::from),
-            squorum: Own {
+            squorum: SquorumFields {
                 node: node.name.as_str().into(),
                 node_id: node.id.as_str().into(),
                 deciding_policy_type: decision.map(|decision| decision.policy_type.as_str()),
@@ -128,8 +128,11 @@ impl<'a> Record<'a> {
 
     fn to_line(&self) -> Vec<u8> {
         let mut line = Vec::with_capacity(2048);
-        self.serialize(&mut Serializer::with_formatter(&mut line, OneLine))
-            .expect("a record has only string keys, so serializing it cannot fail");
+        self.serialize(&mut Serializer::with_formatter(
+            &mut line,
+            SingleLineFormatter,
+        ))
+        .expect("a record has only string keys, so serializing it cannot fail");
         line.push(b'\n');
         line
     }

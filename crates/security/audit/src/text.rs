@@ -21,17 +21,17 @@ impl<'a, T: Into<Cow<'a, str>>> From<T> for Text<'a> {
 
 impl Serialize for Text<'_> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        serializer.serialize_str(&cut(&self.0, TEXT_BYTES_MAX))
+        serializer.serialize_str(&truncate(&self.0, TEXT_BYTES_MAX))
     }
 }
 
 /// Truncates `text` and appends an ellipsis if its escaped form is longer than `bytes_max` bytes.
-pub(crate) fn cut(text: &str, bytes_max: usize) -> Cow<'_, str> {
+pub(crate) fn truncate(text: &str, bytes_max: usize) -> Cow<'_, str> {
     const ELLIPSIS: char = '…';
     let mut bytes = 0;
     let mut end = 0;
     for (start, character) in text.char_indices() {
-        bytes += line_bytes(character);
+        bytes += escaped_len(character);
         if bytes > bytes_max {
             return format!("{}{ELLIPSIS}", &text[..end]).into();
         }
@@ -43,7 +43,7 @@ pub(crate) fn cut(text: &str, bytes_max: usize) -> Cow<'_, str> {
 }
 
 /// Returns an upper bound on the size of a character after JSON escaping, in bytes.
-fn line_bytes(character: char) -> usize {
+fn escaped_len(character: char) -> usize {
     match character {
         '"' | '\\' => 2,
         _ if needs_escape(character) => 6,
@@ -53,9 +53,9 @@ fn line_bytes(character: char) -> usize {
 
 /// A JSON formatter that escapes every character that could break a line or affect a terminal.
 /// Standard JSON escapes only the control characters below U+0020.
-pub(crate) struct OneLine;
+pub(crate) struct SingleLineFormatter;
 
-impl Formatter for OneLine {
+impl Formatter for SingleLineFormatter {
     fn write_string_fragment<W: ?Sized + Write>(
         &mut self,
         writer: &mut W,
@@ -86,11 +86,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_long_text_fills_its_share_of_the_line() {
+    fn long_strings_are_truncated_close_to_the_limit() {
         for character in ["x", "\"", "\u{1}", "\u{85}", "é", "😀"] {
             let mut line = Vec::new();
             let text = Text::from(character.repeat(5000));
-            let written = text.serialize(&mut Serializer::with_formatter(&mut line, OneLine));
+            let written = text.serialize(&mut Serializer::with_formatter(
+                &mut line,
+                SingleLineFormatter,
+            ));
             assert!(written.is_ok());
             let bytes = line.len() - "\"\"".len();
             let share = TEXT_BYTES_MAX - 5..=TEXT_BYTES_MAX;

@@ -97,12 +97,12 @@ impl<'a> UserIdentity<'a> {
     /// Returns the identity of a caller whose signature was invalid or was not checked. Only the
     /// access key ID from the request is recorded.
     pub fn unproven(access_key_id: Option<&'a str>) -> UserIdentity<'a> {
-        let shown = access_key_id.map(|id| match id.len() <= ACCESS_KEY_ID_BYTES_MAX {
+        let logged = access_key_id.map(|id| match id.len() <= ACCESS_KEY_ID_BYTES_MAX {
             true => id,
             false => HIDDEN,
         });
         UserIdentity {
-            access_key_id: shown.map(Text::from),
+            access_key_id: logged.map(Text::from),
             ..UserIdentity::unknown("Unknown")
         }
     }
@@ -159,7 +159,7 @@ mod tests {
     use crate::testing::user;
 
     #[test]
-    fn everybody_is_told_as_cloudtrail_does() {
+    fn every_identity_type_matches_cloudtrail() {
         let account = "123456789012";
         let user = user();
         let session = Identity::Session {
@@ -178,7 +178,7 @@ mod tests {
         let topic = Principal::without_policies(String::new(), topic);
         let (root, anonymous) = (Principal::root(account), Principal::anonymous());
         let secret = "wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY";
-        for (identity, told) in [
+        for (identity, expected) in [
             (
                 UserIdentity::of(&user, Some("AKIAEXAMPLE")),
                 json!({"type": "IAMUser", "principalId": "AIDAEXAMPLE", "accountId": account, "userName": "alice",
@@ -215,7 +215,7 @@ mod tests {
                 json!({"type": "Unknown", "accessKeyId": HIDDEN}),
             ),
         ] {
-            assert_eq!(to_value(identity).ok(), Some(told));
+            assert_eq!(to_value(identity).ok(), Some(expected));
         }
     }
 }

@@ -8,33 +8,33 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use crate::queue::{Next, Queue};
-use crate::unwritten::Unwritten;
+use crate::write_buffer::WriteBuffer;
 
 /// The delay before retrying a failed write.
-const FAILURE_PAUSE: Duration = Duration::from_secs(1);
+const RETRY_DELAY: Duration = Duration::from_secs(1);
 /// The delay before retrying a write to a non-blocking pipe that is full.
-const FULL_PIPE_PAUSE: Duration = Duration::from_millis(10);
+const FULL_PIPE_DELAY: Duration = Duration::from_millis(10);
 
 pub(crate) struct Writer {
     file: File,
     /// The path of the log file, or `None` for standard output.
     path: Option<PathBuf>,
     queue: Arc<Queue>,
-    unwritten: Unwritten,
+    write_buffer: WriteBuffer,
     is_failing: bool,
 }
 
 impl Writer {
     pub(crate) fn new(file: File, path: Option<PathBuf>, queue: Arc<Queue>) -> Writer {
-        let mut unwritten = Unwritten::default();
-        if ends_within_line(&file) {
-            unwritten.end_line_first();
+        let mut write_buffer = WriteBuffer::default();
+        if ends_with_partial_line(&file) {
+            write_buffer.terminate_partial_line();
         }
         Writer {
             file,
             path,
             queue,
-            unwritten,
+            write_buffer,
             is_failing: false,
         }
     }
@@ -44,13 +44,13 @@ impl Writer {
     pub(crate) fn run(mut self) {
         let mut pause = Duration::ZERO;
         loop {
-            match self.queue.next(&mut self.unwritten, pause) {
+            match self.queue.next(&mut self.write_buffer, pause) {
                 Next::Write => pause = self.write(),
                 Next::Reopen => {
                     self.reopen();
                     pause = self.write();
                 }
-                Next::End => return,
+                Next::Exit => return,
             }
         }
     }
@@ -60,21 +60,21 @@ impl Writer {
     /// The next attempt resumes where this one stopped, so a temporarily full disk does not corrupt
     /// a line.
     fn write(&mut self) -> Duration {
-        while !self.unwritten.is_empty() {
-            let written = match self.file.write(self.unwritten.piece()) {
+        while !self.write_buffer.is_empty() {
+            let written = match self.file.write(self.write_buffer.next_chunk()) {
                 Ok(0) => Err(ErrorKind::WriteZero.into()),
                 written => written,
             };
             match written {
-                Ok(bytes) => self.unwritten.wrote(bytes),
+                Ok(bytes) => self.write_buffer.advance(bytes),
                 Err(error) if error.kind() == ErrorKind::Interrupted => {}
-                Err(error) if error.kind() == ErrorKind::WouldBlock => return FULL_PIPE_PAUSE,
+                Err(error) if error.kind() == ErrorKind::WouldBlock => return FULL_PIPE_DELAY,
                 Err(error) => {
                     if !self.is_failing {
                         tracing::warn!(%error, "could not write to the audit log; buffering events in memory");
                     }
                     self.is_failing = true;
-                    return FAILURE_PAUSE;
+                    return RETRY_DELAY;
                 }
             }
         }
@@ -94,9 +94,9 @@ impl Writer {
                 return;
             }
         };
-        take_back(&self.file, self.unwritten.begin_anew());
-        if ends_within_line(&file) {
-            self.unwritten.end_line_first();
+        truncate_partial_line(&self.file, self.write_buffer.rewind_partial_line());
+        if ends_with_partial_line(&file) {
+            self.write_buffer.terminate_partial_line();
         }
         self.file = file;
     }
@@ -116,14 +116,14 @@ pub(crate) fn open(path: &Path) -> io::Result<File> {
 
 /// Returns `true` if the file ends with a partial line, which happens when a process exits in the
 /// middle of a write.
-fn ends_within_line(file: &File) -> bool {
+fn ends_with_partial_line(file: &File) -> bool {
     let length = file.metadata().map_or(0, |metadata| metadata.len());
     let mut last = [b'\n'];
     length > 0 && file.read_exact_at(&mut last, length - 1).is_ok() && last != [b'\n']
 }
 
 /// Removes a partial line of `bytes` bytes from the end of a regular file. Does nothing for a pipe.
-fn take_back(file: &File, bytes: usize) {
+fn truncate_partial_line(file: &File, bytes: usize) {
     if let Ok(metadata) = file.metadata()
         && metadata.is_file()
         && bytes > 0
@@ -142,15 +142,15 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_line_that_was_begun_goes_whole_into_the_next_file() {
+    fn a_partial_line_is_rewritten_to_the_new_file() {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("audit.log");
         let old = directory.path().join("audit.log.1");
         let mut writer = Writer::new(open(&path).unwrap(), Some(path.clone()), Arc::default());
-        writer.unwritten.take(&mut b"one\ntwo\nthree\n".to_vec());
+        writer.write_buffer.take(&mut b"one\ntwo\nthree\n".to_vec());
         // Simulate a disk that fills up in the middle of the second line.
         writer.file.write_all(b"one\ntw").unwrap();
-        writer.unwritten.wrote(6);
+        writer.write_buffer.advance(6);
         fs::rename(&path, &old).unwrap();
         writer.reopen();
         assert!(writer.write().is_zero());

@@ -22,7 +22,7 @@ type BoxError = Box<dyn Error + Send + Sync>;
 
 const RESPONSE_BYTES_MAX: usize = 256 * 1024;
 /// The timeout for requests on which the SDK sets no read timeout.
-const DEFAULT_DEADLINE: Duration = Duration::from_secs(10);
+const DEFAULT_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// An HTTP client for the SDK that opens a new connection for each request. By default it trusts
 /// the system's CAs.
@@ -103,7 +103,7 @@ impl HttpClient for Transport {
         let deadline = settings.read_timeout().map(|read| connect + read);
         SharedHttpConnector::new(Connector {
             transport: self.clone(),
-            deadline: deadline.unwrap_or(DEFAULT_DEADLINE),
+            deadline: deadline.unwrap_or(DEFAULT_TIMEOUT),
         })
     }
 }

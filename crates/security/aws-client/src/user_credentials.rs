@@ -28,7 +28,7 @@ use crate::profiles::{Profiles, variable};
 
 /// The timeout for loading credentials. It allows time for a `credential_process` that prompts the
 /// user to unlock a password manager.
-const DEADLINE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 #[derive(Debug, Error)]
 #[error("cannot load the credentials of the profile {profile}: {reason}")]
@@ -115,8 +115,8 @@ pub async fn process_credentials(
 }
 
 async fn provide(provider: &impl ProvideCredentials) -> Result<Credentials, CredentialsError> {
-    let provided = tokio::time::timeout(DEADLINE, provider.provide_credentials()).await;
-    provided.unwrap_or_else(|_| Err(CredentialsError::provider_timed_out(DEADLINE)))
+    let provided = tokio::time::timeout(TIMEOUT, provider.provide_credentials()).await;
+    provided.unwrap_or_else(|_| Err(CredentialsError::provider_timed_out(TIMEOUT)))
 }
 
 /// Returns the message of the innermost error. The SDK wraps the useful message in several generic

@@ -16,9 +16,9 @@ pub(crate) const VERSION: u8 = 1;
 pub(crate) const SALT_BYTES: usize = 16;
 /// The size of the header that precedes the encrypted content. The header contains the version, the
 /// salt and the nonce. The authentication tag follows the content.
-pub(crate) const HEAD_BYTES: usize = 1 + SALT_BYTES + NONCE_BYTES;
+pub(crate) const HEADER_BYTES: usize = 1 + SALT_BYTES + NONCE_BYTES;
 /// The HKDF `info` label for deriving data keys. This string is part of the persistent format.
-const PURPOSE: &[u8] = b"squorum data key";
+const HKDF_INFO: &[u8] = b"squorum data key";
 /// Maximum number of data keys cached for decryption. Each data key covers a few minutes of writes
 /// on one node.
 const DERIVED_MAX: usize = 1024;
@@ -52,17 +52,17 @@ impl AccountKey {
     /// Decrypts a ciphertext produced by a [`DataKey`]. `context` must match the context used for
     /// encryption.
     pub fn decrypt(&self, context: &[u8], ciphertext: Vec<u8>) -> Result<Vec<u8>, DecryptError> {
-        let (head, _) = ciphertext
-            .split_first_chunk::<HEAD_BYTES>()
+        let (header, _) = ciphertext
+            .split_first_chunk::<HEADER_BYTES>()
             .ok_or(DecryptError)?;
-        let [VERSION, rest @ ..] = head else {
+        let [VERSION, rest @ ..] = header else {
             return Err(DecryptError);
         };
         let (mut salt, mut nonce) = ([0; SALT_BYTES], [0; NONCE_BYTES]);
         salt.copy_from_slice(&rest[..SALT_BYTES]);
         nonce.copy_from_slice(&rest[SALT_BYTES..]);
         let cipher = self.derived(&salt);
-        decrypt(&cipher, nonce, context, ciphertext, HEAD_BYTES)
+        decrypt(&cipher, nonce, context, ciphertext, HEADER_BYTES)
     }
 
     fn derived(&self, salt: &[u8; SALT_BYTES]) -> Arc<LessSafeKey> {
@@ -80,7 +80,7 @@ impl AccountKey {
 
     fn derive(&self, salt: &[u8; SALT_BYTES]) -> LessSafeKey {
         let secret = Salt::new(HKDF_SHA256, salt).extract(self.key.as_bytes());
-        let key = secret.expand(&[PURPOSE], &AES_256_GCM);
+        let key = secret.expand(&[HKDF_INFO], &AES_256_GCM);
         let key = key.expect("an AES-256 key is within the HKDF output limit");
         LessSafeKey::new(UnboundKey::from(key))
     }

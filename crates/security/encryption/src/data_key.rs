@@ -3,7 +3,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use aws_lc_rs::aead::LessSafeKey;
 
-use crate::account_key::{HEAD_BYTES, SALT_BYTES, VERSION};
+use crate::account_key::{HEADER_BYTES, SALT_BYTES, VERSION};
 use crate::aead::{NONCE_BYTES, encrypt};
 
 /// Maximum number of messages that one data key may encrypt.
@@ -29,24 +29,24 @@ impl DataKey {
 
     /// Returns a buffer that contains the ciphertext header and has capacity for `length` bytes of
     /// plaintext. Append the plaintext, then pass the buffer to [`encrypt`](Self::encrypt).
-    pub fn room(&self, length: usize) -> Vec<u8> {
+    pub fn new_buffer(&self, length: usize) -> Vec<u8> {
         const TAG_BYTES: usize = 16;
-        let mut room = Vec::with_capacity(HEAD_BYTES + length + TAG_BYTES);
-        room.push(VERSION);
-        room.extend_from_slice(&self.salt);
-        room.extend_from_slice(&[0; NONCE_BYTES]);
-        room
+        let mut buffer = Vec::with_capacity(HEADER_BYTES + length + TAG_BYTES);
+        buffer.push(VERSION);
+        buffer.extend_from_slice(&self.salt);
+        buffer.extend_from_slice(&[0; NONCE_BYTES]);
+        buffer
     }
 
     /// Encrypts the plaintext in a buffer created by [`new_buffer`](Self::new_buffer). Decryption
     /// requires the same `context`.
-    pub fn encrypt(&self, context: &[u8], mut room: Vec<u8>) -> Vec<u8> {
+    pub fn encrypt(&self, context: &[u8], mut buffer: Vec<u8>) -> Vec<u8> {
         let mut nonce = [0; NONCE_BYTES];
         let count = self.count.fetch_add(1, Ordering::Relaxed);
         nonce[NONCE_BYTES - 8..].copy_from_slice(&count.to_be_bytes());
-        room[HEAD_BYTES - NONCE_BYTES..HEAD_BYTES].copy_from_slice(&nonce);
-        encrypt(&self.cipher, nonce, context, &mut room, HEAD_BYTES);
-        room
+        buffer[HEADER_BYTES - NONCE_BYTES..HEADER_BYTES].copy_from_slice(&nonce);
+        encrypt(&self.cipher, nonce, context, &mut buffer, HEADER_BYTES);
+        buffer
     }
 }
 

@@ -59,7 +59,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_new_key_comes_last_and_the_old_ones_stay() {
+    fn a_new_key_is_appended_to_the_existing_keys() {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("keys");
         add_master_key(&path, "one").unwrap();
@@ -75,7 +75,7 @@ mod tests {
     }
 
     #[test]
-    fn keys_of_the_same_day_are_numbered() {
+    fn duplicate_ids_get_a_numeric_suffix() {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("keys");
         for expected in ["today", "today-2", "today-3"] {

@@ -17,7 +17,7 @@ const ID_CHARACTERS_MAX: usize = 64;
 /// The message that is authenticated to compute a key's fingerprint. The fingerprint distinguishes
 /// different keys that have the same ID on different nodes. This string is part of the persistent
 /// format.
-const FINGERPRINT_OF: &[u8] = b"squorum master key";
+const FINGERPRINT_LABEL: &[u8] = b"squorum master key";
 const FINGERPRINT_BYTES: usize = 4;
 
 /// An error from reading or writing a master key file. The messages never include key material.
@@ -44,7 +44,7 @@ pub enum MasterKeyError {
     )]
     Line { path: String, line: usize },
     #[error("{path} contains more than one key with the ID {id}")]
-    Twice { path: String, id: String },
+    DuplicateId { path: String, id: String },
     #[error("{path} already has a key with the ID {id}; choose another --id")]
     IdInUse { path: String, id: String },
     #[error("{} lacks the master key {name}, which stored data still needs", path.display())]
@@ -84,7 +84,7 @@ impl MasterKeys {
             };
             if keys.iter().any(|known| known.id == id) {
                 let id = id.to_owned();
-                return Err(MasterKeyError::Twice { path, id });
+                return Err(MasterKeyError::DuplicateId { path, id });
             }
             keys.push(MasterKey::new(id, &key));
         }
@@ -201,7 +201,7 @@ fn is_private(owner: u32, mode: u32) -> bool {
 
 fn fingerprint(key: &Key) -> String {
     let key = hmac::Key::new(hmac::HMAC_SHA256, key.as_bytes());
-    let tag = hmac::sign(&key, FINGERPRINT_OF);
+    let tag = hmac::sign(&key, FINGERPRINT_LABEL);
     let bytes = tag.as_ref().iter().take(FINGERPRINT_BYTES);
     bytes.map(|byte| format!("{byte:02x}")).collect()
 }
@@ -234,7 +234,7 @@ mod tests {
     }
 
     #[test]
-    fn the_last_key_seals_and_all_open() {
+    fn the_last_key_encrypts_and_all_keys_decrypt() {
         let old = parse("one:%\n").unwrap();
         let both = parse("# keys\r\none:%\r\n\r\n two : %").unwrap();
         assert!(both.newest().starts_with("two/") && both.names().count() == 2);
@@ -255,8 +255,8 @@ mod tests {
     }
 
     #[test]
-    fn what_is_wrong_is_said_without_keys() {
-        for (text, told) in [
+    fn errors_do_not_include_key_material() {
+        for (text, expected) in [
             ("", "contains no keys"),
             ("# one:%", "contains no keys"),
             ("one:%\n%", "line 2 of keys is not in the form ID:KEY"),
@@ -270,7 +270,7 @@ mod tests {
         ] {
             let error = parse(text).unwrap_err();
             assert!(
-                error.contains(told) && !error.contains(KEY),
+                error.contains(expected) && !error.contains(KEY),
                 "{text}: {error}"
             );
         }
@@ -285,14 +285,14 @@ mod tests {
     }
 
     #[test]
-    fn a_file_that_others_can_read_is_refused() {
+    fn a_file_that_others_can_read_is_rejected() {
         use std::os::unix::fs::PermissionsExt;
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("keys");
         std::fs::write(&path, format!("one:{KEY}\n")).unwrap();
-        for (mode, is_taken) in [(0o600, true), (0o400, true), (0o660, false), (0o604, false)] {
+        for (mode, is_accepted) in [(0o600, true), (0o400, true), (0o660, false), (0o604, false)] {
             std::fs::set_permissions(&path, std::fs::Permissions::from_mode(mode)).unwrap();
-            assert_eq!(MasterKeys::read(&path).is_ok(), is_taken, "{mode:o}");
+            assert_eq!(MasterKeys::read(&path).is_ok(), is_accepted, "{mode:o}");
         }
     }
 }

@@ -59,7 +59,7 @@ mod tests {
     use squorum_records::testing::Counting;
 
     #[test]
-    fn ids_hold_their_account() {
+    fn access_key_ids_encode_the_account() {
         // On AWS, the access key ID AKIARZPUZDIKNGW42DFU belongs to account 123456789012.
         let account = AccountId::parse("123456789012").unwrap();
         let id = new_access_key_id(AccessKeyKind::Lasting, &account, &Counting::default());

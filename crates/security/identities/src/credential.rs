@@ -71,11 +71,11 @@ impl Credential {
     /// Returns the signing key for a credential scope. The key is derived on first use and then
     /// cached.
     pub fn signing_key(&self, day: &str, region: &str, service: &str) -> Arc<ScopedKey> {
-        let is_it = |known: &&Arc<ScopedKey>| {
-            known.day == day && known.region == region && known.service == service
+        let is_match = |cached: &&Arc<ScopedKey>| {
+            cached.day == day && cached.region == region && cached.service == service
         };
-        let mut known = self.signing_keys.lock();
-        if let Some(key) = known.iter().find(is_it) {
+        let mut cached = self.signing_keys.lock();
+        if let Some(key) = cached.iter().find(is_match) {
             return Arc::clone(key);
         }
         let key = Arc::new(ScopedKey {
@@ -85,10 +85,10 @@ impl Credential {
             service: service.to_owned(),
             used_at_ms: AtomicU64::new(0),
         });
-        if known.len() == SIGNING_KEYS_MAX {
-            known.remove(0);
+        if cached.len() == SIGNING_KEYS_MAX {
+            cached.remove(0);
         }
-        known.push(Arc::clone(&key));
+        cached.push(Arc::clone(&key));
         key
     }
 
@@ -100,9 +100,9 @@ impl Credential {
 
     /// Returns the most recent use of the access key on this node.
     pub fn last_use(&self) -> Option<KeyUsed> {
-        let known = self.signing_keys.lock();
+        let cached = self.signing_keys.lock();
         let used = |key: &ScopedKey| key.used_at_ms.load(Ordering::Relaxed);
-        let last = known.iter().max_by_key(|key| used(key))?;
+        let last = cached.iter().max_by_key(|key| used(key))?;
         let at = Timestamp(used(last));
         (at.0 > 0).then(|| KeyUsed {
             at,

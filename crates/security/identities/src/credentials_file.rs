@@ -48,7 +48,7 @@ pub enum CredentialsFileError {
     #[error("section [{profile}] has an invalid account ID {account}: expected 12 digits")]
     Account { profile: String, account: String },
     #[error("access key ID {0} appears more than once")]
-    Twice(String),
+    DuplicateId(String),
     #[error(
         "the file has {0} access keys, but a cluster can be bootstrapped with at most \
          {ROOT_KEYS_MAX}"
@@ -61,7 +61,7 @@ impl Profile {
     ///
     /// The account is taken from `aws_account_id` if that is set. Otherwise it is the profile name
     /// or the access key ID, if either is a valid account ID, or else the default account.
-    fn root_of(&self) -> Result<AccountId, CredentialsFileError> {
+    fn account_id(&self) -> Result<AccountId, CredentialsFileError> {
         if let Some(account) = &self.account {
             return AccountId::parse(account).ok_or_else(|| CredentialsFileError::Account {
                 profile: self.name.clone(),
@@ -102,9 +102,9 @@ pub fn check_root_keys(
             return Err(CredentialsFileError::AmbiguousSecret(profile.name));
         }
         if keys.iter().any(|(_, known)| known.access_key_id == *id) {
-            return Err(CredentialsFileError::Twice(id.clone()));
+            return Err(CredentialsFileError::DuplicateId(id.clone()));
         }
-        keys.push((profile.root_of()?, profile));
+        keys.push((profile.account_id()?, profile));
     }
     match keys.len() {
         0 => Err(CredentialsFileError::NoProfile),

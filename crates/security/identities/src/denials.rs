@@ -7,7 +7,7 @@ use parking_lot::Mutex;
 use squorum_types::Timestamp;
 
 /// Maximum number of distinct denials to keep. The least recently seen denial is evicted first.
-const KEPT_MAX: usize = 1024;
+const ENTRIES_MAX: usize = 1024;
 /// Maximum length of each stored string, in bytes. The strings come from unauthenticated clients,
 /// so longer ones are truncated.
 const TEXT_BYTES_MAX: usize = 512;
@@ -32,45 +32,45 @@ pub struct ObservedDenial {
 #[derive(Debug, Default)]
 pub struct ObservedDenials {
     // The lock is held only while one denial is recorded or the denials are copied.
-    kept: Mutex<BTreeMap<[String; 4], ObservedDenial>>,
+    entries: Mutex<BTreeMap<[String; 4], ObservedDenial>>,
 }
 
 impl ObservedDenials {
-    pub fn note(&self, mut rejection: ObservedDenial) {
+    pub fn note(&self, mut denial: ObservedDenial) {
         for text in [
-            &mut rejection.access_key_id,
-            &mut rejection.resource,
-            &mut rejection.reason,
+            &mut denial.access_key_id,
+            &mut denial.resource,
+            &mut denial.reason,
         ] {
             text.truncate(text.floor_char_boundary(TEXT_BYTES_MAX));
             text.shrink_to_fit();
         }
         let key = [
-            rejection.access_key_id.clone(),
-            rejection.source_address.clone(),
-            rejection.action.clone(),
-            rejection.resource.clone(),
+            denial.access_key_id.clone(),
+            denial.source_address.clone(),
+            denial.action.clone(),
+            denial.resource.clone(),
         ];
-        let mut kept = self.kept.lock();
-        if let Some(known) = kept.get_mut(&key) {
+        let mut entries = self.entries.lock();
+        if let Some(known) = entries.get_mut(&key) {
             known.count += 1;
-            known.last_at = rejection.last_at;
-            known.reason = rejection.reason;
+            known.last_at = denial.last_at;
+            known.reason = denial.reason;
             return;
         }
-        if kept.len() >= KEPT_MAX {
-            let oldest = kept.iter().min_by_key(|(_, rejection)| rejection.last_at);
+        if entries.len() >= ENTRIES_MAX {
+            let oldest = entries.iter().min_by_key(|(_, denial)| denial.last_at);
             if let Some(oldest) = oldest.map(|(key, _)| key.clone()) {
-                kept.remove(&oldest);
+                entries.remove(&oldest);
             }
         }
-        kept.insert(key, rejection);
+        entries.insert(key, denial);
     }
 
     /// Returns the recorded denials, most recent first.
     pub fn read(&self) -> Vec<ObservedDenial> {
-        let mut denials: Vec<_> = self.kept.lock().values().cloned().collect();
-        denials.sort_by_key(|rejection| std::cmp::Reverse(rejection.last_at));
+        let mut denials: Vec<_> = self.entries.lock().values().cloned().collect();
+        denials.sort_by_key(|denial| std::cmp::Reverse(denial.last_at));
         denials
     }
 }
@@ -80,9 +80,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_latest_are_kept_in_bounded_memory() {
+    fn only_the_most_recent_denials_are_kept() {
         let denials = ObservedDenials::default();
-        for number in 0..=KEPT_MAX as u64 {
+        for number in 0..=ENTRIES_MAX as u64 {
             denials.note(ObservedDenial {
                 access_key_id: number.to_string(),
                 source_address: String::new(),
@@ -93,9 +93,9 @@ mod tests {
                 last_at: Timestamp(number),
             });
         }
-        let kept = denials.read();
-        assert_eq!(kept.len(), KEPT_MAX);
-        assert_eq!(kept[0].access_key_id, KEPT_MAX.to_string());
-        assert!(kept[0].resource.len() <= TEXT_BYTES_MAX);
+        let entries = denials.read();
+        assert_eq!(entries.len(), ENTRIES_MAX);
+        assert_eq!(entries[0].access_key_id, ENTRIES_MAX.to_string());
+        assert!(entries[0].resource.len() <= TEXT_BYTES_MAX);
     }
 }

@@ -59,7 +59,7 @@ fn encrypted_since(encryption: &Record<EncryptionRecord>) -> (u64, u64) {
     }
 }
 
-fn of_unflagged_secret(encryption: Option<&Record<EncryptionRecord>>) -> Option<Exposure> {
+fn unflagged_secret_exposure(encryption: Option<&Record<EncryptionRecord>>) -> Option<Exposure> {
     match encryption.map(|encryption| encryption.value.start()) {
         None | Some(EncryptionStart::Later) => Some(Exposure::Certain),
         Some(EncryptionStart::Unknown) => Some(Exposure::Possible),
@@ -77,25 +77,25 @@ pub fn of_cluster_key(
         _ if key.is_always_encrypted => None,
         // The original receipt handle key is stored in the cluster's row, which is never encrypted.
         KeyPurpose::ReceiptHandle => Some(Exposure::Certain),
-        _ => of_unflagged_secret(encryption),
+        _ => unflagged_secret_exposure(encryption),
     }
 }
 
 /// Returns the exposure of an access key's secret, or `None` if the secret has always been
 /// encrypted.
 ///
-/// `holder_revision` is the revision of the key's `AccessKeyOwner` record. That record is written
+/// `owner_revision` is the revision of the key's `AccessKeyOwner` record. That record is written
 /// when the key is created and when its user is renamed.
 pub fn of_access_key(
     encryption: Option<&Record<EncryptionRecord>>,
     key: &AccessKey,
-    holder_revision: u64,
+    owner_revision: u64,
 ) -> Option<Exposure> {
     let is_newer = |(revision, at_ms)| {
         // Renaming a user also increases the revision, so check the creation time as well.
-        holder_revision == revision || (holder_revision > revision && key.created_at_ms > at_ms)
+        owner_revision == revision || (owner_revision > revision && key.created_at_ms > at_ms)
     };
-    match of_unflagged_secret(encryption)? {
+    match unflagged_secret_exposure(encryption)? {
         _ if key.is_always_encrypted => None,
         Exposure::Possible if encryption.map(encrypted_since).is_some_and(is_newer) => None,
         exposure => Some(exposure),
@@ -135,7 +135,7 @@ mod tests {
     }
 
     #[test]
-    fn only_the_flag_counts_if_encryption_began_at_level_6() {
+    fn only_the_flag_is_used_if_encryption_began_at_level_6() {
         let first = stored(10, with_master_key(None, "one", Timestamp(100), 6));
         let encryption = stored(20, with_master_key(Some(&first), "two", Timestamp(200), 6));
         let mut key = created_at(300);

@@ -28,9 +28,9 @@ pub mod exposure;
 mod key_purpose;
 pub mod named_principals;
 mod resolve;
-mod securing;
 mod service;
 mod session;
+mod setup;
 mod testing;
 
 pub use self::access_key::{AccessKeyKind, new_access_key_id, new_secret, new_unique_id};
@@ -40,8 +40,8 @@ pub use self::credential::{Credential, KeyUsed, ScopedKey, is_same_secret};
 pub use self::credentials_file::{CredentialsFileError, Profile, check_root_keys};
 pub use self::denials::{ObservedDenial, ObservedDenials};
 pub use self::resolve::{CredentialError, policy_key, resolve, role_principal, user_principal};
-pub use self::securing::{
+pub use self::service::{Access, AccessState, Identities};
+pub use self::session::{SessionCredentials, encrypt_token, verify_token};
+pub use self::setup::{
     RootKey, SecuringError, bootstrap_change, close, digest_of, new_root_key, prepare,
 };
-pub use self::service::{Access, AccessState, Identities};
-pub use self::session::{SessionCredentials, encrypt_token, open_token};

@@ -34,45 +34,45 @@ pub fn resolve(
     token: Option<&str>,
 ) -> Result<Credential, CredentialError> {
     match token {
-        Some(token) => of_session(identities, access_key_id, token),
-        None => of_lasting_key(identities, access_key_id),
+        Some(token) => resolve_session(identities, access_key_id, token),
+        None => resolve_long_term_key(identities, access_key_id),
     }
 }
 
-fn of_lasting_key(
+fn resolve_long_term_key(
     identities: &impl Records,
     access_key_id: &str,
 ) -> Result<Credential, CredentialError> {
-    let holder = identities.get::<AccessKeyOwner>(&RecordKey::access_key_owner(access_key_id))?;
-    let holder = holder.ok_or(CredentialError::Unknown)?.value;
-    let account = account(&holder.account)?;
-    let (keys, principal) = if holder.user.is_empty() {
+    let owner = identities.get::<AccessKeyOwner>(&RecordKey::access_key_owner(access_key_id))?;
+    let owner = owner.ok_or(CredentialError::Unknown)?.value;
+    let account = account(&owner.account)?;
+    let (keys, principal) = if owner.user.is_empty() {
         let root = identities.get::<Root>(&RecordKey::root(&account))?;
         let root = root.ok_or(CredentialError::Unknown)?.value;
         (root.access_keys, Principal::root(account.as_str()))
     } else {
-        let user = identities.get::<User>(&RecordKey::user(&account, &holder.user))?;
+        let user = identities.get::<User>(&RecordKey::user(&account, &owner.user))?;
         let user = user.ok_or(CredentialError::Unknown)?.value;
         let principal = user_principal(identities, &user.entity.unwrap_or_default())?;
         (user.access_keys, principal)
     };
-    let is_it = |key: &AccessKey| key.is_active && key.id == access_key_id;
-    let key = keys.into_iter().find(is_it);
+    let is_match = |key: &AccessKey| key.is_active && key.id == access_key_id;
+    let key = keys.into_iter().find(is_match);
     let key = key.ok_or(CredentialError::Unknown)?;
     Ok(Credential::new(
         key.id, key.secret, account, principal, None,
     ))
 }
 
-fn of_session(
+fn resolve_session(
     identities: &impl Records,
     access_key_id: &str,
     token: &str,
 ) -> Result<Credential, CredentialError> {
     let ring = cluster_keys::load(identities, KeyPurpose::Session)?.value;
-    let opened = cluster_keys::all_keys(&ring)
-        .find_map(|key| Some((key, crate::open_token(&key.secret, token)?)));
-    let (key, (token, secret)) = opened.ok_or(CredentialError::Unknown)?;
+    let verified = cluster_keys::all_keys(&ring)
+        .find_map(|key| Some((key, crate::verify_token(&key.secret, token)?)));
+    let (key, (token, secret)) = verified.ok_or(CredentialError::Unknown)?;
     if token.access_key_id != access_key_id {
         return Err(CredentialError::Unknown);
     }
@@ -96,7 +96,7 @@ fn of_session(
             document: document.clone(),
         });
         let inline: Vec<_> = inline.collect();
-        let managed_policies = still_there(identities, &token.managed_policies)?;
+        let managed_policies = existing_policies(identities, &token.managed_policies)?;
         let policies = attached(identities, &inline, &managed_policies)?;
         principal.session_policies = Some(policies);
     }
@@ -208,14 +208,17 @@ fn attached(
 
 /// Returns the ARNs of the managed policies that still exist. A policy can be deleted while a
 /// session refers to it, and it then no longer grants the session anything.
-fn still_there(identities: &impl Records, arns: &[String]) -> Result<Vec<String>, RecordError> {
+fn existing_policies(
+    identities: &impl Records,
+    arns: &[String],
+) -> Result<Vec<String>, RecordError> {
     let mut found = Vec::new();
     for arn in arns {
-        let is_kept = match policy_key(arn) {
+        let exists = match policy_key(arn) {
             Some(key) => identities.read(&key)?.is_some(),
             None => false,
         };
-        if is_kept || AwsManaged::find(arn).is_some() {
+        if exists || AwsManaged::find(arn).is_some() {
             found.push(arn.clone());
         }
     }
@@ -230,14 +233,14 @@ fn managed(identities: &impl Records, arn: &str) -> Result<AttachedPolicy, Crede
     let policy = match AwsManaged::find(arn) {
         Some(known) => parse(known.document)?,
         None => {
-            let key = policy_key(arn).ok_or_else(|| damaged("the ARN of an attached policy"))?;
+            let key = policy_key(arn).ok_or_else(|| corrupt("the ARN of an attached policy"))?;
             let record = identities.get::<ManagedPolicy>(&key)?;
-            let policy = record.ok_or_else(|| damaged("an attached policy"))?.value;
+            let policy = record.ok_or_else(|| corrupt("an attached policy"))?.value;
             let mut versions = policy.versions.iter();
             let current = versions.find(|version| version.number == policy.default_version);
             parse(
                 &current
-                    .ok_or_else(|| damaged("the default version of a policy"))?
+                    .ok_or_else(|| corrupt("the default version of a policy"))?
                     .document,
             )?
         }
@@ -267,10 +270,10 @@ fn parse(document: &str) -> Result<Arc<Policy>, CredentialError> {
 }
 
 fn account(text: &str) -> Result<AccountId, CredentialError> {
-    AccountId::parse(text).ok_or_else(|| damaged("an account ID"))
+    AccountId::parse(text).ok_or_else(|| corrupt("an account ID"))
 }
 
-fn damaged(what: &str) -> CredentialError {
+fn corrupt(what: &str) -> CredentialError {
     let reason = format!("{what} is missing or corrupt");
     RecordError::Internal { reason }.into()
 }

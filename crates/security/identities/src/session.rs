@@ -44,13 +44,13 @@ pub fn encrypt_token(session_key: &[u8], token: &SessionToken) -> SessionCredent
 
 /// Verifies a session token and returns its contents and the session's secret access key. Returns
 /// `None` if the token was not signed with `session_key`.
-pub fn open_token(session_key: &[u8], text: &str) -> Option<(SessionToken, String)> {
+pub fn verify_token(session_key: &[u8], text: &str) -> Option<(SessionToken, String)> {
     if text.len() > TOKEN_BYTES_MAX || session_key.is_empty() {
         return None;
     }
     let bytes = STANDARD_NO_PAD.decode(text).ok()?;
     let (tag, content) = bytes.split_at_checked(TAG_BYTES)?;
-    let mut expected = keyed(session_key, b"token");
+    let mut expected = mac_for_purpose(session_key, b"token");
     expected.update(content);
     // `verify_slice` compares in constant time.
     expected.verify_slice(tag).ok()?;
@@ -63,14 +63,14 @@ fn secret(session_key: &[u8], content: &[u8]) -> String {
 }
 
 fn mac(key: &[u8], purpose: &[u8], content: &[u8]) -> [u8; 32] {
-    let mut mac = keyed(key, purpose);
+    let mut mac = mac_for_purpose(key, purpose);
     mac.update(content);
     mac.finalize().into_bytes().into()
 }
 
 /// Returns an HMAC with `purpose` as a prefix, so that a tag computed for one purpose is not valid
 /// for another.
-fn keyed(key: &[u8], purpose: &[u8]) -> Hmac<Sha256> {
+fn mac_for_purpose(key: &[u8], purpose: &[u8]) -> Hmac<Sha256> {
     let mut mac = Hmac::<Sha256>::new_from_slice(key).expect("HMAC accepts keys of any length");
     mac.update(purpose);
     mac.update(&[0]);
@@ -84,23 +84,23 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_whoever_made_a_token_opens_it() {
+    fn a_token_verifies_only_unmodified_and_with_its_key() {
         let token = SessionToken {
             access_key_id: "ASIAEXAMPLE".to_owned(),
             role: "reader".to_owned(),
             ..SessionToken::default()
         };
         let session = encrypt_token(&[1; 32], &token);
-        let (opened, secret) = open_token(&[1; 32], &session.token).unwrap();
-        assert!(opened == token && secret == session.secret && secret.len() == 40);
-        assert!(open_token(&[2; 32], &session.token).is_none());
-        assert!(open_token(&[], &session.token).is_none());
+        let (verified, secret) = verify_token(&[1; 32], &session.token).unwrap();
+        assert!(verified == token && secret == session.secret && secret.len() == 40);
+        assert!(verify_token(&[2; 32], &session.token).is_none());
+        assert!(verify_token(&[], &session.token).is_none());
         let bytes = STANDARD_NO_PAD.decode(&session.token).unwrap();
         for position in 0..bytes.len() {
             let mut changed = bytes.clone();
             changed[position] ^= 1;
             let text = STANDARD_NO_PAD.encode(changed);
-            assert!(open_token(&[1; 32], &text).is_none(), "byte {position}");
+            assert!(verify_token(&[1; 32], &text).is_none(), "byte {position}");
         }
     }
 }

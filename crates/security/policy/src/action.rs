@@ -2,7 +2,7 @@
 
 /// The SQS actions for which a queue policy cannot grant cross-account access. For other accounts,
 /// `sqs:*` covers only the remaining actions.
-const NEVER_SHARED: [&str; 12] = [
+const NEVER_CROSS_ACCOUNT: [&str; 12] = [
     "AddPermission",
     "CancelMessageMoveTask",
     "CreateQueue",
@@ -26,8 +26,8 @@ pub(crate) fn permission(action: &str) -> &str {
     }
 }
 
-pub(crate) fn is_shared(action: &str) -> bool {
-    !is_one_of(action, &NEVER_SHARED)
+pub(crate) fn allows_cross_account(action: &str) -> bool {
+    !is_one_of(action, &NEVER_CROSS_ACCOUNT)
 }
 
 /// Returns `true` if the action is one of the permissions involved in assuming a role. The role's
@@ -43,10 +43,10 @@ pub(crate) fn assumes_role(action: &str) -> bool {
 }
 
 /// Returns `true` if the action can read or replace the policy of a queue or topic.
-pub(crate) fn opens_locked_resource(action: &str) -> bool {
-    let of_topics = ["sns:GetTopicAttributes", "sns:SetTopicAttributes"];
+pub(crate) fn accesses_resource_policy(action: &str) -> bool {
+    let topic_actions = ["sns:GetTopicAttributes", "sns:SetTopicAttributes"];
     is_one_of(action, &["GetQueueAttributes", "SetQueueAttributes"])
-        || of_topics
+        || topic_actions
             .iter()
             .any(|known| known.eq_ignore_ascii_case(action))
 }
@@ -59,6 +59,6 @@ pub(crate) fn sqs(action: &str) -> Option<&str> {
 }
 
 fn is_one_of(action: &str, names: &[&str]) -> bool {
-    let is_it = |name: &str| names.iter().any(|known| known.eq_ignore_ascii_case(name));
-    sqs(action).is_some_and(is_it)
+    let is_match = |name: &str| names.iter().any(|known| known.eq_ignore_ascii_case(name));
+    sqs(action).is_some_and(is_match)
 }

@@ -67,21 +67,21 @@ impl PolicyDecision {
             return String::new();
         }
         let caller = request.principal.arn();
-        let action = written(request.action);
+        let action = action_for_message(request.action);
         let resource = request.resource;
-        let because = match assumes_role(request.action) {
+        let denial_reason = match assumes_role(request.action) {
             // Omit the reason, because it would reveal information about the role's trust policy.
             true => String::new(),
-            false => format!(" {}", self.because(request.action)),
+            false => format!(" {}", self.denial_reason(request.action)),
         };
         format!(
-            "User: {caller} is not authorized to perform: {action} on resource: {resource}{because}"
+            "User: {caller} is not authorized to perform: {action} on resource: {resource}{denial_reason}"
         )
     }
 
     /// Returns the final clause of the access denied message, which gives the reason for the
     /// denial. Returns an empty string if the request is allowed.
-    pub fn because(&self, action: &str) -> impl fmt::Display {
+    pub fn denial_reason(&self, action: &str) -> impl fmt::Display {
         match self {
             PolicyDecision::Allowed(_) => String::new(),
             PolicyDecision::Denied(reason) => {
@@ -92,7 +92,7 @@ impl PolicyDecision {
                 format!("with an explicit deny in {article} {name}{managed}")
             }
             PolicyDecision::NotAllowed(policy_type) => {
-                let (name, action) = (policy_type.as_str(), written(action));
+                let (name, action) = (policy_type.as_str(), action_for_message(action));
                 format!("because no {name} allows the {action} action")
             }
         }
@@ -101,7 +101,7 @@ impl PolicyDecision {
 
 /// Formats an action for an access denied message. The message contains the required permission,
 /// which SQS writes in lowercase.
-fn written(action: &str) -> Cow<'_, str> {
+fn action_for_message(action: &str) -> Cow<'_, str> {
     let action = permission(action);
     match sqs(action) {
         Some(_) => Cow::Owned(action.to_ascii_lowercase()),

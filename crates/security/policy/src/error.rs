@@ -21,7 +21,7 @@ pub(crate) enum Malformed {
     #[error("The policy failed legacy parsing")]
     Legacy,
     #[error("Statement IDs (SID) in a single policy must be unique.")]
-    SidTwice,
+    DuplicateSid,
     #[error(
         "Statement IDs (SID) must be alpha-numeric. Check that your input satisfies the regular expression [0-9A-Za-z]*"
     )]
@@ -37,7 +37,7 @@ pub(crate) enum Malformed {
     #[error("Vendor {0} is not valid")]
     ActionVendor(String),
     #[error("Resource {0} must be in ARN format or \"*\".")]
-    NoArn(String),
+    InvalidArn(String),
     #[error("Partition \"{partition}\" is not valid for resource \"{resource}\".")]
     Partition { partition: String, resource: String },
     #[error("Resource vendor must be fully qualified and cannot contain regexes.")]

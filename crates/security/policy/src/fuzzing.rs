@@ -11,9 +11,9 @@ const ACCOUNT: &str = "111122223333";
 const QUEUE: &str = "arn:aws:sqs:us-east-1:111122223333:ana-queue";
 
 /// A request context in which every condition key has a value.
-struct Everything;
+struct AllKeys;
 
-impl Keys for Everything {
+impl Keys for AllKeys {
     fn value(&self, name: &str) -> Option<KeyValue<'_>> {
         Some(match name {
             "aws:tagkeys" => KeyValue::Set(vec!["env".into(), "cost".into()]),
@@ -81,7 +81,7 @@ fn decisions(resource_policy: Option<&Policy>, own: Option<&Arc<Policy>>) -> Vec
                 resource: QUEUE,
                 resource_account: ACCOUNT,
                 resource_policy,
-                keys: &Everything,
+                keys: &AllKeys,
             }));
         }
     }
@@ -130,13 +130,13 @@ mod tests {
     use std::path::Path;
 
     #[test]
-    fn policies_that_are_kept() {
-        let corpus = Path::new(env!("CARGO_MANIFEST_DIR")).join("fuzz/corpus/policy_judged");
-        let mut taken = 0;
+    fn the_fuzz_corpus_passes() {
+        let corpus = Path::new(env!("CARGO_MANIFEST_DIR")).join("fuzz/corpus/policy_evaluation");
+        let mut valid = 0;
         for file in std::fs::read_dir(&corpus).unwrap() {
             let input = std::fs::read(file.unwrap().path()).unwrap();
-            taken += u64::from(super::policy(&input));
+            valid += u64::from(super::policy(&input));
         }
-        assert!(taken > 10, "only {taken} inputs were valid policies");
+        assert!(valid > 10, "only {valid} inputs were valid policies");
     }
 }

@@ -58,7 +58,7 @@ impl Key {
         principal: &'a Principal,
         keys: &'a dyn Keys,
     ) -> Option<KeyValue<'a>> {
-        let own = || self.of_principal(principal).map(KeyValue::One);
+        let own = || self.principal_value(principal).map(KeyValue::One);
         match self {
             Key::Other(name) => {
                 let value = keys.value(name)?;
@@ -83,7 +83,7 @@ impl Key {
         names.map(|(name, _)| folding_steps(name, tag)).sum()
     }
 
-    fn of_principal<'a>(&self, principal: &'a Principal) -> Option<Cow<'a, str>> {
+    fn principal_value<'a>(&self, principal: &'a Principal) -> Option<Cow<'a, str>> {
         let identity = &principal.identity;
         let is_service = matches!(identity, Identity::Service { .. });
         let has_signed = !matches!(identity, Identity::Anonymous);
@@ -125,7 +125,7 @@ impl Key {
 
     /// Returns `true` if the key identifies the caller or its network, so that a condition on the
     /// key can prevent public access.
-    pub(crate) fn tells_who_calls(&self) -> bool {
+    pub(crate) fn identifies_caller(&self) -> bool {
         match self {
             Key::PrincipalAccount
             | Key::PrincipalArn

@@ -100,7 +100,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn leap_days_and_centuries_are_right() {
+    fn leap_days_and_centuries_round_trip() {
         for (unix_seconds, text) in [
             (0, "19700101T000000Z"),
             (951_782_399, "20000228T235959Z"),
@@ -117,7 +117,7 @@ mod tests {
     }
 
     #[test]
-    fn dates_are_read_as_http_and_python_write_them() {
+    fn http_and_python_date_formats_are_accepted() {
         let date = AmzDate::parse("20110909T233600Z");
         assert!(date.is_some());
         for text in [
@@ -129,7 +129,7 @@ mod tests {
     }
 
     #[test]
-    fn times_that_do_not_exist_are_none() {
+    fn invalid_times_are_rejected() {
         for text in [
             "",
             "20110909T233600",

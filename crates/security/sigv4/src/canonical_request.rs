@@ -5,7 +5,7 @@ use crate::path::write_path;
 use crate::query::write_query;
 
 /// The initial buffer capacity, which is enough for most canonical requests.
-const BYTES: usize = 1_024;
+const INITIAL_CAPACITY: usize = 1_024;
 
 /// Builds the SigV4 canonical request.
 ///
@@ -17,7 +17,7 @@ pub(crate) fn canonical_request(
     signed_headers: &str,
     body_sha256: &[u8; 64],
 ) -> Option<Vec<u8>> {
-    let mut text = Vec::with_capacity(BYTES);
+    let mut text = Vec::with_capacity(INITIAL_CAPACITY);
     text.extend_from_slice(head.method.as_str().as_bytes());
     text.push(b'\n');
     write_path(&mut text, head.uri.path());

@@ -7,7 +7,7 @@ use crate::canonical_request::canonical_request;
 use crate::{AmzDate, SignatureError, SigningKey, TERMINATOR, sha256_hex};
 
 /// Maximum allowed clock skew between the client and the server.
-const CLOCK_DIFFERENCE_SECONDS_MAX: u64 = 15 * 60;
+const CLOCK_SKEW_SECONDS_MAX: u64 = 15 * 60;
 
 /// The signature fields of a request, which have been parsed but not yet verified.
 pub struct SignatureClaim<'a> {
@@ -70,13 +70,13 @@ impl SignatureClaim<'_> {
         let now = AmzDate { unix_seconds };
         let valid_seconds = match self.time_source {
             TimeSource::Query { expires_seconds } => expires_seconds,
-            TimeSource::AmzDateHeader | TimeSource::DateHeader => CLOCK_DIFFERENCE_SECONDS_MAX,
+            TimeSource::AmzDateHeader | TimeSource::DateHeader => CLOCK_SKEW_SECONDS_MAX,
         };
         let earliest = AmzDate {
             unix_seconds: unix_seconds.saturating_sub(valid_seconds),
         };
         let latest = AmzDate {
-            unix_seconds: unix_seconds + CLOCK_DIFFERENCE_SECONDS_MAX,
+            unix_seconds: unix_seconds + CLOCK_SKEW_SECONDS_MAX,
         };
         if signed_at < earliest {
             return Err(SignatureError::Expired {
@@ -106,11 +106,11 @@ impl SignatureClaim<'_> {
         let mut sent = head.headers.get_all("x-amz-content-sha256").iter();
         let request = canonical_request(head, &self.signed_headers, &body_sha256);
         let (signature, signed_at) = (&self.signature, self.signed_at);
-        let is_right = sent.all(|sent| sent.as_bytes() == body_sha256)
+        let is_valid = sent.all(|sent| sent.as_bytes() == body_sha256)
             && request.is_some_and(|request| {
                 key.verify(signature, &request, signed_at, &self.region, &self.service)
             });
-        match is_right {
+        match is_valid {
             true => Ok(()),
             false => Err(SignatureError::DoesNotMatch),
         }
@@ -146,7 +146,7 @@ impl SignatureClaim<'_> {
 
 impl fmt::Debug for SignatureClaim<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Claim")
+        f.debug_struct("SignatureClaim")
             .field("access_key_id", &self.access_key_id)
             .field("region", &self.region)
             .field("service", &self.service)

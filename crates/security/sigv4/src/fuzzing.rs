@@ -43,7 +43,7 @@ pub fn signature(input: &[u8]) -> bool {
     let Some((mut head, body)) = wire::parse(text) else {
         return false;
     };
-    if understood(&head, &body).is_none() {
+    if verified_meaning(&head, &body).is_none() {
         let credentials = Credentials {
             access_key_id: ACCESS_KEY_ID.to_owned(),
             secret: ACCESS_KEY_ID.to_owned(),
@@ -51,13 +51,13 @@ pub fn signature(input: &[u8]) -> bool {
         };
         sign(&mut head, &body, &credentials, "us-east-1", "sqs", NOW_MS);
     }
-    let Some(meaning) = understood(&head, &body) else {
+    let Some(meaning) = verified_meaning(&head, &body) else {
         return false;
     };
-    let mut text = on_the_wire(&head, &body);
+    let mut text = to_wire_format(&head, &body);
     let place = usize::from(u16::from_be_bytes([*high, *low])) % text.len();
     text[place] = *byte;
-    let changed = wire::parse(&text).and_then(|(head, body)| understood(&head, &body));
+    let changed = wire::parse(&text).and_then(|(head, body)| verified_meaning(&head, &body));
     if let Some(changed) = changed {
         let text = String::from_utf8_lossy(&text);
         assert_eq!(
@@ -68,7 +68,7 @@ pub fn signature(input: &[u8]) -> bool {
     true
 }
 
-fn on_the_wire(head: &Parts, body: &[u8]) -> Vec<u8> {
+fn to_wire_format(head: &Parts, body: &[u8]) -> Vec<u8> {
     let mut text = format!("{} {} HTTP/1.1", head.method, head.uri).into_bytes();
     for (name, value) in &head.headers {
         let line = [b"\n", name.as_str().as_bytes(), b":", value.as_bytes()];
@@ -81,17 +81,20 @@ fn on_the_wire(head: &Parts, body: &[u8]) -> Vec<u8> {
 
 /// Verifies a request and returns its meaning, or `None` if it is rejected. Each access key uses
 /// its own ID as its secret.
-fn understood(head: &Parts, body: &[u8]) -> Option<Meaning> {
+fn verified_meaning(head: &Parts, body: &[u8]) -> Option<Meaning> {
     let claim = read_claim(head).ok()??;
     let id = &*claim.access_key_id;
     let key = SigningKey::derive(id, &claim.day, &claim.region, &claim.service);
     claim.check_scope("sqs").ok()?;
     claim.check_time(NOW_MS).ok()?;
     claim.check(head, body, &key).ok()?;
-    let is_obeyed = |name: &str| {
+    let is_significant = |name: &str| {
         name.starts_with("x-amz-") || claim.signed_headers.split(';').any(|signed| signed == name)
     };
-    let names = head.headers.keys().filter(|name| is_obeyed(name.as_str()));
+    let names = head
+        .headers
+        .keys()
+        .filter(|name| is_significant(name.as_str()));
     let headers = names.map(|name| {
         let values = head.headers.get_all(name).iter().map(words);
         (name.to_string(), values.collect::<Vec<_>>().join(&b','))
@@ -131,7 +134,7 @@ mod tests {
     use std::path::Path;
 
     #[test]
-    fn requests_that_are_kept() {
+    fn the_fuzz_corpus_passes() {
         let corpus = Path::new(env!("CARGO_MANIFEST_DIR")).join("fuzz/corpus/signature");
         let mut signed = 0;
         for file in std::fs::read_dir(&corpus).unwrap() {

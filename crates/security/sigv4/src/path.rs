@@ -58,7 +58,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn paths_that_change_are_not_normal() {
+    fn a_path_is_normal_if_normalizing_preserves_it() {
         for (path, signed) in [
             ("/", "/"),
             ("/000000000000/orders.fifo", "/000000000000/orders.fifo"),

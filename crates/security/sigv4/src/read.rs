@@ -16,7 +16,7 @@ const FIELDS: [&str; 3] = ["Credential", "Signature", "SignedHeaders"];
 /// if the request is unsigned, which makes the caller anonymous.
 pub fn read_claim(head: &Parts) -> Result<Option<SignatureClaim<'_>>, SignatureError> {
     let presigned = Presigned::read(head.uri.query().unwrap_or_default());
-    match only(head, &AUTHORIZATION)? {
+    match single_header(head, &AUTHORIZATION)? {
         None if presigned.is_version_2() => Err(SignatureError::Unsupported),
         None if !presigned.is_signed() => Ok(None),
         Some(_) if presigned.is_signed() => Err(SignatureError::Ambiguous),
@@ -49,8 +49,8 @@ fn from_header<'a>(
             return Err(SignatureError::Ambiguous);
         }
     }
-    let (date, time_source) = match only(head, &X_AMZ_DATE)? {
-        None => (only(head, &DATE)?, TimeSource::DateHeader),
+    let (date, time_source) = match single_header(head, &X_AMZ_DATE)? {
+        None => (single_header(head, &DATE)?, TimeSource::DateHeader),
         date => (date, TimeSource::AmzDateHeader),
     };
     let (&[Some(credential), Some(signature), Some(signed_headers)], Some(date)) = (&fields, date)
@@ -62,7 +62,7 @@ fn from_header<'a>(
         signature: signature.into(),
         signed_headers: signed_headers.into(),
         date: date.into(),
-        token: only(head, &X_AMZ_SECURITY_TOKEN)?.map(Cow::Borrowed),
+        token: single_header(head, &X_AMZ_SECURITY_TOKEN)?.map(Cow::Borrowed),
         time_source,
     })
 }
@@ -95,7 +95,10 @@ fn malformed_credential(credential: &str) -> SignatureError {
 
 /// Returns the value of a header that may occur at most once. A value that is not visible ASCII is
 /// reported as a signature mismatch.
-fn only<'a>(head: &'a Parts, name: &HeaderName) -> Result<Option<&'a str>, SignatureError> {
+fn single_header<'a>(
+    head: &'a Parts,
+    name: &HeaderName,
+) -> Result<Option<&'a str>, SignatureError> {
     let mut values = head.headers.get_all(name).iter();
     let value = values.next().map(|value| value.to_str());
     match values.next() {
@@ -116,8 +119,8 @@ pub(crate) struct Fields<'a> {
 
 pub(crate) fn claim(fields: Fields<'_>) -> Result<SignatureClaim<'_>, SignatureError> {
     let credential = match &fields.credential {
-        Cow::Borrowed(text) => five(text.split('/').map(Cow::Borrowed)),
-        Cow::Owned(text) => five(text.split('/').map(|part| Cow::Owned(part.to_owned()))),
+        Cow::Borrowed(text) => exactly_five(text.split('/').map(Cow::Borrowed)),
+        Cow::Owned(text) => exactly_five(text.split('/').map(|part| Cow::Owned(part.to_owned()))),
     };
     let Some([access_key_id, day, region, service, terminator]) = credential else {
         return Err(malformed_credential(&fields.credential));
@@ -139,8 +142,8 @@ pub(crate) fn claim(fields: Fields<'_>) -> Result<SignatureClaim<'_>, SignatureE
     })
 }
 
-fn five<T>(mut parts: impl Iterator<Item = T>) -> Option<[T; 5]> {
+fn exactly_five<T>(mut parts: impl Iterator<Item = T>) -> Option<[T; 5]> {
     let mut next = || parts.next();
-    let five = [next()?, next()?, next()?, next()?, next()?];
-    next().is_none().then_some(five)
+    let exactly_five = [next()?, next()?, next()?, next()?, next()?];
+    next().is_none().then_some(exactly_five)
 }

@@ -95,7 +95,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn keys_are_derived_as_botocore_does() {
+    fn key_derivation_matches_botocore() {
         let secret = "wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY";
         let key = derive(secret, "20260102", "us-east-1", "sqs");
         let expected = b"d868e18798b74a70c3f3a873e6003cda476c504a467a239d34fb3f1256f743dd";

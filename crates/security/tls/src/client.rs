@@ -3,7 +3,7 @@ use std::sync::Arc;
 
 use rustls::{ClientConfig, RootCertStore};
 
-use crate::files::{damaged, read_certificates};
+use crate::files::{invalid, read_certificates};
 use crate::server_verifier::ServerVerifier;
 use crate::{CertificateError, provider};
 
@@ -16,7 +16,7 @@ pub fn client_config(ca: Option<&Path>) -> Result<Arc<ClientConfig>, Certificate
             let certificates = read_certificates(path)?;
             for certificate in &certificates {
                 let added = roots.add(certificate.clone());
-                added.map_err(|error| damaged(path, "certificate", &error))?;
+                added.map_err(|error| invalid(path, "certificate", &error))?;
             }
             certificates
         }
@@ -26,7 +26,7 @@ pub fn client_config(ca: Option<&Path>) -> Result<Arc<ClientConfig>, Certificate
             if added == 0 {
                 let reasons = found.errors.iter().map(ToString::to_string);
                 let reasons: Vec<_> = reasons.collect();
-                return Err(CertificateError::NoAuthorities(reasons.join("; ")));
+                return Err(CertificateError::NoSystemCas(reasons.join("; ")));
             }
             found.certs
         }

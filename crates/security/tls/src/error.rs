@@ -33,7 +33,7 @@ pub enum CertificateError {
     )]
     Version { path: PathBuf, version: u32 },
     #[error("{} contains an invalid {what}: {reason}", path.display())]
-    Damaged {
+    Invalid {
         path: PathBuf,
         what: &'static str,
         reason: String,
@@ -46,13 +46,13 @@ pub enum CertificateError {
         ca: PathBuf,
         reason: String,
     },
-    #[error("the certificate in {} expired on {ended}", path.display())]
-    Expired { path: PathBuf, ended: String },
-    #[error("the certificate in {} is not valid until {begins}; check the system clock", path.display())]
-    NotYetValid { path: PathBuf, begins: String },
+    #[error("the certificate in {} expired on {not_after}", path.display())]
+    Expired { path: PathBuf, not_after: String },
+    #[error("the certificate in {} is not valid until {not_before}; check the system clock", path.display())]
+    NotYetValid { path: PathBuf, not_before: String },
     #[error(
         "cannot load any CA certificates from the system trust store (use --ca to specify a CA \
          file): {0}"
     )]
-    NoAuthorities(String),
+    NoSystemCas(String),
 }

@@ -25,12 +25,12 @@ pub(crate) fn read_certificates(
         return Ok(vec![bytes.to_vec().into()]);
     }
     let text = decode(&bytes);
-    let blocks = blocks(&text).map_err(|reason| damaged(path, CERTIFICATE, &reason))?;
+    let blocks = blocks(&text).map_err(|reason| invalid(path, CERTIFICATE, &reason))?;
     let mut certificates = Vec::new();
     for block in &blocks {
         let der = || {
             let der = block.decode::<CertificateDer<'static>>("CERTIFICATE");
-            der.map_err(|_| damaged(path, CERTIFICATE, &"it is not valid base64"))
+            der.map_err(|_| invalid(path, CERTIFICATE, &"it is not valid base64"))
         };
         match block.label {
             "CERTIFICATE" | "X509 CERTIFICATE" => certificates.push(der()?),
@@ -84,14 +84,14 @@ pub(crate) fn read_key(path: &Path) -> Result<PrivateKeyDer<'static>, Certificat
         return Ok(key.clone_key());
     }
     let text = decode(&bytes);
-    let blocks = blocks(&text).map_err(|reason| damaged(path, KEY, &reason))?;
+    let blocks = blocks(&text).map_err(|reason| invalid(path, KEY, &reason))?;
     for block in &blocks {
         if block.label == "ENCRYPTED PRIVATE KEY" || block.body.contains("4,ENCRYPTED") {
             return Err(CertificateError::EncryptedKey(path.to_owned()));
         }
         if let "PRIVATE KEY" | "RSA PRIVATE KEY" | "EC PRIVATE KEY" = block.label {
             let key = block.decode(block.label);
-            return key.map_err(|_| damaged(path, KEY, &"it is not valid base64"));
+            return key.map_err(|_| invalid(path, KEY, &"it is not valid base64"));
         }
     }
     Err(missing(path, KEY, &bytes, &blocks))
@@ -138,8 +138,8 @@ fn missing(
     }
 }
 
-pub(crate) fn damaged(path: &Path, what: &'static str, reason: &impl ToString) -> CertificateError {
-    CertificateError::Damaged {
+pub(crate) fn invalid(path: &Path, what: &'static str, reason: &impl ToString) -> CertificateError {
+    CertificateError::Invalid {
         path: path.to_owned(),
         what,
         reason: reason.to_string(),

@@ -33,8 +33,8 @@ static NODE: LazyLock<Arc<ServerConfig>> = LazyLock::new(|| {
 pub fn node_handshake(mut input: &[u8]) -> bool {
     let connection = ServerConnection::new(Arc::clone(&NODE));
     let mut connection = connection.expect("the server configuration is valid");
-    let mut answer = Vec::new();
-    let mut has_begun = false;
+    let mut output = Vec::new();
+    let mut has_started = false;
     while !input.is_empty() {
         match connection.read_tls(&mut input) {
             Ok(0) => break,
@@ -45,7 +45,7 @@ pub fn node_handshake(mut input: &[u8]) -> bool {
         let state = connection.process_new_packets();
         while connection.wants_write() {
             connection
-                .write_tls(&mut answer)
+                .write_tls(&mut output)
                 .expect("writing to a Vec cannot fail");
         }
         let Ok(state) = state else { break };
@@ -54,23 +54,23 @@ pub fn node_handshake(mut input: &[u8]) -> bool {
             0,
             "the server accepted data from an unauthenticated client"
         );
-        has_begun |= !answer.is_empty();
+        has_started |= !output.is_empty();
     }
     assert!(
         connection.is_handshaking(),
         "the handshake completed without a client certificate"
     );
-    check_records(&answer);
-    has_begun
+    check_records(&output);
+    has_started
 }
 
-fn check_records(mut answer: &[u8]) {
-    while let Some(([kind, _, _, high, low], rest)) = answer.split_first_chunk() {
+fn check_records(mut output: &[u8]) {
+    while let Some(([kind, _, _, high, low], rest)) = output.split_first_chunk() {
         assert!(RECORDS.contains(kind), "unexpected TLS record type {kind}");
         let length = usize::from(u16::from_be_bytes([*high, *low]));
-        answer = &rest[length..];
+        output = &rest[length..];
     }
-    assert!(answer.is_empty(), "the last TLS record is truncated");
+    assert!(output.is_empty(), "the last TLS record is truncated");
 }
 
 #[cfg(test)]
@@ -80,13 +80,13 @@ mod tests {
     use std::path::Path;
 
     #[test]
-    fn handshakes_that_are_kept() {
+    fn the_fuzz_corpus_passes() {
         let corpus = Path::new(env!("CARGO_MANIFEST_DIR")).join("fuzz/corpus/node_handshake");
-        let mut begun = 0;
+        let mut started = 0;
         for file in std::fs::read_dir(&corpus).unwrap() {
             let input = std::fs::read(file.unwrap().path()).unwrap();
-            begun += u64::from(super::node_handshake(&input));
+            started += u64::from(super::node_handshake(&input));
         }
-        assert!(begun > 0, "no input started a handshake");
+        assert!(started > 0, "no input started a handshake");
     }
 }

@@ -11,7 +11,7 @@
 //!   node.pem, node-key.pem ──► NodeIdentity: mutual TLS between nodes
 //! ```
 
-mod authority;
+mod ca;
 mod client;
 mod error;
 mod files;
@@ -23,7 +23,7 @@ mod pem;
 mod served;
 mod server_verifier;
 
-pub use self::authority::{CaError, CertificateAuthority, Issued};
+pub use self::ca::{CaError, CertificateAuthority, IssuedCertificate};
 pub use self::client::client_config;
 pub use self::error::CertificateError;
 pub use self::node_identity::NodeIdentity;

@@ -19,7 +19,7 @@ use rustls::{
 use time::OffsetDateTime;
 use x509_parser::prelude::{FromDer, GeneralName, X509Certificate};
 
-use crate::files::{damaged, read_certificates};
+use crate::files::{invalid, read_certificates};
 use crate::{CertificateError, PairFiles, provider};
 
 /// The prefix of the URI in a node certificate. The rest of the URI is the node name.
@@ -108,20 +108,20 @@ fn read(directory: &Path) -> Result<Configurations, CertificateError> {
     let pair = files.read(OffsetDateTime::now_utc())?;
     let certificate = &files.certificate;
     let no_name = "it has no node name; use `squorum certificates` to issue a node certificate";
-    if name_in(&pair.key.cert[0]).is_none() {
-        return Err(damaged(certificate, "certificate", &no_name));
+    if node_name(&pair.key.cert[0]).is_none() {
+        return Err(invalid(certificate, "certificate", &no_name));
     }
     let mut roots = RootCertStore::empty();
     for authority in read_certificates(&ca)? {
         let added = roots.add(authority);
-        added.map_err(|error| damaged(&ca, "certificate", &error))?;
+        added.map_err(|error| invalid(&ca, "certificate", &error))?;
     }
     let roots = Arc::new(roots);
     let chain = WebPkiClientVerifier::builder_with_provider(Arc::clone(&roots), provider());
     let verifier = Arc::new(NodeVerifier {
         chain: chain
             .build()
-            .map_err(|error| damaged(&ca, "certificate", &error))?,
+            .map_err(|error| invalid(&ca, "certificate", &error))?,
         roots,
     });
     let checked = verifier.check_own(&pair.key.cert);
@@ -131,7 +131,7 @@ fn read(directory: &Path) -> Result<Configurations, CertificateError> {
         reason: error.to_string(),
     })?;
     // The CA has been validated, so report any remaining error against the node certificate.
-    let failed = |error: Error| damaged(certificate, "certificate", &error);
+    let failed = |error: Error| invalid(certificate, "certificate", &error);
     let resolver = Arc::new(rustls::sign::SingleCertAndKey::from(Arc::clone(&pair.key)));
     let mut client = ClientConfig::builder_with_provider(provider())
         .with_protocol_versions(&[&version::TLS13])
@@ -155,7 +155,7 @@ fn read(directory: &Path) -> Result<Configurations, CertificateError> {
 
 /// Returns the node name in a certificate. The subject alternative names must include exactly one
 /// URI, and it must start with [`SCHEME`]. The comparison is case-sensitive.
-fn name_in(certificate: &CertificateDer<'_>) -> Option<String> {
+fn node_name(certificate: &CertificateDer<'_>) -> Option<String> {
     let (_, certificate) = X509Certificate::from_der(certificate).ok()?;
     let names = certificate.subject_alternative_name().ok()??;
     let mut uris = names
@@ -167,12 +167,12 @@ fn name_in(certificate: &CertificateDer<'_>) -> Option<String> {
             _ => None,
         });
     let name = uris.next()?.strip_prefix(SCHEME)?;
-    (is_name(name) && uris.next().is_none()).then(|| name.to_owned())
+    (is_valid_node_name(name) && uris.next().is_none()).then(|| name.to_owned())
 }
 
 /// Returns `true` if `name` is valid both as a node name and as the name of its certificate
 /// directory.
-pub(crate) fn is_name(name: &str) -> bool {
+pub(crate) fn is_valid_node_name(name: &str) -> bool {
     let is_allowed = |byte: u8| byte.is_ascii_alphanumeric() || b"-_.".contains(&byte);
     (1..=63).contains(&name.len()) && name.bytes().all(is_allowed) && !matches!(name, "." | "..")
 }
@@ -198,7 +198,7 @@ impl NodeVerifier {
 }
 
 fn check_name(certificate: &CertificateDer<'_>) -> Result<(), Error> {
-    match name_in(certificate) {
+    match node_name(certificate) {
         Some(_) => Ok(()),
         None => Err(rustls::CertificateError::ApplicationVerificationFailure.into()),
     }

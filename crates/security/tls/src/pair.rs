@@ -6,7 +6,7 @@ use rustls::{Error, InconsistentKeys};
 use time::OffsetDateTime;
 use x509_parser::prelude::{FromDer, X509Certificate, X509Version};
 
-use crate::files::{damaged, read_certificates, read_key};
+use crate::files::{invalid, read_certificates, read_key};
 use crate::{CertificateError, provider};
 
 /// The paths of a certificate file and its private key. The certificate file also contains any
@@ -31,25 +31,25 @@ impl PairFiles {
         let (path, what) = (&self.certificate, "certificate");
         let certificates = read_certificates(path)?;
         let (_, leaf) = X509Certificate::from_der(&certificates[0])
-            .map_err(|error| damaged(path, what, &error))?;
+            .map_err(|error| invalid(path, what, &error))?;
         if leaf.version() != X509Version::V3 {
             return Err(CertificateError::Version {
                 path: path.clone(),
                 version: leaf.version().0.saturating_add(1),
             });
         }
-        let (begins, ends) = (leaf.validity().not_before, leaf.validity().not_after);
-        let (begins_at, expires_at) = (begins.to_datetime(), ends.to_datetime());
-        if now < begins_at {
+        let (not_before, not_after) = (leaf.validity().not_before, leaf.validity().not_after);
+        let (valid_from, expires_at) = (not_before.to_datetime(), not_after.to_datetime());
+        if now < valid_from {
             return Err(CertificateError::NotYetValid {
                 path: path.clone(),
-                begins: begins.to_string(),
+                not_before: not_before.to_string(),
             });
         }
         if now > expires_at {
             return Err(CertificateError::Expired {
                 path: path.clone(),
-                ended: ends.to_string(),
+                not_after: not_after.to_string(),
             });
         }
         let key = read_key(&self.key)?;
@@ -59,7 +59,7 @@ impl PairFiles {
                 certificate: path.clone(),
                 key: self.key.clone(),
             },
-            Error::InvalidCertificate(error) => damaged(path, what, &error),
+            Error::InvalidCertificate(error) => invalid(path, what, &error),
             _ => CertificateError::UnsupportedKey(self.key.clone()),
         })?;
         Ok(Pair {

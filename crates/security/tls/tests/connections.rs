@@ -21,7 +21,11 @@ fn files(directory: &Path) -> PairFiles {
 
 /// Connects to a server that presents `certificate`, using a client that trusts `ca` and expects
 /// `host`. Returns the data that the server sends.
-async fn greet(certificate: &Arc<ServedCertificate>, ca: &Path, host: &str) -> io::Result<String> {
+async fn handshake(
+    certificate: &Arc<ServedCertificate>,
+    ca: &Path,
+    host: &str,
+) -> io::Result<String> {
     let acceptor = TlsAcceptor::from(server_config(Arc::clone(certificate)).unwrap());
     let connector = TlsConnector::from(client_config(Some(ca)).unwrap());
     let (client, server) = duplex(1 << 16);
@@ -30,19 +34,19 @@ async fn greet(certificate: &Arc<ServedCertificate>, ca: &Path, host: &str) -> i
         stream.write_all(b"hello").await?;
         stream.shutdown().await
     };
-    let greeted = async {
+    let received = async {
         let name = ServerName::try_from(host.to_owned()).unwrap();
         let mut stream = connector.connect(name, client).await?;
         let mut text = String::new();
         stream.read_to_string(&mut text).await?;
         Ok(text)
     };
-    let (_, text) = tokio::join!(served, greeted);
+    let (_, text) = tokio::join!(served, received);
     text
 }
 
 #[tokio::test]
-async fn a_client_with_the_authority_reaches_the_named_hosts_alone() {
+async fn a_certificate_is_valid_only_for_its_hosts_and_its_ca() {
     let directory = tempfile::tempdir().unwrap();
     let now = OffsetDateTime::now_utc();
     let authority = CertificateAuthority::open(directory.path(), now).unwrap();
@@ -51,20 +55,20 @@ async fn a_client_with_the_authority_reaches_the_named_hosts_alone() {
     let certificate = ServedCertificate::open(files(&issued.directory)).unwrap();
     let ca = issued.directory.join("ca.pem");
     for host in ["sqs.internal", "10.0.0.7", "::1"] {
-        assert_eq!(greet(&certificate, &ca, host).await.unwrap(), "hello");
+        assert_eq!(handshake(&certificate, &ca, host).await.unwrap(), "hello");
     }
     for host in ["internal", "x.sqs.internal", "10.0.0.8", "node1"] {
-        assert!(greet(&certificate, &ca, host).await.is_err(), "{host}");
+        assert!(handshake(&certificate, &ca, host).await.is_err(), "{host}");
     }
     let elsewhere = tempfile::tempdir().unwrap();
     CertificateAuthority::open(elsewhere.path(), now).unwrap();
     let foreign = elsewhere.path().join("ca.pem");
-    let rejected = greet(&certificate, &foreign, "sqs.internal").await;
+    let rejected = handshake(&certificate, &foreign, "sqs.internal").await;
     assert!(rejected.unwrap_err().to_string().contains("UnknownIssuer"));
 }
 
 #[tokio::test]
-async fn a_bad_pair_leaves_the_old_one_in_place() {
+async fn a_failed_reload_keeps_the_previous_certificate() {
     let directory = tempfile::tempdir().unwrap();
     let now = OffsetDateTime::now_utc();
     let issue = |host: &str| {
@@ -79,16 +83,16 @@ async fn a_bad_pair_leaves_the_old_one_in_place() {
     issue("new.internal");
     std::fs::write(&files.key, old_key).unwrap();
     assert!(certificate.read_again().is_err());
-    assert!(greet(&certificate, &ca, "old.internal").await.is_ok());
+    assert!(handshake(&certificate, &ca, "old.internal").await.is_ok());
 
     issue("new.internal");
     certificate.read_again().unwrap();
-    assert!(greet(&certificate, &ca, "new.internal").await.is_ok());
-    assert!(greet(&certificate, &ca, "old.internal").await.is_err());
+    assert!(handshake(&certificate, &ca, "new.internal").await.is_ok());
+    assert!(handshake(&certificate, &ca, "old.internal").await.is_err());
 }
 
 #[test]
-fn what_is_of_no_use_is_said() {
+fn invalid_input_produces_specific_errors() {
     let directory = tempfile::tempdir().unwrap();
     let (path, now) = (directory.path(), OffsetDateTime::now_utc());
     let authority = CertificateAuthority::open(path, now).unwrap();
@@ -115,6 +119,6 @@ fn what_is_of_no_use_is_said() {
         "{rejected}"
     );
     std::fs::remove_file(path.join("ca-key.pem")).unwrap();
-    let half = CertificateAuthority::open(path, now);
-    assert!(matches!(half, Err(CaError::Half(_))));
+    let incomplete = CertificateAuthority::open(path, now);
+    assert!(matches!(incomplete, Err(CaError::Incomplete(_))));
 }

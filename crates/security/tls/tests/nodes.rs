@@ -16,7 +16,10 @@ use tokio_rustls::{TlsAcceptor, TlsConnector};
 
 /// Connects to `node` with the given client configuration. Returns the data that the node sends if
 /// the handshake succeeds.
-async fn greet(node: &NodeIdentity, client: std::sync::Arc<ClientConfig>) -> io::Result<String> {
+async fn handshake(
+    node: &NodeIdentity,
+    client: std::sync::Arc<ClientConfig>,
+) -> io::Result<String> {
     let (dialled, accepted) = duplex(1 << 16);
     let acceptor = TlsAcceptor::from(node.server());
     let served = async {
@@ -24,22 +27,22 @@ async fn greet(node: &NodeIdentity, client: std::sync::Arc<ClientConfig>) -> io:
         stream.write_all(b"hello").await?;
         stream.shutdown().await
     };
-    let greeted = async {
+    let received = async {
         let name = ServerName::try_from("node.squorum").unwrap();
         let mut stream = TlsConnector::from(client).connect(name, dialled).await?;
         let mut text = String::new();
         stream.read_to_string(&mut text).await?;
         Ok(text)
     };
-    let (served, greeted): (io::Result<()>, io::Result<_>) = tokio::join!(served, greeted);
+    let (served, received): (io::Result<()>, io::Result<_>) = tokio::join!(served, received);
     // In TLS 1.3 the client finishes its handshake before the server has verified the client
     // certificate, so check that both sides agree on the outcome.
-    assert_eq!(served.is_ok(), greeted.is_ok());
-    greeted
+    assert_eq!(served.is_ok(), received.is_ok());
+    received
 }
 
-fn is_alert(greeted: &io::Result<String>) -> bool {
-    let error = greeted.as_ref().err().and_then(|error| error.get_ref());
+fn is_alert(received: &io::Result<String>) -> bool {
+    let error = received.as_ref().err().and_then(|error| error.get_ref());
     let error = error.and_then(|error| error.downcast_ref());
     matches!(error, Some(rustls::Error::AlertReceived(_)))
 }
@@ -52,21 +55,21 @@ fn identity(directory: &Path, name: &str) -> NodeIdentity {
 }
 
 #[tokio::test]
-async fn nodes_of_one_authority_know_each_other() {
+async fn nodes_accept_only_peers_from_the_same_ca() {
     let (own, other) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     let (one, two) = (identity(own.path(), "node1"), identity(own.path(), "node2"));
-    assert_eq!(greet(&one, two.client()).await.unwrap(), "hello");
+    assert_eq!(handshake(&one, two.client()).await.unwrap(), "hello");
     let foreign = identity(other.path(), "node2");
-    assert!(greet(&one, foreign.client()).await.is_err());
-    assert!(greet(&foreign, one.client()).await.is_err());
+    assert!(handshake(&one, foreign.client()).await.is_err());
+    assert!(handshake(&foreign, one.client()).await.is_err());
     // This client trusts the node's CA, so the rejection has to come from the node.
     let mut trusting = ClientConfig::clone(&one.client());
     trusting.client_auth_cert_resolver = foreign.client().client_auth_cert_resolver.clone();
-    assert!(is_alert(&greet(&one, trusting.into()).await));
+    assert!(is_alert(&handshake(&one, trusting.into()).await));
 }
 
 #[tokio::test]
-async fn a_pair_of_another_authority_does_not_replace_a_good_one() {
+async fn reloading_rejects_a_certificate_from_another_ca() {
     let (own, other) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     let (one, two) = (identity(own.path(), "node1"), identity(own.path(), "node2"));
     identity(other.path(), "node1");
@@ -74,11 +77,11 @@ async fn a_pair_of_another_authority_does_not_replace_a_good_one() {
         fs::copy(other.path().join(file), own.path().join(file)).unwrap();
     }
     assert!(one.read_again().is_err());
-    assert_eq!(greet(&one, two.client()).await.unwrap(), "hello");
+    assert_eq!(handshake(&one, two.client()).await.unwrap(), "hello");
 }
 
 #[test]
-fn a_path_is_no_name() {
+fn paths_are_not_valid_node_names() {
     let (directory, now) = (tempfile::tempdir().unwrap(), OffsetDateTime::now_utc());
     let authority = CertificateAuthority::open(&directory.path().join("tls"), now).unwrap();
     for name in ["", ".", "..", "../node", "node 1"] {
@@ -89,7 +92,7 @@ fn a_path_is_no_name() {
 /// The CA may also sign certificates for client connections. Those must not be accepted as node
 /// certificates.
 #[tokio::test]
-async fn near_misses_of_the_name_are_turned_away() {
+async fn certificates_without_a_valid_node_uri_are_rejected() {
     let directory = tempfile::tempdir().unwrap();
     let node = identity(directory.path(), "node1");
     let read = |file| fs::read_to_string(directory.path().join(file)).unwrap();
@@ -120,19 +123,19 @@ async fn near_misses_of_the_name_are_turned_away() {
         let certificate = parameters.signed_by(&key, &issuer).unwrap();
         let mut config = ClientConfig::clone(&node.client());
         config.client_auth_cert_resolver = resolver(certificate.der(), &key);
-        let greeted = greet(&node, config.into()).await;
-        assert_eq!(greeted.is_ok(), is_node, "{names:?}: {greeted:?}");
-        assert_eq!(is_alert(&greeted), !is_node, "{names:?}: {greeted:?}");
+        let received = handshake(&node, config.into()).await;
+        assert_eq!(received.is_ok(), is_node, "{names:?}: {received:?}");
+        assert_eq!(is_alert(&received), !is_node, "{names:?}: {received:?}");
     }
 }
 
 #[tokio::test]
-async fn who_has_no_certificate_is_turned_away() {
+async fn a_peer_without_a_certificate_is_rejected() {
     let directory = tempfile::tempdir().unwrap();
     let node = identity(directory.path(), "node1");
     let mut config = ClientConfig::clone(&node.client());
-    config.client_auth_cert_resolver = std::sync::Arc::new(Nothing);
-    let rejected = greet(&node, config.into()).await.unwrap_err();
+    config.client_auth_cert_resolver = std::sync::Arc::new(NoCertificate);
+    let rejected = handshake(&node, config.into()).await.unwrap_err();
     assert!(
         rejected.to_string().contains("CertificateRequired"),
         "{rejected}"
@@ -140,9 +143,9 @@ async fn who_has_no_certificate_is_turned_away() {
 }
 
 #[derive(Debug)]
-struct Nothing;
+struct NoCertificate;
 
-impl rustls::client::ResolvesClientCert for Nothing {
+impl rustls::client::ResolvesClientCert for NoCertificate {
     fn resolve(
         &self,
         _: &[&[u8]],

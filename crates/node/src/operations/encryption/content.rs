@@ -43,7 +43,7 @@ impl MessageKey {
             trace_header: envelope.trace_header,
             deduplication_id: envelope.deduplication_id,
         };
-        let mut room = self.key.room(content.encoded_len());
+        let mut room = self.key.new_buffer(content.encoded_len());
         content
             .encode(&mut room)
             .expect("a vector grows as need be");

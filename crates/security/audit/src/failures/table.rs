@@ -18,7 +18,7 @@ struct Limits {
     /// The time between two consecutive slots.
     interval_ms: u64,
     /// Number of failures in a burst that are reported without delay. Must be at least 1.
-    free_failures: u64,
+    burst_failures: u64,
     /// Maximum delay of a response. This is shorter than the timeout of any AWS SDK.
     delay_ms_max: u64,
     /// Maximum number of tracked networks. The network whose last failure is oldest is evicted
@@ -30,7 +30,7 @@ struct Limits {
 
 const LIMITS: Limits = Limits {
     interval_ms: 100,
-    free_failures: 10,
+    burst_failures: 10,
     delay_ms_max: 3_000,
     networks_max: 16_384,
     waiting_max: 1_024,
@@ -51,7 +51,7 @@ pub(super) struct Table {
 struct Network {
     /// The slot assigned to the network's most recent failure. A failure is reported immediately if
     /// its slot falls within the burst window.
-    turn_ms: u64,
+    slot_ms: u64,
     last_failure: u64,
 }
 
@@ -66,9 +66,9 @@ impl Table {
         }
     }
 
-    pub(super) fn note(&mut self, address: IpAddr, now_ms: u64) -> Duration {
-        let turn_ms = self.next_turn(network_of(address), now_ms);
-        let delay_ms = turn_ms.saturating_sub(now_ms + self.free_ms());
+    pub(super) fn record_failure(&mut self, address: IpAddr, now_ms: u64) -> Duration {
+        let slot_ms = self.next_slot(network_of(address), now_ms);
+        let delay_ms = slot_ms.saturating_sub(now_ms + self.burst_window_ms());
         while self.waiting.peek().is_some_and(|end| end.0 <= now_ms) {
             self.waiting.pop();
         }
@@ -82,32 +82,32 @@ impl Table {
         Duration::from_millis(delay_ms)
     }
 
-    fn next_turn(&mut self, address: IpAddr, now_ms: u64) -> u64 {
+    fn next_slot(&mut self, address: IpAddr, now_ms: u64) -> u64 {
         let known = self.networks.remove(&address);
         if let Some(network) = known {
             self.by_failure.remove(&network.last_failure);
         } else if self.networks.len() >= self.limits.networks_max
-            && let Some((_, quietest)) = self.by_failure.pop_first()
+            && let Some((_, oldest)) = self.by_failure.pop_first()
         {
-            self.networks.remove(&quietest);
+            self.networks.remove(&oldest);
         }
-        let next_ms = known.map_or(0, |network| network.turn_ms + self.limits.interval_ms);
-        let last_ms = now_ms + self.free_ms() + self.limits.delay_ms_max;
-        let turn_ms = next_ms.max(now_ms).min(last_ms);
+        let next_ms = known.map_or(0, |network| network.slot_ms + self.limits.interval_ms);
+        let last_ms = now_ms + self.burst_window_ms() + self.limits.delay_ms_max;
+        let slot_ms = next_ms.max(now_ms).min(last_ms);
         self.failures += 1;
         let network = Network {
-            turn_ms,
+            slot_ms,
             last_failure: self.failures,
         };
         self.networks.insert(address, network);
         self.by_failure.insert(self.failures, address);
-        turn_ms
+        slot_ms
     }
 
     /// Returns the length of the burst window. Failures with a slot at most this far in the future
     /// are not delayed.
-    fn free_ms(&self) -> u64 {
-        (self.limits.free_failures - 1) * self.limits.interval_ms
+    fn burst_window_ms(&self) -> u64 {
+        (self.limits.burst_failures - 1) * self.limits.interval_ms
     }
 }
 

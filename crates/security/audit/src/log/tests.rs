@@ -14,7 +14,7 @@ use crate::UserIdentity;
 use crate::testing::{event, node};
 
 /// A generous timeout that only a failing test reaches.
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 fn write(log: &AuditLog, request_id: &str) {
     log.write(&event(request_id, UserIdentity::unproven(None)));
@@ -50,12 +50,12 @@ fn pipe() -> (PipeReader, AuditLog) {
 }
 
 #[test]
-fn a_new_file_is_its_owners_and_an_old_one_goes_on() {
+fn new_files_are_private_and_existing_files_are_appended_to() {
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("audit.log");
     let log = AuditLog::open(&path, node()).unwrap();
     write(&log, "first");
-    log.flush(PATIENCE);
+    log.flush(TIMEOUT);
     assert_eq!(log.written_lines(), 1);
     let mode = fs::metadata(&path).unwrap().permissions().mode();
     assert_eq!(mode & 0o777, 0o600);
@@ -65,7 +65,7 @@ fn a_new_file_is_its_owners_and_an_old_one_goes_on() {
     fs::write(&path, &text).unwrap();
     let log = AuditLog::open(&path, node()).unwrap();
     write(&log, "second");
-    log.flush(PATIENCE);
+    log.flush(TIMEOUT);
     let all = fs::read_to_string(&path).unwrap();
     let added = all.strip_prefix(&text).unwrap().strip_prefix('\n');
     assert_eq!(request_ids(added.unwrap()), ["second"]);
@@ -76,7 +76,7 @@ fn a_new_file_is_its_owners_and_an_old_one_goes_on() {
 }
 
 #[test]
-fn lines_wait_for_room_on_the_disk_and_those_beyond_a_bound_are_counted() {
+fn a_full_disk_buffers_lines_and_counts_the_overflow() {
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("audit.log");
     symlink("/dev/full", &path).unwrap();
@@ -87,7 +87,7 @@ fn lines_wait_for_room_on_the_disk_and_those_beyond_a_bound_are_counted() {
 
     fs::remove_file(&path).unwrap();
     log.reopen();
-    log.flush(PATIENCE);
+    log.flush(TIMEOUT);
     assert_eq!(log.written_lines(), kept);
     assert_eq!(
         request_ids(&fs::read_to_string(&path).unwrap()),
@@ -96,13 +96,13 @@ fn lines_wait_for_room_on_the_disk_and_those_beyond_a_bound_are_counted() {
 }
 
 #[test]
-fn a_reader_that_sleeps_or_is_gone_holds_nobody_up() {
+fn a_stalled_or_closed_pipe_does_not_block_callers() {
     let (reader, log) = pipe();
     drop(reader);
     write_until_lost(&log);
     let queue = Arc::downgrade(&log.0.as_ref().unwrap().queue);
     drop(log);
-    let deadline = Instant::now() + PATIENCE;
+    let deadline = Instant::now() + TIMEOUT;
     while queue.strong_count() > 0 {
         assert!(Instant::now() < deadline, "the writer thread did not exit");
         thread::sleep(Duration::from_millis(1));
@@ -119,7 +119,7 @@ fn a_reader_that_sleeps_or_is_gone_holds_nobody_up() {
 }
 
 #[test]
-fn a_rotation_tears_loses_and_reorders_nothing() {
+fn rotation_does_not_split_lose_or_reorder_lines() {
     const THREADS: u64 = 4;
     const EVENTS: u64 = 1000;
     let directory = tempfile::tempdir().unwrap();
@@ -136,7 +136,7 @@ fn a_rotation_tears_loses_and_reorders_nothing() {
     });
     let writers: Vec<_> = writers.collect();
     let mut text = String::new();
-    let deadline = Instant::now() + PATIENCE;
+    let deadline = Instant::now() + TIMEOUT;
     while writers.iter().any(|writer| !writer.is_finished()) {
         let rotated = directory.path().join("audit.log.1");
         fs::rename(&path, &rotated).unwrap();
@@ -147,7 +147,7 @@ fn a_rotation_tears_loses_and_reorders_nothing() {
         }
         text += &fs::read_to_string(rotated).unwrap();
     }
-    log.flush(PATIENCE);
+    log.flush(TIMEOUT);
     text += &fs::read_to_string(&path).unwrap();
     let mut by_thread = HashMap::<String, Vec<String>>::new();
     for id in request_ids(&text) {

@@ -8,13 +8,13 @@ use crate::testing::{event, node, user};
 use crate::{AuditedDecision, EventError};
 
 #[test]
-fn an_event_is_written_in_the_words_of_cloudtrail() {
+fn events_use_the_cloudtrail_format() {
     let user = user();
     let decision = PolicyDecision::Denied(Reason {
         policy_type: PolicyType::Resource,
         policy: None,
         is_managed: false,
-        sid: Some("NobodySends".to_owned()),
+        sid: Some("DenySends".to_owned()),
         statement_index: 0,
     });
     let event = Event {
@@ -51,7 +51,7 @@ fn an_event_is_written_in_the_words_of_cloudtrail() {
         r#""ARN":"arn:aws:sqs:us-east-1:123456789012:orders"}],"eventType":"AwsApiCall","managementEvent":false,"#,
         r#""recipientAccountId":"123456789012","eventCategory":"Data","vpcEndpointId":"vpce-office","#,
         r#""squorum":{"node":"node1","nodeId":"5","decidingPolicyType":"resource-based policy","#,
-        r#""decidingStatement":"NobodySends"}}"#,
+        r#""decidingStatement":"DenySends"}}"#,
         "\n"
     );
     assert_eq!(String::from_utf8(line(&event, &node())).unwrap(), expected);
@@ -78,7 +78,7 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 100, failure_persistence: None, ..Default::default() })]
 
     #[test]
-    fn an_event_is_one_line_of_json_whatever_users_write(
+    fn any_event_is_a_single_line_of_json(
         texts in prop::collection::vec(text(), 8),
         name in text(),
     ) {
@@ -96,12 +96,12 @@ proptest! {
         let line = String::from_utf8(line(&event, &node())).unwrap();
         prop_assert!(line.len() <= LINE_BYTES_MAX);
         let text = line.strip_suffix('\n').unwrap();
-        let is_obeyed = |found: char| found.is_control() || "\u{2028}\u{2029}\u{202e}".contains(found);
-        prop_assert!(!text.contains(is_obeyed));
+        let is_special = |found: char| found.is_control() || "\u{2028}\u{2029}\u{202e}".contains(found);
+        prop_assert!(!text.contains(is_special));
         let read: Value = serde_json::from_str(text).unwrap();
         // The logged value is either the original string or a prefix of it.
-        let shown = read["userAgent"].as_str().unwrap();
-        let beginning = shown.strip_suffix('…').unwrap_or(shown);
-        prop_assert!(texts[3] == shown || texts[3].starts_with(beginning) && texts[3].len() > 150);
+        let logged = read["userAgent"].as_str().unwrap();
+        let beginning = logged.strip_suffix('…').unwrap_or(logged);
+        prop_assert!(texts[3] == logged || texts[3].starts_with(beginning) && texts[3].len() > 150);
     }
 }

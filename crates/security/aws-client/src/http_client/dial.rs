@@ -67,7 +67,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_silent_address_delays_the_next_one_only_briefly() {
+    async fn an_unresponsive_address_delays_the_next_one_only_briefly() {
         let started = Instant::now();
         let connected = first_to_connect(vec!["silent", "closed", "open"], connect).await;
         assert_eq!(connected.ok(), Some("open"));

@@ -90,24 +90,24 @@ pub async fn exchange(
     address: &Address,
     tls: Option<Arc<ClientConfig>>,
     request: Request<Bytes>,
-    answer_bytes_max: usize,
+    response_bytes_max: usize,
 ) -> Result<Response<Bytes>, ExchangeError> {
     let stream = TokioIo::new(connect(address, tls).await?);
     let (mut sender, connection) = http1::handshake(stream)
         .await
         .map_err(ExchangeError::Broken)?;
-    let asked = async {
+    let round_trip = async {
         let response = sender.send_request(request.map(Full::new)).await;
         let (head, body) = response.map_err(ExchangeError::Broken)?.into_parts();
-        let body = Limited::new(body, answer_bytes_max).collect().await;
+        let body = Limited::new(body, response_bytes_max).collect().await;
         let body = body.map_err(|error| ExchangeError::Unusable(error.to_string()))?;
         Ok(Response::from_parts(head, body.to_bytes()))
     };
-    let mut asked = std::pin::pin!(asked);
+    let mut round_trip = std::pin::pin!(round_trip);
     tokio::select! {
-        answer = &mut asked => answer,
+        result = &mut round_trip => result,
         // The connection can close before the buffered response has been read.
-        _ = connection => asked.await,
+        _ = connection => round_trip.await,
     }
 }
 

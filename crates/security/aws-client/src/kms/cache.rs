@@ -50,7 +50,7 @@ impl<K: Clone> KeyCache<K> {
         &self,
         name: &str,
         age_max: Duration,
-        ask: impl FnOnce() -> F,
+        fetch: impl FnOnce() -> F,
     ) -> Result<K, KmsError> {
         let call = {
             let mut state = self.0.lock();
@@ -59,11 +59,11 @@ impl<K: Clone> KeyCache<K> {
                 None => state.call(name),
             }
         };
-        let answered = call.get_or_init(|| async {
-            let answer = Box::pin(ask()).await;
-            self.0.lock().answered(name, answer)
+        let complete = call.get_or_init(|| async {
+            let result = Box::pin(fetch()).await;
+            self.0.lock().complete(name, result)
         });
-        answered.await.clone()
+        complete.await.clone()
     }
 
     /// Returns the key if [`get`](Self::get) would return it without calling the KMS.
@@ -83,9 +83,9 @@ impl<K: Clone> KeyCache<K> {
 
 impl<K: Clone> State<K> {
     fn usable(&self, name: &str, age_max: Duration) -> Option<K> {
-        let (key, given_at) = self.keys.get(name)?;
+        let (key, fetched_at) = self.keys.get(name)?;
         let is_paused = || self.failed_at.is_some_and(|at| at.elapsed() < OUTAGE_PAUSE);
-        (given_at.elapsed() < age_max || is_paused()).then(|| key.clone())
+        (fetched_at.elapsed() < age_max || is_paused()).then(|| key.clone())
     }
 
     /// Returns the in-flight call for this key, or registers a new one.
@@ -96,9 +96,9 @@ impl<K: Clone> State<K> {
         Arc::clone(self.calls.entry(name.to_owned()).or_default())
     }
 
-    fn answered(&mut self, name: &str, answer: Result<K, KmsError>) -> Result<K, KmsError> {
+    fn complete(&mut self, name: &str, result: Result<K, KmsError>) -> Result<K, KmsError> {
         self.calls.remove(name);
-        match &answer {
+        match &result {
             Ok(key) => self.insert(name, key.clone()),
             Err(error) if !error.is_transient() => {
                 self.keys.remove(name);
@@ -112,13 +112,16 @@ impl<K: Clone> State<K> {
                 }
             }
         }
-        answer
+        result
     }
 
     fn insert(&mut self, name: &str, key: K) {
         self.keys.insert(name.to_owned(), (key, Instant::now()));
         if self.keys.len() > KEYS_MAX {
-            let oldest = self.keys.iter().min_by_key(|(_, (_, given_at))| *given_at);
+            let oldest = self
+                .keys
+                .iter()
+                .min_by_key(|(_, (_, fetched_at))| *fetched_at);
             if let Some(oldest) = oldest.map(|(name, _)| name.clone()) {
                 self.keys.remove(&oldest);
             }
@@ -141,43 +144,43 @@ mod tests {
         Err(KmsError::Unavailable("no response".to_owned()))
     }
 
-    async fn refuse() -> Result<u8, KmsError> {
+    async fn reject() -> Result<u8, KmsError> {
         let (kind, message) = (KeyDenial::Disabled, String::new());
         Err(KmsDenial { kind, message }.into())
     }
 
     #[tokio::test(start_paused = true)]
     async fn callers_share_one_timeout() {
-        let (cache, began) = (KeyCache::default(), Instant::now());
+        let (cache, started) = (KeyCache::default(), Instant::now());
         let get = || cache.get("a", PERIOD, hang);
-        let answers = tokio::join!(get(), get(), get());
-        assert!(matches!(answers, (Err(_), Err(_), Err(_))));
-        assert_eq!(began.elapsed(), TIMEOUT);
+        let results = tokio::join!(get(), get(), get());
+        assert!(matches!(results, (Err(_), Err(_), Err(_))));
+        assert_eq!(started.elapsed(), TIMEOUT);
         assert_eq!(cache.get("a", PERIOD, async || Ok(1)).await, Ok(1));
     }
 
     #[tokio::test(start_paused = true)]
-    async fn old_keys_serve_through_an_outage() {
+    async fn expired_keys_are_used_during_an_outage() {
         let cache = KeyCache::default();
         cache.insert("a", 1);
         cache.insert("b", 1);
         sleep(PERIOD).await;
-        let began = Instant::now();
+        let started = Instant::now();
         for name in ["a", "a", "b"] {
             assert_eq!(cache.get(name, PERIOD, hang).await, Ok(1));
         }
-        assert_eq!(began.elapsed(), TIMEOUT);
+        assert_eq!(started.elapsed(), TIMEOUT);
         sleep(OUTAGE_PAUSE).await;
         assert_eq!(cache.get("a", PERIOD, async || Ok(2)).await, Ok(2));
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_disabled_key_ends_with_its_reuse_period() {
+    async fn a_disabled_key_is_evicted_after_its_reuse_period() {
         let cache = KeyCache::default();
         cache.insert("a", 1);
-        assert_eq!(cache.get("a", PERIOD, refuse).await, Ok(1));
+        assert_eq!(cache.get("a", PERIOD, reject).await, Ok(1));
         sleep(PERIOD).await;
-        assert_eq!(cache.get("a", PERIOD, refuse).await, refuse().await);
+        assert_eq!(cache.get("a", PERIOD, reject).await, reject().await);
         assert_eq!(cache.get("a", PERIOD, hang).await, hang().await);
     }
 }

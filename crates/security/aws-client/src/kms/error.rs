@@ -44,7 +44,7 @@ impl KmsError {
         }
     }
 
-    fn of_response(status: u16, code: &str, message: &str) -> KmsError {
+    fn from_response(status: u16, code: &str, message: &str) -> KmsError {
         let kind = match code {
             "AccessDeniedException"
             | "AccessDenied"
@@ -71,14 +71,14 @@ impl KmsError {
 pub(crate) struct Failure {
     pub(crate) error: KmsError,
     /// Whether the request might succeed after the credentials are reloaded.
-    pub(crate) suspects_credentials: bool,
+    pub(crate) may_be_stale_credentials: bool,
 }
 
 impl Failure {
     pub(crate) fn malformed(reason: &str) -> Failure {
         Failure {
             error: KmsError::Unavailable(format!("malformed response: {reason}")),
-            suspects_credentials: false,
+            may_be_stale_credentials: false,
         }
     }
 }
@@ -90,18 +90,18 @@ impl<E: ProvideErrorMetadata + Error + 'static> From<SdkError<E, HttpResponse>> 
                 if failure.is_io() || failure.is_timeout());
             return Failure {
                 error: KmsError::Unavailable(causes(&error)),
-                suspects_credentials: !is_network,
+                may_be_stale_credentials: !is_network,
             };
         };
         let (code, message) = (error.code(), error.message());
-        let error = KmsError::of_response(status, code.unwrap_or(""), message.unwrap_or(""));
-        let suspects_credentials = match &error {
+        let error = KmsError::from_response(status, code.unwrap_or(""), message.unwrap_or(""));
+        let may_be_stale_credentials = match &error {
             KmsError::Unavailable(_) => status < 500,
             KmsError::Rejected(rejection) => rejection.kind == KeyDenial::AccessDenied,
         };
         Failure {
             error,
-            suspects_credentials,
+            may_be_stale_credentials,
         }
     }
 }
@@ -146,14 +146,14 @@ mod tests {
             (403, "", true),
             (500, "KMSInternalException", true),
         ] {
-            let error = KmsError::of_response(status, code, "");
+            let error = KmsError::from_response(status, code, "");
             assert_eq!(error.is_transient(), is_transient, "{code}");
         }
     }
 
     #[test]
     fn messages_are_kept_without_control_characters() {
-        let error = KmsError::of_response(400, "NotFoundException", "No alias\na.\u{1b}");
+        let error = KmsError::from_response(400, "NotFoundException", "No alias\na.\u{1b}");
         assert_eq!(error.to_string(), "No alias a. ");
     }
 }

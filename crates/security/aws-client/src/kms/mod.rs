@@ -1,4 +1,4 @@
-//! A client for key management services that implement the AWS KMS API.
+//! A client for any KMS that implements the AWS KMS API.
 //!
 //! The KMS generates a data key and returns it twice: in plaintext for immediate use, and wrapped, to be
 //! stored with the data that it encrypts. Any caller with access to the KMS key can unwrap it later.
@@ -87,7 +87,7 @@ impl Kms {
             let response = Box::pin(request.send()).await?;
             let wrapped = response.ciphertext_blob.map(Blob::into_inner);
             let wrapped = wrapped.ok_or_else(|| Failure::malformed("CiphertextBlob is missing"))?;
-            Ok((key_of(response.plaintext)?, wrapped))
+            Ok((plaintext_key(response.plaintext)?, wrapped))
         });
         let (key, wrapped) = Box::pin(generated).await?;
         let plaintext = self.decrypt(&wrapped, cluster).await?;
@@ -107,7 +107,7 @@ impl Kms {
                 .encryption_context(CLUSTER_CONTEXT, cluster);
             let response = Box::pin(request.send()).await?;
             Ok(DecryptedKey {
-                key: key_of(response.plaintext)?,
+                key: plaintext_key(response.plaintext)?,
                 kms_key_arn: response.key_id,
             })
         });
@@ -129,7 +129,7 @@ impl Kms {
         let attempts = async {
             let _permit = self.calls.acquire().await;
             match request(self.connection.client().await).await {
-                Err(failure) if failure.suspects_credentials && self.connection.reset() => {
+                Err(failure) if failure.may_be_stale_credentials && self.connection.reset() => {
                     request(self.connection.client().await).await
                 }
                 result => result,
@@ -156,7 +156,7 @@ impl Kms {
     }
 }
 
-fn key_of(plaintext: Option<Blob>) -> Result<Key, Failure> {
+fn plaintext_key(plaintext: Option<Blob>) -> Result<Key, Failure> {
     let key = plaintext.and_then(|bytes| Key::from_slice(bytes.as_ref()));
     key.ok_or_else(|| Failure::malformed("Plaintext is missing or is not 32 bytes long"))
 }

@@ -3,17 +3,19 @@
 /// Returns the region from the key's ARN, falling back to the region in the host name of an AWS
 /// endpoint.
 pub(crate) fn implied_by<'a>(key_id: &'a str, host: &'a str) -> Option<&'a str> {
-    let of_arn = key_id
+    let from_arn = key_id
         .strip_prefix("arn:")
         .and_then(|arn| arn.split(':').nth(2));
-    let of_host = || {
+    let from_host = || {
         let is_aws = [".amazonaws.com", ".amazonaws.com.cn", ".api.aws"];
         let is_aws = is_aws.iter().any(|suffix| host.ends_with(suffix));
         let labels = host.split('.');
         let mut from_service = labels.skip_while(|label| !matches!(*label, "kms" | "kms-fips"));
         from_service.nth(1).filter(|_| is_aws)
     };
-    of_arn.filter(|region| !region.is_empty()).or_else(of_host)
+    from_arn
+        .filter(|region| !region.is_empty())
+        .or_else(from_host)
 }
 
 #[cfg(test)]

@@ -39,7 +39,7 @@ pub fn read_bytes(file: &File) -> io::Result<Zeroizing<Vec<u8>>> {
 /// Invalid sequences are replaced with U+FFFD, so that a comment in a legacy encoding does not
 /// cause an error. Callers must reject that character in the values that they use.
 pub fn decode(bytes: &[u8]) -> Zeroizing<String> {
-    let decoded = Zeroizing::new(match Encoding::of(bytes) {
+    let decoded = Zeroizing::new(match Encoding::detect(bytes) {
         Encoding::Utf16Le => decode_utf16(bytes, u16::from_le_bytes),
         Encoding::Utf16Be => decode_utf16(bytes, u16::from_be_bytes),
         Encoding::Utf8 => String::from_utf8_lossy(bytes).into_owned(),

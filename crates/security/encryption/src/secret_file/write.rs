@@ -11,12 +11,12 @@ use std::path::Path;
 /// user can therefore still read the file after root has replaced it.
 pub fn write(path: &Path, text: &str) -> io::Result<()> {
     let path = fs::canonicalize(path).or_else(|_| std::path::absolute(path))?;
-    let draft = path.with_added_extension("squorum-draft");
+    let temporary = path.with_added_extension("squorum-draft");
     // Remove any temporary file left by an interrupted run.
-    let _ = fs::remove_file(&draft);
+    let _ = fs::remove_file(&temporary);
     let mut options = File::options();
     let options = options.write(true).create_new(true).mode(0o600);
-    let mut file = options.open(&draft)?;
+    let mut file = options.open(&temporary)?;
     if let Ok(old) = fs::metadata(&path) {
         fchown(&file, Some(old.uid()), None)?;
         // If the group cannot be preserved, clear the group permissions so that a different group
@@ -27,7 +27,7 @@ pub fn write(path: &Path, text: &str) -> io::Result<()> {
     }
     file.write_all(text.as_bytes())?;
     file.sync_all()?;
-    fs::rename(&draft, &path)?;
+    fs::rename(&temporary, &path)?;
     File::open(path.parent().unwrap_or(&path))?.sync_all()
 }
 

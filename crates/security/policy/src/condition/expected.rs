@@ -70,11 +70,11 @@ impl Expected {
     ///
     /// Returns `None` if the request value has the wrong type. In that case the condition is false,
     /// even if its operator is negated.
-    pub(super) fn fits(&self, value: &str, context: &Context<'_>) -> Option<bool> {
+    pub(super) fn matches(&self, value: &str, context: &Context<'_>) -> Option<bool> {
         context.budget.spend(self.steps(value)).then_some(())?;
         Some(match self {
             Expected::Text(patterns) | Expected::Like(patterns) => {
-                Pattern::any_matches(patterns, value, Case::Counts, context)
+                Pattern::any_matches(patterns, value, Case::Sensitive, context)
             }
             Expected::TextIgnoringCase(patterns) => {
                 let mut patterns = patterns.iter();
@@ -125,11 +125,11 @@ impl Expected {
 
     /// Returns `true` if the values restrict the caller, meaning that no value is broad enough to
     /// match everyone.
-    pub(super) fn names_somebody(&self) -> bool {
+    pub(super) fn restricts_caller(&self) -> bool {
         match self {
             Expected::Text(_) | Expected::TextIgnoringCase(_) | Expected::Binary(_) => true,
-            Expected::Like(patterns) => !patterns.iter().any(Pattern::fits_anything),
-            Expected::Arn(patterns) => !patterns.iter().any(ArnPattern::fits_any_account),
+            Expected::Like(patterns) => !patterns.iter().any(Pattern::matches_anything),
+            Expected::Arn(patterns) => !patterns.iter().any(ArnPattern::matches_any_account),
             Expected::Address(networks) => !networks.iter().any(Network::is_public),
             _ => false,
         }

@@ -24,9 +24,9 @@ impl Condition {
     /// condition keys and their values.
     pub(crate) fn parse_all(json: &Json, has_variables: bool) -> Result<Vec<Condition>, Malformed> {
         let mut conditions = Vec::new();
-        for (name, keys) in json.members()?.iter() {
+        for (name, keys) in json.fields()?.iter() {
             let operator = Operator::parse(name).ok_or(Malformed::Syntax)?;
-            for (key, values) in keys.members()?.iter() {
+            for (key, values) in keys.fields()?.iter() {
                 conditions.push(Condition {
                     key: Key::parse(key),
                     operator,
@@ -43,8 +43,8 @@ impl Condition {
             return context.budget.spend(expected.len()) && expected.contains(&value.is_none());
         }
         let holds = |value: &str| {
-            let fits = self.expected.fits(value, context);
-            fits.is_some_and(|fits| fits != self.operator.is_negated)
+            let matches = self.expected.matches(value, context);
+            matches.is_some_and(|matches| matches != self.operator.is_negated)
         };
         match (value, self.operator.quantifier) {
             (None, _) => self.operator.holds_without_key(),
@@ -62,10 +62,10 @@ impl Condition {
     }
 
     /// Returns `true` if the condition limits access to specific principals, accounts or networks.
-    pub(crate) fn keeps_strangers_out(&self) -> bool {
-        self.key.tells_who_calls()
+    pub(crate) fn prevents_public_access(&self) -> bool {
+        self.key.identifies_caller()
             && !self.operator.is_negated
             && !self.operator.holds_without_key()
-            && self.expected.names_somebody()
+            && self.expected.restricts_caller()
     }
 }

@@ -5,14 +5,14 @@ use crate::{AttachedPolicy, PolicyDecision, PolicyType, Reason};
 /// checked once and then dropped.
 #[derive(Clone, Debug)]
 pub(crate) enum DecisionRef<'a> {
-    Allowed(Option<Ground<'a>>),
-    Denied(Ground<'a>),
+    Allowed(Option<MatchedStatement<'a>>),
+    Denied(MatchedStatement<'a>),
     NotAllowed(PolicyType),
 }
 
 /// A statement that matches the request, and the policy that contains it.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Ground<'a> {
+pub(crate) struct MatchedStatement<'a> {
     pub(super) policy_type: PolicyType,
     /// The policy that contains the statement, or `None` for the resource-based policy.
     pub(super) policy: Option<&'a AttachedPolicy>,
@@ -22,21 +22,21 @@ pub(crate) struct Ground<'a> {
 impl From<DecisionRef<'_>> for PolicyDecision {
     fn from(decision: DecisionRef<'_>) -> PolicyDecision {
         match decision {
-            DecisionRef::Allowed(ground) => PolicyDecision::Allowed(ground.map(Reason::from)),
-            DecisionRef::Denied(ground) => PolicyDecision::Denied(ground.into()),
+            DecisionRef::Allowed(matched) => PolicyDecision::Allowed(matched.map(Reason::from)),
+            DecisionRef::Denied(matched) => PolicyDecision::Denied(matched.into()),
             DecisionRef::NotAllowed(policy_type) => PolicyDecision::NotAllowed(policy_type),
         }
     }
 }
 
-impl From<Ground<'_>> for Reason {
-    fn from(ground: Ground<'_>) -> Reason {
+impl From<MatchedStatement<'_>> for Reason {
+    fn from(matched: MatchedStatement<'_>) -> Reason {
         Reason {
-            policy_type: ground.policy_type,
-            policy: ground.policy.map(|policy| policy.name.clone()),
-            is_managed: ground.policy.is_some_and(|policy| policy.is_managed),
-            sid: ground.statement.sid.clone(),
-            statement_index: ground.statement.index,
+            policy_type: matched.policy_type,
+            policy: matched.policy.map(|policy| policy.name.clone()),
+            is_managed: matched.policy.is_some_and(|policy| policy.is_managed),
+            sid: matched.statement.sid.clone(),
+            statement_index: matched.statement.index,
         }
     }
 }

@@ -15,15 +15,15 @@
 //!    everyone could never be replaced. No other action is exempt.
 
 mod decision;
-mod owed;
+mod required;
 
 use std::slice;
 
-use self::decision::{DecisionRef, Ground};
-use self::owed::Owed;
-use crate::action::opens_locked_resource;
+use self::decision::{DecisionRef, MatchedStatement};
+use self::required::Required;
+use crate::action::accesses_resource_policy;
 use crate::context::Context;
-use crate::policy::{Effect, NamedAs, Who, is_owner};
+use crate::policy::{AppliesTo, Effect, PrincipalMatch, is_owner};
 use crate::{AttachedPolicy, Budget, Identity, OverBudget, PolicyDecision, PolicyType, Request};
 
 /// Evaluates all policies that apply to a request. The request is denied if the evaluation exceeds
@@ -38,72 +38,75 @@ pub fn evaluate_within(
     request: &Request<'_>,
     budget: &Budget,
 ) -> Result<PolicyDecision, OverBudget> {
-    let decision = weigh(&Context::new(request, budget)).unwrap_or_else(DecisionRef::Denied);
+    let decision = decide(&Context::new(request, budget)).unwrap_or_else(DecisionRef::Denied);
     budget.check()?;
     Ok(decision.into())
 }
 
 /// Checks every policy for an explicit deny, then checks that all required policies allow the
 /// request. An explicit deny is returned as `Err`.
-fn weigh<'a>(context: &Context<'a>) -> Result<DecisionRef<'a>, Ground<'a>> {
+fn decide<'a>(context: &Context<'a>) -> Result<DecisionRef<'a>, MatchedStatement<'a>> {
     let caller = context.request.principal;
-    let granted = read_resource_policy(context)?;
-    let own = read(PolicyType::Identity, &caller.policies, context)?;
+    let granted = evaluate_resource_policy(context)?;
+    let identity_allow = evaluate_attached(PolicyType::Identity, &caller.policies, context)?;
     let is_within_boundary = match &caller.boundary {
         Some(boundary) => {
             let boundary = slice::from_ref(boundary);
-            read(PolicyType::Boundary, boundary, context)?.is_some()
+            evaluate_attached(PolicyType::Boundary, boundary, context)?.is_some()
         }
         None => true,
     };
     let is_within_session = match &caller.session_policies {
-        Some(policies) => read(PolicyType::Session, policies, context)?.is_some(),
+        Some(policies) => evaluate_attached(PolicyType::Session, policies, context)?.is_some(),
         None => true,
     };
-    let (named_as, granted) = granted.unzip();
-    let Some(owed) = Owed::new(context, named_as) else {
+    let (principal_match, granted) = granted.unzip();
+    let Some(required) = Required::new(context, principal_match) else {
         return Ok(DecisionRef::NotAllowed(PolicyType::Resource));
     };
-    let has_leave = own.is_some() || caller.identity == Identity::Root;
-    Ok(match owed {
-        Owed::Nothing => DecisionRef::Allowed(granted),
-        Owed::Everything if !has_leave => DecisionRef::NotAllowed(PolicyType::Identity),
+    let identity_allows = identity_allow.is_some() || caller.identity == Identity::Root;
+    Ok(match required {
+        Required::Nothing => DecisionRef::Allowed(granted),
+        Required::Everything if !identity_allows => DecisionRef::NotAllowed(PolicyType::Identity),
         _ if !is_within_boundary => DecisionRef::NotAllowed(PolicyType::Boundary),
         _ if !is_within_session => DecisionRef::NotAllowed(PolicyType::Session),
-        Owed::Limits => DecisionRef::Allowed(granted),
-        Owed::Everything => DecisionRef::Allowed(own),
+        Required::BoundaryAndSession => DecisionRef::Allowed(granted),
+        Required::Everything => DecisionRef::Allowed(identity_allow),
     })
 }
 
 /// Evaluates the resource-based policy. Returns the matching `Allow` statement that identifies the
 /// caller most specifically, or a matching `Deny` statement as `Err`.
-fn read_resource_policy<'a>(
+fn evaluate_resource_policy<'a>(
     context: &Context<'a>,
-) -> Result<Option<(NamedAs, Ground<'a>)>, Ground<'a>> {
+) -> Result<Option<(PrincipalMatch, MatchedStatement<'a>)>, MatchedStatement<'a>> {
     let request = context.request;
-    let mut found: Option<(NamedAs, Ground<'a>)> = None;
-    let can_be_denied = !(is_owner(request) && opens_locked_resource(context.action));
+    let mut found: Option<(PrincipalMatch, MatchedStatement<'a>)> = None;
+    let can_be_denied = !(is_owner(request) && accesses_resource_policy(context.action));
     for statement in request
         .resource_policy
         .map(|policy| policy.statements())
         .unwrap_or_default()
     {
-        let ground = Ground {
+        let matched = MatchedStatement {
             policy_type: PolicyType::Resource,
             policy: None,
             statement,
         };
         match statement.effect {
             Effect::Deny => {
-                if can_be_denied && statement.who.denies(request) && statement.fits(context) {
-                    return Err(ground);
+                if can_be_denied
+                    && statement.applies_to.denies(request)
+                    && statement.matches(context)
+                {
+                    return Err(matched);
                 }
             }
             Effect::Allow => {
-                let best = found.as_ref().map(|(named_as, _)| *named_as);
-                let named_as = statement.who.allows(request);
-                if named_as > best && statement.fits(context) {
-                    found = named_as.map(|named_as| (named_as, ground));
+                let best = found.as_ref().map(|(principal_match, _)| *principal_match);
+                let principal_match = statement.applies_to.allows(request);
+                if principal_match > best && statement.matches(context) {
+                    found = principal_match.map(|principal_match| (principal_match, matched));
                 }
             }
         }
@@ -113,28 +116,29 @@ fn read_resource_policy<'a>(
 
 /// Evaluates policies attached to the caller. Returns the first matching `Allow` statement, or a
 /// matching `Deny` statement as `Err`.
-fn read<'a>(
+fn evaluate_attached<'a>(
     policy_type: PolicyType,
     policies: &'a [AttachedPolicy],
     context: &Context<'a>,
-) -> Result<Option<Ground<'a>>, Ground<'a>> {
+) -> Result<Option<MatchedStatement<'a>>, MatchedStatement<'a>> {
     let mut allowed = None;
     for policy in policies {
         for statement in policy.policy.statements() {
             let is_deny = statement.effect == Effect::Deny;
             // A resource-based policy must not grant anything if it is attached to a principal by
             // mistake.
-            let may_allow = allowed.is_none() && matches!(statement.who, Who::Holder);
-            if (is_deny || may_allow) && statement.fits(context) {
-                let ground = Ground {
+            let may_allow =
+                allowed.is_none() && matches!(statement.applies_to, AppliesTo::AttachedIdentity);
+            if (is_deny || may_allow) && statement.matches(context) {
+                let matched = MatchedStatement {
                     policy_type,
                     policy: Some(policy),
                     statement,
                 };
                 if is_deny {
-                    return Err(ground);
+                    return Err(matched);
                 }
-                allowed = Some(ground);
+                allowed = Some(matched);
             }
         }
     }

@@ -1,13 +1,13 @@
 //! A JSON representation of policy documents that preserves duplicate fields.
 
-mod members;
+mod fields;
 mod reader;
 
 use std::collections::BTreeSet;
 
 use serde::de::DeserializeSeed;
 
-pub(crate) use self::members::ObjectFields;
+pub(crate) use self::fields::ObjectFields;
 use self::reader::Depth;
 use crate::error::Malformed;
 
@@ -21,7 +21,7 @@ const DEPTH_MAX: usize = 16;
 pub(crate) enum Json {
     Null,
     /// A number or a boolean, stored as text.
-    Bare(Box<str>),
+    Literal(Box<str>),
     Text(Box<str>),
     List(Box<[Json]>),
     Object(Box<[(String, Json)]>),
@@ -46,13 +46,13 @@ impl Json {
     ///
     /// Fails if the value is not an object or has duplicate fields. Names that differ only in case
     /// are treated as duplicates, because the author's intent would be ambiguous.
-    pub(crate) fn members(&self) -> Result<ObjectFields<'_>, Malformed> {
-        let Json::Object(members) = self else {
+    pub(crate) fn fields(&self) -> Result<ObjectFields<'_>, Malformed> {
+        let Json::Object(fields) = self else {
             return Err(Malformed::Syntax);
         };
-        let names = members.iter().map(|(name, _)| name.to_lowercase());
-        match names.collect::<BTreeSet<_>>().len() == members.len() {
-            true => Ok(ObjectFields(members)),
+        let names = fields.iter().map(|(name, _)| name.to_lowercase());
+        match names.collect::<BTreeSet<_>>().len() == fields.len() {
+            true => Ok(ObjectFields(fields)),
             false => Err(Malformed::Syntax),
         }
     }
@@ -80,7 +80,7 @@ impl Json {
     pub(crate) fn scalars(&self) -> Result<Vec<&str>, Malformed> {
         let values = self.one_or_more().iter();
         let values = values.map(|value| match value {
-            Json::Text(text) | Json::Bare(text) => Ok(&**text),
+            Json::Text(text) | Json::Literal(text) => Ok(&**text),
             _ => Err(Malformed::Syntax),
         });
         values.collect()

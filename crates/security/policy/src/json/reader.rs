@@ -35,19 +35,19 @@ impl<'de> Visitor<'de> for Depth {
     }
 
     fn visit_bool<E: Error>(self, value: bool) -> Result<Json, E> {
-        Ok(Json::Bare(value.to_string().into()))
+        Ok(Json::Literal(value.to_string().into()))
     }
 
     fn visit_u64<E: Error>(self, value: u64) -> Result<Json, E> {
-        Ok(Json::Bare(value.to_string().into()))
+        Ok(Json::Literal(value.to_string().into()))
     }
 
     fn visit_i64<E: Error>(self, value: i64) -> Result<Json, E> {
-        Ok(Json::Bare(value.to_string().into()))
+        Ok(Json::Literal(value.to_string().into()))
     }
 
     fn visit_f64<E: Error>(self, value: f64) -> Result<Json, E> {
-        Ok(Json::Bare(format!("{value:?}").into()))
+        Ok(Json::Literal(format!("{value:?}").into()))
     }
 
     fn visit_str<E: Error>(self, value: &str) -> Result<Json, E> {
@@ -65,10 +65,10 @@ impl<'de> Visitor<'de> for Depth {
 
     fn visit_map<A: MapAccess<'de>>(self, mut object: A) -> Result<Json, A::Error> {
         let below = self.below()?;
-        let mut members = Vec::new();
+        let mut fields = Vec::new();
         while let Some(name) = object.next_key()? {
-            members.push((name, object.next_value_seed(below)?));
+            fields.push((name, object.next_value_seed(below)?));
         }
-        Ok(Json::Object(members.into()))
+        Ok(Json::Object(fields.into()))
     }
 }

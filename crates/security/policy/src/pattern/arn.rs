@@ -32,14 +32,14 @@ impl ArnPattern {
     /// resource name is the most likely to differ.
     pub(crate) fn matches(&self, arn: &Arn<'_>, context: &Context<'_>) -> bool {
         let mut parts = self.0.iter().zip(arn.parts()).rev();
-        parts.all(|(pattern, part)| pattern.matches(part, Case::Counts, context))
+        parts.all(|(pattern, part)| pattern.matches(part, Case::Sensitive, context))
     }
 
     /// Returns `true` if the pattern matches resources in any account. For ARNs without an account,
     /// such as those of S3 buckets, the resource name is checked instead.
-    pub(crate) fn fits_any_account(&self) -> bool {
+    pub(crate) fn matches_any_account(&self) -> bool {
         let [.., account, resource] = &self.0;
-        account.fits_anything() || (account.is_empty() && resource.fits_anything())
+        account.matches_anything() || (account.is_empty() && resource.matches_anything())
     }
 }
 

@@ -74,8 +74,8 @@ fn build(patterns: &[impl AsRef<[u8]>], width: usize, case: Case) -> (Vec<Word>,
             match (byte, case) {
                 (MANY, _) => words[word].looping |= bit,
                 (ONE, _) => words[word].any |= bit,
-                (_, Case::Counts) => enter(byte),
-                (_, Case::Ignored) => {
+                (_, Case::Sensitive) => enter(byte),
+                (_, Case::Insensitive) => {
                     enter(byte.to_ascii_lowercase());
                     enter(byte.to_ascii_uppercase());
                 }

@@ -39,9 +39,9 @@ pub(crate) struct Pattern {
 /// The case sensitivity of a comparison.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Case {
-    Counts,
+    Sensitive,
     /// Ignores ASCII case only, which is sufficient for action names.
-    Ignored,
+    Insensitive,
 }
 
 impl Pattern {
@@ -126,7 +126,7 @@ impl Pattern {
 
     /// Returns `true` if the pattern consists only of wildcards and includes a `*`, so that it
     /// matches almost any string.
-    pub(crate) fn fits_anything(&self) -> bool {
+    pub(crate) fn matches_anything(&self) -> bool {
         self.bytes.contains(&MANY) && self.bytes.iter().all(|byte| matches!(*byte, MANY | ONE))
     }
 

@@ -17,7 +17,7 @@ pub(super) fn parse(text: &str, syntax: Syntax) -> Pattern {
         let variable = starts_variable.then(|| scanner.length_at(at)).flatten();
         match (byte, variable) {
             (_, Some(length)) => match &text[at + 2..at + length - 1] {
-                sign @ ("*" | "?" | "$") => bytes.extend_from_slice(sign.as_bytes()),
+                escaped @ ("*" | "?" | "$") => bytes.extend_from_slice(escaped.as_bytes()),
                 inside => {
                     bytes.push(VARIABLE);
                     variables.push(Variable::parse(inside));

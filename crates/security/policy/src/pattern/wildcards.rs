@@ -7,7 +7,7 @@ use super::{Case, MANY, ONE, is_continuation};
 /// both parts match and the middle of the pattern still requires a search.
 pub(super) fn match_ends(mut pattern: &[u8], mut text: &[u8], case: Case) -> Option<bool> {
     let is_same = |expected: u8, found: u8| {
-        expected == found || (case == Case::Ignored && expected.eq_ignore_ascii_case(&found))
+        expected == found || (case == Case::Insensitive && expected.eq_ignore_ascii_case(&found))
     };
     // Both loops terminate because every iteration consumes one byte of the pattern.
     loop {
@@ -65,8 +65,8 @@ mod tests {
         searched
     }
 
-    fn fits(pattern: &str, text: &str) -> bool {
-        matches(pattern, text, Case::Counts)
+    fn matches_exact_case(pattern: &str, text: &str) -> bool {
+        matches(pattern, text, Case::Sensitive)
     }
 
     fn naive(pattern: &[char], text: &[char]) -> bool {
@@ -92,14 +92,14 @@ mod tests {
     }
 
     #[test]
-    fn all_short_patterns_match_as_by_backtracking() {
+    fn short_patterns_agree_with_a_backtracking_matcher() {
         // The two non-ASCII characters end with the same byte in UTF-8.
         let texts = strings("aì€", 3);
         for pattern in strings("*?a€", 5) {
             for text in &texts {
                 let (written, given) = (String::from_iter(&pattern), String::from_iter(text));
                 assert_eq!(
-                    fits(&written, &given),
+                    matches_exact_case(&written, &given),
                     naive(&pattern, text),
                     "{written} and {given}"
                 );
@@ -112,14 +112,19 @@ mod tests {
         let long = format!("*{}*", "a?".repeat(70));
         let patterns = ["*x*y", "z*z*", &long].map(|it| parse(it, WILDCARDS).bytes);
         let any = |text: &str| {
-            automaton::any_matches(&patterns, text.as_bytes(), Case::Counts, &Budget::default())
+            automaton::any_matches(
+                &patterns,
+                text.as_bytes(),
+                Case::Sensitive,
+                &Budget::default(),
+            )
         };
         assert!(any("axby") && any("zaz") && any(&"aä".repeat(70)));
         assert!(!any("xyzz") && !any(&"aä".repeat(69)));
     }
 
     #[test]
-    fn whole_texts_fit() {
+    fn patterns_match_the_entire_text() {
         for (pattern, text) in [
             ("", ""),
             ("*", ""),
@@ -131,7 +136,7 @@ mod tests {
             ("a**b", "ab"),
             ("*.?", "a.b.c"),
         ] {
-            assert!(fits(pattern, text), "{pattern} and {text}");
+            assert!(matches_exact_case(pattern, text), "{pattern} and {text}");
         }
         for (pattern, text) in [
             ("", "a"),
@@ -143,16 +148,16 @@ mod tests {
             ("*ab*ab", "ab"),
             ("A*", "a"),
         ] {
-            assert!(!fits(pattern, text), "{pattern} and {text}");
+            assert!(!matches_exact_case(pattern, text), "{pattern} and {text}");
         }
-        assert!(matches("sqs:Send*", "SQS:sendMessage", Case::Ignored));
-        assert!(matches("sqs:*Mess*", "SQS:SENDmESSAGE", Case::Ignored));
+        assert!(matches("sqs:Send*", "SQS:sendMessage", Case::Insensitive));
+        assert!(matches("sqs:*Mess*", "SQS:SENDmESSAGE", Case::Insensitive));
     }
 
     /// A naive backtracking matcher would take exponential time on this input.
     #[test]
-    fn hostile_patterns_end() {
+    fn pathological_patterns_finish_quickly() {
         let pattern = "*a".repeat(2_000) + "b";
-        assert!(!fits(&pattern, &"a".repeat(10_000)));
+        assert!(!matches_exact_case(&pattern, &"a".repeat(10_000)));
     }
 }

@@ -33,7 +33,7 @@ impl ActionPattern {
         Ok(ActionPattern(Pattern::parse(text, syntax)))
     }
 
-    pub(super) fn fits(&self, context: &Context<'_>) -> bool {
-        self.0.matches(context.action, Case::Ignored, context)
+    pub(super) fn matches(&self, context: &Context<'_>) -> bool {
+        self.0.matches(context.action, Case::Insensitive, context)
     }
 }

@@ -2,26 +2,26 @@
 //! only has to compare them.
 
 mod action;
-mod listed;
+mod applies_to;
+mod pattern_list;
 mod principal_name;
 mod principals;
+mod public_access;
 mod resource;
 mod statement;
 mod stored;
-mod strangers;
-mod who;
 
 use std::collections::BTreeSet;
 
-pub(crate) use self::principals::NamedAs;
+pub(crate) use self::applies_to::{AppliesTo, is_owner};
+pub(crate) use self::principals::PrincipalMatch;
 use self::statement::parse_sid;
 pub(crate) use self::statement::{Effect, Statement};
-pub(crate) use self::who::{Who, is_owner};
 use crate::PolicyError;
 use crate::error::Malformed;
 use crate::json::{Json, ObjectFields};
 
-const MEMBERS: [&str; 3] = ["Version", "Id", "Statement"];
+const ELEMENTS: [&str; 3] = ["Version", "Id", "Statement"];
 
 /// The kind of a policy, which determines the elements that its statements must or must not
 /// contain.
@@ -53,10 +53,10 @@ impl Policy {
     }
 
     fn read(json: &Json, kind: PolicyKind) -> Result<Policy, Malformed> {
-        let members = json.members()?.only(&MEMBERS)?;
-        members.get("Id").map(Json::text).transpose()?;
-        let has_variables = read_version(members)?;
-        let statements = members
+        let fields = json.fields()?.only(&ELEMENTS)?;
+        fields.get("Id").map(Json::text).transpose()?;
+        let has_variables = read_version(fields)?;
+        let statements = fields
             .get("Statement")
             .map(Json::one_or_more)
             .unwrap_or_default();
@@ -82,9 +82,11 @@ impl Policy {
     /// statements, exactly as written. The wildcard `*` is not included.
     pub fn principals(&self) -> Vec<&str> {
         let statements = self.statements.iter();
-        let named = statements.filter_map(|statement| match &statement.who {
-            Who::These(principals) | Who::AllBut(principals) => Some(&principals.names),
-            Who::Holder | Who::EverybodyButRoot => None,
+        let named = statements.filter_map(|statement| match &statement.applies_to {
+            AppliesTo::Only(principals) | AppliesTo::AllExcept(principals) => {
+                Some(&principals.names)
+            }
+            AppliesTo::AttachedIdentity | AppliesTo::EveryoneExceptRoot => None,
         });
         named.flatten().map(|name| name.text.as_str()).collect()
     }
@@ -96,8 +98,8 @@ impl Policy {
 
 /// Validates the `Version` element. Returns `true` if the version supports policy variables, which
 /// were introduced in 2012-10-17.
-fn read_version(members: ObjectFields<'_>) -> Result<bool, Malformed> {
-    match members.get("Version").map(Json::text).transpose()? {
+fn read_version(fields: ObjectFields<'_>) -> Result<bool, Malformed> {
+    match fields.get("Version").map(Json::text).transpose()? {
         None | Some("2008-10-17") => Ok(false),
         Some("2012-10-17") => Ok(true),
         Some(_) => Err(Malformed::Syntax),
@@ -112,7 +114,7 @@ fn check_sids(statements: &[Json]) -> Result<(), Malformed> {
             return Err(Malformed::Sid);
         }
         if !sid.is_empty() && !known.insert(sid) {
-            return Err(Malformed::SidTwice);
+            return Err(Malformed::DuplicateSid);
         }
     }
     Ok(())

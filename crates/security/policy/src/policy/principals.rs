@@ -8,7 +8,7 @@ use crate::{Identity, Principal};
 /// The way in which a statement identifies the caller, from least to most specific. This determines
 /// which other policies must also allow the request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum NamedAs {
+pub(crate) enum PrincipalMatch {
     /// The statement specifies the caller's account, which delegates the decision to that account's
     /// policies.
     Account,
@@ -20,7 +20,7 @@ pub(crate) enum NamedAs {
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Principals {
-    everybody: bool,
+    everyone: bool,
     /// The accounts, users, roles and sessions listed under `AWS`.
     pub(super) names: Vec<PrincipalName>,
     services: Vec<String>,
@@ -30,20 +30,20 @@ impl Principals {
     pub(super) fn parse(json: &Json) -> Result<Principals, Malformed> {
         let mut principals = Principals::default();
         if let Json::Text(text) = json {
-            principals.everybody = &**text == "*";
+            principals.everyone = &**text == "*";
             return principals
-                .everybody
+                .everyone
                 .then_some(principals)
                 .ok_or(Malformed::Syntax);
         }
-        for (kind, names) in json.members()?.iter() {
+        for (kind, names) in json.fields()?.iter() {
             for name in names.texts()? {
                 let invalid = || Malformed::Principal {
                     kind: kind.to_owned(),
                     name: name.to_owned(),
                 };
                 match kind {
-                    "AWS" if name == "*" => principals.everybody = true,
+                    "AWS" if name == "*" => principals.everyone = true,
                     "AWS" => {
                         let name = PrincipalName::parse(name).ok_or_else(invalid)?;
                         principals.names.push(name);
@@ -61,17 +61,18 @@ impl Principals {
 
     /// Returns the most specific way in which this element identifies the caller, or `None` if it
     /// does not match the caller.
-    pub(super) fn find(&self, caller: &Principal) -> Option<NamedAs> {
-        if self.everybody {
-            return Some(NamedAs::Caller);
+    pub(super) fn find(&self, caller: &Principal) -> Option<PrincipalMatch> {
+        if self.everyone {
+            return Some(PrincipalMatch::Caller);
         }
         let named = match &caller.identity {
             Identity::Anonymous => return None,
-            Identity::Service { name, .. } => {
-                self.services.contains(name).then_some(NamedAs::Caller)
-            }
+            Identity::Service { name, .. } => self
+                .services
+                .contains(name)
+                .then_some(PrincipalMatch::Caller),
             Identity::Root => None,
-            Identity::User { arn, id, .. } => self.has(arn, id).then_some(NamedAs::Caller),
+            Identity::User { arn, id, .. } => self.has(arn, id).then_some(PrincipalMatch::Caller),
             Identity::Session {
                 arn,
                 role_arn,
@@ -79,21 +80,21 @@ impl Principals {
                 ..
             } => {
                 if self.has(arn, "") {
-                    Some(NamedAs::Caller)
+                    Some(PrincipalMatch::Caller)
                 } else {
-                    self.has(role_arn, role_id).then_some(NamedAs::Role)
+                    self.has(role_arn, role_id).then_some(PrincipalMatch::Role)
                 }
             }
         };
-        named.or_else(|| self.has_account(caller).then_some(NamedAs::Account))
+        named.or_else(|| self.has_account(caller).then_some(PrincipalMatch::Account))
     }
 
     /// Returns `true` if this `NotPrincipal` element exempts the caller from a `Deny`.
     ///
     /// To exempt a user, the element must also list the user's account. To exempt a session, it
     /// must also list the account and the role.
-    pub(super) fn spare(&self, caller: &Principal) -> bool {
-        if self.everybody {
+    pub(super) fn exempts(&self, caller: &Principal) -> bool {
+        if self.everyone {
             return true;
         }
         match &caller.identity {
@@ -120,7 +121,7 @@ impl Principals {
             .any(|name| name.is_account(&caller.account))
     }
 
-    pub(super) fn has_everybody(&self) -> bool {
-        self.everybody
+    pub(super) fn includes_everyone(&self) -> bool {
+        self.everyone
     }
 }

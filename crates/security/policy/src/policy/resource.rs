@@ -22,17 +22,17 @@ impl ResourcePattern {
         if text == "*" {
             return Ok(ResourcePattern::All);
         }
-        let no_arn = || Malformed::NoArn(text.to_owned());
+        let invalid_arn = || Malformed::InvalidArn(text.to_owned());
         let mut parts: Vec<&str> = text.splitn(ARN_PARTS, ':').collect();
         if parts[0] != "arn" || parts.len() == 1 {
-            return Err(no_arn());
+            return Err(invalid_arn());
         }
         let service = parts.get(2).copied().unwrap_or_default();
         if parts.len() < ARN_PARTS {
             // In an identity-based policy, the missing components of a short ARN default to `*`.
             // Other policies apply to a single resource, so they must use a complete ARN.
             if kind != PolicyKind::Identity {
-                return Err(no_arn());
+                return Err(invalid_arn());
             }
             parts.resize(ARN_PARTS, "*");
         }
@@ -54,11 +54,11 @@ impl ResourcePattern {
             Pattern::parse(part, syntax)
         });
         let patterns: Vec<Pattern> = patterns.collect();
-        let patterns = patterns.try_into().map_err(|_| no_arn())?;
+        let patterns = patterns.try_into().map_err(|_| invalid_arn())?;
         Ok(ResourcePattern::Arn(ArnPattern::new(patterns)))
     }
 
-    pub(super) fn fits(&self, context: &Context<'_>) -> bool {
+    pub(super) fn matches(&self, context: &Context<'_>) -> bool {
         match (self, &context.resource) {
             (ResourcePattern::All, _) => true,
             (ResourcePattern::Arn(pattern), Some(arn)) => pattern.matches(arn, context),

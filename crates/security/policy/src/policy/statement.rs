@@ -1,14 +1,14 @@
 use super::PolicyKind;
 use super::action::ActionPattern;
-use super::listed::Listed;
+use super::applies_to::AppliesTo;
+use super::pattern_list::PatternList;
 use super::resource::ResourcePattern;
-use super::who::Who;
 use crate::condition::Condition;
 use crate::context::Context;
 use crate::error::Malformed;
 use crate::json::Json;
 
-const MEMBERS: [&str; 9] = [
+const ELEMENTS: [&str; 9] = [
     "Sid",
     "Effect",
     "Principal",
@@ -26,11 +26,11 @@ pub(crate) struct Statement {
     /// The zero-based index of the statement in its policy.
     pub(crate) index: usize,
     pub(crate) effect: Effect,
-    pub(crate) who: Who,
-    actions: Listed<ActionPattern>,
+    pub(crate) applies_to: AppliesTo,
+    actions: PatternList<ActionPattern>,
     /// The resource patterns, or `None` if the statement applies to the resource that the policy is
     /// attached to.
-    resources: Option<Listed<ResourcePattern>>,
+    resources: Option<PatternList<ResourcePattern>>,
     pub(super) conditions: Vec<Condition>,
 }
 
@@ -46,22 +46,22 @@ impl Statement {
         kind: PolicyKind,
         has_variables: bool,
     ) -> Result<Statement, Malformed> {
-        let members = json.members()?.only(&MEMBERS)?;
-        let effect = parse_effect(members.get("Effect").ok_or(Malformed::Syntax)?, kind)?;
-        let actions = Listed::parse(members, "Action", "NotAction")?;
-        let resources = Listed::parse(members, "Resource", "NotResource")?;
-        let conditions = match members.get("Condition") {
+        let fields = json.fields()?.only(&ELEMENTS)?;
+        let effect = parse_effect(fields.get("Effect").ok_or(Malformed::Syntax)?, kind)?;
+        let actions = PatternList::parse(fields, "Action", "NotAction")?;
+        let resources = PatternList::parse(fields, "Resource", "NotResource")?;
+        let conditions = match fields.get("Condition") {
             Some(conditions) => Condition::parse_all(conditions, has_variables)?,
             None => Vec::new(),
         };
         let actions = actions.filter(|actions| !actions.patterns.is_empty());
         let actions = actions.ok_or(Malformed::NoAction)?;
-        let who = Who::parse(members, kind)?;
+        let applies_to = AppliesTo::parse(fields, kind)?;
         Ok(Statement {
             sid: parse_sid(json)?.map(str::to_owned),
             index: 0,
             effect,
-            who,
+            applies_to,
             actions: actions.parse_each(|text| ActionPattern::parse(text, kind))?,
             resources: parse_resources(resources, kind, has_variables)?,
             conditions,
@@ -70,27 +70,27 @@ impl Statement {
 
     /// Returns a statement that denies all actions to everyone except the root user of the account
     /// that owns the resource.
-    pub(super) fn denies_all_but_root() -> Statement {
-        let all_actions = Listed {
+    pub(super) fn deny_all_except_root() -> Statement {
+        let all_actions = PatternList {
             is_negated: true,
             patterns: Vec::new(),
         };
         Statement {
             effect: Effect::Deny,
             actions: all_actions,
-            ..Statement::says_nothing()
+            ..Statement::no_op()
         }
     }
 
     /// Returns a statement that has no effect. It replaces an invalid statement, so that later
     /// statements keep their indexes.
-    pub(super) fn says_nothing() -> Statement {
+    pub(super) fn no_op() -> Statement {
         Statement {
             sid: None,
             index: 0,
             effect: Effect::Allow,
-            who: Who::EverybodyButRoot,
-            actions: Listed {
+            applies_to: AppliesTo::EveryoneExceptRoot,
+            actions: PatternList {
                 is_negated: false,
                 patterns: Vec::new(),
             },
@@ -101,10 +101,11 @@ impl Statement {
 
     /// Returns `true` if the statement's actions, resources and conditions match the request. The
     /// principal is checked separately.
-    pub(crate) fn fits(&self, context: &Context<'_>) -> bool {
+    pub(crate) fn matches(&self, context: &Context<'_>) -> bool {
         let resources = self.resources.as_ref();
-        self.actions.has(|action| action.fits(context))
-            && resources.is_none_or(|resources| resources.has(|pattern| pattern.fits(context)))
+        self.actions.matches_with(|action| action.matches(context))
+            && resources
+                .is_none_or(|resources| resources.matches_with(|pattern| pattern.matches(context)))
             && self
                 .conditions
                 .iter()
@@ -113,10 +114,10 @@ impl Statement {
 }
 
 fn parse_resources(
-    resources: Option<Listed<&str>>,
+    resources: Option<PatternList<&str>>,
     kind: PolicyKind,
     has_variables: bool,
-) -> Result<Option<Listed<ResourcePattern>>, Malformed> {
+) -> Result<Option<PatternList<ResourcePattern>>, Malformed> {
     match (kind, resources) {
         (PolicyKind::Trust, Some(resources)) => {
             let name = if resources.is_negated {
@@ -137,7 +138,7 @@ fn parse_resources(
 
 /// Returns the statement's `Sid` element, if it has one.
 pub(super) fn parse_sid(json: &Json) -> Result<Option<&str>, Malformed> {
-    let sid = json.members()?.get("Sid");
+    let sid = json.fields()?.get("Sid");
     sid.map(Json::text).transpose()
 }
 

@@ -1,4 +1,4 @@
-use super::{MEMBERS, Policy, PolicyKind, Statement, read_version};
+use super::{ELEMENTS, Policy, PolicyKind, Statement, read_version};
 use crate::json::{Json, ObjectFields};
 
 impl Policy {
@@ -13,44 +13,44 @@ impl Policy {
     /// but not one that accepts too many. The root user can always replace the policy.
     pub fn parse_stored(text: &str) -> Policy {
         let denies_all = || Policy {
-            statements: vec![Statement::denies_all_but_root()],
+            statements: vec![Statement::deny_all_except_root()],
         };
         let Ok(json) = Json::parse(text) else {
             return denies_all();
         };
-        let Json::Object(members) = &json else {
+        let Json::Object(fields) = &json else {
             return denies_all();
         };
-        let mut statements = match json.members() {
-            Ok(members) => read_statements(members),
+        let mut statements = match json.fields() {
+            Ok(fields) => read_statements(fields),
             // The document has duplicate fields, so its meaning is ambiguous.
-            Err(_) => vec![unreadable(&json)],
+            Err(_) => vec![replace_invalid(&json)],
         };
-        let others = members.iter();
-        let others = others.filter(|(name, _)| !MEMBERS.contains(&name.as_str()));
-        let others = others.filter(|member| says_deny(member));
-        statements.extend(others.map(|_| Statement::denies_all_but_root()));
+        let others = fields.iter();
+        let others = others.filter(|(name, _)| !ELEMENTS.contains(&name.as_str()));
+        let others = others.filter(|field| field_may_deny(field));
+        statements.extend(others.map(|_| Statement::deny_all_except_root()));
         Policy::new(statements)
     }
 }
 
-fn read_statements(members: ObjectFields<'_>) -> Vec<Statement> {
+fn read_statements(fields: ObjectFields<'_>) -> Vec<Statement> {
     // If the version is invalid, enable variables so that `Deny` statements that use them still
     // apply.
-    let has_variables = read_version(members).unwrap_or(true);
-    let statements = members.get("Statement").map(Json::one_or_more);
+    let has_variables = read_version(fields).unwrap_or(true);
+    let statements = fields.get("Statement").map(Json::one_or_more);
     let statements = statements.unwrap_or_default().iter().map(|json| {
         let read = Statement::parse(json, PolicyKind::Resource, has_variables);
-        read.unwrap_or_else(|_| unreadable(json))
+        read.unwrap_or_else(|_| replace_invalid(json))
     });
     statements.collect()
 }
 
 /// Returns the replacement for a statement that cannot be parsed.
-fn unreadable(json: &Json) -> Statement {
+fn replace_invalid(json: &Json) -> Statement {
     match may_deny(json) {
-        true => Statement::denies_all_but_root(),
-        false => Statement::says_nothing(),
+        true => Statement::deny_all_except_root(),
+        false => Statement::no_op(),
     }
 }
 
@@ -60,26 +60,26 @@ fn unreadable(json: &Json) -> Statement {
 /// The recursion is bounded by the parser's nesting limit.
 fn may_deny(json: &Json) -> bool {
     match json {
-        Json::Null | Json::Bare(_) => false,
-        Json::Text(text) => has_word(text),
+        Json::Null | Json::Literal(_) => false,
+        Json::Text(text) => contains_deny(text),
         Json::List(values) => values.iter().any(may_deny),
-        Json::Object(members) => {
-            let effects = members.iter();
+        Json::Object(fields) => {
+            let effects = fields.iter();
             let effects = effects.filter(|(name, _)| name.eq_ignore_ascii_case("Effect"));
             let effects: Vec<&Json> = effects.map(|(_, effect)| effect).collect();
             match effects.is_empty() {
-                true => members.iter().any(says_deny),
+                true => fields.iter().any(field_may_deny),
                 false => !effects.into_iter().all(is_allow),
             }
         }
     }
 }
 
-fn says_deny((name, value): &(String, Json)) -> bool {
-    has_word(name) || may_deny(value)
+fn field_may_deny((name, value): &(String, Json)) -> bool {
+    contains_deny(name) || may_deny(value)
 }
 
-fn has_word(text: &str) -> bool {
+fn contains_deny(text: &str) -> bool {
     text.to_ascii_lowercase().contains("deny")
 }
 

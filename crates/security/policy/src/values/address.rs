@@ -56,7 +56,7 @@ mod tests {
     }
 
     #[test]
-    fn networks_hold_addresses() {
+    fn networks_contain_their_addresses() {
         for (network, address) in [
             ("12.148.72.5/23", "12.148.73.255"),
             ("0.0.0.0/0", "255.0.0.1"),

@@ -133,7 +133,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn forms_of_one_time() {
+    fn equivalent_date_formats_are_equal() {
         let time = Date::parse("1767323040");
         for text in [
             "2026-01-02T03:04Z",
@@ -152,7 +152,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_date() {
+    fn invalid_dates_are_rejected() {
         for text in [
             "",
             "-",

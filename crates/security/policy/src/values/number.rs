@@ -12,7 +12,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn decimals_only() {
+    fn only_decimal_numbers_are_accepted() {
         for (text, number) in [
             ("10.0", 10.0),
             ("+10", 10.0),

@@ -7,9 +7,9 @@ use squorum_policy::{
 };
 
 /// A request context in which every condition key has the same value.
-struct Every<'a>(KeyValue<'a>);
+struct UniformKeys<'a>(KeyValue<'a>);
 
-impl Keys for Every<'_> {
+impl Keys for UniformKeys<'_> {
     fn value(&self, _: &str) -> Option<KeyValue<'_>> {
         Some(self.0.clone())
     }
@@ -33,7 +33,7 @@ fn evaluate_counting(
         resource: "arn:aws:sqs:us-east-1:111122223333:jobs",
         resource_account: "111122223333",
         resource_policy: Some(&policy),
-        keys: &Every(value),
+        keys: &UniformKeys(value),
     };
     let budget = Budget::default();
     let decision = evaluate_within(&request, &budget);

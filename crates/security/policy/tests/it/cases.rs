@@ -109,7 +109,7 @@ fn decisions() {
 
 /// The colon in a variable name must not be treated as an ARN separator.
 #[test]
-fn variables_stand_anywhere_in_the_arns_of_conditions() {
+fn variables_are_allowed_anywhere_in_a_condition_arn() {
     let own = "arn:aws:iam::${aws:PrincipalAccount}:user/${aws:username}";
     let policies = Policies::parse(&format!("i: Allow * if ArnLike PrincipalArn {own}"));
     assert!(policies.evaluate("U Send").is_allowed() && !policies.evaluate("S Send").is_allowed());
@@ -117,21 +117,21 @@ fn variables_stand_anywhere_in_the_arns_of_conditions() {
 
 /// The value of a policy variable is matched literally, even if it contains wildcard characters.
 #[test]
-fn values_are_no_patterns() {
+fn variable_values_are_matched_literally() {
     for policy in [
         "i: Allow * on q${aws:PrincipalTag/t}",
         "i: Allow * on * if StringLike RequestTag/t q${aws:PrincipalTag/t}",
         "i: Allow * on * if StringEquals RequestTag/t q${aws:PrincipalTag/t}",
     ] {
         let policies = Policies::parse(policy);
-        for sign in ["*", "?", ".", ")", "${*}", "\\w", "[a-z]"] {
+        for token in ["*", "?", ".", ")", "${*}", "\\w", "[a-z]"] {
             let evaluate = |name: &str| {
-                let request = format!("U Send {name} PrincipalTag/t={sign} RequestTag/t={name}");
+                let request = format!("U Send {name} PrincipalTag/t={token} RequestTag/t={name}");
                 policies.evaluate(&request).is_allowed()
             };
             assert!(
-                evaluate(&format!("q{sign}")) && !evaluate("qa"),
-                "{sign} in {policy}"
+                evaluate(&format!("q{token}")) && !evaluate("qa"),
+                "{token} in {policy}"
             );
         }
     }
@@ -140,7 +140,7 @@ fn values_are_no_patterns() {
 /// The root user of the owning account can replace a policy that denies everything, but cannot
 /// bypass that policy for any other action.
 #[test]
-fn a_locked_queue_is_opened_by_its_owner() {
+fn the_owner_can_replace_a_policy_that_denies_everything() {
     let policies = Policies::parse("q: Deny * *");
     for (request, expected) in [
         ("root SetQueueAttributes", true),
@@ -162,7 +162,7 @@ fn a_locked_queue_is_opened_by_its_owner() {
 /// the account, or if the caller is in another account, an identity-based policy must also allow
 /// the request. An identity-based policy alone is never sufficient.
 #[test]
-fn roles_are_assumed_by_those_they_trust() {
+fn assuming_a_role_requires_its_trust_policy() {
     let own = " + i: Allow sts:AssumeRole on *";
     for (trust, caller, alone, with_own) in [
         ("", "U", false, false),
@@ -184,7 +184,7 @@ fn roles_are_assumed_by_those_they_trust() {
 }
 
 #[test]
-fn refusals_are_in_the_words_of_aws() {
+fn access_denied_messages_match_aws() {
     let user = "User: arn:aws:iam::111122223333:user/ana is not authorized to perform: ";
     let session = "User: arn:aws:sts::111122223333:assumed-role/R/S is not authorized to perform: ";
     let queue = " on resource: arn:aws:sqs:us-east-1:111122223333:q";

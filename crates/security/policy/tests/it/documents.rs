@@ -66,7 +66,7 @@ const TRUST: &str = r#"
 "#;
 
 #[test]
-fn statements_are_refused_in_the_words_of_aws() {
+fn validation_errors_match_aws() {
     for (kind, rows) in [
         (PolicyKind::Identity, IDENTITY),
         (PolicyKind::Resource, RESOURCE),
@@ -82,7 +82,7 @@ fn statements_are_refused_in_the_words_of_aws() {
 }
 
 #[test]
-fn nothing_stands_twice_or_too_deep() {
+fn duplicates_and_deep_nesting_are_rejected() {
     let statement = r#"{"Sid":"a","Effect":"Allow","Action":"*","Resource":"*"}"#;
     let twice = r#"{"Effect":"Deny","Effect":"Allow","Action":"*","Resource":"*"}"#;
     let keys = r#"{"Effect":"Allow","Action":"*","Resource":"*","Condition":{"Bool":{"aws:a":"true","AWS:A":"false"}}}"#;
@@ -152,7 +152,7 @@ const STORED: [(&str, &str); 13] = [
 ];
 
 #[test]
-fn stored_policies_stay_usable_and_never_open_more() {
+fn invalid_stored_policies_fail_closed() {
     let allow = r#"{"Effect":"Allow","Principal":"*","Action":"SQS:*"}"#;
     let mut callers = Policies::parse("i: Allow * on *");
     for (text, expected) in STORED {
@@ -168,7 +168,7 @@ fn stored_policies_stay_usable_and_never_open_more() {
 /// A resource-based policy grants nothing when it is used as an identity-based policy, and vice
 /// versa.
 #[test]
-fn policies_count_where_they_belong() {
+fn a_policy_of_the_wrong_kind_grants_nothing() {
     let parse = |kind| Policy::parse(&document(kind, json!({})), kind).unwrap();
     let mut policies = Policies::parse("i: Allow * on *");
     assert!(policies.evaluate("U Send").is_allowed());
@@ -180,7 +180,7 @@ fn policies_count_where_they_belong() {
 }
 
 #[test]
-fn reports_name_principals_and_open_statements() {
+fn principals_and_public_statements_are_reported() {
     let user = "arn:aws:iam::111122223333:user/ana";
     let allow = |sid: &str, condition: Value| json!({"Sid": sid, "Effect": "Allow", "Principal": "*", "Action": "sqs:*", "Condition": condition});
     let open = [

@@ -36,20 +36,20 @@ pub(crate) fn decision(documents: &Documents, call: &Call) -> &'static str {
     let names_action = |names: &[&str]| names.contains(&&*call.action);
     let unlocks = ["sqs:GetQueueAttributes", "sqs:SetQueueAttributes"];
     let unlocks = own_account && is_root && names_action(&unlocks);
-    let fits = |document: &Option<Value>, effect: &str| {
+    let applies = |document: &Option<Value>, effect: &str| {
         statements(document)
-            .any(|(version, one)| one["Effect"] == effect && fits(one, version, call))
+            .any(|(version, one)| one["Effect"] == effect && applies(one, version, call))
     };
     let own = [&documents.identity, &documents.boundary, &documents.session];
-    let is_denied = !unlocks && fits(&documents.resource, "Deny");
-    if is_denied || own.iter().any(|document| fits(document, "Deny")) {
+    let is_denied = !unlocks && applies(&documents.resource, "Deny");
+    if is_denied || own.iter().any(|document| applies(document, "Deny")) {
         return "deny";
     }
-    let limited = |document: &Option<Value>| document.is_none() || fits(document, "Allow");
+    let limited = |document: &Option<Value>| document.is_none() || applies(document, "Allow");
     let is_limited = !limited(&documents.boundary) || !limited(&documents.session);
-    let has_leave = is_root || fits(&documents.identity, "Allow");
+    let identity_allows = is_root || applies(&documents.identity, "Allow");
     let granted = statements(&documents.resource)
-        .filter(|(version, one)| one["Effect"] == "Allow" && fits_at_all(one, version, call));
+        .filter(|(version, one)| one["Effect"] == "Allow" && matches_request(one, version, call));
     let granted: Vec<&str> = granted
         .filter_map(|(_, one)| granted_to(one, call))
         .collect();
@@ -59,11 +59,11 @@ pub(crate) fn decision(documents: &Documents, call: &Call) -> &'static str {
             !granted.is_empty() && !names_action(&unshared)
         }
         _ if !own_account => {
-            !granted.is_empty() && !names_action(&unshared) && has_leave && !is_limited
+            !granted.is_empty() && !names_action(&unshared) && identity_allows && !is_limited
         }
-        _ if granted.contains(&"himself") => true,
+        _ if granted.contains(&"caller") => true,
         _ if granted.contains(&"role") && !is_limited => true,
-        _ => has_leave && !is_limited,
+        _ => identity_allows && !is_limited,
     };
     if allows { "yes" } else { "no" }
 }
@@ -77,8 +77,8 @@ fn statements(document: &Option<Value>) -> impl Iterator<Item = (&str, &Value)> 
     statements.collect::<Vec<_>>().into_iter()
 }
 
-fn fits(statement: &Value, version: &str, call: &Call) -> bool {
-    is_denied_to(statement, call) && fits_at_all(statement, version, call)
+fn applies(statement: &Value, version: &str, call: &Call) -> bool {
+    is_denied_to(statement, call) && matches_request(statement, version, call)
 }
 
 fn list(value: &Value) -> Vec<String> {
@@ -99,14 +99,14 @@ fn names_in(element: &Value, call: &Call) -> Vec<&'static str> {
     let aws = list(&element["AWS"]);
     let has = |name: &str| aws.iter().any(|other| other == name);
     if *element == "*" || has("*") {
-        names.push("everybody");
+        names.push("everyone");
     }
     let account = &call.caller.account;
     if has(account) || has(&format!("arn:aws:iam::{account}:root")) {
         names.push("account");
     }
     match &call.caller.identity {
-        Identity::User { arn, id, .. } if has(arn) || has(id) => names.push("himself"),
+        Identity::User { arn, id, .. } if has(arn) || has(id) => names.push("caller"),
         Identity::Session {
             arn,
             role_arn,
@@ -114,14 +114,14 @@ fn names_in(element: &Value, call: &Call) -> Vec<&'static str> {
             ..
         } => {
             if has(arn) {
-                names.push("himself");
+                names.push("caller");
             }
             if has(role_arn) || has(role_id) {
                 names.push("role");
             }
         }
         Identity::Service { name, .. } if list(&element["Service"]).contains(name) => {
-            names.push("himself");
+            names.push("caller");
         }
         _ => {}
     }
@@ -131,13 +131,13 @@ fn names_in(element: &Value, call: &Call) -> Vec<&'static str> {
 /// Returns how an `Allow` statement in a resource-based policy identifies the caller, or `None` if
 /// it does not apply to the caller.
 fn granted_to(statement: &Value, call: &Call) -> Option<&'static str> {
-    if let Some(spared) = statement.get("NotPrincipal") {
-        return names_in(spared, call).is_empty().then_some("himself");
+    if let Some(exempted) = statement.get("NotPrincipal") {
+        return names_in(exempted, call).is_empty().then_some("caller");
     }
     let names = names_in(&statement["Principal"], call);
     let by = |name| names.contains(&name);
-    if by("everybody") || by("himself") {
-        return Some("himself");
+    if by("everyone") || by("caller") {
+        return Some("caller");
     }
     if by("role") {
         return Some("role");
@@ -146,33 +146,33 @@ fn granted_to(statement: &Value, call: &Call) -> Option<&'static str> {
 }
 
 fn is_denied_to(statement: &Value, call: &Call) -> bool {
-    if let Some(spared) = statement.get("NotPrincipal") {
-        let names = names_in(spared, call);
+    if let Some(exempted) = statement.get("NotPrincipal") {
+        let names = names_in(exempted, call);
         let by = |name: &str| names.contains(&name);
-        let is_spared = by("everybody")
+        let is_exempt = by("everyone")
             || match call.caller.identity {
                 Identity::Anonymous => false,
-                Identity::Service { .. } => by("himself"),
+                Identity::Service { .. } => by("caller"),
                 Identity::Root => by("account"),
-                Identity::User { .. } => by("account") && by("himself"),
-                Identity::Session { .. } => by("account") && by("role") && by("himself"),
+                Identity::User { .. } => by("account") && by("caller"),
+                Identity::Session { .. } => by("account") && by("role") && by("caller"),
             };
-        return call.has_boundary || !is_spared;
+        return call.has_boundary || !is_exempt;
     }
     let principal = statement.get("Principal");
     principal.is_none_or(|principal| !names_in(principal, call).is_empty())
 }
 
-fn fits_at_all(statement: &Value, version: &str, call: &Call) -> bool {
+fn matches_request(statement: &Value, version: &str, call: &Call) -> bool {
     let has_variables = version == "2012-10-17";
     let action = call.action.trim_end_matches("Batch").to_lowercase();
     let is_action = |pattern: &String| glob(&plain(&pattern.to_lowercase()), &action);
     let is_resource = |pattern: &String| is_resource(pattern, has_variables, call);
-    let action_fits = match statement.get("NotAction") {
+    let action_matches = match statement.get("NotAction") {
         Some(others) => !list(others).iter().any(is_action),
         None => list(&statement["Action"]).iter().any(is_action),
     };
-    let resource_fits = match (statement.get("NotResource"), statement.get("Resource")) {
+    let resource_matches = match (statement.get("NotResource"), statement.get("Resource")) {
         (Some(others), _) => !list(others).iter().any(is_resource),
         (None, Some(these)) => list(these).iter().any(is_resource),
         (None, None) => true,
@@ -180,8 +180,8 @@ fn fits_at_all(statement: &Value, version: &str, call: &Call) -> bool {
     let no_conditions = serde_json::Map::new();
     let conditions = statement.get("Condition").and_then(Value::as_object);
     let mut conditions = conditions.unwrap_or(&no_conditions).iter();
-    action_fits
-        && resource_fits
+    action_matches
+        && resource_matches
         && conditions.all(|(operator, keys)| {
             let mut keys = keys.as_object().unwrap().iter();
             keys.all(|(key, values)| holds(operator, key, &list(values), has_variables, call))
@@ -200,29 +200,29 @@ fn is_resource(pattern: &str, has_variables: bool, call: &Call) -> bool {
         .zip(&resource)
         .enumerate()
         .all(|(at, (pattern, part))| {
-            let signs = match at == 5 && has_variables {
+            let tokens = match at == 5 && has_variables {
                 true => with_values(pattern, call),
                 false => Some(plain(pattern)),
             };
-            signs.is_some_and(|signs| glob(&signs, part))
+            tokens.is_some_and(|tokens| glob(&tokens, part))
         })
 }
 
 /// One character of a pattern. `Ok` is a literal and `Err` is a wildcard.
-type Sign = Result<char, char>;
+type Token = Result<char, char>;
 
-fn plain(pattern: &str) -> Vec<Sign> {
-    let sign = |sign| {
-        if matches!(sign, '*' | '?') {
-            Err(sign)
+fn plain(pattern: &str) -> Vec<Token> {
+    let token = |token| {
+        if matches!(token, '*' | '?') {
+            Err(token)
         } else {
-            Ok(sign)
+            Ok(token)
         }
     };
-    pattern.chars().map(sign).collect()
+    pattern.chars().map(token).collect()
 }
 
-fn with_values(pattern: &str, call: &Call) -> Option<Vec<Sign>> {
+fn with_values(pattern: &str, call: &Call) -> Option<Vec<Token>> {
     let Some((before, rest)) = pattern.split_once("${") else {
         return Some(plain(pattern));
     };
@@ -235,17 +235,17 @@ fn with_values(pattern: &str, call: &Call) -> Option<Vec<Sign>> {
         },
         None => value(name, call).and_then(single),
     };
-    let mut signs = plain(before);
-    signs.extend(value?.chars().map(Ok));
-    signs.extend(with_values(after, call)?);
-    Some(signs)
+    let mut tokens = plain(before);
+    tokens.extend(value?.chars().map(Ok));
+    tokens.extend(with_values(after, call)?);
+    Some(tokens)
 }
 
 fn single((is_set, values): (bool, Vec<String>)) -> Option<String> {
     (!is_set).then(|| values[0].clone())
 }
 
-fn glob(pattern: &[Sign], text: &str) -> bool {
+fn glob(pattern: &[Token], text: &str) -> bool {
     let Some((first, rest)) = pattern.split_first() else {
         return text.is_empty();
     };
@@ -254,7 +254,7 @@ fn glob(pattern: &[Sign], text: &str) -> bool {
     match first {
         Err('*') => glob(rest, text) || (next.is_some() && glob(pattern, others.as_str())),
         Err(_) => next.is_some() && glob(rest, others.as_str()),
-        Ok(sign) => next == Some(*sign) && glob(rest, others.as_str()),
+        Ok(token) => next == Some(*token) && glob(rest, others.as_str()),
     }
 }
 
@@ -306,7 +306,7 @@ fn holds(operator: &str, key: &str, expected: &[String], has_variables: bool, ca
         };
     };
     let relation = plain_operator.replace("Not", "");
-    let is_right = |value: &String| {
+    let is_match = |value: &String| {
         let results: Option<Vec<bool>> = expected
             .iter()
             .map(|expected| compare(&relation, value, expected, has_variables, call))
@@ -315,9 +315,9 @@ fn holds(operator: &str, key: &str, expected: &[String], has_variables: bool, ca
         results.is_some_and(|results| results.contains(&true) != is_negated)
     };
     match quantifier {
-        "ForAllValues" => values.iter().all(is_right),
-        "ForAnyValue" => values.iter().any(is_right),
-        _ => !is_set && is_right(&values[0]),
+        "ForAllValues" => values.iter().all(is_match),
+        "ForAnyValue" => values.iter().any(is_match),
+        _ => !is_set && is_match(&values[0]),
     }
 }
 
@@ -328,22 +328,22 @@ fn compare(
     has_variables: bool,
     call: &Call,
 ) -> Option<bool> {
-    let signs = match has_variables {
+    let tokens = match has_variables {
         true => with_values(expected, call),
         false => Some(plain(expected)),
     };
-    let text = |signs: Vec<Sign>| -> String {
-        signs
+    let text = |tokens: Vec<Token>| -> String {
+        tokens
             .iter()
-            .map(|sign| sign.unwrap_or_else(|wild| wild))
+            .map(|token| token.unwrap_or_else(|wild| wild))
             .collect()
     };
     Some(match relation {
-        "StringEquals" => signs.map(text).as_deref() == Some(value),
+        "StringEquals" => tokens.map(text).as_deref() == Some(value),
         "StringEqualsIgnoreCase" => {
-            signs.map(text).map(|text| text.to_lowercase()) == Some(value.to_lowercase())
+            tokens.map(text).map(|text| text.to_lowercase()) == Some(value.to_lowercase())
         }
-        "StringLike" => signs.is_some_and(|signs| glob(&signs, value)),
+        "StringLike" => tokens.is_some_and(|tokens| glob(&tokens, value)),
         // A simple split is enough, because the generated ARNs contain no extra colons.
         "ArnEquals" | "ArnLike" => {
             let parts = expected.splitn(6, ':').zip(value.splitn(6, ':'));
@@ -353,7 +353,7 @@ fn compare(
                     .iter()
                     .all(|(pattern, part)| glob(&plain(pattern), part))
         }
-        "Bool" => truth(value)? == truth(expected)?,
+        "Bool" => parse_bool(value)? == parse_bool(expected)?,
         "IpAddress" => is_in(value, expected)?,
         relation if relation.starts_with("Date") => {
             ordered(relation, seconds(value)?, seconds(expected)?)
@@ -376,7 +376,7 @@ fn ordered(relation: &str, value: i64, expected: i64) -> bool {
     }
 }
 
-fn truth(text: &str) -> Option<bool> {
+fn parse_bool(text: &str) -> Option<bool> {
     text.to_lowercase().parse().ok()
 }
 

@@ -50,8 +50,8 @@ impl Policies {
                 .map(|text| statement(text, names_principals));
             let mut statements: Vec<Value> = statements.collect();
             if kind == "t" {
-                let members = statements.iter_mut().filter_map(Value::as_object_mut);
-                members.for_each(|members| drop(members.remove("Resource")));
+                let fields = statements.iter_mut().filter_map(Value::as_object_mut);
+                fields.for_each(|fields| drop(fields.remove("Resource")));
             }
             let document = json!({
                 "Version": format!("{version}-10-17"),
@@ -76,15 +76,15 @@ impl Policies {
     }
 
     pub(crate) fn evaluate(&self, request: &str) -> PolicyDecision {
-        self.ask(request, evaluate)
+        self.with_request(request, evaluate)
     }
 
     /// Returns the access denied message for a request.
     pub(crate) fn rejection(&self, request: &str) -> String {
-        self.ask(request, |request| evaluate(request).rejection(request))
+        self.with_request(request, |request| evaluate(request).rejection(request))
     }
 
-    fn ask<T>(&self, request: &str, answer: impl Fn(&Request<'_>) -> T) -> T {
+    fn with_request<T>(&self, request: &str, handle: impl Fn(&Request<'_>) -> T) -> T {
         let mut words = request.split(' ').peekable();
         let mut principal = caller(words.next().unwrap());
         principal.policies.clone_from(&self.identity);
@@ -92,7 +92,7 @@ impl Policies {
         principal.session_policies.clone_from(&self.session);
         let action = action(words.next().unwrap());
         let queue = words.next_if(|word| !word.contains('=')).unwrap_or("q");
-        let mut keys = Named::default();
+        let mut keys = NamedKeys::default();
         for word in words {
             let (key, value) = word.split_once('=').unwrap();
             match key.strip_prefix("PrincipalTag/") {
@@ -103,7 +103,7 @@ impl Policies {
                 ),
             }
         }
-        answer(&Request {
+        handle(&Request {
             principal: &principal,
             action: &action,
             resource: &queue_arn(queue),
@@ -116,9 +116,9 @@ impl Policies {
 
 /// Condition keys and their values. `TagKeys` is multivalued.
 #[derive(Debug, Default)]
-struct Named(BTreeMap<String, String>);
+struct NamedKeys(BTreeMap<String, String>);
 
-impl Keys for Named {
+impl Keys for NamedKeys {
     fn value(&self, name: &str) -> Option<KeyValue<'_>> {
         let value = self.0.get(name)?;
         Some(match name {

@@ -12,9 +12,9 @@ use crate::generator;
 use crate::naive::{self, Call, Documents};
 
 #[derive(Debug)]
-struct Given<'a>(&'a BTreeMap<String, (bool, Vec<String>)>);
+struct GivenKeys<'a>(&'a BTreeMap<String, (bool, Vec<String>)>);
 
-impl Keys for Given<'_> {
+impl Keys for GivenKeys<'_> {
     fn value(&self, name: &str) -> Option<KeyValue<'_>> {
         let (is_set, values) = self.0.get(name)?;
         let mut values = values.iter().map(|value| Cow::Borrowed(value.as_str()));
@@ -49,7 +49,7 @@ fn evaluated(documents: &Documents, call: &Call) -> &'static str {
         resource: &call.resource,
         resource_account: &call.owner,
         resource_policy: parse(&documents.resource, PolicyKind::Resource).as_ref(),
-        keys: &Given(&call.keys),
+        keys: &GivenKeys(&call.keys),
     });
     match decision {
         PolicyDecision::Allowed(_) => "yes",

@@ -9,7 +9,7 @@ use crate::head;
 /// Measures the time to verify a signature. Run it with `--release -- --ignored --nocapture`.
 #[test]
 #[ignore = "benchmark"]
-fn cost_of_a_check() {
+fn verification_cost() {
     let credentials = Credentials {
         access_key_id: "AKIAIOSFODNN7EXAMPLE".to_owned(),
         secret: "secret".to_owned(),

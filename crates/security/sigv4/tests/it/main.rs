@@ -1,9 +1,9 @@
 //! Tests signing and verification against other SigV4 implementations.
 
-mod answers;
 mod cost;
 mod properties;
 mod suite;
+mod validation;
 mod vectors;
 mod wire;
 

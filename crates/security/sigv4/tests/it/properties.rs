@@ -218,7 +218,7 @@ proptest! {
     #![proptest_config(runs(1_000))]
 
     #[test]
-    fn we_sign_as_the_sdk_does(mut case in cases("/[a-z.%/~*:@é]{0,12}")) {
+    fn signatures_match_the_aws_sdk(mut case in cases("/[a-z.%/~*:@é]{0,12}")) {
         case.request.headers_mut().insert("user-agent", HeaderValue::from_static("never signed"));
         let theirs = case.signed_by_the_sdk(SignatureLocation::Headers);
         prop_assert_eq!(&case.signed_by_us().headers[AUTHORIZATION], &theirs.headers[AUTHORIZATION]);
@@ -230,7 +230,7 @@ proptest! {
     #![proptest_config(runs(100))]
 
     #[test]
-    fn no_change_of_a_signed_part_passes(case in cases("/([a-z0-9*]{1,3}/?){0,3}")) {
+    fn changing_any_signed_part_fails_verification(case in cases("/([a-z0-9*]{1,3}/?){0,3}")) {
         let body = case.request.body();
         for place in [SignatureLocation::Headers, SignatureLocation::QueryParams] {
             let head = case.signed_by_the_sdk(place);
@@ -253,7 +253,7 @@ proptest! {
     }
 
     #[test]
-    fn signatures_pass_in_their_time(case in cases("/")) {
+    fn signatures_are_valid_only_within_their_time_window(case in cases("/")) {
         let (now_ms, body) = (case.now_ms, case.request.body());
         let expires_ms = EXPIRES_SECONDS * 1_000;
         for (place, valid_ms) in [

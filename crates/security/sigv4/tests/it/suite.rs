@@ -12,7 +12,7 @@ use crate::wire::parse;
 const SECRET: &str = "wJalrXUtnFEMI/K7MDENG+bPxRfiCYEXAMPLEKEY";
 
 #[test]
-fn every_signature_of_aws_is_right() {
+fn the_aws_test_suite_passes() {
     let suite = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/aws-signing-test-suite");
     let mut count = 0;
     for case in fs::read_dir(suite).expect("readable test suite directory") {

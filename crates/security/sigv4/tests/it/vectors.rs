@@ -28,7 +28,7 @@ fn json() -> http::request::Builder {
 }
 
 #[test]
-fn json_of_boto3() {
+fn a_boto3_json_request_is_valid() {
     let authorization = authorization(
         "content-type;host;x-amz-date;x-amz-target;x-amzn-query-mode",
         "1b89046ac8140504b576901d4e09fe55502c0894f2e23a2c51bcc58ab602c9d0",
@@ -41,7 +41,7 @@ fn json_of_boto3() {
 }
 
 #[test]
-fn json_of_a_session() {
+fn a_request_with_a_session_token_is_valid() {
     let authorization = authorization(
         "content-type;host;x-amz-date;x-amz-security-token;x-amz-target;x-amzn-query-mode",
         "6c24851841a74d49ca4a9cbffa718fc853136697ea928dddef27e121d19845ca",
@@ -55,7 +55,7 @@ fn json_of_a_session() {
 }
 
 #[test]
-fn a_presigned_request() {
+fn a_presigned_request_is_valid() {
     let uri = "/000000000000/q?Action=SendMessage&MessageBody=a%20b%2Bc%26d%3D%C3%A9%2A~%2F\
                &Version=2012-11-05&X-Amz-Algorithm=AWS4-HMAC-SHA256\
                &X-Amz-Credential=AKIAIOSFODNN7EXAMPLE%2F20260102%2Fus-east-1%2Fsqs%2Faws4_request\
@@ -66,7 +66,7 @@ fn a_presigned_request() {
 }
 
 #[test]
-fn a_form() {
+fn a_form_encoded_request_is_valid() {
     let authorization = authorization(
         "content-type;host;x-amz-date",
         "e811f4a84ac17aef1e85c96053b1c682f5c1eb5f4fed71247256f8349a5b3108",

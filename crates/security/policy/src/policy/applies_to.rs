@@ -1,32 +1,35 @@
 use super::PolicyKind;
-use super::principals::{NamedAs, Principals};
+use super::principals::{PrincipalMatch, Principals};
 use crate::error::Malformed;
 use crate::json::ObjectFields;
 use crate::{Identity, Request};
 
 /// The principals that a statement applies to.
 #[derive(Clone, Debug)]
-pub(crate) enum Who {
+pub(crate) enum AppliesTo {
     /// The user or role that the policy is attached to.
-    Holder,
-    These(Principals),
-    AllBut(Principals),
+    AttachedIdentity,
+    Only(Principals),
+    AllExcept(Principals),
     /// Everyone except the root user of the account that owns the resource.
-    EverybodyButRoot,
+    EveryoneExceptRoot,
 }
 
-impl Who {
-    pub(super) fn parse(members: ObjectFields<'_>, kind: PolicyKind) -> Result<Who, Malformed> {
-        let named = (members.get("Principal"), members.get("NotPrincipal"));
+impl AppliesTo {
+    pub(super) fn parse(
+        fields: ObjectFields<'_>,
+        kind: PolicyKind,
+    ) -> Result<AppliesTo, Malformed> {
+        let named = (fields.get("Principal"), fields.get("NotPrincipal"));
         match (kind, named) {
-            (PolicyKind::Identity, (None, None)) => Ok(Who::Holder),
+            (PolicyKind::Identity, (None, None)) => Ok(AppliesTo::AttachedIdentity),
             (PolicyKind::Identity, _) => Err(Malformed::PrincipalInIdentityPolicy),
-            (_, (Some(json), None)) => Principals::parse(json).map(Who::These),
-            (_, (None, Some(json))) => Principals::parse(json).map(Who::AllBut),
+            (_, (Some(json), None)) => Principals::parse(json).map(AppliesTo::Only),
+            (_, (None, Some(json))) => Principals::parse(json).map(AppliesTo::AllExcept),
             // AWS accepts a statement without a principal. An `Allow` then grants nothing. A `Deny`
             // still applies, because ignoring it would expose queues that earlier versions
             // protected.
-            (PolicyKind::Resource, (None, None)) => Ok(Who::EverybodyButRoot),
+            (PolicyKind::Resource, (None, None)) => Ok(AppliesTo::EveryoneExceptRoot),
             (_, (None, None)) => Err(Malformed::NoPrincipal),
             (_, (Some(_), Some(_))) => Err(Malformed::Syntax),
         }
@@ -34,16 +37,16 @@ impl Who {
 
     /// Returns how an `Allow` statement in a resource-based policy identifies the caller, or `None`
     /// if the statement does not apply to the caller.
-    pub(crate) fn allows(&self, request: &Request<'_>) -> Option<NamedAs> {
+    pub(crate) fn allows(&self, request: &Request<'_>) -> Option<PrincipalMatch> {
         match self {
             // A statement without a `Principal` element cannot grant access to a resource.
-            Who::Holder | Who::EverybodyButRoot => None,
-            Who::These(principals) => principals.find(request.principal),
+            AppliesTo::AttachedIdentity | AppliesTo::EveryoneExceptRoot => None,
+            AppliesTo::Only(principals) => principals.find(request.principal),
             // Exclude the caller on any match, even on its account alone, so that the statement
             // never grants more than intended.
-            Who::AllBut(principals) => match principals.find(request.principal) {
+            AppliesTo::AllExcept(principals) => match principals.find(request.principal) {
                 Some(_) => None,
-                None => Some(NamedAs::Caller),
+                None => Some(PrincipalMatch::Caller),
             },
         }
     }
@@ -52,11 +55,13 @@ impl Who {
     pub(crate) fn denies(&self, request: &Request<'_>) -> bool {
         let caller = request.principal;
         match self {
-            Who::Holder => true,
-            Who::These(principals) => principals.find(caller).is_some(),
+            AppliesTo::AttachedIdentity => true,
+            AppliesTo::Only(principals) => principals.find(caller).is_some(),
             // `NotPrincipal` never exempts a principal that has a permissions boundary.
-            Who::AllBut(principals) => caller.boundary.is_some() || !principals.spare(caller),
-            Who::EverybodyButRoot => !is_owner(request),
+            AppliesTo::AllExcept(principals) => {
+                caller.boundary.is_some() || !principals.exempts(caller)
+            }
+            AppliesTo::EveryoneExceptRoot => !is_owner(request),
         }
     }
 }

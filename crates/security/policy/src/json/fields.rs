@@ -8,16 +8,16 @@ pub(crate) struct ObjectFields<'a>(pub(super) &'a [(String, Json)]);
 impl<'a> ObjectFields<'a> {
     /// Returns the fields unchanged, or an error if any field is not listed in `names`.
     pub(crate) fn only(self, names: &[&str]) -> Result<ObjectFields<'a>, Malformed> {
-        let mut members = self.iter();
-        match members.all(|(name, _)| names.contains(&name)) {
+        let mut fields = self.iter();
+        match fields.all(|(name, _)| names.contains(&name)) {
             true => Ok(self),
             false => Err(Malformed::Syntax),
         }
     }
 
     pub(crate) fn get(self, name: &str) -> Option<&'a Json> {
-        let member = self.0.iter().find(|(known, _)| known == name);
-        member.map(|(_, value)| value)
+        let field = self.0.iter().find(|(known, _)| known == name);
+        field.map(|(_, value)| value)
     }
 
     pub(crate) fn iter(self) -> impl Iterator<Item = (&'a str, &'a Json)> {

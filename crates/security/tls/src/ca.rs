@@ -12,26 +12,26 @@ use thiserror::Error;
 use time::{Duration, OffsetDateTime};
 
 use crate::files::{read_certificates, read_key};
-use crate::node_identity::is_name;
+use crate::node_identity::is_valid_node_name;
 use crate::{CertificateError, PairFiles};
 
 const CA: &str = "ca.pem";
 const CA_KEY: &str = "ca-key.pem";
 const NODE: &str = "node.pem";
 const NODE_KEY: &str = "node-key.pem";
-const AUTHORITY_LIFE: Duration = Duration::days(3650);
-const CERTIFICATE_LIFE: Duration = Duration::days(365);
+const CA_VALIDITY: Duration = Duration::days(3650);
+const CERTIFICATE_VALIDITY: Duration = Duration::days(365);
 /// The amount by which certificates are backdated, so that machines with slow clocks accept them.
-const CLOCK_DIFFERENCE_MAX: Duration = Duration::days(1);
+const CLOCK_SKEW_MAX: Duration = Duration::days(1);
 
 /// An error from creating a CA or issuing a certificate.
 #[derive(Debug, Error)]
 pub enum CaError {
     #[error("{} contains only one of {CA} and {CA_KEY}; restore the missing file, or remove the \
          other one to create a new CA", .0.display())]
-    Half(PathBuf),
+    Incomplete(PathBuf),
     #[error("cannot load the CA in {}: {reason}", path.display())]
-    Damaged { path: PathBuf, reason: String },
+    Invalid { path: PathBuf, reason: String },
     #[error("{0:?} is not a valid host name or IP address")]
     Host(String),
     #[error(
@@ -59,7 +59,7 @@ pub struct CertificateAuthority {
 
 /// The location and expiry time of a newly issued node certificate.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Issued {
+pub struct IssuedCertificate {
     /// The directory that contains `ca.pem`, `node.pem` and `node-key.pem`.
     pub directory: PathBuf,
     pub expires_at: OffsetDateTime,
@@ -73,13 +73,13 @@ impl CertificateAuthority {
             key: directory.join(CA_KEY),
         };
         match (files.certificate.exists(), files.key.exists()) {
-            (false, false) => CertificateAuthority::make(directory, now),
+            (false, false) => CertificateAuthority::create(directory, now),
             (true, true) => CertificateAuthority::read(directory, &files, now),
-            _ => Err(CaError::Half(directory.to_owned())),
+            _ => Err(CaError::Incomplete(directory.to_owned())),
         }
     }
 
-    fn make(directory: &Path, now: OffsetDateTime) -> Result<CertificateAuthority, CaError> {
+    fn create(directory: &Path, now: OffsetDateTime) -> Result<CertificateAuthority, CaError> {
         let key = KeyPair::generate()?;
         let mut parameters = CertificateParams::default();
         // Clients identify a CA by its subject name, so include part of the key ID to make the name
@@ -90,14 +90,14 @@ impl CertificateAuthority {
             .take(4)
             .map(|byte| format!("{byte:02x}"))
             .collect();
-        parameters.distinguished_name = named(&format!("Squorum CA {id}"));
-        parameters.not_before = now - CLOCK_DIFFERENCE_MAX;
-        parameters.not_after = now + AUTHORITY_LIFE;
+        parameters.distinguished_name = common_name(&format!("Squorum CA {id}"));
+        parameters.not_before = now - CLOCK_SKEW_MAX;
+        parameters.not_after = now + CA_VALIDITY;
         // A path length of 0 forbids intermediate CAs.
         parameters.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
         parameters.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];
         let certificate = parameters.self_signed(&key)?.pem();
-        make_directory(directory)?;
+        create_directory(directory)?;
         // Write the key first. If the process stops before the certificate is written, the next run
         // reports an incomplete CA.
         write(&directory.join(CA_KEY), &key.serialize_pem())?;
@@ -117,21 +117,21 @@ impl CertificateAuthority {
         now: OffsetDateTime,
     ) -> Result<CertificateAuthority, CaError> {
         let pair = files.read(now)?;
-        let damaged = |reason: &dyn ToString| CaError::Damaged {
+        let invalid = |reason: &dyn ToString| CaError::Invalid {
             path: directory.to_owned(),
             reason: reason.to_string(),
         };
-        let key = KeyPair::try_from(&read_key(&files.key)?).map_err(|error| damaged(&error))?;
+        let key = KeyPair::try_from(&read_key(&files.key)?).map_err(|error| invalid(&error))?;
         let bundle = squorum_encryption::secret_file::read_text(&files.certificate);
-        let bundle = bundle.map_err(|error| damaged(&error))?;
+        let bundle = bundle.map_err(|error| invalid(&error))?;
         if !bundle.contains("-----BEGIN ") {
-            return Err(damaged(&format!("{CA} must be in PEM format")));
+            return Err(invalid(&format!("{CA} must be in PEM format")));
         }
         let certificates = read_certificates(&files.certificate)?;
         let issuer = Issuer::from_ca_cert_der(&certificates[0], key);
         Ok(CertificateAuthority {
             directory: directory.to_owned(),
-            issuer: issuer.map_err(|error| damaged(&error))?,
+            issuer: issuer.map_err(|error| invalid(&error))?,
             certificate: bundle.as_str().to_owned(),
             expires_at: pair.expires_at,
             is_new: false,
@@ -147,22 +147,22 @@ impl CertificateAuthority {
         name: &str,
         hosts: &[String],
         now: OffsetDateTime,
-    ) -> Result<Issued, CaError> {
-        if !is_name(name) {
+    ) -> Result<IssuedCertificate, CaError> {
+        if !is_valid_node_name(name) {
             return Err(CaError::Name(name.to_owned()));
         }
         let key = KeyPair::generate()?;
         let mut parameters = CertificateParams::default();
-        parameters.distinguished_name = named(name);
-        parameters.not_before = now - CLOCK_DIFFERENCE_MAX;
-        parameters.not_after = self.expires_at.min(now + CERTIFICATE_LIFE);
+        parameters.distinguished_name = common_name(name);
+        parameters.not_before = now - CLOCK_SKEW_MAX;
+        parameters.not_after = self.expires_at.min(now + CERTIFICATE_VALIDITY);
         parameters.key_usages = vec![KeyUsagePurpose::DigitalSignature];
         parameters.extended_key_usages = vec![
             ExtendedKeyUsagePurpose::ServerAuth,
             ExtendedKeyUsagePurpose::ClientAuth,
         ];
         parameters.use_authority_key_identifier_extension = true;
-        let hosts = hosts.iter().map(|host| subject(host));
+        let hosts = hosts.iter().map(|host| subject_alt_name(host));
         parameters.subject_alt_names = hosts.collect::<Result<_, _>>()?;
         let identity = format!("squorum://{name}");
         let identity = identity.as_str().try_into();
@@ -170,18 +170,18 @@ impl CertificateAuthority {
         parameters.subject_alt_names.push(SanType::URI(identity));
         let certificate = parameters.signed_by(&key, &self.issuer)?.pem();
         let directory = self.directory.join(name);
-        make_directory(&directory)?;
+        create_directory(&directory)?;
         write(&directory.join(CA), &self.certificate)?;
         write(&directory.join(NODE_KEY), &key.serialize_pem())?;
         write(&directory.join(NODE), &certificate)?;
-        Ok(Issued {
+        Ok(IssuedCertificate {
             directory,
             expires_at: parameters.not_after,
         })
     }
 }
 
-fn named(name: &str) -> DistinguishedName {
+fn common_name(name: &str) -> DistinguishedName {
     let mut names = DistinguishedName::new();
     names.push(DnType::CommonName, name);
     names
@@ -189,8 +189,8 @@ fn named(name: &str) -> DistinguishedName {
 
 /// Converts a host to a subject alternative name. The host is an IP address or a DNS name, which
 /// may start with `*.`.
-fn subject(host: &str) -> Result<SanType, CaError> {
-    let wrong = || CaError::Host(host.to_owned());
+fn subject_alt_name(host: &str) -> Result<SanType, CaError> {
+    let invalid_host = || CaError::Host(host.to_owned());
     if let Ok(address) = host.trim_matches(['[', ']']).parse::<IpAddr>() {
         return Ok(SanType::IpAddress(address));
     }
@@ -200,12 +200,14 @@ fn subject(host: &str) -> Result<SanType, CaError> {
     };
     let labels = host.strip_prefix("*.").unwrap_or(host);
     match host.len() <= 253 && labels.split('.').all(is_label) {
-        true => Ok(SanType::DnsName(host.try_into().map_err(|_| wrong())?)),
-        false => Err(wrong()),
+        true => Ok(SanType::DnsName(
+            host.try_into().map_err(|_| invalid_host())?,
+        )),
+        false => Err(invalid_host()),
     }
 }
 
-fn make_directory(path: &Path) -> Result<(), CaError> {
+fn create_directory(path: &Path) -> Result<(), CaError> {
     std::fs::create_dir_all(path).map_err(|source| CaError::Write {
         path: path.to_owned(),
         source,

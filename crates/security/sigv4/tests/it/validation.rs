@@ -16,7 +16,7 @@ const SIGNED_AT_MS: u64 = 1_791_960_654_000;
 const MINUTE_MS: u64 = 60_000;
 const NO_MATCH: &str = "The request signature we calculated does not match the signature you provided. \
                         Check your AWS Secret Access Key and signing method. Consult the service documentation for details.";
-const ONE_PLACE: &str = "Only one auth mechanism allowed; only the X-Amz-Algorithm query parameter, Signature query \
+const AMBIGUOUS: &str = "Only one auth mechanism allowed; only the X-Amz-Algorithm query parameter, Signature query \
                          string parameter or the Authorization header should be specified";
 const UNSUPPORTED: &str =
     "The authorization mechanism you have provided is not supported. Please use AWS4-HMAC-SHA256.";
@@ -40,13 +40,13 @@ fn signed(uri: &str) -> Parts {
 }
 
 /// Verifies a request at time `now_ms`. On failure, returns the error message and code.
-fn answer_at(head: &Parts, now_ms: u64) -> Result<(), (String, SignatureErrorKind)> {
+fn outcome_at(head: &Parts, now_ms: u64) -> Result<(), (String, SignatureErrorKind)> {
     let verified = verify(head, b"{}", SECRET, "sqs", now_ms);
     verified.map_err(|error| (error.to_string(), error.kind()))
 }
 
-fn answer(head: &Parts) -> Result<(), (String, SignatureErrorKind)> {
-    answer_at(head, SIGNED_AT_MS)
+fn outcome(head: &Parts) -> Result<(), (String, SignatureErrorKind)> {
+    outcome_at(head, SIGNED_AT_MS)
 }
 
 fn set(head: &mut Parts, name: &'static str, value: &str) {
@@ -55,7 +55,7 @@ fn set(head: &mut Parts, name: &'static str, value: &str) {
 }
 
 /// Returns a signed request with `from` replaced by `to` in its `Authorization` header.
-fn with(from: &str, to: &str) -> Parts {
+fn with_replaced(from: &str, to: &str) -> Parts {
     let mut head = signed("/");
     let authorization = head.headers[AUTHORIZATION]
         .to_str()
@@ -67,7 +67,7 @@ fn with(from: &str, to: &str) -> Parts {
 }
 
 /// Signs a request using a handwritten canonical request.
-fn by_hand(mut head: Parts, signed_headers: &str, canonical: &str) -> Parts {
+fn signed_manually(mut head: Parts, signed_headers: &str, canonical: &str) -> Parts {
     let body: String = sha256_hex(b"{}").into_iter().map(char::from).collect();
     let key = SigningKey::derive(SECRET, "20261014", "us-east-1", "sqs");
     let signed_at = AmzDate {
@@ -85,7 +85,7 @@ fn by_hand(mut head: Parts, signed_headers: &str, canonical: &str) -> Parts {
 }
 
 #[test]
-fn nothing_is_anonymous() {
+fn an_unsigned_request_is_anonymous() {
     for uri in ["/", "/?Action=ListQueues&Action=ListQueues"] {
         let head = head(Request::get(uri).header("X-Amz-Date", "20261014T065054Z"));
         assert!(matches!(read_claim(&head), Ok(None)));
@@ -93,7 +93,7 @@ fn nothing_is_anonymous() {
 }
 
 #[test]
-fn what_few_clients_write_is_taken() {
+fn unusual_but_valid_requests_are_accepted() {
     // This request uses `Date` instead of `X-Amz-Date`, has its host in the URI as in HTTP/2, and
     // has a tab in a header value.
     let date = "Wed, 14 Oct 2026 06:50:54 GMT";
@@ -101,13 +101,13 @@ fn what_few_clients_write_is_taken() {
     let head = head(request.header("My-Header", "a \t b"));
     let canonical = format!("POST\n/\n\ndate:{date}\nhost:localhost:9324\nmy-header:a b");
     assert_eq!(
-        answer(&by_hand(head, "date;host;my-header", &canonical)),
+        outcome(&signed_manually(head, "date;host;my-header", &canonical)),
         Ok(())
     );
 }
 
 #[test]
-fn whoever_signs_needs_no_host_header() {
+fn signing_adds_a_missing_host_header() {
     // Control characters in the credentials must not cause a failure either.
     let credentials = Credentials {
         access_key_id: "AKIAIOSFODNN7EXAMPLE\n".to_owned(),
@@ -131,7 +131,7 @@ fn whoever_signs_needs_no_host_header() {
             SIGNED_AT_MS,
         );
         assert_eq!(head.headers["host"], host);
-        assert_eq!(answer(&head), Ok(()));
+        assert_eq!(outcome(&head), Ok(()));
     }
 }
 
@@ -139,7 +139,7 @@ fn whoever_signs_needs_no_host_header() {
 fn headers_that_matter_must_be_signed() {
     let plain = || Request::post("/").header("Host", "localhost:9324");
     let date = "Wed, 14 Oct 2026 06:50:54 GMT";
-    let no_date = by_hand(
+    let no_date = signed_manually(
         head(plain().header("Date", date)),
         "host",
         "POST\n/\n\nhost:localhost:9324",
@@ -148,20 +148,20 @@ fn headers_that_matter_must_be_signed() {
         NO_MATCH.to_owned(),
         SignatureErrorKind::SignatureDoesNotMatch,
     ));
-    assert_eq!(answer(&no_date), no_match);
+    assert_eq!(outcome(&no_date), no_match);
     let amz_date = "20261014T065054Z";
-    let no_host = by_hand(
+    let no_host = signed_manually(
         head(plain().header("X-Amz-Date", amz_date)),
         "x-amz-date",
         "POST\n/\n\nx-amz-date:20261014T065054Z",
     );
     let text = "'Host' or ':authority' must be a 'SignedHeader' in the AWS Authorization.";
     assert_eq!(
-        answer(&no_host),
+        outcome(&no_host),
         Err((text.to_owned(), SignatureErrorKind::IncompleteSignature))
     );
     // Listing one header twice must not hide the fact that another header is unsigned.
-    let twice = by_hand(
+    let twice = signed_manually(
         head(
             plain()
                 .header("X-Amz-Date", amz_date)
@@ -170,11 +170,11 @@ fn headers_that_matter_must_be_signed() {
         "host;x-amz-date;x-amz-date",
         "POST\n/\n\nhost:localhost:9324\nx-amz-date:20261014T065054Z\nx-amz-date:20261014T065054Z",
     );
-    assert_eq!(answer(&twice), no_match);
+    assert_eq!(outcome(&twice), no_match);
 }
 
 #[test]
-fn a_hash_of_the_body_has_to_be_that_of_the_body() {
+fn the_content_hash_header_must_match_the_body() {
     let other: String = sha256_hex(b"").into_iter().map(char::from).collect();
     for hash in [
         &other,
@@ -188,7 +188,7 @@ fn a_hash_of_the_body_has_to_be_that_of_the_body() {
         let canonical = format!(
             "POST\n/\n\nhost:localhost:9324\nx-amz-content-sha256:{hash}\nx-amz-date:20261014T065054Z"
         );
-        let head = by_hand(
+        let head = signed_manually(
             head(request),
             "host;x-amz-content-sha256;x-amz-date",
             &canonical,
@@ -197,12 +197,12 @@ fn a_hash_of_the_body_has_to_be_that_of_the_body() {
             NO_MATCH.to_owned(),
             SignatureErrorKind::SignatureDoesNotMatch,
         );
-        assert_eq!(answer(&head), Err(no_match), "{hash}");
+        assert_eq!(outcome(&head), Err(no_match), "{hash}");
     }
 }
 
 #[test]
-fn scopes_and_times_are_refused_in_words_that_sdks_read() {
+fn scope_and_time_errors_match_aws() {
     let day =
         "Date in Credential scope does not match YYYYMMDD from ISO-8601 version of date from HTTP";
     let wrong = SignatureErrorKind::SignatureDoesNotMatch;
@@ -220,7 +220,10 @@ fn scopes_and_times_are_refused_in_words_that_sdks_read() {
         ),
         ("us-east-1", "us-east-2", NO_MATCH),
     ] {
-        assert_eq!(answer(&with(from, to)), Err((text.to_owned(), wrong)));
+        assert_eq!(
+            outcome(&with_replaced(from, to)),
+            Err((text.to_owned(), wrong))
+        );
     }
     let signed = signed("/");
     let claim = read_claim(&signed).expect("well-formed").expect("signed");
@@ -232,12 +235,12 @@ fn scopes_and_times_are_refused_in_words_that_sdks_read() {
 
     let late = "Signature expired: 20261014T065054Z is now earlier than 20261014T065154Z (20261014T070654Z - 15 min.)";
     assert_eq!(
-        answer_at(&signed, SIGNED_AT_MS + 16 * MINUTE_MS),
+        outcome_at(&signed, SIGNED_AT_MS + 16 * MINUTE_MS),
         Err((late.to_owned(), wrong))
     );
     let early = "Signature not yet current: 20261014T065054Z is still later than 20261014T064954Z (20261014T063454Z + 15 min.)";
     assert_eq!(
-        answer_at(&signed, SIGNED_AT_MS - 16 * MINUTE_MS),
+        outcome_at(&signed, SIGNED_AT_MS - 16 * MINUTE_MS),
         Err((early.to_owned(), wrong))
     );
 }
@@ -260,25 +263,31 @@ fn malformed_signatures_are_incomplete() {
              Authorization header requires existence of either a 'X-Amz-Date' or a 'Date' header.",
         ),
         (
-            with("Signature=", "Sign="),
+            with_replaced("Signature=", "Sign="),
             "Authorization header requires 'Signature' parameter.",
         ),
         (
-            with("/us-east-1/", "/"),
+            with_replaced("/us-east-1/", "/"),
             "Credential must have exactly 5 slash-delimited elements, e.g. keyid/date/region/service/term, \
              got 'AKIAIOSFODNN7EXAMPLE/20261014/sqs/aws4_request'",
         ),
-        (with("Signature=", "signature=0, Signature="), ONE_PLACE),
-        (two_headers, ONE_PLACE),
-        (signed("/?X-Amz-Credential=A"), ONE_PLACE),
-        (signed("/?Action=ListQueues&action=DeleteQueue"), ONE_PLACE),
+        (
+            with_replaced("Signature=", "signature=0, Signature="),
+            AMBIGUOUS,
+        ),
+        (two_headers, AMBIGUOUS),
+        (signed("/?X-Amz-Credential=A"), AMBIGUOUS),
+        (signed("/?Action=ListQueues&action=DeleteQueue"), AMBIGUOUS),
         (
             unsigned(&format!(
                 "{presigned}&x-amz-date=20261015T065054Z&X-Amz-Expires=1"
             )),
-            ONE_PLACE,
+            AMBIGUOUS,
         ),
-        (with("HMAC-SHA256", "ECDSA-P256-SHA256"), UNSUPPORTED),
+        (
+            with_replaced("HMAC-SHA256", "ECDSA-P256-SHA256"),
+            UNSUPPORTED,
+        ),
         (
             unsigned("/?AWSAccessKeyId=A&SignatureVersion=2&Signature=x"),
             UNSUPPORTED,
@@ -293,6 +302,6 @@ fn malformed_signatures_are_incomplete() {
         ),
     ] {
         let incomplete = SignatureErrorKind::IncompleteSignature;
-        assert_eq!(answer(&head), Err((text.to_owned(), incomplete)));
+        assert_eq!(outcome(&head), Err((text.to_owned(), incomplete)));
     }
 }

@@ -1,18 +1,18 @@
-use super::{Effect, Policy, Statement, Who};
+use super::{AppliesTo, Effect, Policy, Statement};
 
 impl Policy {
     /// Returns the statements that grant public access, meaning that they allow all principals and
     /// have no condition that restricts the caller. Each statement is identified by its `Sid`, or
     /// by its one-based position if it has no `Sid`.
     pub fn lets_strangers_in(&self) -> Vec<String> {
-        self.names_of(|statement| allows_anybody(statement) && !says_who(statement))
+        self.names_of(|statement| allows_everyone(statement) && !has_caller_condition(statement))
     }
 
     /// Returns the statements that allow all principals but have a condition that restricts the
     /// caller. Such a statement can still be unsafe, because an attacker may have written the
     /// condition to match their own requests.
     pub fn lets_strangers_in_on_condition(&self) -> Vec<String> {
-        self.names_of(|statement| allows_anybody(statement) && says_who(statement))
+        self.names_of(|statement| allows_everyone(statement) && has_caller_condition(statement))
     }
 
     fn names_of(&self, is_wanted: fn(&Statement) -> bool) -> Vec<String> {
@@ -26,16 +26,16 @@ impl Policy {
     }
 }
 
-fn allows_anybody(statement: &Statement) -> bool {
-    let is_for_anybody = match &statement.who {
-        Who::These(principals) => principals.has_everybody(),
-        Who::AllBut(principals) => !principals.has_everybody(),
-        Who::Holder | Who::EverybodyButRoot => false,
+fn allows_everyone(statement: &Statement) -> bool {
+    let is_for_everyone = match &statement.applies_to {
+        AppliesTo::Only(principals) => principals.includes_everyone(),
+        AppliesTo::AllExcept(principals) => !principals.includes_everyone(),
+        AppliesTo::AttachedIdentity | AppliesTo::EveryoneExceptRoot => false,
     };
-    statement.effect == Effect::Allow && is_for_anybody
+    statement.effect == Effect::Allow && is_for_everyone
 }
 
-fn says_who(statement: &Statement) -> bool {
+fn has_caller_condition(statement: &Statement) -> bool {
     let mut conditions = statement.conditions.iter();
-    conditions.any(|condition| condition.keeps_strangers_out())
+    conditions.any(|condition| condition.prevents_public_access())
 }

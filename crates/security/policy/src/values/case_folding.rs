@@ -30,7 +30,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn letters_of_any_alphabet() {
+    fn case_is_ignored_in_any_alphabet() {
         for (one, other) in [
             ("John", "jOHN"),
             ("ΣΊΣΥΦΟΣ", "σίσυφος"),

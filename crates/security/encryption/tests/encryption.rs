@@ -8,14 +8,14 @@ const CONTEXT: &[u8] = b"000000000000/1\0message";
 fn ciphertext(content: &[u8]) -> (AccountKey, Vec<u8>) {
     let account = AccountKey::new(Key::new([7; 32]));
     let data = account.data_key([9; 16]);
-    let mut room = data.room(content.len());
-    room.extend_from_slice(content);
-    let ciphertext = data.encrypt(CONTEXT, room);
+    let mut buffer = data.new_buffer(content.len());
+    buffer.extend_from_slice(content);
+    let ciphertext = data.encrypt(CONTEXT, buffer);
     (account, ciphertext)
 }
 
 #[test]
-fn one_changed_bit_anywhere_and_nothing_opens() {
+fn modified_or_truncated_ciphertext_is_rejected() {
     let (account, ciphertext) = ciphertext(b"order 7 of Ana");
     assert_eq!(
         account.decrypt(CONTEXT, ciphertext.clone()).unwrap(),
@@ -39,7 +39,7 @@ fn one_changed_bit_anywhere_and_nothing_opens() {
 }
 
 #[test]
-fn what_is_moved_does_not_open() {
+fn decryption_fails_with_another_context_or_key() {
     let (account, ciphertext) = ciphertext(b"order 7 of Ana");
     assert_eq!(
         account.decrypt(b"000000000000/1\0massage", ciphertext.clone()),
@@ -53,9 +53,9 @@ fn what_is_moved_does_not_open() {
 fn no_two_messages_have_the_same_nonce() {
     let account = AccountKey::new(Key::new([7; 32]));
     let data = account.data_key([9; 16]);
-    let heads = (0..1_000).map(|_| data.encrypt(CONTEXT, data.room(0))[..29].to_vec());
-    let heads: std::collections::BTreeSet<_> = heads.collect();
-    assert_eq!(heads.len(), 1_000);
+    let headers = (0..1_000).map(|_| data.encrypt(CONTEXT, data.new_buffer(0))[..29].to_vec());
+    let headers: std::collections::BTreeSet<_> = headers.collect();
+    assert_eq!(headers.len(), 1_000);
 }
 
 proptest! {
@@ -66,7 +66,7 @@ proptest! {
     }
 
     #[test]
-    fn bytes_of_anybody_open_to_nothing(bytes in proptest::collection::vec(any::<u8>(), 0..256)) {
+    fn random_bytes_do_not_decrypt(bytes in proptest::collection::vec(any::<u8>(), 0..256)) {
         let (account, _) = ciphertext(b"");
         prop_assert_eq!(account.decrypt(CONTEXT, bytes), Err(DecryptError));
     }

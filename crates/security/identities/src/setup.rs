@@ -75,7 +75,7 @@ pub async fn prepare(
 
 /// Enables authentication, so that every subsequent request is authenticated and authorized.
 pub async fn close(identities: &impl Records) -> Result<(), SecuringError> {
-    let closed = identities.update(|| {
+    let enabled = identities.update(|| {
         let access = identities.get::<Access>(&RecordKey::access())?;
         let access = access.filter(|access| access.value.state() != AccessState::Open);
         let mut access = access.ok_or(SecuringError::NotPrepared)?;
@@ -86,7 +86,7 @@ pub async fn close(identities: &impl Records) -> Result<(), SecuringError> {
         access.value.closed_at_ms = identities.now().0;
         Ok((Change::default().put(&RecordKey::access(), &access), ()))
     });
-    closed.await
+    enabled.await
 }
 
 /// Creates a root access key for an account. If the root user already has two keys, the older one
@@ -117,9 +117,9 @@ fn with_root_key(identities: &impl Records, key: &RootKey) -> Result<Change, Rec
     let mut change = Change::default();
     if root.value.access_keys.len() >= ROOT_KEYS_MAX {
         let oldest = root.value.access_keys.remove(0);
-        let holder = RecordKey::access_key_owner(&oldest.id);
-        if let Some((revision, _)) = identities.read(&holder)? {
-            change = change.delete(&holder, revision);
+        let owner = RecordKey::access_key_owner(&oldest.id);
+        if let Some((revision, _)) = identities.read(&owner)? {
+            change = change.delete(&owner, revision);
         }
     }
     root.value.access_keys.push(AccessKey {
@@ -128,7 +128,7 @@ fn with_root_key(identities: &impl Records, key: &RootKey) -> Result<Change, Rec
     });
     let new = RecordKey::access_key_owner(&key.access_key_id);
     let change = change.put(&record, &root);
-    Ok(change.put(&new, &Record::new(holder(&key.account))))
+    Ok(change.put(&new, &Record::new(owner(&key.account))))
 }
 
 /// Returns a digest of the root access keys. Seeds compare digests to check that they would
@@ -159,9 +159,11 @@ pub fn bootstrap_change(
     let mut change = Change::default().put(&RecordKey::access(), &Record::new(access));
     let accounts: BTreeSet<&AccountId> = keys.iter().map(|(account, _)| account).collect();
     for account in accounts {
-        let own = keys.iter().filter(|(of, _)| of == account);
+        let account_keys = keys
+            .iter()
+            .filter(|(key_account, _)| key_account == account);
         let mut root = new_root(account, now);
-        for (_, profile) in own {
+        for (_, profile) in account_keys {
             let key = RootKey {
                 account: account.clone(),
                 access_key_id: profile.access_key_id.clone(),
@@ -169,7 +171,7 @@ pub fn bootstrap_change(
             };
             root.access_keys.push(access_key(&key, now));
             let record = RecordKey::access_key_owner(&key.access_key_id);
-            change = change.put(&record, &Record::new(holder(account)));
+            change = change.put(&record, &Record::new(owner(account)));
         }
         change = change.put(&RecordKey::root(account), &Record::new(root));
     }
@@ -194,7 +196,7 @@ fn access_key(key: &RootKey, now: Timestamp) -> AccessKey {
     }
 }
 
-fn holder(account: &AccountId) -> AccessKeyOwner {
+fn owner(account: &AccountId) -> AccessKeyOwner {
     AccessKeyOwner {
         account: account.as_str().to_owned(),
         user: String::new(),
@@ -216,7 +218,7 @@ mod tests {
     use squorum_records::testing::InMemory;
 
     #[tokio::test]
-    async fn keys_come_first_and_then_the_door_closes() {
+    async fn root_keys_must_exist_before_authentication_is_enabled() {
         let identities = InMemory::default();
         assert_eq!(close(&identities).await, Err(SecuringError::NotPrepared));
         let other = AccountId::parse("111122223333").unwrap();
