@@ -45,7 +45,7 @@ impl MessageKey {
             trace_header: envelope.trace_header,
             deduplication_id: envelope.deduplication_id,
         };
-        let mut buffer = self.key.room(content.encoded_len());
+        let mut buffer = self.key.new_buffer(content.encoded_len());
         content
             .encode(&mut buffer)
             .expect("encoding into a Vec cannot fail");

@@ -1,25 +1,29 @@
-//! Who would be refused if the cluster were closed: what its owner has to know before he closes it.
+//! Records the requests that would be denied if authentication were enabled. Operators review them
+//! before they enable authentication.
 
 use std::collections::BTreeMap;
 
 use parking_lot::Mutex;
 use squorum_types::Timestamp;
 
-/// Different refusals that are kept, at most: the latest ones.
-const KEPT_MAX: usize = 1024;
-/// Strangers choose the texts; longer ones are cut.
+/// Maximum number of distinct denials to keep. The least recently seen denial is evicted first.
+const ENTRIES_MAX: usize = 1024;
+/// Maximum length of each stored string, in bytes. The strings come from unauthenticated clients,
+/// so longer ones are truncated.
 const TEXT_BYTES_MAX: usize = 512;
 
-/// Requests that were served and would not be.
+/// A group of similar requests that were served, but would be denied if authentication were
+/// enabled.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ObservedDenial {
-    /// An access key's id, or `anonymous`.
+    /// The access key ID, or `anonymous` for unsigned requests.
     pub access_key_id: String,
     pub source_address: String,
-    /// For example `sqs:SendMessage`; empty if the signature alone is enough to refuse.
+    /// The denied action, such as `sqs:SendMessage`. Empty if the request would be rejected because
+    /// of its signature.
     pub action: String,
     pub resource: String,
-    /// As the client would be told.
+    /// The error message that the client would receive.
     pub reason: String,
     pub count: u64,
     pub last_at: Timestamp,
@@ -27,46 +31,46 @@ pub struct ObservedDenial {
 
 #[derive(Debug, Default)]
 pub struct ObservedDenials {
-    // Held for one request that would be refused.
-    kept: Mutex<BTreeMap<[String; 4], ObservedDenial>>,
+    // The lock is held only while one denial is recorded or the denials are copied.
+    entries: Mutex<BTreeMap<[String; 4], ObservedDenial>>,
 }
 
 impl ObservedDenials {
-    pub fn note(&self, mut rejection: ObservedDenial) {
+    pub fn note(&self, mut denial: ObservedDenial) {
         for text in [
-            &mut rejection.access_key_id,
-            &mut rejection.resource,
-            &mut rejection.reason,
+            &mut denial.access_key_id,
+            &mut denial.resource,
+            &mut denial.reason,
         ] {
             text.truncate(text.floor_char_boundary(TEXT_BYTES_MAX));
             text.shrink_to_fit();
         }
         let key = [
-            rejection.access_key_id.clone(),
-            rejection.source_address.clone(),
-            rejection.action.clone(),
-            rejection.resource.clone(),
+            denial.access_key_id.clone(),
+            denial.source_address.clone(),
+            denial.action.clone(),
+            denial.resource.clone(),
         ];
-        let mut kept = self.kept.lock();
-        if let Some(known) = kept.get_mut(&key) {
+        let mut entries = self.entries.lock();
+        if let Some(known) = entries.get_mut(&key) {
             known.count += 1;
-            known.last_at = rejection.last_at;
-            known.reason = rejection.reason;
+            known.last_at = denial.last_at;
+            known.reason = denial.reason;
             return;
         }
-        if kept.len() >= KEPT_MAX {
-            let oldest = kept.iter().min_by_key(|(_, rejection)| rejection.last_at);
+        if entries.len() >= ENTRIES_MAX {
+            let oldest = entries.iter().min_by_key(|(_, denial)| denial.last_at);
             if let Some(oldest) = oldest.map(|(key, _)| key.clone()) {
-                kept.remove(&oldest);
+                entries.remove(&oldest);
             }
         }
-        kept.insert(key, rejection);
+        entries.insert(key, denial);
     }
 
-    /// The latest first.
+    /// Returns the recorded denials, most recent first.
     pub fn read(&self) -> Vec<ObservedDenial> {
-        let mut denials: Vec<_> = self.kept.lock().values().cloned().collect();
-        denials.sort_by_key(|rejection| std::cmp::Reverse(rejection.last_at));
+        let mut denials: Vec<_> = self.entries.lock().values().cloned().collect();
+        denials.sort_by_key(|denial| std::cmp::Reverse(denial.last_at));
         denials
     }
 }
@@ -76,9 +80,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_latest_are_kept_in_bounded_memory() {
+    fn only_the_most_recent_denials_are_kept() {
         let denials = ObservedDenials::default();
-        for number in 0..=KEPT_MAX as u64 {
+        for number in 0..=ENTRIES_MAX as u64 {
             denials.note(ObservedDenial {
                 access_key_id: number.to_string(),
                 source_address: String::new(),
@@ -89,9 +93,9 @@ mod tests {
                 last_at: Timestamp(number),
             });
         }
-        let kept = denials.read();
-        assert_eq!(kept.len(), KEPT_MAX);
-        assert_eq!(kept[0].access_key_id, KEPT_MAX.to_string());
-        assert!(kept[0].resource.len() <= TEXT_BYTES_MAX);
+        let entries = denials.read();
+        assert_eq!(entries.len(), ENTRIES_MAX);
+        assert_eq!(entries[0].access_key_id, ENTRIES_MAX.to_string());
+        assert!(entries[0].resource.len() <= TEXT_BYTES_MAX);
     }
 }

@@ -1,4 +1,4 @@
-//! From an access key to whoever holds it.
+//! Resolves an access key to its principal.
 
 use std::sync::Arc;
 
@@ -14,70 +14,73 @@ use crate::cluster_keys::{self, KeyPurpose};
 use crate::{AwsManaged, Credential, role_arn, user_arn};
 use squorum_records::{RecordError, RecordKey, Records};
 
-/// Why nobody is known by an access key.
+/// An error from resolving an access key.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum CredentialError {
-    /// There is no such key, it is inactive, or its token is not of this cluster.
+    /// The access key does not exist or is inactive, or the session token was not issued by this
+    /// cluster.
     #[error("The security token included in the request is invalid.")]
     Unknown,
     #[error(transparent)]
     Identity(#[from] RecordError),
 }
 
-/// The holder of an access key, with every policy that is attached to him. Whether a session is over is for
-/// whoever uses it to see.
+/// Looks up an access key and returns its principal, including all attached policies.
+///
+/// The caller must check whether temporary credentials have expired.
 pub fn resolve(
     identities: &impl Records,
     access_key_id: &str,
     token: Option<&str>,
 ) -> Result<Credential, CredentialError> {
     match token {
-        Some(token) => of_session(identities, access_key_id, token),
-        None => of_lasting_key(identities, access_key_id),
+        Some(token) => resolve_session(identities, access_key_id, token),
+        None => resolve_long_term_key(identities, access_key_id),
     }
 }
 
-fn of_lasting_key(
+fn resolve_long_term_key(
     identities: &impl Records,
     access_key_id: &str,
 ) -> Result<Credential, CredentialError> {
-    let holder = identities.get::<AccessKeyOwner>(&RecordKey::access_key_owner(access_key_id))?;
-    let holder = holder.ok_or(CredentialError::Unknown)?.value;
-    let account = account(&holder.account)?;
-    let (keys, principal) = if holder.user.is_empty() {
+    let owner = identities.get::<AccessKeyOwner>(&RecordKey::access_key_owner(access_key_id))?;
+    let owner = owner.ok_or(CredentialError::Unknown)?.value;
+    let account = account(&owner.account)?;
+    let (keys, principal) = if owner.user.is_empty() {
         let root = identities.get::<Root>(&RecordKey::root(&account))?;
         let root = root.ok_or(CredentialError::Unknown)?.value;
         (root.access_keys, Principal::root(account.as_str()))
     } else {
-        let user = identities.get::<User>(&RecordKey::user(&account, &holder.user))?;
+        let user = identities.get::<User>(&RecordKey::user(&account, &owner.user))?;
         let user = user.ok_or(CredentialError::Unknown)?.value;
         let principal = user_principal(identities, &user.entity.unwrap_or_default())?;
         (user.access_keys, principal)
     };
-    let is_it = |key: &AccessKey| key.is_active && key.id == access_key_id;
-    let key = keys.into_iter().find(is_it);
+    let is_match = |key: &AccessKey| key.is_active && key.id == access_key_id;
+    let key = keys.into_iter().find(is_match);
     let key = key.ok_or(CredentialError::Unknown)?;
     Ok(Credential::new(
         key.id, key.secret, account, principal, None,
     ))
 }
 
-fn of_session(
+fn resolve_session(
     identities: &impl Records,
     access_key_id: &str,
     token: &str,
 ) -> Result<Credential, CredentialError> {
     let ring = cluster_keys::load(identities, KeyPurpose::Session)?.value;
-    let opened = cluster_keys::all_keys(&ring)
-        .find_map(|key| Some((key, crate::open_token(&key.secret, token)?)));
-    let (key, (token, secret)) = opened.ok_or(CredentialError::Unknown)?;
+    let verified = cluster_keys::all_keys(&ring)
+        .find_map(|key| Some((key, crate::verify_token(&key.secret, token)?)));
+    let (key, (token, secret)) = verified.ok_or(CredentialError::Unknown)?;
     if token.access_key_id != access_key_id {
         return Err(CredentialError::Unknown);
     }
     let account = account(&token.account)?;
     let mut principal = session_principal(identities, &account, &token)?;
     principal.token_issued_at_ms = Some(token.issued_at_ms);
-    // A tag's first value counts, so session tags override those of the role.
+    // Lookups use the first matching tag, so insert the session tags first to override the role's
+    // tags.
     let tags = token
         .tags
         .iter()
@@ -93,11 +96,12 @@ fn of_session(
             document: document.clone(),
         });
         let inline: Vec<_> = inline.collect();
-        let managed_policies = still_there(identities, &token.managed_policies)?;
+        let managed_policies = existing_policies(identities, &token.managed_policies)?;
         let policies = attached(identities, &inline, &managed_policies)?;
         principal.session_policies = Some(policies);
     }
-    // A token that was forged with a leaked key must not outlive that key.
+    // Limit the session to the lifetime of the signing key, in case the token was forged with a
+    // leaked key.
     let expires_at = Some(Timestamp(token.expires_at_ms).min(cluster_keys::valid_until(key)));
     let id = token.access_key_id;
     Ok(Credential::new(id, secret, account, principal, expires_at))
@@ -133,7 +137,7 @@ fn session_principal(
     Ok(Principal::root(account.as_str()))
 }
 
-/// A user with every policy that is attached to him.
+/// Returns the principal for a user, including all attached policies.
 pub fn user_principal(
     identities: &impl Records,
     entity: &Entity,
@@ -146,7 +150,7 @@ pub fn user_principal(
     with_policies(identities, entity, identity)
 }
 
-/// A session of a role.
+/// Returns the principal for a role session, including the role's policies.
 pub fn role_principal(
     identities: &impl Records,
     entity: &Entity,
@@ -202,34 +206,41 @@ fn attached(
     inline.chain(managed_policies).collect()
 }
 
-/// Sessions do not keep a policy from being deleted. One that is gone allows them nothing any more.
-fn still_there(identities: &impl Records, arns: &[String]) -> Result<Vec<String>, RecordError> {
+/// Returns the ARNs of the managed policies that still exist. A policy can be deleted while a
+/// session refers to it, and it then no longer grants the session anything.
+fn existing_policies(
+    identities: &impl Records,
+    arns: &[String],
+) -> Result<Vec<String>, RecordError> {
     let mut found = Vec::new();
     for arn in arns {
-        let is_kept = match policy_key(arn) {
+        let exists = match policy_key(arn) {
             Some(key) => identities.read(&key)?.is_some(),
             None => false,
         };
-        if is_kept || AwsManaged::find(arn).is_some() {
+        if exists || AwsManaged::find(arn).is_some() {
             found.push(arn.clone());
         }
     }
     Ok(found)
 }
 
-/// A policy that is gone cannot have been attached: nobody is judged without it.
+/// Loads the default version of a managed policy.
+///
+/// An attached policy cannot be deleted, so a missing policy is an internal error. Skipping it
+/// could allow a request that the policy denies.
 fn managed(identities: &impl Records, arn: &str) -> Result<AttachedPolicy, CredentialError> {
     let policy = match AwsManaged::find(arn) {
         Some(known) => parse(known.document)?,
         None => {
-            let key = policy_key(arn).ok_or_else(|| damaged("the ARN of a policy"))?;
+            let key = policy_key(arn).ok_or_else(|| corrupt("the ARN of an attached policy"))?;
             let record = identities.get::<ManagedPolicy>(&key)?;
-            let policy = record.ok_or_else(|| damaged("an attached policy"))?.value;
+            let policy = record.ok_or_else(|| corrupt("an attached policy"))?.value;
             let mut versions = policy.versions.iter();
             let current = versions.find(|version| version.number == policy.default_version);
             parse(
                 &current
-                    .ok_or_else(|| damaged("a policy's version"))?
+                    .ok_or_else(|| corrupt("the default version of a policy"))?
                     .document,
             )?
         }
@@ -241,27 +252,28 @@ fn managed(identities: &impl Records, arn: &str) -> Result<AttachedPolicy, Crede
     })
 }
 
-/// The record that the ARN of a managed policy leads to.
+/// Returns the record key for the ARN of a customer managed policy.
 pub fn policy_key(arn: &str) -> Option<RecordKey> {
     let (account, path) = arn.strip_prefix("arn:aws:iam::")?.split_once(":policy/")?;
     let name = path.rsplit('/').next()?;
     Some(RecordKey::managed_policy(&AccountId::parse(account)?, name))
 }
 
-/// Policies were checked when they were attached.
+/// Parses an attached policy. Policies are validated when they are attached, so a failure is an
+/// internal error.
 fn parse(document: &str) -> Result<Arc<Policy>, CredentialError> {
     let policy = Policy::parse(document, PolicyKind::Identity);
     policy.map(Arc::new).map_err(|error| {
-        let reason = format!("an attached policy cannot be read: {error}");
+        let reason = format!("cannot parse an attached policy: {error}");
         RecordError::Internal { reason }.into()
     })
 }
 
 fn account(text: &str) -> Result<AccountId, CredentialError> {
-    AccountId::parse(text).ok_or_else(|| damaged("an account"))
+    AccountId::parse(text).ok_or_else(|| corrupt("an account ID"))
 }
 
-fn damaged(what: &str) -> CredentialError {
-    let reason = format!("{what} is missing or damaged");
+fn corrupt(what: &str) -> CredentialError {
+    let reason = format!("{what} is missing or corrupt");
     RecordError::Internal { reason }.into()
 }

@@ -1,32 +1,36 @@
-//! Who failed lately, and when each next failure is told.
+//! Tracks recent signature failures and computes the delay for each error response.
 //!
-//! A network's failures take turns, one every interval. Those within the first second are told at once, so that a
-//! client with a wrong key sees its error without delay; those beyond wait for their turn, at most for a few
-//! seconds. So one that tries again and again in a row hears ten answers a second, and one on many connections has
-//! each of them wait.
+//! Each failure from a network is assigned a time slot, one interval after the previous slot.
+//! Failures whose slots fall within the next second are reported immediately, so a client with a
+//! wrong key sees its error without delay. Later failures are delayed, by a few seconds at most. As
+//! a result, a client that retries in a loop gets ten responses per second, and a client that opens
+//! many connections has to wait on all of them.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BinaryHeap, HashMap};
-use std::net::{IpAddr, Ipv6Addr};
+use std::net::IpAddr;
 use std::time::Duration;
+
+use ipnet::Ipv6Net;
 
 #[derive(Clone, Copy, Debug)]
 struct Limits {
-    /// Between two turns.
+    /// The time between two consecutive slots.
     interval_ms: u64,
-    /// How many failures are told at once; one at least.
-    free_failures: u64,
-    /// Shorter than the time-out of any SDK.
+    /// Number of failures in a burst that are reported without delay. Must be at least 1.
+    burst_failures: u64,
+    /// Maximum delay of a response. This is shorter than the timeout of any AWS SDK.
     delay_ms_max: u64,
-    /// Networks that are remembered. The one that was quiet for the longest time is forgotten first.
+    /// Maximum number of tracked networks. The network whose last failure is oldest is evicted
+    /// first.
     networks_max: usize,
-    /// Clients that wait at the same time.
+    /// Maximum number of responses that can be delayed concurrently.
     waiting_max: usize,
 }
 
 const LIMITS: Limits = Limits {
     interval_ms: 100,
-    free_failures: 10,
+    burst_failures: 10,
     delay_ms_max: 3_000,
     networks_max: 16_384,
     waiting_max: 1_024,
@@ -36,17 +40,18 @@ const LIMITS: Limits = Limits {
 pub(super) struct Table {
     limits: Limits,
     networks: HashMap<IpAddr, Network>,
-    /// Networks by their last failure.
+    /// The tracked networks, keyed by the sequence number of their most recent failure.
     by_failure: BTreeMap<u64, IpAddr>,
     failures: u64,
-    /// When each of those who wait is told.
+    /// The times at which the currently delayed responses are due.
     waiting: BinaryHeap<Reverse<u64>>,
 }
 
 #[derive(Clone, Copy, Debug)]
 struct Network {
-    /// The turn of its last failure. A turn that is less than the free ones ahead is told at once.
-    turn_ms: u64,
+    /// The slot assigned to the network's most recent failure. A failure is reported immediately if
+    /// its slot falls within the burst window.
+    slot_ms: u64,
     last_failure: u64,
 }
 
@@ -61,14 +66,15 @@ impl Table {
         }
     }
 
-    pub(super) fn note(&mut self, address: IpAddr, now_ms: u64) -> Duration {
-        let turn_ms = self.next_turn(network_of(address), now_ms);
-        let delay_ms = turn_ms.saturating_sub(now_ms + self.free_ms());
+    pub(super) fn record_failure(&mut self, address: IpAddr, now_ms: u64) -> Duration {
+        let slot_ms = self.next_slot(network_of(address), now_ms);
+        let delay_ms = slot_ms.saturating_sub(now_ms + self.burst_window_ms());
         while self.waiting.peek().is_some_and(|end| end.0 <= now_ms) {
             self.waiting.pop();
         }
-        // Beyond the bound a client is told at once: that frees its connection, and SDKs take a wrong signature as
-        // final. They would repeat a call that is throttled, and come three times as often.
+        // If too many responses are already delayed, respond immediately to free the connection. A
+        // throttling error would be worse: SDKs do not retry after a signature error, but they do
+        // retry throttled calls, which would triple the load.
         if delay_ms == 0 || self.waiting.len() >= self.limits.waiting_max {
             return Duration::ZERO;
         }
@@ -76,31 +82,32 @@ impl Table {
         Duration::from_millis(delay_ms)
     }
 
-    fn next_turn(&mut self, address: IpAddr, now_ms: u64) -> u64 {
+    fn next_slot(&mut self, address: IpAddr, now_ms: u64) -> u64 {
         let known = self.networks.remove(&address);
         if let Some(network) = known {
             self.by_failure.remove(&network.last_failure);
         } else if self.networks.len() >= self.limits.networks_max
-            && let Some((_, quietest)) = self.by_failure.pop_first()
+            && let Some((_, oldest)) = self.by_failure.pop_first()
         {
-            self.networks.remove(&quietest);
+            self.networks.remove(&oldest);
         }
-        let next_ms = known.map_or(0, |network| network.turn_ms + self.limits.interval_ms);
-        let last_ms = now_ms + self.free_ms() + self.limits.delay_ms_max;
-        let turn_ms = next_ms.max(now_ms).min(last_ms);
+        let next_ms = known.map_or(0, |network| network.slot_ms + self.limits.interval_ms);
+        let last_ms = now_ms + self.burst_window_ms() + self.limits.delay_ms_max;
+        let slot_ms = next_ms.max(now_ms).min(last_ms);
         self.failures += 1;
         let network = Network {
-            turn_ms,
+            slot_ms,
             last_failure: self.failures,
         };
         self.networks.insert(address, network);
         self.by_failure.insert(self.failures, address);
-        turn_ms
+        slot_ms
     }
 
-    /// How far ahead the turn of a failure is that is told at once.
-    fn free_ms(&self) -> u64 {
-        (self.limits.free_failures - 1) * self.limits.interval_ms
+    /// Returns the length of the burst window. Failures with a slot at most this far in the future
+    /// are not delayed.
+    fn burst_window_ms(&self) -> u64 {
+        (self.limits.burst_failures - 1) * self.limits.interval_ms
     }
 }
 
@@ -110,14 +117,12 @@ impl Default for Table {
     }
 }
 
-/// The first 64 bits of an IPv6 address: whoever has one has all that begin with them.
+/// Returns the address under which failures are counted. IPv6 addresses are truncated to their /64
+/// prefix, because a client normally controls the whole prefix.
 fn network_of(address: IpAddr) -> IpAddr {
     match address.to_canonical() {
         IpAddr::V4(address) => address.into(),
-        IpAddr::V6(address) => {
-            let network = address.to_bits() & !u128::from(u64::MAX);
-            Ipv6Addr::from_bits(network).into()
-        }
+        IpAddr::V6(address) => Ipv6Net::new_assert(address, 64).network().into(),
     }
 }
 

@@ -6,13 +6,14 @@ use crate::values::ARN_PARTS;
 
 #[derive(Clone, Debug)]
 pub(super) enum ResourcePattern {
-    /// `*`: also what has no ARN, such as a list of everything.
+    /// The pattern `*`. It also matches requests without a resource ARN, such as list operations.
     All,
     Arn(ArnPattern),
 }
 
 impl ResourcePattern {
-    /// Variables count in the last part only.
+    /// Parses a resource pattern. Policy variables are recognized only in the last component of the
+    /// ARN.
     pub(super) fn parse(
         text: &str,
         kind: PolicyKind,
@@ -21,16 +22,17 @@ impl ResourcePattern {
         if text == "*" {
             return Ok(ResourcePattern::All);
         }
-        let no_arn = || Malformed::NoArn(text.to_owned());
+        let invalid_arn = || Malformed::InvalidArn(text.to_owned());
         let mut parts: Vec<&str> = text.splitn(ARN_PARTS, ':').collect();
         if parts[0] != "arn" || parts.len() == 1 {
-            return Err(no_arn());
+            return Err(invalid_arn());
         }
         let service = parts.get(2).copied().unwrap_or_default();
         if parts.len() < ARN_PARTS {
-            // A short ARN means all that begins so; the policy of one resource has no use for it.
+            // In an identity-based policy, the missing components of a short ARN default to `*`.
+            // Other policies apply to a single resource, so they must use a complete ARN.
             if kind != PolicyKind::Identity {
-                return Err(no_arn());
+                return Err(invalid_arn());
             }
             parts.resize(ARN_PARTS, "*");
         }
@@ -52,11 +54,11 @@ impl ResourcePattern {
             Pattern::parse(part, syntax)
         });
         let patterns: Vec<Pattern> = patterns.collect();
-        let patterns = patterns.try_into().map_err(|_| no_arn())?;
+        let patterns = patterns.try_into().map_err(|_| invalid_arn())?;
         Ok(ResourcePattern::Arn(ArnPattern::new(patterns)))
     }
 
-    pub(super) fn fits(&self, context: &Context<'_>) -> bool {
+    pub(super) fn matches(&self, context: &Context<'_>) -> bool {
         match (self, &context.resource) {
             (ResourcePattern::All, _) => true,
             (ResourcePattern::Arn(pattern), Some(arn)) => pattern.matches(arn, context),

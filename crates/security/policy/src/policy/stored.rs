@@ -1,79 +1,85 @@
-use super::{MEMBERS, Policy, PolicyKind, Statement, read_version};
+use super::{ELEMENTS, Policy, PolicyKind, Statement, read_version};
 use crate::json::{Json, ObjectFields};
 
 impl Policy {
-    /// Reads the policy of a queue that was stored before policies were enforced, when any JSON object was taken.
+    /// Parses a stored queue policy that may be invalid. Versions that did not enforce policies
+    /// accepted any JSON object.
     ///
-    /// Statements that cannot be read allow nothing. One that says Deny, or may say so, denies everything to
-    /// everybody but the root of the account that owns the queue: its author wanted to keep somebody out, nobody
-    /// knows whom any more, and a queue that refuses too many is noticed and mended, while one that is open is
-    /// not. The same holds for a text that is no JSON at all. Root can replace the policy.
+    /// An invalid statement never allows anything. If it may have been intended as a `Deny`, it
+    /// denies all actions to everyone except the root user of the account that owns the queue. A
+    /// document that is not valid JSON is treated the same way.
+    ///
+    /// Failing closed is safer, because operators notice a queue that rejects too many requests,
+    /// but not one that accepts too many. The root user can always replace the policy.
     pub fn parse_stored(text: &str) -> Policy {
         let denies_all = || Policy {
-            statements: vec![Statement::denies_all_but_root()],
+            statements: vec![Statement::deny_all_except_root()],
         };
         let Ok(json) = Json::parse(text) else {
             return denies_all();
         };
-        let Json::Object(members) = &json else {
+        let Json::Object(fields) = &json else {
             return denies_all();
         };
-        let mut statements = match json.members() {
-            Ok(members) => read_statements(members),
-            // Two members of one name: nobody can say which of them was meant.
-            Err(_) => vec![unreadable(&json)],
+        let mut statements = match json.fields() {
+            Ok(fields) => read_statements(fields),
+            // The document has duplicate fields, so its meaning is ambiguous.
+            Err(_) => vec![replace_invalid(&json)],
         };
-        let others = members.iter();
-        let others = others.filter(|(name, _)| !MEMBERS.contains(&name.as_str()));
-        let others = others.filter(|member| says_deny(member));
-        statements.extend(others.map(|_| Statement::denies_all_but_root()));
+        let others = fields.iter();
+        let others = others.filter(|(name, _)| !ELEMENTS.contains(&name.as_str()));
+        let others = others.filter(|field| field_may_deny(field));
+        statements.extend(others.map(|_| Statement::deny_all_except_root()));
         Policy::new(statements)
     }
 }
 
-fn read_statements(members: ObjectFields<'_>) -> Vec<Statement> {
-    // With variables there is more that a Deny can say.
-    let has_variables = read_version(members).unwrap_or(true);
-    let statements = members.get("Statement").map(Json::one_or_more);
+fn read_statements(fields: ObjectFields<'_>) -> Vec<Statement> {
+    // If the version is invalid, enable variables so that `Deny` statements that use them still
+    // apply.
+    let has_variables = read_version(fields).unwrap_or(true);
+    let statements = fields.get("Statement").map(Json::one_or_more);
     let statements = statements.unwrap_or_default().iter().map(|json| {
         let read = Statement::parse(json, PolicyKind::Resource, has_variables);
-        read.unwrap_or_else(|_| unreadable(json))
+        read.unwrap_or_else(|_| replace_invalid(json))
     });
     statements.collect()
 }
 
-/// What has to be made of a statement that cannot be read.
-fn unreadable(json: &Json) -> Statement {
+/// Returns the replacement for a statement that cannot be parsed.
+fn replace_invalid(json: &Json) -> Statement {
     match may_deny(json) {
-        true => Statement::denies_all_but_root(),
-        false => Statement::says_nothing(),
+        true => Statement::deny_all_except_root(),
+        false => Statement::no_op(),
     }
 }
 
-/// Whether something may have been meant as a Deny: it has an effect, and that is not Allow, or it has none but
-/// holds the word. Goes no deeper than documents are read.
+/// Returns `true` if the value may have been intended as a `Deny` statement. That is the case if it
+/// has an `Effect` other than `Allow`, or if it has no `Effect` but contains the word "deny".
+///
+/// The recursion is bounded by the parser's nesting limit.
 fn may_deny(json: &Json) -> bool {
     match json {
-        Json::Null | Json::Bare(_) => false,
-        Json::Text(text) => has_word(text),
+        Json::Null | Json::Literal(_) => false,
+        Json::Text(text) => contains_deny(text),
         Json::List(values) => values.iter().any(may_deny),
-        Json::Object(members) => {
-            let effects = members.iter();
+        Json::Object(fields) => {
+            let effects = fields.iter();
             let effects = effects.filter(|(name, _)| name.eq_ignore_ascii_case("Effect"));
             let effects: Vec<&Json> = effects.map(|(_, effect)| effect).collect();
             match effects.is_empty() {
-                true => members.iter().any(says_deny),
+                true => fields.iter().any(field_may_deny),
                 false => !effects.into_iter().all(is_allow),
             }
         }
     }
 }
 
-fn says_deny((name, value): &(String, Json)) -> bool {
-    has_word(name) || may_deny(value)
+fn field_may_deny((name, value): &(String, Json)) -> bool {
+    contains_deny(name) || may_deny(value)
 }
 
-fn has_word(text: &str) -> bool {
+fn contains_deny(text: &str) -> bool {
     text.to_ascii_lowercase().contains("deny")
 }
 

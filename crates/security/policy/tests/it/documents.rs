@@ -1,11 +1,12 @@
-//! What is taken as a policy, and what is told of it.
+//! Tests for the validation and analysis of policy documents.
 
 use serde_json::{Value, json};
 use squorum_policy::{Policy, PolicyKind};
 
 use crate::notation::{OWNER, Policies};
 
-/// A statement that is right for a kind of policy, with these members instead of its own; `null` takes one out.
+/// Returns a policy with one valid statement, after applying `changes` to that statement. A `null`
+/// value removes an element.
 fn document(kind: PolicyKind, changes: Value) -> String {
     let mut statement = match kind {
         PolicyKind::Identity => json!({"Action": "sqs:*", "Resource": "*"}),
@@ -27,7 +28,8 @@ fn rejection(text: &str, kind: PolicyKind) -> String {
     parsed.map_or_else(|error| error.to_string(), |_| String::new())
 }
 
-/// Members of a statement and what is said of them; nothing if they are taken.
+/// Changes to a valid statement, each followed by the expected error message. A row without a
+/// message must be accepted.
 const IDENTITY: &str = r#"
 {}
 {"Resource": "arn:aws:sqs", "Sid": ""}
@@ -64,7 +66,7 @@ const TRUST: &str = r#"
 "#;
 
 #[test]
-fn statements_are_refused_in_the_words_of_aws() {
+fn validation_errors_match_aws() {
     for (kind, rows) in [
         (PolicyKind::Identity, IDENTITY),
         (PolicyKind::Resource, RESOURCE),
@@ -80,7 +82,7 @@ fn statements_are_refused_in_the_words_of_aws() {
 }
 
 #[test]
-fn nothing_stands_twice_or_too_deep() {
+fn duplicates_and_deep_nesting_are_rejected() {
     let statement = r#"{"Sid":"a","Effect":"Allow","Action":"*","Resource":"*"}"#;
     let twice = r#"{"Effect":"Deny","Effect":"Allow","Action":"*","Resource":"*"}"#;
     let keys = r#"{"Effect":"Allow","Action":"*","Resource":"*","Condition":{"Bool":{"aws:a":"true","AWS:A":"false"}}}"#;
@@ -115,8 +117,9 @@ fn nothing_stands_twice_or_too_deep() {
     }
 }
 
-/// Who gets in, of the owner's root, a user who may do everything, and a stranger, by policies that were stored
-/// when any object was taken. `ALLOW` is a statement that lets in everybody.
+/// Policies that earlier versions stored without validation, and the callers that each policy
+/// allows. The callers are the owning account's root user, a user with full permissions, and an
+/// anonymous caller. `ALLOW` is replaced with a statement that allows everyone.
 const STORED: [(&str, &str); 13] = [
     (r#"{}"#, "root user"),
     (r#"{"Statement":"odd"}"#, "root user"),
@@ -149,7 +152,7 @@ const STORED: [(&str, &str); 13] = [
 ];
 
 #[test]
-fn stored_policies_stay_usable_and_never_open_more() {
+fn invalid_stored_policies_fail_closed() {
     let allow = r#"{"Effect":"Allow","Principal":"*","Action":"SQS:*"}"#;
     let mut callers = Policies::parse("i: Allow * on *");
     for (text, expected) in STORED {
@@ -162,9 +165,10 @@ fn stored_policies_stay_usable_and_never_open_more() {
     }
 }
 
-/// A policy that comes to a wrong place gives nothing there.
+/// A resource-based policy grants nothing when it is used as an identity-based policy, and vice
+/// versa.
 #[test]
-fn policies_count_where_they_belong() {
+fn a_policy_of_the_wrong_kind_grants_nothing() {
     let parse = |kind| Policy::parse(&document(kind, json!({})), kind).unwrap();
     let mut policies = Policies::parse("i: Allow * on *");
     assert!(policies.evaluate("U Send").is_allowed());
@@ -176,7 +180,7 @@ fn policies_count_where_they_belong() {
 }
 
 #[test]
-fn reports_name_principals_and_open_statements() {
+fn principals_and_public_statements_are_reported() {
     let user = "arn:aws:iam::111122223333:user/ana";
     let allow = |sid: &str, condition: Value| json!({"Sid": sid, "Effect": "Allow", "Principal": "*", "Action": "sqs:*", "Condition": condition});
     let open = [

@@ -1,4 +1,4 @@
-//! How a cluster gets its first access keys, and stops to take anybody.
+//! Creates the root access keys and enables authentication.
 
 use std::collections::BTreeSet;
 
@@ -12,10 +12,11 @@ use crate::exposure::is_always_encrypted;
 use crate::{AccessKeyKind, Profile, new_access_key_id, new_secret};
 use squorum_records::{Change, ChangeError, Record, RecordError, RecordKey, Records};
 
-/// Keys of an account's root, at most: a second one is for the time in which clients go over.
+/// Maximum number of access keys per root user. Having two keys lets clients switch over during a
+/// rotation.
 const ROOT_KEYS_MAX: usize = 2;
 
-/// A new access key of an account's root. Its secret is told once.
+/// A newly created root access key. The secret is shown to the operator only once.
 #[derive(Clone, PartialEq, Eq)]
 pub struct RootKey {
     pub account: AccountId,
@@ -25,7 +26,9 @@ pub struct RootKey {
 
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum SecuringError {
-    #[error("the cluster is open: `squorum secure --prepare` makes the first access keys")]
+    #[error(
+        "the cluster has no root access keys yet; run `squorum secure --prepare` to create them"
+    )]
     NotPrepared,
     #[error(transparent)]
     Change(#[from] ChangeError),
@@ -37,7 +40,8 @@ impl From<RecordError> for SecuringError {
     }
 }
 
-/// Makes a key for the root of the default account and of each of these, unless the cluster has keys already.
+/// Creates a root access key for the default account and for each of `accounts`. Returns no keys if
+/// the cluster has already been prepared.
 pub async fn prepare(
     identities: &impl Records,
     accounts: BTreeSet<AccountId>,
@@ -52,7 +56,8 @@ pub async fn prepare(
             keys.push(new_root_key(identities, account).await?);
         }
     }
-    // Last: until then nobody takes the keys, and whoever prepares again makes new ones.
+    // Write this record last. The new keys are not accepted until it exists, and a retry after an
+    // earlier failure creates new keys.
     let access = Access {
         state: AccessState::Prepared.into(),
         session_key: random_secret(identities.entropy()),
@@ -62,15 +67,15 @@ pub async fn prepare(
     };
     let change = Change::default().put(&RecordKey::access(), &Record::new(access));
     match identities.commit(change).await {
-        // Somebody else has prepared it, with other keys.
+        // A concurrent request prepared the cluster first, with different keys.
         Err(ChangeError::Conflict) => Ok(Vec::new()),
         changed => Ok(changed.map(|()| keys)?),
     }
 }
 
-/// From now on every request is judged.
+/// Enables authentication, so that every subsequent request is authenticated and authorized.
 pub async fn close(identities: &impl Records) -> Result<(), SecuringError> {
-    let closed = identities.update(|| {
+    let enabled = identities.update(|| {
         let access = identities.get::<Access>(&RecordKey::access())?;
         let access = access.filter(|access| access.value.state() != AccessState::Open);
         let mut access = access.ok_or(SecuringError::NotPrepared)?;
@@ -81,16 +86,18 @@ pub async fn close(identities: &impl Records) -> Result<(), SecuringError> {
         access.value.closed_at_ms = identities.now().0;
         Ok((Change::default().put(&RecordKey::access(), &access), ()))
     });
-    closed.await
+    enabled.await
 }
 
-/// Makes one more key for an account's root, in place of the older of two.
+/// Creates a root access key for an account. If the root user already has two keys, the older one
+/// is deleted.
 pub async fn new_root_key(
     identities: &impl Records,
     account: AccountId,
 ) -> Result<RootKey, SecuringError> {
     let stored = identities.update(|| {
-        // A rejected attempt may have put its secret into the log in plaintext, so none is reused.
+        // Generate a new key on every attempt, because a rejected attempt may have written its
+        // secret to the log in plaintext.
         let entropy = identities.entropy();
         let key = RootKey {
             access_key_id: new_access_key_id(AccessKeyKind::Lasting, &account, entropy),
@@ -110,9 +117,9 @@ fn with_root_key(identities: &impl Records, key: &RootKey) -> Result<Change, Rec
     let mut change = Change::default();
     if root.value.access_keys.len() >= ROOT_KEYS_MAX {
         let oldest = root.value.access_keys.remove(0);
-        let holder = RecordKey::access_key_owner(&oldest.id);
-        if let Some((revision, _)) = identities.read(&holder)? {
-            change = change.delete(&holder, revision);
+        let owner = RecordKey::access_key_owner(&oldest.id);
+        if let Some((revision, _)) = identities.read(&owner)? {
+            change = change.delete(&owner, revision);
         }
     }
     root.value.access_keys.push(AccessKey {
@@ -121,21 +128,22 @@ fn with_root_key(identities: &impl Records, key: &RootKey) -> Result<Change, Rec
     });
     let new = RecordKey::access_key_owner(&key.access_key_id);
     let change = change.put(&record, &root);
-    Ok(change.put(&new, &Record::new(holder(&key.account))))
+    Ok(change.put(&new, &Record::new(owner(&key.account))))
 }
 
-/// By this seeds compare the keys that they would found a cluster with.
+/// Returns a digest of the root access keys. Seeds compare digests to check that they would
+/// bootstrap the cluster with the same keys.
 pub fn digest_of(keys: &[(AccountId, Profile)]) -> [u8; 32] {
     let lines = keys.iter().map(|(account, profile)| {
         let (id, secret) = (&profile.access_key_id, &profile.secret);
         format!("{account}\0{id}\0{secret}\n")
     });
-    // In any order they are the same keys.
+    // Sort the keys so that the digest does not depend on their order.
     let lines: BTreeSet<String> = lines.collect();
     Sha256::digest(lines.into_iter().collect::<String>()).into()
 }
 
-/// What a cluster is founded with that is closed from its first request on.
+/// Returns the initial records for a cluster that is bootstrapped with authentication enabled.
 pub fn bootstrap_change(
     keys: &[(AccountId, Profile)],
     entropy: &dyn Entropy,
@@ -151,9 +159,11 @@ pub fn bootstrap_change(
     let mut change = Change::default().put(&RecordKey::access(), &Record::new(access));
     let accounts: BTreeSet<&AccountId> = keys.iter().map(|(account, _)| account).collect();
     for account in accounts {
-        let own = keys.iter().filter(|(of, _)| of == account);
+        let account_keys = keys
+            .iter()
+            .filter(|(key_account, _)| key_account == account);
         let mut root = new_root(account, now);
-        for (_, profile) in own {
+        for (_, profile) in account_keys {
             let key = RootKey {
                 account: account.clone(),
                 access_key_id: profile.access_key_id.clone(),
@@ -161,7 +171,7 @@ pub fn bootstrap_change(
             };
             root.access_keys.push(access_key(&key, now));
             let record = RecordKey::access_key_owner(&key.access_key_id);
-            change = change.put(&record, &Record::new(holder(account)));
+            change = change.put(&record, &Record::new(owner(account)));
         }
         change = change.put(&RecordKey::root(account), &Record::new(root));
     }
@@ -186,7 +196,7 @@ fn access_key(key: &RootKey, now: Timestamp) -> AccessKey {
     }
 }
 
-fn holder(account: &AccountId) -> AccessKeyOwner {
+fn owner(account: &AccountId) -> AccessKeyOwner {
     AccessKeyOwner {
         account: account.as_str().to_owned(),
         user: String::new(),
@@ -208,7 +218,7 @@ mod tests {
     use squorum_records::testing::InMemory;
 
     #[tokio::test]
-    async fn keys_come_first_and_then_the_door_closes() {
+    async fn root_keys_must_exist_before_authentication_is_enabled() {
         let identities = InMemory::default();
         assert_eq!(close(&identities).await, Err(SecuringError::NotPrepared));
         let other = AccountId::parse("111122223333").unwrap();
@@ -225,7 +235,7 @@ mod tests {
         let access: Record<Access> = identities.get(&RecordKey::access()).unwrap().unwrap();
         assert_eq!(access.value.state(), AccessState::Closed);
 
-        // The second new key takes the place of the oldest.
+        // Creating a third key deletes the oldest one.
         new_root_key(&identities, other.clone()).await.unwrap();
         let latest = new_root_key(&identities, other.clone()).await.unwrap();
         let first = keys.iter().find(|key| key.account == other).unwrap();
