@@ -50,7 +50,17 @@ AREAS = {
     ),
     "cluster": Area(
         "consensus and membership; crashes, hangs, network partitions and wrong clocks",
-        crates=["admin", "cli", "cluster", "consensus", "node", "peer", "records", "server"],
+        crates=[
+            "admin",
+            "admin-api",
+            "cli",
+            "cluster",
+            "consensus",
+            "node",
+            "peer",
+            "records",
+            "server",
+        ],
         tests=["cluster", "faults", "checker"],
     ),
     "simulation": Area(

@@ -12,7 +12,6 @@
 //! metrics    the Prometheus text format
 //! ```
 
-pub mod api;
 mod handler;
 mod metrics;
 mod operation;
@@ -24,9 +23,6 @@ mod routes;
 mod state;
 
 pub use self::metrics::LostLines;
-pub use self::owner::{OWNER_HEADER, OwnerToken};
+pub use self::owner::OwnerToken;
 pub use self::port::AdminPort;
 pub use self::state::{AdminState, Running};
-
-/// The service in the scope of signatures for this port.
-pub const SERVICE: &str = "squorum";

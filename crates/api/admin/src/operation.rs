@@ -9,6 +9,7 @@ use http::header::AUTHORIZATION;
 use http::request::Parts;
 use http::{HeaderMap, Method, StatusCode};
 use serde_json::Value;
+use squorum_admin_api::SERVICE;
 use squorum_identities::{AccessState, Identities};
 use squorum_node::Gateway;
 use squorum_pipeline::{
@@ -21,7 +22,6 @@ use squorum_types::service::Authorized;
 use squorum_types::service::ServiceError;
 use squorum_types::{AccountId, QueueArn, QueueName, Region};
 
-use crate::SERVICE;
 use crate::reply::Reply;
 use crate::router::Matched;
 use crate::routes::{Rule, Target};

@@ -3,11 +3,9 @@
 use std::fmt;
 use std::sync::{Arc, OnceLock};
 
-use http::{HeaderMap, HeaderName};
+use http::HeaderMap;
+use squorum_admin_api::OWNER_HEADER;
 use squorum_identities::is_same_secret;
-
-/// The header that bears the token.
-pub const OWNER_HEADER: HeaderName = HeaderName::from_static("x-squorum-owner");
 
 /// What lies in the node's data directory, for its owner alone to read. Another one at each start.
 /// Cheap to clone.

@@ -40,6 +40,4 @@ pub use self::hex::hex;
 pub use self::port::{ActionCounts, LIMITS, Server, ServerHandle};
 pub use self::protocol::ResponseClass;
 pub use self::sns::{TopicCounters, TopicCounts, may_deliver};
-pub use self::sqs::{
-    Attribute, CodecError, Value, queue_permission, queue_permissions, stored_attributes,
-};
+pub use self::sqs::{Attribute, CodecError, Value, stored_attributes};

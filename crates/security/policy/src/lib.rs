@@ -36,6 +36,7 @@ mod key;
 mod pattern;
 mod policy;
 mod principal;
+mod queue_permissions;
 mod request;
 mod values;
 
@@ -45,4 +46,5 @@ pub use self::error::PolicyError;
 pub use self::evaluate::{evaluate, evaluate_within};
 pub use self::policy::{Policy, PolicyKind};
 pub use self::principal::{AttachedPolicy, Identity, Principal};
+pub use self::queue_permissions::{QUEUE_PERMISSIONS, queue_permission};
 pub use self::request::{KeyValue, Keys, Request};

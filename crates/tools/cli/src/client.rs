@@ -7,11 +7,12 @@ use hyper::body::Bytes;
 use hyper::header::{CONTENT_TYPE, HOST, HeaderValue};
 use hyper::{Method, Request};
 use serde::Serialize;
-use squorum_admin::{OWNER_HEADER, SERVICE};
+use squorum_admin_api::{OWNER_HEADER, SERVICE};
 use thiserror::Error;
 
 use crate::credentials::{CredentialsError, Signer, configured_sts};
 use crate::exchange::{Address, Trust, exchange};
+
 pub(crate) use crate::exchange::{AskError, NEXT_STEP_UNSIGNED, NodeResponse};
 use crate::owner::local_owner_token;
 

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use hyper::Request;
 use hyper::body::Bytes;
+
 pub(crate) use squorum_aws_client::http_client::Address;
 use squorum_aws_client::http_client::{self as client, ExchangeError};
 use squorum_tls::{CertificateError, client_config};

@@ -7,7 +7,7 @@ use std::time::Duration;
 use clap::{Args, ValueEnum};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use squorum_admin::api::access::{AccessReport, AccessStep, RootKeys, WouldRefuse};
+use squorum_admin_api::access::{AccessReport, AccessStep, RootKeys, WouldRefuse};
 use squorum_types::AccountId;
 
 use crate::client::{self, AdminArguments, AskError};

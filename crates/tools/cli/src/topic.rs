@@ -3,7 +3,7 @@
 use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
-use squorum_admin::api::topics::{ShownTopic, ShownTopics};
+use squorum_admin_api::topics::{ShownTopic, ShownTopics};
 use squorum_types::{AccountId, Region};
 
 use crate::client::{AdminArguments, AskError, escaped};

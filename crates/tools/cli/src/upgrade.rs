@@ -4,8 +4,8 @@ use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
 use clap::Args;
-use squorum_admin::api::{UpgradeStep, Upgraded};
-use squorum_node::ClusterStatus;
+use squorum_admin_api::status::ClusterStatus;
+use squorum_admin_api::{UpgradeStep, Upgraded};
 
 use crate::client::{self, AdminArguments, AskError};
 use crate::say::tell;

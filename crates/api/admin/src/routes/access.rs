@@ -5,6 +5,9 @@ use std::collections::BTreeSet;
 use axum::extract::State;
 use axum::http::StatusCode;
 use axum::response::Response;
+use squorum_admin_api::access::{
+    AccessReport, AccessStep, OpenPolicy, RootKey, RootKeys, WouldRefuse,
+};
 use squorum_identities::{AccessState, Identities, SecuringError, close, new_root_key, prepare};
 use squorum_node::{Gateway, QueuesOverview};
 use squorum_policy::Policy;
@@ -17,7 +20,6 @@ use squorum_types::service::ServiceError;
 use super::request::JsonBody;
 use super::response::{json, rejection};
 use super::topic_access;
-use crate::api::access::{AccessReport, AccessStep, OpenPolicy, RootKey, RootKeys, WouldRefuse};
 use crate::state::AdminState;
 
 pub(crate) async fn change<S: Store>(

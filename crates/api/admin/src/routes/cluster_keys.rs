@@ -4,6 +4,9 @@ use std::collections::BTreeSet;
 
 use axum::http::StatusCode;
 use axum::response::Response;
+use squorum_admin_api::keys::{
+    ClusterKeyKind, ClusterKeysRotated, ExposedSecret, Plaintext, ShownClusterKey, ShownExposure,
+};
 use squorum_identities::cluster_keys::{KeyPurpose, RotationError};
 use squorum_identities::exposure::Exposure;
 use squorum_node::{ClusterKeyInfo, EncryptionStart, ExposureReport, Node, Secret};
@@ -11,9 +14,6 @@ use squorum_store::Store;
 
 use super::keys::rejected;
 use super::response::{json, rejection};
-use crate::api::keys::{
-    ClusterKeyKind, ClusterKeysRotated, ExposedSecret, Plaintext, ShownClusterKey, ShownExposure,
-};
 
 pub(super) async fn rotate<S: Store>(
     node: &Node<S>,

@@ -4,6 +4,10 @@ use axum::extract::{Query, State};
 use axum::http::StatusCode;
 use axum::response::Response;
 use serde::Deserialize;
+use squorum_admin_api::keys::{
+    KeyRotated, KeyRotation, ShownAccountKey, ShownKeys, ShownKmsKey, ShownMessageScan,
+    ShownNodeKeys, ShownSecrets,
+};
 use squorum_node::{KeyOverview, NeededKmsKeys, Node, NodeKeys};
 use squorum_records::{ChangeError, RecordError};
 use squorum_store::Store;
@@ -12,10 +16,6 @@ use squorum_types::AccountId;
 use super::cluster_keys::{self, shown_exposure, shown_key};
 use super::request::JsonBody;
 use super::response::{json, rejection};
-use crate::api::keys::{
-    KeyRotated, KeyRotation, ShownAccountKey, ShownKeys, ShownKmsKey, ShownMessageScan,
-    ShownNodeKeys, ShownSecrets,
-};
 use crate::state::AdminState;
 
 #[derive(Debug, Deserialize)]

@@ -20,9 +20,9 @@ mod upgrade;
 use squorum_store::Store;
 
 pub(crate) use self::route::{Route, Rule, Target};
-use crate::api::access::AccessStep;
-use crate::api::keys::KeyRotation;
-use crate::api::{NodeChange, UpgradeStep};
+use squorum_admin_api::access::AccessStep;
+use squorum_admin_api::keys::KeyRotation;
+use squorum_admin_api::{NodeChange, UpgradeStep};
 
 pub(crate) const GET_STATUS: &str = "squorum:GetStatus";
 pub(crate) const CHANGE_MEMBERS: &str = "squorum:ChangeMembers";

@@ -3,6 +3,7 @@
 use axum::extract::State;
 use axum::http::StatusCode;
 use axum::response::Response;
+use squorum_admin_api::{NodeChange, NodeChanged, node_id};
 use squorum_node::{AdministrationError, ClusterHealth, MembershipStatus, Node, NodeStatus};
 use squorum_store::Store;
 use squorum_types::NodeId;
@@ -10,7 +11,6 @@ use squorum_types::service::ServiceError;
 
 use super::request::JsonBody;
 use super::response::{json, rejection};
-use crate::api::{NodeChange, NodeChanged, node_id};
 use crate::state::AdminState;
 
 const NO_MAJORITY: &str = "this node reaches no majority of the cluster, which a membership change needs: \

@@ -10,11 +10,11 @@ use http::Method;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
+use squorum_admin_api::SERVICE;
 use squorum_pipeline::{Action, Category, Permission, Signature};
 use squorum_store::Store;
 use squorum_types::service::QueueInfo;
 
-use crate::SERVICE;
 use crate::state::AdminState;
 
 /// The access rule of a route. The strings are the permissions that policies must allow.

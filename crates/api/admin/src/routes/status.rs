@@ -4,13 +4,13 @@ use axum::extract::{Query, State};
 use axum::http::StatusCode;
 use axum::response::Response;
 use serde::Deserialize;
+use squorum_admin_api::{PartitionLocation, QueueLocation};
 use squorum_node::{ClusterStatus, PartitionPlace, certificate_finding};
 use squorum_store::Store;
 use squorum_types::service::ServiceError;
 use squorum_types::{AccountId, QueueName, Region};
 
 use super::response::{json, rejection};
-use crate::api::{PartitionLocation, QueueLocation};
 use crate::state::AdminState;
 
 /// Always 200: what is wrong with the cluster is in the answer.

@@ -2,6 +2,7 @@
 
 use std::error::Error;
 
+use squorum_admin_api::access::{DeniedSubscription, OpenTopicPolicy};
 use squorum_aws::may_deliver;
 use squorum_policy::Policy;
 use squorum_proto::topic::Topic;
@@ -11,7 +12,6 @@ use squorum_topics::{TopicArn, Topics, records};
 use squorum_types::QueueArn;
 use squorum_types::service::ServiceError;
 
-use crate::api::access::{DeniedSubscription, OpenTopicPolicy};
 use crate::state::Running;
 
 const PAGE_LENGTH: usize = 100;

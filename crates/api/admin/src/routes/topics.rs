@@ -7,6 +7,9 @@ use axum::extract::{Query, State};
 use axum::http::StatusCode;
 use axum::response::Response;
 use serde::Deserialize;
+use squorum_admin_api::topics::{
+    ShownSubscription, ShownTopic, ShownTopics, SubscriptionTrouble, TopicSummary,
+};
 use squorum_aws::may_deliver;
 use squorum_identities::AccessState;
 use squorum_proto::topic::{Subscription, Topic};
@@ -19,9 +22,6 @@ use squorum_types::{AccountId, QueueArn, Region};
 
 use super::Target;
 use super::response::{json, rejection};
-use crate::api::topics::{
-    ShownSubscription, ShownTopic, ShownTopics, SubscriptionTrouble, TopicSummary,
-};
 use crate::state::{AdminState, Running};
 
 const PAGE_LENGTH: usize = 100;

@@ -3,13 +3,13 @@
 use axum::extract::State;
 use axum::http::StatusCode;
 use axum::response::Response;
+use squorum_admin_api::{UpgradeStep, Upgraded};
 use squorum_node::UpgradeError;
 use squorum_store::Store;
 use squorum_types::service::ServiceError;
 
 use super::request::JsonBody;
 use super::response::{json, rejection};
-use crate::api::{UpgradeStep, Upgraded};
 use crate::state::AdminState;
 
 pub(crate) async fn upgrade<S: Store>(

@@ -1,21 +1,9 @@
 //! The permission that each action needs. An action that is missing here does not compile.
 
-use std::collections::BTreeSet;
-
 use squorum_pipeline::{Category, Permission, Signature};
 
 use super::SERVICE;
 use super::generated::Action;
-
-/// Returns every permission on queues as policies name it, such as `sqs:SendMessage`.
-pub fn queue_permissions() -> BTreeSet<&'static str> {
-    Action::ALL.map(Action::permission).into()
-}
-
-/// Returns the permission for an action that is named in any case, with or without `sqs:`.
-pub fn queue_permission(name: &str) -> Option<&'static str> {
-    Action::named(name).map(Action::permission)
-}
 
 impl Action {
     /// Parses a name in any case, with or without `sqs:`.
@@ -68,6 +56,24 @@ impl Action {
             A::StartMessageMoveTask => ("sqs:StartMessageMoveTask", Write),
             A::TagQueue => ("sqs:TagQueue", Write),
             A::UntagQueue => ("sqs:UntagQueue", Write),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeSet;
+
+    use squorum_policy::{QUEUE_PERMISSIONS, queue_permission};
+
+    use super::*;
+
+    #[test]
+    fn the_policy_crate_lists_the_same_permissions() {
+        let declared = BTreeSet::from(Action::ALL.map(Action::permission));
+        assert_eq!(Vec::from_iter(declared), QUEUE_PERMISSIONS);
+        for action in Action::ALL {
+            assert_eq!(queue_permission(action.as_str()), Some(action.permission()));
         }
     }
 }

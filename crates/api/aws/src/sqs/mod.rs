@@ -29,7 +29,6 @@ mod target;
 mod validation;
 
 pub(crate) use self::actions::task_handle_of;
-pub use self::declarations::{queue_permission, queue_permissions};
 pub(crate) use self::error::ApiError;
 pub(crate) use self::generated::Action;
 pub use self::message_attributes::{Attribute, CodecError, Value, stored_attributes};

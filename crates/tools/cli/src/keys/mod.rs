@@ -9,7 +9,7 @@ use std::time::Duration;
 use clap::{Args, Subcommand, ValueEnum};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use squorum_admin::api::keys::{
+use squorum_admin_api::keys::{
     ClusterKeyKind, ClusterKeysRotated, KeyRotated, KeyRotation, ShownKeys,
 };
 use squorum_encryption::{add_master_key, unused_master_key_id};

@@ -1,6 +1,6 @@
 //! The text output of `squorum keys`.
 
-use squorum_admin::api::keys::{
+use squorum_admin_api::keys::{
     ClusterKeyKind, Plaintext, ShownClusterKey, ShownExposure, ShownKeys,
 };
 use squorum_types::Timestamp;

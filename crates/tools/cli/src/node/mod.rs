@@ -9,7 +9,7 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use clap::{Args, Subcommand};
-use squorum_admin::api::{NodeChange, NodeChanged, node_id};
+use squorum_admin_api::{NodeChange, NodeChanged, node_id};
 use squorum_types::NodeId;
 
 use self::progress::{Goal, follow};

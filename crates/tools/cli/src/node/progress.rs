@@ -1,6 +1,6 @@
 use std::time::{Duration, Instant};
 
-use squorum_node::{ClusterStatus, MembershipStatus};
+use squorum_admin_api::status::{ClusterStatus, MembershipStatus};
 
 use crate::client::{AdminArguments, AskError};
 use crate::say::say;

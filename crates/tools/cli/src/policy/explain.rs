@@ -2,7 +2,7 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use clap::{ArgGroup, Args, ValueEnum};
-use squorum_admin::api::policy::{DecidingStatement, Explanation, ShownDecision};
+use squorum_admin_api::policy::{DecidingStatement, Explanation, ShownDecision};
 use squorum_types::{AccountId, Region};
 
 use crate::client::{self, AdminArguments, AskError, escaped};

@@ -1,7 +1,7 @@
 //! `squorum queue list`: all queues, the most troubled ones first.
 
 use clap::Args;
-use squorum_admin::api::queues::{LIMIT, LIMIT_DEFAULT, Order, ShownQueue, ShownQueues};
+use squorum_admin_api::queues::{LIMIT, LIMIT_DEFAULT, Order, ShownQueue, ShownQueues};
 
 use super::duration::duration;
 use super::{Output, ask, json};
@@ -121,7 +121,7 @@ fn row(queue: &ShownQueue) -> [String; 10] {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use squorum_admin::api::queues::{ShownCall, ShownCalls, Trouble};
+    use squorum_admin_api::queues::{ShownCall, ShownCalls, Trouble};
 
     #[test]
     fn what_is_wrong_since_when_and_who_sends() {

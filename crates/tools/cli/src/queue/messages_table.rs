@@ -1,6 +1,6 @@
 //! Messages as text: one line each.
 
-use squorum_admin::api::messages::{MessagesPage, ShownMessage};
+use squorum_admin_api::messages::{MessagesPage, ShownMessage};
 use squorum_types::Timestamp;
 
 use super::duration::duration;

@@ -3,7 +3,7 @@
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use clap::{Args, ValueEnum};
-use squorum_admin::api::messages::{LIMIT, LIMIT_DEFAULT, MessagesPage};
+use squorum_admin_api::messages::{LIMIT, LIMIT_DEFAULT, MessagesPage};
 use squorum_types::Timestamp;
 
 use super::{Output, QueueNameArguments, ask, json, messages_table};

@@ -1,7 +1,7 @@
 //! `squorum queue show`: one queue, in lines.
 
 use clap::Args;
-use squorum_admin::api::queues::{ShownCalls, ShownQueue};
+use squorum_admin_api::queues::{ShownCalls, ShownQueue};
 
 use super::duration::duration;
 use super::{Output, QueueNameArguments, ask, json};

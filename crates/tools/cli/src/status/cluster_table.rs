@@ -1,7 +1,7 @@
 //! The status as text: nodes, groups, findings, and the verdict last, where a terminal shows it.
 
 use comfy_table::{CellAlignment, Table};
-use squorum_node::{
+use squorum_admin_api::status::{
     ClusterHealth, ClusterStatus, Finding, GroupStatus, MembershipStatus, NodeState, NodeStatus,
     ReplicaStatus, Severity,
 };

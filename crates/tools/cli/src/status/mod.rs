@@ -14,7 +14,7 @@ use std::time::Duration;
 
 use clap::{Args, ValueEnum};
 use serde::de::DeserializeOwned;
-use squorum_node::{ClusterHealth, ClusterStatus};
+use squorum_admin_api::status::{ClusterHealth, ClusterStatus};
 use squorum_types::{AccountId, Region};
 
 use crate::client::{self, AdminArguments, AskError, NEXT_STEP_UNSIGNED};

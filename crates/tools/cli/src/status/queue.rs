@@ -1,7 +1,7 @@
 //! Where a queue's partitions are.
 
 use comfy_table::Table;
-use squorum_admin::api::QueueLocation;
+use squorum_admin_api::QueueLocation;
 
 use super::{Condition, Output, StatusArguments, ask, unanswered};
 use crate::client::{AskError, escaped};

@@ -1,9 +1,9 @@
 #![allow(clippy::unwrap_used)]
 
-use squorum_admin::api::{PartitionLocation, QueueLocation};
-use squorum_node::{
+use squorum_admin_api::status::{
     Finding, GroupStatus, MembershipStatus, NodeState, NodeStatus, ReplicaStatus, Severity,
 };
+use squorum_admin_api::{PartitionLocation, QueueLocation};
 
 use super::*;
 use crate::client::tests::{answer_once, http};

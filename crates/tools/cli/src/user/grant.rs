@@ -3,7 +3,7 @@
 use std::str::FromStr;
 
 use serde_json::{Value, json};
-use squorum_aws::{queue_permission, queue_permissions};
+use squorum_policy::{QUEUE_PERMISSIONS, queue_permission};
 use thiserror::Error;
 
 /// The longest name that a queue can have.
@@ -27,7 +27,7 @@ pub(super) enum GrantError {
 }
 
 fn names() -> String {
-    let names = queue_permissions().into_iter();
+    let names = QUEUE_PERMISSIONS.iter();
     let names = names.map(|name| name.trim_start_matches("sqs:"));
     names.collect::<Vec<_>>().join(", ")
 }

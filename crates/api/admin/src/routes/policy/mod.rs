@@ -13,6 +13,7 @@ mod question;
 use axum::extract::{Query, State};
 use axum::http::StatusCode;
 use axum::response::Response;
+use squorum_admin_api::policy::{DecidingStatement, Explanation, ShownDecision};
 use squorum_identities::{CredentialError, Identities, role_principal, user_principal};
 use squorum_pipeline::Simulation;
 use squorum_policy::{PolicyDecision, Principal};
@@ -24,7 +25,6 @@ use thiserror::Error;
 use self::question::{Question, Who};
 use super::access::name_of;
 use super::response::{json, rejection};
-use crate::api::policy::{DecidingStatement, Explanation, ShownDecision};
 use crate::state::{AdminState, Running};
 
 pub(crate) async fn explain<S: Store>(

@@ -1,6 +1,7 @@
 //! The parameters of `GET /policy/explain`.
 
-use squorum_aws::{ExplainedAction, queue_permissions};
+use squorum_aws::ExplainedAction;
+use squorum_policy::QUEUE_PERMISSIONS;
 use squorum_types::{AccountId, QueueName, Region};
 
 #[derive(Debug)]
@@ -95,7 +96,7 @@ fn action_and_name(
         Some((_, kind, None)) => Err(format!("{action} needs a {kind}")),
         None => Err(format!(
             "{action} is not an action of SQS or SNS; the actions on queues are: {}",
-            Vec::from_iter(queue_permissions()).join(", ")
+            QUEUE_PERMISSIONS.join(", ")
         )),
     }
 }

@@ -9,6 +9,10 @@
 //! | `attribute.NAME` | only messages whose attribute NAME has this value; any number of these |
 //! | `region` | of the queue |
 
+mod convert;
+mod filter;
+mod token;
+
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -16,6 +20,7 @@ use axum::Extension;
 use axum::extract::{Query, State};
 use axum::http::StatusCode;
 use axum::response::Response;
+use squorum_admin_api::messages::{LIMIT, LIMIT_DEFAULT, MessagesPage, ShownUnreadable};
 use squorum_node::Gateway;
 use squorum_store::Store;
 use squorum_types::service::Authorized;
@@ -25,11 +30,11 @@ use squorum_types::service::{
 use squorum_types::{AccountId, QueueName, Region};
 use tokio::time::Instant;
 
+use self::convert::to_message;
+use self::filter::Filter;
+use self::token::Token;
 use super::Target;
 use super::response::{json, rejection};
-use crate::api::messages::{
-    Filter, LIMIT, LIMIT_DEFAULT, MessagesPage, ShownMessage, ShownUnreadable, Token,
-};
 use crate::state::AdminState;
 
 /// An answer is given after this time, or so many messages and bytes, with what was found.
@@ -237,7 +242,7 @@ impl<'a> Look<'a> {
             if !filter.takes_body(message) {
                 continue;
             }
-            let shown = ShownMessage::new(message).map_err(|error| ServiceError::Internal {
+            let shown = to_message(message).map_err(|error| ServiceError::Internal {
                 reason: error.to_string(),
             })?;
             if filter.takes_attributes(&shown) {

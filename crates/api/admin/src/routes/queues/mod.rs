@@ -6,19 +6,21 @@
 //! | `limit` | queues of one answer, 20 if not given, 10,000 at most |
 //! | `account`, `region` | only queues of it |
 
+mod summary;
+
 use axum::Extension;
 use axum::extract::{Query, State};
 use axum::http::StatusCode;
 use axum::response::Response;
 use clap::ValueEnum;
 use serde::Deserialize;
+use squorum_admin_api::queues::{LIMIT, LIMIT_DEFAULT, Order};
 use squorum_node::{QueueOverview, QueuesOverview};
 use squorum_store::Store;
 use squorum_types::service::Authorized;
 
 use super::Target;
 use super::response::{json, rejection};
-use crate::api::queues::{LIMIT, LIMIT_DEFAULT, Order, ShownQueue, ShownQueues};
 use crate::state::AdminState;
 
 #[derive(Debug, Deserialize)]
@@ -58,7 +60,7 @@ pub(crate) async fn list<S: Store>(
             && is(&parameters.region, queue.region.as_str())
     };
     match overview(&state).await {
-        Ok(overview) => json(&ShownQueues::new(overview, is_wanted, order, limit)),
+        Ok(overview) => json(&summary::to_list(overview, is_wanted, order, limit)),
         Err(rejection) => rejection,
     }
 }
@@ -75,7 +77,7 @@ pub(crate) async fn show<S: Store>(
     let id = target.queue.as_ref().map(|queue| queue.id);
     let found = overview.queues.iter().find(|it| Some(it.queue.id) == id);
     match found {
-        Some(queue) => json(&ShownQueue::new(queue)),
+        Some(queue) => json(&summary::to_summary(queue)),
         None => rejection(StatusCode::NOT_FOUND, "the queue does not exist"),
     }
 }

@@ -1,28 +1,27 @@
 //! Which messages a look shows.
 
 use memchr::memmem;
+use squorum_admin_api::messages::ShownMessage;
 use squorum_types::service::PeekedMessage;
-
-use super::ShownMessage;
 
 /// All conditions have to hold.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Filter {
+pub(super) struct Filter {
     /// Somewhere in the body.
-    pub body: Option<String>,
+    pub(super) body: Option<String>,
     /// Names and whole values of message attributes, or of system attributes. Binary values are
     /// compared in base64.
-    pub attributes: Vec<(String, String)>,
+    pub(super) attributes: Vec<(String, String)>,
 }
 
 impl Filter {
     /// Checks the body before the message is prepared for showing: bodies are most of the work.
-    pub fn takes_body(&self, message: &PeekedMessage) -> bool {
+    pub(super) fn takes_body(&self, message: &PeekedMessage) -> bool {
         let wanted = self.body.as_ref();
         wanted.is_none_or(|text| memmem::find(&message.body, text.as_bytes()).is_some())
     }
 
-    pub fn takes_attributes(&self, shown: &ShownMessage) -> bool {
+    pub(super) fn takes_attributes(&self, shown: &ShownMessage) -> bool {
         self.attributes.iter().all(|(name, value)| {
             let own = shown.message_attributes.get(name).and_then(|attribute| {
                 let binary = attribute.binary_value.as_ref();
@@ -36,7 +35,8 @@ impl Filter {
 #[cfg(test)]
 mod tests {
     #![allow(clippy::unwrap_used)]
-    use super::super::shown::tests::message;
+    use super::super::convert::tests::message;
+    use super::super::convert::to_message;
     use super::*;
 
     fn takes(body: Option<&str>, attributes: &[(&str, &str)]) -> bool {
@@ -48,7 +48,7 @@ mod tests {
                 .collect(),
         };
         let message = message(b"order 17 for Ms H\xc3\xa4u\xc3\x9fer");
-        let shown = ShownMessage::new(&message).unwrap();
+        let shown = to_message(&message).unwrap();
         filter.takes_body(&message) && filter.takes_attributes(&shown)
     }
 

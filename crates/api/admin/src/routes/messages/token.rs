@@ -8,14 +8,14 @@ use squorum_types::service::{MessageState, PeekPlace, PeekPosition};
 const VERSION: u8 = 1;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Token {
-    pub queue: QueueId,
-    pub state: MessageState,
-    pub position: PeekPosition,
+pub(super) struct Token {
+    pub(super) queue: QueueId,
+    pub(super) state: MessageState,
+    pub(super) position: PeekPosition,
 }
 
 impl Token {
-    pub fn encode(self) -> String {
+    pub(super) fn encode(self) -> String {
         let mut bytes = vec![VERSION, state_number(self.state)];
         bytes.extend(self.queue.0.to_be_bytes());
         bytes.extend(self.position.partition.to_be_bytes());
@@ -29,7 +29,7 @@ impl Token {
     }
 
     /// `None` if it is no token.
-    pub fn decode(text: &str) -> Option<Token> {
+    pub(super) fn decode(text: &str) -> Option<Token> {
         let bytes = BASE64.decode(text).ok()?;
         let mut rest = Reader(&bytes);
         if rest.take::<1>()? != [VERSION] {

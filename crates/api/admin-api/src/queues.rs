@@ -1,14 +1,8 @@
 //! Queues at a glance: what `GET /queues` answers and `squorum queue list` and `show` show.
 
-mod order;
-mod trouble;
-
+use clap::ValueEnum;
 use serde::{Deserialize, Serialize};
-use squorum_node::{QueueOverview, QueuesOverview, RecentCalls};
 use squorum_types::{AccountId, Region};
-
-pub use self::order::Order;
-pub use self::trouble::Trouble;
 
 /// Queues of one answer.
 pub const LIMIT: std::ops::RangeInclusive<usize> = 1..=10_000;
@@ -61,51 +55,6 @@ pub struct ShownCall {
     pub principal: String,
 }
 
-impl ShownQueues {
-    pub fn new(
-        overview: QueuesOverview,
-        is_wanted: impl Fn(&QueueOverview) -> bool,
-        order: Order,
-        limit: usize,
-    ) -> ShownQueues {
-        let wanted = overview.queues.iter().filter(|queue| is_wanted(queue));
-        let mut queues: Vec<ShownQueue> = wanted.map(ShownQueue::new).collect();
-        let (queue_count, troubled) = (queues.len(), queues.iter());
-        let troubled_count = troubled.filter(|queue| queue.trouble.is_some()).count();
-        order.sort(&mut queues);
-        queues.truncate(limit);
-        ShownQueues {
-            queues,
-            queue_count,
-            troubled_count,
-            silent_nodes: overview.silent.iter().map(ToString::to_string).collect(),
-        }
-    }
-}
-
-impl ShownQueue {
-    pub fn new(overview: &QueueOverview) -> ShownQueue {
-        let (queue, messages, traffic) = (&overview.queue, &overview.messages, &overview.traffic);
-        let policy = queue.attributes.redrive_policy.as_ref();
-        ShownQueue {
-            name: queue.name.to_string(),
-            account: queue.account.to_string(),
-            region: queue.region.to_string(),
-            trouble: Trouble::of(overview),
-            visible: messages.visible,
-            in_flight: messages.in_flight,
-            delayed: messages.delayed,
-            oldest_age_seconds: messages.oldest_age.map(|age| age.as_secs()),
-            sent: ShownCalls::new(&traffic.sent),
-            received: ShownCalls::new(&traffic.received),
-            deleted: ShownCalls::new(&traffic.deleted),
-            dead_letters_last_hour: traffic.dead_letters_last_hour,
-            dead_letter_queue: policy.map(|policy| policy.target.name.to_string()),
-            takes_dead_letters: overview.takes_dead_letters,
-        }
-    }
-}
-
 impl ShownQueue {
     pub fn has_messages(&self) -> bool {
         self.visible + self.in_flight + self.delayed > 0
@@ -141,15 +90,53 @@ impl ShownQueue {
     }
 }
 
-impl ShownCalls {
-    fn new(calls: &RecentCalls) -> ShownCalls {
-        ShownCalls {
-            messages_last_minute: calls.messages_last_minute,
-            last: calls.last.as_ref().map(|last| ShownCall {
-                seconds_ago: last.ago.as_secs(),
-                address: last.address.to_string(),
-                principal: last.principal.clone(),
-            }),
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub enum Order {
+    /// The most troubled ones first
+    Trouble,
+    /// Those with the oldest message first
+    Age,
+    /// Those with the most messages first
+    Size,
+    /// Those with the most calls first
+    Traffic,
+    Name,
+}
+
+impl Order {
+    /// As parameters and flags say it.
+    pub fn name(self) -> &'static str {
+        match self {
+            Order::Trouble => "trouble",
+            Order::Age => "age",
+            Order::Size => "size",
+            Order::Traffic => "traffic",
+            Order::Name => "name",
+        }
+    }
+}
+
+/// The worst one first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Trouble {
+    /// Messages wait, and nobody asks for them.
+    NoConsumer,
+    /// Messages wait although somebody asks for some.
+    Backlog,
+    /// Messages were received too often.
+    DeadLetters,
+    /// Others' dead letters lie here.
+    HoldsDeadLetters,
+}
+
+impl Trouble {
+    pub fn text(self) -> &'static str {
+        match self {
+            Trouble::NoConsumer => "no consumer",
+            Trouble::Backlog => "backlog",
+            Trouble::DeadLetters => "dead letters",
+            Trouble::HoldsDeadLetters => "holds dead letters",
         }
     }
 }

@@ -4,69 +4,36 @@ use std::collections::BTreeMap;
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD as BASE64;
-use serde::{Deserialize, Serialize};
+use squorum_admin_api::messages::{ShownAttribute, ShownMessage};
 use squorum_aws::{CodecError, Value, hex, stored_attributes};
 use squorum_types::service::PeekedMessage;
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "PascalCase")]
-pub struct ShownMessage {
-    pub message_id: String,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub body: Option<String>,
-    /// In place of a body that is no text.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub body_base64: Option<String>,
-    #[serde(rename = "MD5OfBody")]
-    pub md5_of_body: String,
-    pub attributes: BTreeMap<String, String>,
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub message_attributes: BTreeMap<String, ShownAttribute>,
-    /// Milliseconds since the Unix epoch: when the message becomes visible by itself, if it is not.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub visible_at: Option<u64>,
-    pub partition: u16,
-}
-
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "PascalCase")]
-pub struct ShownAttribute {
-    pub data_type: String,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub string_value: Option<String>,
-    /// In base64.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub binary_value: Option<String>,
-}
-
-impl ShownMessage {
-    pub fn new(message: &PeekedMessage) -> Result<ShownMessage, CodecError> {
-        let body = std::str::from_utf8(&message.body).ok().map(str::to_owned);
-        let body_base64 = body.is_none().then(|| BASE64.encode(&message.body));
-        let message_attributes = stored_attributes(&message.attributes)?.into_iter();
-        let message_attributes = message_attributes.map(|attribute| {
-            let (string_value, binary_value) = match attribute.value {
-                Value::Text(text) => (Some(text.to_owned()), None),
-                Value::Binary(bytes) => (None, Some(BASE64.encode(bytes))),
-            };
-            let shown = ShownAttribute {
-                data_type: attribute.data_type.to_owned(),
-                string_value,
-                binary_value,
-            };
-            (attribute.name.to_owned(), shown)
-        });
-        Ok(ShownMessage {
-            message_id: message.id.to_string(),
-            body,
-            body_base64,
-            md5_of_body: hex(&message.body_md5),
-            attributes: system_attributes(message),
-            message_attributes: message_attributes.collect(),
-            visible_at: message.visible_at.map(|at| at.0),
-            partition: message.position.partition,
-        })
-    }
+pub(super) fn to_message(message: &PeekedMessage) -> Result<ShownMessage, CodecError> {
+    let body = std::str::from_utf8(&message.body).ok().map(str::to_owned);
+    let body_base64 = body.is_none().then(|| BASE64.encode(&message.body));
+    let message_attributes = stored_attributes(&message.attributes)?.into_iter();
+    let message_attributes = message_attributes.map(|attribute| {
+        let (string_value, binary_value) = match attribute.value {
+            Value::Text(text) => (Some(text.to_owned()), None),
+            Value::Binary(bytes) => (None, Some(BASE64.encode(bytes))),
+        };
+        let shown = ShownAttribute {
+            data_type: attribute.data_type.to_owned(),
+            string_value,
+            binary_value,
+        };
+        (attribute.name.to_owned(), shown)
+    });
+    Ok(ShownMessage {
+        message_id: message.id.to_string(),
+        body,
+        body_base64,
+        md5_of_body: hex(&message.body_md5),
+        attributes: system_attributes(message),
+        message_attributes: message_attributes.collect(),
+        visible_at: message.visible_at.map(|at| at.0),
+        partition: message.position.partition,
+    })
 }
 
 fn system_attributes(message: &PeekedMessage) -> BTreeMap<String, String> {
@@ -136,7 +103,7 @@ pub(super) mod tests {
 
     #[test]
     fn messages_are_shown_as_a_receive_names_them() {
-        let shown = ShownMessage::new(&message(b"hello")).unwrap();
+        let shown = to_message(&message(b"hello")).unwrap();
         let expected = serde_json::json!({
             "MessageId": "11111111-1111-1111-1111-111111111111",
             "Body": "hello",
@@ -166,7 +133,7 @@ pub(super) mod tests {
 
     #[test]
     fn a_body_that_is_no_text_is_shown_in_base64() {
-        let shown = ShownMessage::new(&message(b"\xff\x00")).unwrap();
+        let shown = to_message(&message(b"\xff\x00")).unwrap();
         assert_eq!(shown.body, None);
         assert_eq!(shown.body_base64.as_deref(), Some("/wA="));
     }
