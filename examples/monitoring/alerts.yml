@@ -1,5 +1,6 @@
-# Prometheus alerts for one Squorum cluster. Each node is a separate target and counts only what it leads, so
-# sums and maxima are over all nodes. The name of the scrape job must contain "squorum".
+# Prometheus alert rules for one Squorum cluster. The name of the scrape job must contain "squorum".
+# Each node is a separate target and reports only the partitions that it leads, so the queue rules aggregate
+# over all nodes.
 groups:
   - name: squorum-queues
     rules:
@@ -16,14 +17,16 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "Messages of {{ $labels.queue }} wait for {{ $value | humanizeDuration }}"
-          description: "Its consumers are gone or too slow. `squorum queue show {{ $labels.queue }}` tells which, and who sends."
+          summary: "The oldest message in {{ $labels.queue }} has been waiting for {{ $value | humanizeDuration }}"
+          description: "The queue's consumers have stopped or are too slow. Run `squorum queue show {{ $labels.queue }}` to see its recent producers and consumers."
 
-      # The counters of a queue or topic appear at its first use, often with a value above zero, which
-      # increase() does not see. The next three rules therefore count the whole value if, within the window,
-      #   1. the node was scraped without the series, or
-      #   2. the node was started, or
-      #   3. the series appeared, on a version that does not export its start time.
+      # The counters of a queue or topic first appear when it is used, often with a value above zero, and
+      # increase() misses that initial value. The next three rules therefore use the counter's full value if
+      # any of the following happened within the window:
+      #   1. The node was scraped and the series was absent.
+      #   2. The node started.
+      #   3. The series appeared, on a version that does not export its start time.
+      # Otherwise they use increase(), which extrapolates and must be rounded to a whole number of messages.
       - alert: SquorumDeadLetters
         expr: |
           sum by (account, region, queue) (
@@ -41,8 +44,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "Messages from {{ $labels.queue }} were dead-lettered: {{ $value | humanize }} in 15 minutes"
-          description: "They were received too often without being deleted. `squorum queue show {{ $labels.queue }}` names the dead-letter queue, and `squorum queue peek` shows them."
+          summary: "{{ $value | printf \"%.0f\" }} {{ if eq $value 1.0 }}message{{ else }}messages{{ end }} from {{ $labels.queue }} {{ if eq $value 1.0 }}was{{ else }}were{{ end }} dead-lettered in the last 15 minutes"
+          description: "Consumers repeatedly received these messages without deleting them. Run `squorum queue show {{ $labels.queue }}` to find the dead-letter queue, and `squorum queue peek` to inspect its messages."
 
       - alert: SquorumTopicDeadLetters
         expr: |
@@ -61,8 +64,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "Messages from the topic {{ $labels.topic }} were dead-lettered"
-          description: "A subscribed queue rejects them. `squorum topic show {{ $labels.topic }}` shows which one, and why."
+          summary: "Messages from topic {{ $labels.topic }} were dead-lettered"
+          description: "Delivery to a subscribed queue is failing. Run `squorum topic show {{ $labels.topic }}` to find the subscription and the cause."
 
       - alert: SquorumTopicDrops
         expr: |
@@ -81,8 +84,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "A queue does not take the messages of {{ $labels.topic }}"
-          description: "`squorum topic show {{ $labels.topic }}` and the nodes' logs tell which, and why."
+          summary: "Messages from topic {{ $labels.topic }} are being dropped"
+          description: "Neither a subscribed queue nor its dead-letter queue accepted the messages. Run `squorum topic show {{ $labels.topic }}` and check the node logs to find the subscription and the cause."
 
       - alert: SquorumUnreadableMessages
         expr: max by (account, region, queue) (squorum_unreadable_messages) > 0
@@ -91,11 +94,12 @@ groups:
           severity: warning
         annotations:
           summary: "Messages in {{ $labels.queue }} cannot be decrypted"
-          description: "They stay in the queue until their key is usable again or their retention period ends. `squorum status` shows the cause."
+          description: "The messages stay in the queue until their key is available again or their retention period expires. Run `squorum status` to see the cause."
 
   - name: squorum-nodes
     rules:
-      # With authentication, a node without a majority cannot verify the scraper, so its scrapes fail too.
+      # With authentication enabled, a node needs a quorum to verify the scraper's credentials. Losing the
+      # quorum therefore makes scrapes fail as well.
       - alert: SquorumClusterDown
         expr: max by (job) (up{job=~".*squorum.*"}) == 0 or on () absent(squorum_ready)
         for: 1m
@@ -103,7 +107,7 @@ groups:
           severity: critical
         annotations:
           summary: "No Squorum node can be scraped"
-          description: "All nodes are down, a cluster with authentication has lost its majority, or the scraper's access key is rejected. Run `squorum health` on each node."
+          description: "Either all nodes are down, the cluster has authentication enabled and has lost its quorum, or the scraper's access key is being rejected. Run `squorum health` on each node."
 
       - alert: SquorumScrapeFails
         expr: up{job=~".*squorum.*"} == 0 and on (job) max by (job) (up) == 1
@@ -112,7 +116,7 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.instance }} cannot be scraped"
-          description: "The node is down, or it requires authentication and reaches no majority. Run `squorum health` there."
+          description: "Either the node is down, or authentication is enabled and the node cannot reach a quorum. Run `squorum health` on the node."
 
       - alert: SquorumNodeDown
         expr: squorum_members_alive < squorum_members
@@ -120,8 +124,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.instance }} does not hear all members"
-          description: "`squorum status` says which one is missing and what to do. Another failure may stop the cluster."
+          summary: "{{ $labels.instance }} cannot reach all cluster members"
+          description: "Another failure could make the cluster unavailable. Run `squorum status` to see which member is unreachable and what to do."
 
       - alert: SquorumNotServing
         expr: squorum_ready == 0
@@ -129,8 +133,8 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "{{ $labels.instance }} serves no clients"
-          description: "`squorum health` and `squorum status` on that node say why."
+          summary: "{{ $labels.instance }} is not ready to serve requests"
+          description: "Run `squorum health` and `squorum status` on the node to see the cause."
 
       - alert: SquorumTwoMembers
         expr: max(squorum_members) == 2
@@ -138,8 +142,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "The cluster has two members and tolerates no failure"
-          description: "Start a third node and run `squorum node add`."
+          summary: "The cluster has only two members and cannot tolerate a failure"
+          description: "Start a third node and add it with `squorum node add`."
 
       - alert: SquorumConnectionsAtLimit
         expr: squorum_connections > 0.9 * squorum_connections_max
@@ -147,8 +151,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.instance }} is near its connection limit"
-          description: "At the limit, new clients wait. Reduce the number of connections, or raise the open-file limit if the node warned about it at startup."
+          summary: "{{ $labels.instance }} is close to its connection limit"
+          description: "Once the limit is reached, new connections have to wait. Reduce the number of client connections, or raise the open-file limit if the node logged a warning about it at startup."
 
       - alert: SquorumDiskStandby
         expr: squorum_disk_standby == 1
@@ -156,8 +160,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "Other files have filled the disk of {{ $labels.instance }}"
-          description: "The node has stopped replicating, so the cluster has reduced redundancy. Free space on that disk; the node then catches up by itself."
+          summary: "{{ $labels.instance }} is in standby because other files have filled its disk"
+          description: "The node has stopped replicating, which reduces the cluster's redundancy. Free some space on the disk, and the node will catch up automatically."
 
       - alert: SquorumDiskFills
         expr: squorum_disk_room_bytes < 0.1 * squorum_disk_size_bytes
@@ -165,8 +169,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "Messages have {{ $value | humanize1024 }}B left on the disk of {{ $labels.instance }}"
-          description: "Sends are refused when it is full, those of the largest queues first. `squorum queue list --order size` shows them."
+          summary: "{{ $labels.instance }} has only {{ $value | humanize1024 }}B of disk space left for messages"
+          description: "When the space runs out, sends are rejected, starting with the largest queues. Run `squorum queue list --order size` to find those queues."
 
       - alert: SquorumLeadersChange
         expr: sum by (instance) (increase(squorum_group_leader_changes_total[10m])) > 30
@@ -174,8 +178,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "Leaders change all the time, says {{ $labels.instance }}"
-          description: "A disk or a link is slow: compare squorum_log_sync_duration_seconds of all nodes."
+          summary: "{{ $labels.instance }} is observing frequent leader changes"
+          description: "The usual cause is a slow disk or network link. Compare squorum_log_sync_duration_seconds across the nodes."
 
   - name: squorum-security
     rules:
@@ -186,8 +190,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "A certificate of {{ $labels.instance }} expires in less than 21 days"
-          description: "`squorum status` on that node shows which one. Replace its files; the node reloads them without a restart."
+          summary: "A certificate on {{ $labels.instance }} expires in less than 21 days"
+          description: "Run `squorum status` on the node to see which certificate is affected, and replace its files. The node reloads them without a restart."
 
       - alert: SquorumCertificateExpires
         expr: |
@@ -196,8 +200,8 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "A certificate of {{ $labels.instance }} has expired or expires in less than 3 days"
-          description: "`squorum status` on that node shows which one. Replace its files; the node reloads them without a restart."
+          summary: "A certificate on {{ $labels.instance }} has expired or expires in less than 3 days"
+          description: "Run `squorum status` on the node to see which certificate is affected, and replace its files. The node reloads them without a restart."
 
       - alert: SquorumCertificateReloadFails
         expr: |
@@ -207,7 +211,7 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.instance }} could not load a renewed certificate"
-          description: "It keeps using the previous one until the files are valid. The node's log names the file and the cause."
+          description: "The node keeps using the previous certificate until the new files are valid. Check the node's log for the file name and the error."
 
       - alert: SquorumKmsFailing
         expr: squorum_kms_failing == 1
@@ -215,8 +219,8 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "KMS calls from {{ $labels.instance }} fail"
-          description: "Requests that need a key from the KMS fail until it recovers. `squorum status` shows the error."
+          summary: "KMS requests from {{ $labels.instance }} are failing"
+          description: "Client requests that need a key from the KMS will fail until the KMS is available again. Run `squorum status` to see the error."
 
       - alert: SquorumEncryptionPending
         expr: squorum_encryption_pending == 1
@@ -224,5 +228,5 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.instance }} is configured to encrypt, but encryption is not active"
-          description: "`squorum status` shows what the cluster is waiting for."
+          summary: "{{ $labels.instance }} is configured for encryption at rest, but encryption is not active"
+          description: "New messages are still stored in plaintext. Run `squorum status` to see what the cluster is waiting for."

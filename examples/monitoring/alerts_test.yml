@@ -1,5 +1,5 @@
-# Unit tests of alerts.yml: promtool test rules alerts_test.yml
-# Series have one sample a minute. Each check lists every alert that fires at that time.
+# Unit tests for alerts.yml. Run them with `promtool test rules alerts_test.yml`.
+# Each series has one sample per minute. Each check lists all alerts that are firing at that time.
 rule_files: [alerts.yml]
 evaluation_interval: 1m
 tests:
@@ -31,7 +31,7 @@ tests:
         exp_samples:
           - {labels: '{alertname="SquorumClusterDown"}', value: 1}
 
-  - name: a node without a majority
+  - name: a node has lost its quorum
     interval: 1m
     input_series:
       - {series: 'squorum_ready{job="squorum", instance="a"}', values: '0x9'}
@@ -69,7 +69,7 @@ tests:
         eval_time: 40m
         exp_samples: []
 
-  - name: a counter has its old value again after a restart between two scrapes
+  - name: a node restarts between two scrapes and its counter returns to the same value
     interval: 1m
     input_series:
       - {series: 'squorum_ready{job="squorum", instance="a"}', values: '1x60'}
@@ -87,7 +87,7 @@ tests:
         eval_time: 40m
         exp_samples: []
 
-  - name: old counts are not new when Prometheus starts or misses scrapes
+  - name: existing counts do not fire when Prometheus starts or misses scrapes
     interval: 1m
     input_series:
       - {series: 'squorum_ready{job="squorum", instance="a"}', values: '1x19 stale _x20 1x20'}
@@ -100,6 +100,30 @@ tests:
       - expr: *firing
         eval_time: 43m
         exp_samples: []
+
+  - name: dead letters are reported as a whole number
+    interval: 1m
+    input_series:
+      - {series: 'squorum_ready{job="squorum", instance="a"}', values: '1x60'}
+      - {series: 'process_start_time_seconds{job="squorum", instance="a"}', values: '-9000x60'}
+      - {series: 'squorum_queue_dead_letters_total{job="squorum", instance="a", queue="jobs"}', values: '5x19 6x19 9x20'}
+    alert_rule_test:
+      - alertname: SquorumDeadLetters
+        eval_time: 21m
+        exp_alerts:
+          - exp_labels: &labels {queue: jobs, severity: warning}
+            exp_annotations:
+              summary: 1 message from jobs was dead-lettered in the last 15 minutes
+              description: &description >-
+                Consumers repeatedly received these messages without deleting them. Run `squorum queue show jobs`
+                to find the dead-letter queue, and `squorum queue peek` to inspect its messages.
+      - alertname: SquorumDeadLetters
+        eval_time: 41m
+        exp_alerts:
+          - exp_labels: *labels
+            exp_annotations:
+              summary: 3 messages from jobs were dead-lettered in the last 15 minutes
+              description: *description
 
   - name: a version that does not export its start time
     interval: 1m

@@ -81,9 +81,9 @@ def test_an_alert_names_the_one_queue_in_trouble(own_node, promtool, tmp_path):
     alert = {
         "exp_labels": {**stuck, "severity": "warning"},
         "exp_annotations": {
-            "summary": f"Messages of queue-17 wait for {MINUTES}m {age}s",
-            "description": "Its consumers are gone or too slow. `squorum queue show queue-17` tells "
-            "which, and who sends.",
+            "summary": f"The oldest message in queue-17 has been waiting for {MINUTES}m {age}s",
+            "description": "The queue's consumers have stopped or are too slow. "
+            "Run `squorum queue show queue-17` to see its recent producers and consumers.",
         },
     }
     alerts = re.findall(r"alert: (\w+)", (EXAMPLE / "alerts.yml").read_text())
