@@ -1,87 +1,133 @@
-//! `/access`: how a cluster stops to take anybody, and who would be refused then.
+//! Types for `/access`, which enables authentication and reports the clients that it would affect.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// What `POST /access` is asked.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+/// The body of `POST /access`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case", tag = "step")]
 pub enum AccessStep {
-    /// Makes root keys, if there are none. SQS still takes anybody.
+    /// Creates the root access keys if they do not exist yet. SQS requests are still accepted
+    /// without valid credentials.
     Prepare,
-    /// From now on every request is judged.
-    Close,
-    /// One more key for an account's root, in place of the older of two.
-    NewRootKey { account: String },
+    /// Enables authentication. The `prepare` step must have been completed.
+    // Released nodes accept only the name `close`.
+    #[serde(rename = "close", alias = "enable")]
+    #[schemars(rename = "enable")]
+    Enable,
+    /// Creates another root access key. If the account already has two, the older key is deleted.
+    NewRootKey {
+        /// The 12-digit ID of the account.
+        account: String,
+    },
 }
 
-/// The answer of `POST /access`.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+/// The response to `POST /access`.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct RootKeys {
-    /// Told once.
+    /// The root access keys that this request created.
     pub root_keys: Vec<RootKey>,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+/// A newly created access key for an account's root user.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct RootKey {
+    /// The ID of the account.
     pub account: String,
+    /// The access key ID.
     pub access_key_id: String,
+    /// The secret access key. It cannot be retrieved again.
     pub secret_access_key: String,
 }
 
-/// The answer of `GET /access`.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct AccessReport {
-    /// `open`, `prepared` or `closed`.
-    pub access: String,
-    /// Requests that were served and would be refused, the latest first.
-    #[serde(rename = "refusals")]
-    pub denials: Vec<WouldRefuse>,
-    /// Statements of queue policies that let anybody in.
-    pub open_policies: Vec<OpenPolicy>,
-    /// Those that let anybody in who meets a condition, such as an address.
-    pub conditional_policies: Vec<OpenPolicy>,
-    /// Statements of topic policies that let any account of the cluster in.
-    #[serde(default)]
-    pub open_topic_policies: Vec<OpenTopicPolicy>,
-    /// Subscriptions whose messages are dropped or dead-lettered once authentication is on.
-    #[serde(default)]
-    pub denied_subscriptions: Vec<DeniedSubscription>,
-    /// Members that did not say whom they have served.
-    pub silent_nodes: Vec<String>,
+/// The cluster's authentication mode.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum Authentication {
+    /// No access keys exist, and requests are not authenticated.
+    Disabled,
+    /// Access keys exist, but SQS requests are still accepted without valid credentials.
+    Prepared,
+    /// Every request is authenticated and authorized.
+    Enabled,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct WouldRefuse {
+/// The response to `GET /access`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct AccessReport {
+    /// The cluster's authentication mode.
+    #[serde(flatten, with = "crate::renamed::authentication")]
+    #[schemars(!flatten, with = "Authentication")]
+    pub authentication: Authentication,
+    /// Requests that succeeded but would be denied with authentication enabled, most recent first.
+    #[serde(flatten, with = "crate::renamed::denials")]
+    #[schemars(!flatten, with = "Vec<DeniedRequest>")]
+    pub denials: Vec<DeniedRequest>,
+    /// Queue policy statements that grant access to everyone, including anonymous callers.
+    #[serde(flatten, with = "crate::renamed::public_policies")]
+    #[schemars(!flatten, with = "Vec<QueueStatement>")]
+    pub public_policies: Vec<QueueStatement>,
+    /// Queue policy statements that grant access to any caller that meets a condition, such as a
+    /// source address.
+    pub conditional_policies: Vec<QueueStatement>,
+    /// Topic policy statements that grant access to every account in the cluster.
+    #[serde(default)]
+    pub public_topic_policies: Vec<TopicStatement>,
+    /// Subscriptions whose messages are dropped or dead-lettered once authentication is enabled.
+    #[serde(default)]
+    pub denied_subscriptions: Vec<DeniedSubscription>,
+    /// The IDs of the members that did not respond. Their requests are missing from `denials`.
+    #[serde(flatten, with = "crate::renamed::unreachable_nodes")]
+    #[schemars(!flatten, with = "Vec<String>")]
+    pub unreachable_nodes: Vec<String>,
+}
+
+/// A series of similar requests that would be denied with authentication enabled.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct DeniedRequest {
+    /// The access key ID that the client sent.
     pub access_key_id: String,
+    /// The client's IP address.
     pub source_address: String,
-    /// Empty: the signature alone is enough to refuse.
+    /// The requested action. Empty if the request would already fail authentication.
     pub action: String,
+    /// The resource that the request accessed.
     pub resource: String,
+    /// The reason for the denial.
     pub reason: String,
+    /// The number of such requests.
     pub count: u64,
+    /// The time of the most recent request, in milliseconds since the Unix epoch.
     pub last_at_ms: u64,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct OpenPolicy {
+/// A statement in a queue's policy.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct QueueStatement {
+    /// The ARN of the queue.
     pub queue: String,
-    /// The statement's `Sid`, else its place.
+    /// The statement's `Sid`, or its position in the policy if it has no `Sid`.
     pub statement: String,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct OpenTopicPolicy {
+/// A statement in a topic's policy.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct TopicStatement {
+    /// The ARN of the topic.
     pub topic: String,
-    /// The statement's `Sid`, or its position if it has none.
+    /// The statement's `Sid`, or its position in the policy if it has no `Sid`.
     pub statement: String,
 }
 
-/// A queue whose policy does not allow `sqs:SendMessage` for a topic.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+/// A subscription whose queue does not allow the topic to call `sqs:SendMessage`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct DeniedSubscription {
+    /// The ARN of the subscription.
     pub subscription: String,
+    /// The ARN of the topic.
     pub topic: String,
+    /// The ARN of the queue whose policy denies the delivery.
     pub queue: String,
-    /// True if `queue` is the subscription's dead-letter queue.
+    /// Whether `queue` is the subscription's dead-letter queue rather than its endpoint.
     pub is_dead_letter_queue: bool,
 }

@@ -1,48 +1,62 @@
-//! `/keys`: by which keys what is stored is sealed. No key itself.
+//! Types for `/keys`, which lists and rotates encryption keys. They never contain key material.
 
 use std::collections::BTreeSet;
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// The answer of `GET /keys`.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ShownKeys {
-    /// `ID/FINGERPRINT` of the key that seals all others; null: everything is readable on disk.
+/// The response to `GET /keys`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct KeyReport {
+    /// The master key that encrypts all other keys, as `ID/FINGERPRINT`. Null if encryption at rest
+    /// is disabled.
     pub master_key: Option<String>,
-    /// This node's newest master key, if the cluster does not use it yet.
+    /// The responding node's newest master key, if the cluster has not started using it yet.
     #[serde(default)]
     pub pending_master_key: Option<String>,
+    /// The time at which encryption at rest was enabled, in milliseconds since the Unix epoch.
     pub since_ms: Option<u64>,
-    pub nodes: Vec<ShownNodeKeys>,
-    /// `ACCOUNT/NUMBER`; of an account, the highest number seals and all open.
-    pub account_keys: Vec<ShownAccountKey>,
-    /// Records with secrets, by the master key that has sealed them.
-    pub secrets: Vec<ShownSecrets>,
-    /// The KMS keys that stored data depends on.
+    /// The master keys that each member has loaded.
+    pub nodes: Vec<MemberKeys>,
+    /// The account keys. An account's highest-numbered key encrypts its new messages, and the
+    /// earlier keys remain available for decryption.
+    pub account_keys: Vec<AccountKey>,
+    /// Counts of the records that contain secrets, grouped by master key.
+    pub secrets: Vec<SecretRecords>,
+    /// The KMS keys that are needed to decrypt stored data.
     #[serde(default)]
-    pub kms_keys: Vec<ShownKmsKey>,
-    /// Null unless the request had `?messages=true` and the cluster uses a KMS.
+    pub kms_keys: Vec<KmsKey>,
+    /// The result of the message scan. Null unless the request set `messages=true` and the cluster
+    /// uses a KMS.
     #[serde(default)]
-    pub message_scan: Option<ShownMessageScan>,
-    /// The cluster's own keys that are still valid. Empty if the node lacks the master key.
+    pub message_scan: Option<KmsMessageScan>,
+    /// The cluster keys that are still valid. Empty if the node does not have the master key.
     #[serde(default)]
-    pub cluster_keys: Vec<ShownClusterKey>,
-    /// Null if the node lacks the master key.
+    pub cluster_keys: Vec<ClusterKey>,
+    /// Data that can be read from disk without the master key. Null if the node does not have the
+    /// master key.
     #[serde(default)]
-    pub exposure: Option<ShownExposure>,
+    pub exposure: Option<KeyExposure>,
 }
 
 /// The purpose of a key that the cluster generates for its own use.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
+)]
 #[serde(rename_all = "kebab-case")]
 pub enum ClusterKeyKind {
+    /// Signs the session tokens that `AssumeRole` and `GetSessionToken` issue.
     Session,
+    /// Signs receipt handles.
     ReceiptHandle,
+    /// Signs SNS notifications.
     Sns,
+    /// Used to compute the deduplication digests of new FIFO queues and topics.
     Deduplication,
 }
 
 impl ClusterKeyKind {
+    /// Returns the name used in JSON and on the command line.
     pub fn name(self) -> &'static str {
         match self {
             ClusterKeyKind::Session => "session",
@@ -53,41 +67,51 @@ impl ClusterKeyKind {
     }
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ShownClusterKey {
+/// A key that the cluster generated for its own use.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct ClusterKey {
+    /// The purpose of the key.
     pub kind: ClusterKeyKind,
+    /// The key's version number, which increases with each rotation.
     pub number: u32,
+    /// Whether this is the active key of its kind.
     pub is_current: bool,
-    /// The time at which a retired signing key stops verifying; null for all other keys.
+    /// The time at which signatures made with a retired key stop being accepted, in milliseconds
+    /// since the Unix epoch. Null for all other keys.
     pub expires_at_ms: Option<u64>,
 }
 
-/// Data that is readable on disk without the master key. Each list has at most 1,000 entries.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ShownExposure {
-    /// Whether messages were accepted without encryption, or could have been.
+/// Data that can be read from disk without the master key.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct KeyExposure {
+    /// Whether the cluster ever stored messages without encrypting them.
     pub plaintext_messages: Plaintext,
+    /// Up to 1,000 secrets that are still valid and were, or may have been, stored in plaintext.
     pub secrets: Vec<ExposedSecret>,
+    /// The total number of exposed secrets, including any that are not listed.
     pub secret_count: usize,
-    /// The ARNs of FIFO queues and topics whose deduplication digests can confirm a guess.
+    /// The ARNs of up to 1,000 FIFO queues and topics whose deduplication digests are not keyed. An
+    /// attacker can use such a digest to confirm a guessed message body or deduplication ID.
     pub unkeyed_digests: Vec<String>,
+    /// The total number of queues and topics with unkeyed digests, including any that are not listed.
     pub unkeyed_digest_count: usize,
 }
 
-/// A valid secret that was, or may have been, stored in plaintext.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+/// A secret that is still valid and was, or may have been, stored in plaintext.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct ExposedSecret {
-    /// `access-key`, or the name of a [`ClusterKeyKind`].
+    /// Either `access-key` or the kind of a cluster key.
     pub kind: String,
-    /// The access key id, or `KIND/NUMBER`.
+    /// The access key ID, or `KIND/NUMBER` for a cluster key.
     pub name: String,
-    /// The ARN of an access key's owner.
+    /// The ARN of the access key's owner. Null for a cluster key.
     pub owner: Option<String>,
+    /// Whether the secret was ever stored in plaintext.
     pub plaintext: Plaintext,
 }
 
-/// Whether something was ever stored in plaintext.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+/// Whether data was ever stored in plaintext.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum Plaintext {
     Yes,
@@ -95,67 +119,85 @@ pub enum Plaintext {
     No,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ShownKmsKey {
-    /// The ARN, or the configured name if the node does not know the ARN.
+/// A KMS key that is needed to decrypt stored data.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct KmsKey {
+    /// The ARN of the key, or its configured name if the ARN is unknown.
     pub key: String,
-    /// The ids of the master keys that it wraps and that are in use.
+    /// The IDs of the master keys that are in use and are wrapped by this key.
     pub master_keys: Vec<String>,
-    /// Null if messages were not examined.
+    /// The number of stored messages that depend on this key. Null if messages were not scanned.
     pub messages: Option<u64>,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ShownMessageScan {
-    /// False if only some of the messages were examined.
+/// The result of scanning stored messages for the KMS keys that they depend on.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct KmsMessageScan {
+    /// Whether every message was scanned.
     pub is_complete: bool,
-    /// Messages whose KMS key is unknown, because the KMS did not unwrap their data key.
+    /// The number of messages whose KMS key is unknown because the KMS did not unwrap their data key.
     pub unidentified: u64,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ShownNodeKeys {
+/// The master keys that a member has loaded.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct MemberKeys {
+    /// The ID of the member.
     pub node: String,
+    /// The name of the member.
     pub name: String,
+    /// The master keys that the member has loaded.
     pub master_keys: Vec<String>,
-    pub can_open: bool,
+    /// Whether the member has the master key that it needs to decrypt stored data.
+    #[serde(flatten, with = "crate::renamed::can_decrypt")]
+    #[schemars(!flatten, with = "bool")]
+    pub can_decrypt: bool,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ShownAccountKey {
+/// A key that encrypts the messages of one account.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct AccountKey {
+    /// The name of the key, as `ACCOUNT/NUMBER`.
     pub name: String,
+    /// The creation time, in milliseconds since the Unix epoch.
     pub created_at_ms: u64,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ShownSecrets {
-    /// Null: readable ones.
+/// The number of records whose secrets are encrypted with one master key.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct SecretRecords {
+    /// The master key. Null for records that are stored in plaintext.
     pub master_key: Option<String>,
+    /// The number of records.
     pub records: usize,
 }
 
-/// The body of `POST /keys`. It has either `account` or `keys`.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+/// The body of `POST /keys`. Exactly one of `account` and `keys` must be set.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct KeyRotation {
-    /// The account whose messages get a new key.
+    /// The ID of the account whose key is to be rotated.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub account: Option<String>,
+    /// The cluster keys to rotate.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub keys: BTreeSet<ClusterKeyKind>,
-    /// Stops the earlier `keys` from verifying.
+    /// Whether to reject signatures made with the previous cluster keys immediately. Valid only
+    /// together with `keys`. Defaults to false.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub revoke: bool,
 }
 
-/// The response to `POST /keys` with `account`.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+/// The response to `POST /keys` when an account key was rotated.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct KeyRotated {
+    /// The name of the new account key. Present only if the request set `account`.
     pub account_key: String,
 }
 
-/// The response to `POST /keys` with `keys`: the valid keys of those kinds.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+/// The response to `POST /keys` when cluster keys were rotated.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct ClusterKeysRotated {
-    pub cluster_keys: Vec<ShownClusterKey>,
+    /// The valid keys of each rotated kind. Present only if the request set `keys`.
+    pub cluster_keys: Vec<ClusterKey>,
 }

@@ -1,5 +1,7 @@
-//! The requests and answers of the admin port, as types that are written as JSON: for its routes and
-//! for the command line alike.
+//! Request and response types of the admin API, shared by the server and the command line.
+//!
+//! The doc comments on these types are also the source of `docs/reference/admin-api.md`. They
+//! describe the JSON representation, so they say "null" rather than `None`.
 
 pub mod access;
 pub mod keys;
@@ -8,6 +10,7 @@ pub mod messages;
 mod nodes;
 pub mod policy;
 pub mod queues;
+mod renamed;
 pub mod status;
 pub mod topics;
 mod upgrade;
@@ -15,11 +18,11 @@ mod upgrade;
 use http::HeaderName;
 
 pub use self::location::{PartitionLocation, QueueLocation};
-pub use self::nodes::{NodeChange, NodeChanged, node_id};
+pub use self::nodes::{NodeChange, NodeChanged, parse_node_id};
 pub use self::upgrade::{UpgradeStep, Upgraded};
 
-/// The service in the scope of signatures for this port.
+/// The service name in the credential scope of a signed admin request.
 pub const SERVICE: &str = "squorum";
 
-/// The header that bears the token.
+/// The header that carries the owner token.
 pub const OWNER_HEADER: HeaderName = HeaderName::from_static("x-squorum-owner");

@@ -1,19 +1,26 @@
-//! `GET /status/queue`: where a queue's partitions are.
+//! Types for `GET /status/queue`, which reports the placement of a queue's partitions.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// What `/status/queue` answers.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+/// The response to `GET /status/queue`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct QueueLocation {
+    /// The name of the queue.
     pub name: String,
+    /// The ID of the account that owns the queue.
     pub account: String,
+    /// The queue's partitions.
     pub partitions: Vec<PartitionLocation>,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+/// The shard that stores a partition, and the leader of that shard.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct PartitionLocation {
+    /// The partition number.
     pub partition: u16,
+    /// The number of the shard that stores the partition.
     pub shard: u16,
-    /// 16 hexadecimal digits; `None` if nobody leads the shard.
+    /// The node ID of the shard's leader. Null if the shard has no leader.
     pub leader: Option<String>,
 }

@@ -1,61 +1,80 @@
-//! Looks at messages without receiving them: what `GET /queues/…/messages` answers and `squorum queue
-//! peek` shows.
+//! Types for `GET /queues/{account}/{name}/messages`, which reads messages without receiving them.
 
 use std::collections::BTreeMap;
+use std::ops::RangeInclusive;
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// Messages of one answer.
-pub const LIMIT: std::ops::RangeInclusive<usize> = 1..=1000;
+/// Valid values of the `limit` parameter.
+pub const LIMIT: RangeInclusive<usize> = 1..=1000;
+/// Default value of the `limit` parameter.
 pub const LIMIT_DEFAULT: usize = 10;
 
-/// What a look answers.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+/// The response to `GET /queues/{account}/{name}/messages`.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct MessagesPage {
-    pub messages: Vec<ShownMessage>,
-    /// Asks for the next page, even if this one is empty; `None` after the last message.
+    /// The matching messages. Field names are the same as in a `ReceiveMessage` response.
+    pub messages: Vec<Message>,
+    /// The value to pass as `token` to fetch the next page. It can be set even if this page is
+    /// empty. Null on the last page.
     pub next_token: Option<String>,
-    /// Messages that were looked at, whatever their state and the filter.
-    pub looked_at: usize,
-    /// Messages that cannot be decrypted, and to which the filter could not be applied.
+    /// The number of messages scanned, including those that did not match the state or the filters.
+    #[serde(flatten, with = "crate::renamed::scanned")]
+    #[schemars(!flatten, with = "usize")]
+    pub scanned: usize,
+    /// Messages that could not be decrypted, and therefore could not be filtered. Omitted if empty.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub unreadable: Vec<ShownUnreadable>,
+    pub unreadable: Vec<UndecryptableMessage>,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ShownUnreadable {
-    /// Null if the message is too damaged to tell.
+/// A stored message that could not be decrypted.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct UndecryptableMessage {
+    /// The message ID. Null if the message is so corrupt that its ID cannot be read.
     pub message_id: Option<String>,
+    /// The reason that decryption failed.
     pub reason: String,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+/// A message, with the same field names as in a `ReceiveMessage` response.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "PascalCase")]
-pub struct ShownMessage {
+pub struct Message {
+    /// The message ID.
     pub message_id: String,
+    /// The message body. Omitted if the body is not valid UTF-8.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub body: Option<String>,
-    /// In place of a body that is no text.
+    /// The base64-encoded message body. Present only if the body is not valid UTF-8.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub body_base64: Option<String>,
+    /// The MD5 digest of the body, in hexadecimal.
     #[serde(rename = "MD5OfBody")]
     pub md5_of_body: String,
+    /// The system attributes, such as `SentTimestamp`, keyed by name.
     pub attributes: BTreeMap<String, String>,
+    /// The message attributes, keyed by name. Omitted if the message has none.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub message_attributes: BTreeMap<String, ShownAttribute>,
-    /// Milliseconds since the Unix epoch: when the message becomes visible by itself, if it is not.
+    pub message_attributes: BTreeMap<String, MessageAttribute>,
+    /// The time at which a delayed or in-flight message becomes visible, in milliseconds since the
+    /// Unix epoch. Omitted for a visible message.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub visible_at: Option<u64>,
+    /// The number of the partition that stores the message.
     pub partition: u16,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+/// The type and value of a message attribute.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "PascalCase")]
-pub struct ShownAttribute {
+pub struct MessageAttribute {
+    /// The data type, such as `String`.
     pub data_type: String,
+    /// The value of a string or number attribute.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub string_value: Option<String>,
-    /// In base64.
+    /// The base64-encoded value of a binary attribute.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub binary_value: Option<String>,
 }

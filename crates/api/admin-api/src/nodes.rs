@@ -1,34 +1,54 @@
-//! `POST /nodes`: members come, go and are replaced.
+//! Types for `POST /nodes`, which changes the cluster's membership.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use squorum_types::NodeId;
 
-/// What `POST /nodes` is asked. Members go by their id or name, nodes that wait by their id.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+/// The body of `POST /nodes`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case", tag = "change")]
 pub enum NodeChange {
-    Add { node: String },
-    Replace { lost: String, with: Option<String> },
-    Drain { node: String },
-    Remove { node: String },
+    /// Adds a node that is waiting to join.
+    Add {
+        /// The ID of the joining node.
+        node: String,
+    },
+    /// Replaces a lost member with a node that is waiting to join.
+    Replace {
+        /// The name or ID of the lost member.
+        lost: String,
+        /// The ID of the joining node. Required only if several nodes are waiting to join.
+        with: Option<String>,
+    },
+    /// Decommissions a running member.
+    Drain {
+        /// The name or ID of the member.
+        node: String,
+    },
+    /// Removes a lost member without replacing it.
+    Remove {
+        /// The name or ID of the lost member.
+        node: String,
+    },
 }
 
-/// The answer of `POST /nodes`, once the change is decided.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+/// The response to `POST /nodes`, which is sent once the change has been committed.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct NodeChanged {
-    /// The node that comes or goes.
+    /// The ID of the node that is joining or leaving.
     pub node: String,
-    /// Set if the remaining members tolerate no failure.
+    /// A warning that the remaining members cannot tolerate a failure. Omitted if they can.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub warning: Option<String>,
 }
 
-/// 16 hexadecimal digits, as everything prints it.
-pub fn node_id(text: &str) -> Result<NodeId, String> {
+/// Parses a node ID, which is written as exactly 16 hexadecimal digits.
+pub fn parse_node_id(text: &str) -> Result<NodeId, String> {
     let is_id = text.len() == 16 && text.bytes().all(|byte| byte.is_ascii_hexdigit());
     let id = is_id.then(|| u64::from_str_radix(text, 16).ok());
-    let id = id.flatten().map(NodeId);
-    id.ok_or_else(|| "a node's id has 16 hexadecimal digits; `squorum status` shows it".to_owned())
+    id.flatten().map(NodeId).ok_or_else(|| {
+        "a node ID must be 16 hexadecimal digits; run `squorum status` to list the IDs".to_owned()
+    })
 }
 
 #[cfg(test)]
@@ -36,11 +56,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn ids_are_what_status_shows() {
+    fn only_ids_in_display_format_are_accepted() {
         let id = NodeId(0xab);
-        assert_eq!(node_id(&id.to_string()), Ok(id));
-        for wrong in ["", "ab", "00000000000000zz", "+0000000000000ab"] {
-            assert!(node_id(wrong).is_err(), "{wrong}");
+        assert_eq!(parse_node_id(&id.to_string()), Ok(id));
+        for invalid in ["", "ab", "00000000000000zz", "+0000000000000ab"] {
+            assert!(parse_node_id(invalid).is_err(), "{invalid}");
         }
     }
 }

@@ -1,44 +1,61 @@
-//! `GET /policy/explain`: whether somebody may do something, and which statement decides.
+//! Types for `GET /policy/explain`, which evaluates policies for a simulated request.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+use crate::access::Authentication;
+
+/// The response to `GET /policy/explain`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Explanation {
-    #[serde(rename = "verdict")]
-    pub decision: ShownDecision,
-    /// As refusals name him: an ARN, or `anonymous`.
+    /// The result of evaluating the policies.
+    #[serde(flatten, with = "crate::renamed::decision")]
+    #[schemars(!flatten, with = "Decision")]
+    pub decision: Decision,
+    /// The caller's ARN, or `anonymous`.
     pub principal: String,
-    /// The permission that the action needs.
+    /// The permission that the action requires.
     pub action: String,
+    /// The ARN of the resource.
     pub resource: String,
-    /// What a refused client is told.
-    #[serde(rename = "refusal")]
-    pub denial: Option<String>,
-    /// `None`: no statement is about it. The root of an account needs none that allows.
+    /// The error message that the client would receive. Null if the request is allowed.
+    #[serde(flatten, with = "crate::renamed::denial_message")]
+    #[schemars(!flatten, with = "Option<String>")]
+    pub denial_message: Option<String>,
+    /// The statement that determined the decision. Null if no statement applies. An account's root
+    /// user does not need an `Allow` statement.
     pub decided_by: Option<DecidingStatement>,
-    /// Keys that conditions ask for, and that nobody set. Requests may have them.
+    /// Condition keys that a policy tests but that the simulated request did not set. A real
+    /// request may set them.
     pub missing_keys: Vec<String>,
-    /// Keys that were set and that no condition asked for.
+    /// Condition keys that the simulated request set but that no policy tested.
     pub unused_keys: Vec<String>,
-    /// `open`, `prepared` or `closed`: only a closed cluster acts by its verdicts.
-    pub access: String,
+    /// The cluster's authentication mode. Decisions are enforced only when it is `enabled`.
+    #[serde(flatten, with = "crate::renamed::authentication")]
+    #[schemars(!flatten, with = "Authentication")]
+    pub authentication: Authentication,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+/// The result of evaluating the policies that apply to a request.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-pub enum ShownDecision {
+pub enum Decision {
+    /// The request is allowed.
     Allowed,
-    /// A statement denies it, whatever others allow.
+    /// A `Deny` statement matches the request, which overrides any `Allow`.
     Denied,
-    /// No statement allows it that would have to.
+    /// The request is denied because a required `Allow` statement is missing.
     NotAllowed,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+/// The policy statement that determined a decision.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct DecidingStatement {
-    /// For example `identity-based policy`.
+    /// The type of the policy, such as `identity-based policy`.
     pub policy_type: String,
-    /// The ARN of a managed policy, the name of an inline one; `None` for the queue's own.
+    /// The ARN of a managed policy or the name of an inline policy. Null for the policy of the queue
+    /// or topic itself.
     pub policy: Option<String>,
+    /// The statement's `Sid`, if it has one.
     pub sid: Option<String>,
 }

@@ -1,142 +1,183 @@
-//! Queues at a glance: what `GET /queues` answers and `squorum queue list` and `show` show.
+//! Types for `/queues`, which reports message counts, recent activity and problems for each queue.
+
+use std::ops::RangeInclusive;
 
 use clap::ValueEnum;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use squorum_types::{AccountId, Region};
 
-/// Queues of one answer.
-pub const LIMIT: std::ops::RangeInclusive<usize> = 1..=10_000;
+/// Valid values of the `limit` parameter.
+pub const LIMIT: RangeInclusive<usize> = 1..=10_000;
+/// Default value of the `limit` parameter.
 pub const LIMIT_DEFAULT: usize = 20;
 
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ShownQueues {
-    pub queues: Vec<ShownQueue>,
-    /// Queues that were looked at, whether or not they are shown.
+/// The response to `GET /queues`.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct QueueList {
+    /// The first `limit` queues in the requested order.
+    pub queues: Vec<QueueSummary>,
+    /// The total number of queues that match the filters, including any that are not listed.
     pub queue_count: usize,
-    /// How many of those queues have trouble.
-    pub troubled_count: usize,
-    /// Nodes that did not say what their clients did.
-    pub silent_nodes: Vec<String>,
+    /// The number of matching queues that have a problem.
+    #[serde(flatten, with = "crate::renamed::problem_count")]
+    #[schemars(!flatten, with = "usize")]
+    pub problem_count: usize,
+    /// The IDs of the members that did not respond. Their requests are missing from the activity
+    /// counts.
+    #[serde(flatten, with = "crate::renamed::unreachable_nodes")]
+    #[schemars(!flatten, with = "Vec<String>")]
+    pub unreachable_nodes: Vec<String>,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ShownQueue {
+/// The message counts and recent activity of a queue.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct QueueSummary {
+    /// The name of the queue.
     pub name: String,
+    /// The ID of the account that owns the queue.
     pub account: String,
+    /// The region of the queue.
     pub region: String,
-    pub trouble: Option<Trouble>,
+    /// The queue's most serious problem. Null if the queue is healthy.
+    #[serde(flatten, with = "crate::renamed::problem")]
+    #[schemars(!flatten, with = "Option<QueueProblem>")]
+    pub problem: Option<QueueProblem>,
+    /// The number of messages that are available to be received.
     pub visible: u64,
+    /// The number of messages that have been received but not yet deleted.
     pub in_flight: u64,
+    /// The number of messages whose delay has not yet elapsed.
     pub delayed: u64,
-    /// Of the oldest message that is not deleted; `None` without messages.
+    /// The age of the oldest message that has not been deleted. Null if the queue is empty.
     pub oldest_age_seconds: Option<u64>,
-    pub sent: ShownCalls,
-    pub received: ShownCalls,
-    pub deleted: ShownCalls,
-    /// Dead letters that left this queue for another one.
+    /// Recent send activity.
+    pub sent: Activity,
+    /// Recent receive activity.
+    pub received: Activity,
+    /// Recent delete activity.
+    pub deleted: Activity,
+    /// The number of messages that were moved to the dead-letter queue in the last hour.
     pub dead_letters_last_hour: u64,
-    /// The queue that this queue's dead letters go to.
+    /// The name of the queue's dead-letter queue. Null if the queue has no redrive policy.
     pub dead_letter_queue: Option<String>,
-    /// Other queues send their dead letters here.
-    pub takes_dead_letters: bool,
+    /// Whether another queue uses this queue as its dead-letter queue.
+    #[serde(flatten, with = "crate::renamed::is_dead_letter_queue")]
+    #[schemars(!flatten, with = "bool")]
+    pub is_dead_letter_queue: bool,
 }
 
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ShownCalls {
-    pub messages_last_minute: u64,
-    /// `None` if there was none since the nodes started.
-    pub last: Option<ShownCall>,
-}
+impl QueueSummary {
+    /// Returns the summary of an empty queue with no activity.
+    pub fn empty(name: &str, account: &str, region: &str) -> QueueSummary {
+        QueueSummary {
+            name: name.to_owned(),
+            account: account.to_owned(),
+            region: region.to_owned(),
+            problem: None,
+            visible: 0,
+            in_flight: 0,
+            delayed: 0,
+            oldest_age_seconds: None,
+            sent: Activity::default(),
+            received: Activity::default(),
+            deleted: Activity::default(),
+            dead_letters_last_hour: 0,
+            dead_letter_queue: None,
+            is_dead_letter_queue: false,
+        }
+    }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ShownCall {
-    pub seconds_ago: u64,
-    pub address: String,
-    pub principal: String,
-}
-
-impl ShownQueue {
+    /// Returns `true` if the queue contains a message in any state.
     pub fn has_messages(&self) -> bool {
         self.visible + self.in_flight + self.delayed > 0
     }
 
-    /// The name, with account and region unless they are those that commands assume.
-    pub fn path(&self) -> String {
+    /// Returns `ACCOUNT/REGION/NAME`, or just the name if the account and region are the defaults.
+    pub fn display_name(&self) -> String {
         let (account, region) = (self.account.as_str(), self.region.as_str());
         match (account, region) {
             (AccountId::DEFAULT, Region::DEFAULT) => self.name.clone(),
             _ => format!("{account}/{region}/{}", self.name),
         }
     }
+}
 
-    /// One that nobody uses.
-    pub fn empty(name: &str, account: &str, region: &str) -> ShownQueue {
-        ShownQueue {
-            name: name.to_owned(),
-            account: account.to_owned(),
-            region: region.to_owned(),
-            trouble: None,
-            visible: 0,
-            in_flight: 0,
-            delayed: 0,
-            oldest_age_seconds: None,
-            sent: ShownCalls::default(),
-            received: ShownCalls::default(),
-            deleted: ShownCalls::default(),
-            dead_letters_last_hour: 0,
-            dead_letter_queue: None,
-            takes_dead_letters: false,
+/// Recent requests of one kind to a queue.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Activity {
+    /// The number of messages in the last minute.
+    pub messages_last_minute: u64,
+    /// The most recent request. Null if there has been none since the nodes started.
+    pub last: Option<LastRequest>,
+}
+
+/// The time and origin of a queue's most recent request of one kind.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct LastRequest {
+    /// The number of seconds since the request.
+    pub seconds_ago: u64,
+    /// The client's IP address.
+    pub address: String,
+    /// The principal that made the request.
+    pub principal: String,
+}
+
+/// A problem inferred from a queue's counters. The variants are ordered from most to least serious.
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
+)]
+#[serde(rename_all = "kebab-case")]
+pub enum QueueProblem {
+    /// Messages have been waiting for at least a minute, no consumer has polled in that time, and
+    /// no message is in flight.
+    NoConsumer,
+    /// Messages have been waiting for at least a minute even though consumers are active.
+    Backlog,
+    /// Messages were moved to the dead-letter queue in the last hour.
+    DeadLetters,
+    /// The queue is a dead-letter queue and contains visible messages.
+    HoldsDeadLetters,
+}
+
+impl QueueProblem {
+    /// Returns a short description for use in a table.
+    pub fn text(self) -> &'static str {
+        match self {
+            QueueProblem::NoConsumer => "no consumer",
+            QueueProblem::Backlog => "backlog",
+            QueueProblem::DeadLetters => "dead letters",
+            QueueProblem::HoldsDeadLetters => "holds dead letters",
         }
     }
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+/// The sort order of `GET /queues`.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
 pub enum Order {
-    /// The most troubled ones first
-    Trouble,
-    /// Those with the oldest message first
+    /// Most serious problem first
+    #[default]
+    #[value(alias = "trouble")]
+    Problem,
+    /// Oldest message first
     Age,
-    /// Those with the most messages first
+    /// Most messages first
     Size,
-    /// Those with the most calls first
+    /// Most messages sent, received and deleted in the last minute first
     Traffic,
+    /// Alphabetically by name
     Name,
 }
 
 impl Order {
-    /// As parameters and flags say it.
-    pub fn name(self) -> &'static str {
+    /// Returns a value of the `order` parameter that nodes of every version accept.
+    pub fn parameter(self) -> &'static str {
         match self {
-            Order::Trouble => "trouble",
+            Order::Problem => "trouble",
             Order::Age => "age",
             Order::Size => "size",
             Order::Traffic => "traffic",
             Order::Name => "name",
-        }
-    }
-}
-
-/// The worst one first.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum Trouble {
-    /// Messages wait, and nobody asks for them.
-    NoConsumer,
-    /// Messages wait although somebody asks for some.
-    Backlog,
-    /// Messages were received too often.
-    DeadLetters,
-    /// Others' dead letters lie here.
-    HoldsDeadLetters,
-}
-
-impl Trouble {
-    pub fn text(self) -> &'static str {
-        match self {
-            Trouble::NoConsumer => "no consumer",
-            Trouble::Backlog => "backlog",
-            Trouble::DeadLetters => "dead letters",
-            Trouble::HoldsDeadLetters => "holds dead letters",
         }
     }
 }

@@ -1,61 +1,82 @@
-//! Topics and their subscriptions, as the admin port shows them.
+//! Types for `/topics`, which reports on topics and their subscriptions.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// A page, in the order of ARNs.
-#[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub struct ShownTopics {
+/// The response to `GET /topics`.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct TopicList {
+    /// Up to 100 topics, sorted by ARN.
     pub topics: Vec<TopicSummary>,
-    /// The `after` of the next page; absent on the last one.
+    /// The value to pass as `after` to fetch the next page. Omitted on the last page.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub next: Option<String>,
 }
 
-#[derive(Clone, Debug, Serialize, Deserialize)]
+/// The subscription counts of a topic.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct TopicSummary {
+    /// The ARN of the topic.
     pub arn: String,
+    /// The number of subscriptions.
     pub subscriptions: usize,
-    /// Those whose queues get nothing.
-    pub troubled: usize,
+    /// The number of subscriptions whose messages cannot be delivered.
+    #[serde(flatten, with = "crate::renamed::failing_subscriptions")]
+    #[schemars(!flatten, with = "usize")]
+    pub failing_subscriptions: usize,
 }
 
-#[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct ShownTopic {
+/// The response to `GET /topics/{account}/{name}`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct TopicDetails {
+    /// The ARN of the topic.
     pub arn: String,
-    pub subscriptions: Vec<ShownSubscription>,
+    /// The topic's subscriptions, sorted by queue ARN.
+    pub subscriptions: Vec<SubscriptionDetails>,
 }
 
-#[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct ShownSubscription {
+/// The settings and delivery status of a subscription.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct SubscriptionDetails {
+    /// The ARN of the subscription.
     pub arn: String,
-    /// ARNs.
+    /// The ARN of the subscribed queue.
     pub queue: String,
+    /// The ARN of the subscription's dead-letter queue, if it has one.
     pub dead_letter_queue: Option<String>,
+    /// Whether raw message delivery is enabled.
     pub raw: bool,
-    /// `MessageAttributes` or `MessageBody`, if there is a filter policy.
+    /// The scope of the filter policy, either `MessageAttributes` or `MessageBody`. Null if the
+    /// subscription has no filter policy.
     pub filter_scope: Option<String>,
-    pub trouble: Option<SubscriptionTrouble>,
+    /// The reason that messages cannot be delivered. Null if delivery works.
+    #[serde(flatten, with = "crate::renamed::problem")]
+    #[schemars(!flatten, with = "Option<SubscriptionProblem>")]
+    pub problem: Option<SubscriptionProblem>,
 }
 
-/// Why a queue gets nothing.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+/// A reason that messages cannot be delivered to a subscribed queue.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
-pub enum SubscriptionTrouble {
+pub enum SubscriptionProblem {
+    /// The subscription has not been confirmed.
     Unconfirmed,
+    /// The queue does not exist.
     NoQueue,
+    /// The queue's policy does not allow the topic to send messages.
     Forbidden,
+    /// The queue's KMS key is unavailable, or access to it is denied.
     NoKey,
 }
 
-impl SubscriptionTrouble {
+impl SubscriptionProblem {
+    /// Returns a short description for use in a table.
     pub fn text(self) -> &'static str {
         match self {
-            SubscriptionTrouble::Unconfirmed => "not confirmed",
-            SubscriptionTrouble::NoQueue => "the queue does not exist",
-            SubscriptionTrouble::Forbidden => "the queue's policy does not let the topic send",
-            SubscriptionTrouble::NoKey => {
-                "the KMS does not provide the queue's key; see the node's log"
-            }
+            SubscriptionProblem::Unconfirmed => "the subscription is not confirmed",
+            SubscriptionProblem::NoQueue => "the queue does not exist",
+            SubscriptionProblem::Forbidden => "the queue's policy does not allow the topic to send",
+            SubscriptionProblem::NoKey => "the queue's KMS key is unavailable; see the node's log",
         }
     }
 }

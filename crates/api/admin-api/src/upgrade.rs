@@ -1,18 +1,19 @@
-//! `POST /upgrade`: an update of the cluster is finished.
+//! Types for `POST /upgrade`, which finishes a rolling upgrade.
 
-use clap::Subcommand;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// What `POST /upgrade` is asked.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Subcommand, Serialize, Deserialize)]
+/// The body of `POST /upgrade`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case", tag = "step")]
 pub enum UpgradeStep {
-    /// Switch on what is new, now that every node has the new version. The older one cannot come back then.
+    /// Raises the cluster's feature level. Every member must be running the new version.
     Finish,
 }
 
-/// The answer of `POST /upgrade`, once the end of the update is decided.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+/// The response to `POST /upgrade`, which is sent once the new feature level has been committed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Upgraded {
+    /// The cluster's new feature level.
     pub feature_level: u32,
 }

@@ -1,4 +1,4 @@
-//! Passes the requests of the admin port to the pipeline.
+//! The HTTP handler of the admin port, which passes each request to the request pipeline.
 
 use http::request::Parts;
 use http::{Request, Response, StatusCode};
@@ -33,7 +33,10 @@ impl<S: Store> Handler for AdminHandler<S> {
             head.headers.clear();
             connection.body(format!("{error}\n").into(), None)
         });
-        Response::from_parts(head, body.expect("a line of text has room"))
+        Response::from_parts(
+            head,
+            body.expect("a one-line error should fit in the response memory budget"),
+        )
     }
 }
 
@@ -62,7 +65,7 @@ impl<S: Store> AdminHandler<S> {
             name: format!("{} {}", head.method, head.uri.path()),
         };
         let Some(running) = self.state.running() else {
-            return call.respond_early().await;
+            return call.respond_during_startup().await;
         };
         let gateway = &**running.node.gateway();
         let mut random = [0; 16];

@@ -1,22 +1,25 @@
-//! The admin port: one API for the command line, programs, load balancers and Prometheus.
+//! The admin API server, used by the command line, scripts, load balancers and Prometheus.
 //!
 //! ```text
-//! port       binds the port
-//! handler    passes each request to the pipeline
-//! router     finds the route of a request
-//! operation  loads a route's resource and runs its handler, for the pipeline
+//! port       binds the admin port
+//! handler    passes each request to the request pipeline
+//! router     matches a request to a route
+//! operation  loads the route's resource and runs its handler
 //!   │
-//! routes     the table of routes with their permissions, and their handlers
+//! routes     the route table, with each route's permission and handler
 //!   │
-//! api        the JSON of requests and responses, which the command line also uses
-//! metrics    the Prometheus text format
+//! metrics    encodes metrics for Prometheus
 //! ```
+//!
+//! The request and response types are defined in `squorum-admin-api`.
 
 mod handler;
 mod metrics;
 mod operation;
 mod owner;
 mod port;
+#[cfg(test)]
+mod reference;
 mod reply;
 mod router;
 mod routes;

@@ -1,4 +1,4 @@
-//! An admin route as an operation of the pipeline.
+//! Adapts admin routes to the request pipeline, which authenticates, authorizes and audits them.
 
 use axum::body::Body;
 use axum::extract::Query;
@@ -27,13 +27,13 @@ use crate::router::Matched;
 use crate::routes::{Rule, Target};
 use crate::state::AdminState;
 
-/// One request of the admin port.
+/// A request to the admin port, together with its matched route.
 pub(crate) struct RouteCall<'a, S> {
     pub(crate) state: &'a AdminState<S>,
     pub(crate) matched: Matched<'a, S>,
     pub(crate) head: &'a Parts,
     pub(crate) body: &'a Bytes,
-    /// True if the request came over plain HTTP to a node that requires TLS.
+    /// Whether the request arrived over plain HTTP at a node that requires TLS.
     pub(crate) lacks_tls: bool,
     /// The method and path, which the audit log uses as the event name.
     pub(crate) name: String,
@@ -50,7 +50,7 @@ impl From<AccessError> for RouteError {
     }
 }
 
-/// The target, with the account and region on which it is authorized.
+/// The target of a request, with the account and region that are used to authorize it.
 pub(crate) struct Loaded {
     target: Target,
     account: AccountId,
@@ -58,18 +58,22 @@ pub(crate) struct Loaded {
 }
 
 impl<S: Store> RouteCall<'_, S> {
-    /// Responds while the node is starting, when there is no pipeline and no key can be verified.
-    pub(crate) async fn respond_early(&self) -> Reply {
+    /// Handles a request during startup, when the pipeline does not exist yet and access keys
+    /// cannot be verified.
+    pub(crate) async fn respond_during_startup(&self) -> Reply {
         match self.matched.route.rule {
             Rule::Public => self.handle(Authorized::new(Target::default())).await,
             _ if self.lacks_tls => Reply::rejection(AccessError::PlainHttp),
             Rule::Status(_) | Rule::Metrics(_) => {
                 self.handle(Authorized::new(Target::default())).await
             }
-            Rule::Owner if !self.state.owner.is_in(&self.head.headers) => {
+            Rule::Owner if !self.state.owner.is_present_in(&self.head.headers) => {
                 Reply::rejection(AccessError::NotTheOwner)
             }
-            _ => Reply::text(StatusCode::SERVICE_UNAVAILABLE, &self.state.waits_for()),
+            _ => Reply::text(
+                StatusCode::SERVICE_UNAVAILABLE,
+                &self.state.startup_status(),
+            ),
         }
     }
 
@@ -102,19 +106,22 @@ impl<S: Store> Port for RouteCall<'_, S> {
 
     async fn authentication(&self, gateway: &Gateway<S>) -> Result<Authentication, AccessError> {
         let route = self.matched.route;
-        let is_closed = |access: squorum_identities::Access| access.state == AccessState::Closed;
+        let is_enabled = |access: squorum_identities::Access| access.state == AccessState::Closed;
         let is_checked = match route.rule {
             Rule::Public => false,
             _ if self.lacks_tls => return Err(AccessError::PlainHttp),
-            _ if self.state.owner.is_in(&self.head.headers) => return Ok(Authentication::Owner),
+            _ if self.state.owner.is_present_in(&self.head.headers) => {
+                return Ok(Authentication::Owner);
+            }
             Rule::Owner => false,
-            // This does not wait for a quorum, so that monitoring continues without one.
+            // Use the local replica instead of waiting for a quorum, so that monitoring keeps
+            // working during an outage.
             Rule::Status(_) | Rule::Metrics(_)
-                if gateway.access_now().is_ok_and(|it| !is_closed(it)) =>
+                if gateway.access_now().is_ok_and(|it| !is_enabled(it)) =>
             {
                 false
             }
-            _ => route.method != Method::GET || is_closed(gateway.access().await?),
+            _ => route.method != Method::GET || is_enabled(gateway.access().await?),
         };
         Ok(match (route.rule, basic_credentials(&self.head.headers)) {
             _ if !is_checked => Authentication::None,
@@ -133,7 +140,7 @@ impl<S: Store> Port for RouteCall<'_, S> {
 }
 
 impl<S: Store> Operation<Gateway<S>> for RouteCall<'_, S> {
-    /// Handlers decode their own parameters.
+    /// The input is empty because each handler decodes its own parameters.
     type Input = ();
     type Target = Loaded;
     type Output = Reply;
@@ -209,7 +216,7 @@ impl<S: Store> Operation<Gateway<S>> for RouteCall<'_, S> {
             None => Resource::queue_name(account, region, &target.name),
         });
         access.requirement = Requirement::AllowedByIdentity;
-        // A caller that is denied receiving messages must not read them here instead.
+        // Peeking must not let a caller bypass a `Deny` on `sqs:ReceiveMessage`.
         if let Rule::Messages(_) = self.matched.route.rule {
             access
                 .further
@@ -235,7 +242,7 @@ impl<S: Store> Operation<Gateway<S>> for RouteCall<'_, S> {
         result.unwrap_or_else(|error| match error {
             RouteError::Access(error) => Reply::rejection(error),
             RouteError::Service(error @ ServiceError::Internal { .. }) => {
-                tracing::error!(%error, "cannot look up a queue");
+                tracing::error!(%error, "could not look up the queue for an admin request");
                 Reply::text(StatusCode::INTERNAL_SERVER_ERROR, &error.to_string())
             }
             RouteError::Service(error) => {

@@ -1,4 +1,7 @@
-//! Who owns the node: whoever can read its data directory. A network address proves nothing.
+//! The owner token, which proves that a caller can read the node's data directory.
+//!
+//! A caller that presents the token is treated as the node's owner. The caller's network address is
+//! never used as proof of ownership.
 
 use std::fmt;
 use std::sync::{Arc, OnceLock};
@@ -7,20 +10,23 @@ use http::HeaderMap;
 use squorum_admin_api::OWNER_HEADER;
 use squorum_identities::is_same_secret;
 
-/// What lies in the node's data directory, for its owner alone to read. Another one at each start.
-/// Cheap to clone.
+/// A secret that the node generates on every start and stores in its data directory, in a file that
+/// only the directory's owner can read.
+///
+/// Clones are cheap and share the same value.
 #[derive(Clone, Default)]
 pub struct OwnerToken(Arc<OnceLock<String>>);
 
 impl OwnerToken {
-    /// To be called once the token lies in the data directory. Until then nobody owns the node.
+    /// Sets the token after it has been written to the data directory. Until then, no request is
+    /// treated as coming from the owner.
     pub fn set(&self, token: String) {
-        // Nobody sets it twice.
+        // The token is set only once, so this cannot fail.
         let _ = self.0.set(token);
     }
 
-    /// Whether a request bears the token.
-    pub(crate) fn is_in(&self, headers: &HeaderMap) -> bool {
+    /// Returns `true` if the request headers contain the correct token.
+    pub(crate) fn is_present_in(&self, headers: &HeaderMap) -> bool {
         let given = headers
             .get(OWNER_HEADER)
             .and_then(|value| value.to_str().ok());

@@ -1,7 +1,7 @@
 //! Binds and serves the admin port.
 //!
-//! The port is served from before the node starts: a node that waits for its seeds is live, says what
-//! it waits for, and shows what there is to see.
+//! The port opens before the node has started. A node that is still waiting for its seeds can
+//! therefore pass liveness checks and report what it is waiting for.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -13,19 +13,19 @@ use squorum_store::Store;
 use crate::handler::AdminHandler;
 use crate::state::AdminState;
 
-/// The port's clients are few and ask seldom. A client that hangs makes room for others, and does not
-/// keep the process from ending.
+/// Connection limits for the admin port, which has few clients and a low request rate. A stalled
+/// client is evicted when its slot is needed, and cannot block shutdown.
 const LIMITS: Limits = Limits {
     connections_max: 64,
-    // A health check is never rejected for its address, and does not wait long for a slot.
+    // Health checks must never hit a per-address limit or wait long for a connection slot.
     connections_per_address_max: None,
     eviction_grace: Duration::from_millis(100),
     body_bytes_max: 1 << 20,
     discarded_bytes_max: 1 << 20,
     request_bytes_max: 16 << 20,
     response_bytes_max: 256 << 20,
-    // Between the usual polling intervals, so that a connection does not end just when its client asks
-    // again.
+    // This value differs from the common polling intervals, so that a connection is not closed just
+    // as the client sends its next request.
     idle_timeout: Duration::from_secs(20),
     head_timeout: Duration::from_secs(20),
     body_timeout: Duration::from_secs(20),
@@ -35,7 +35,7 @@ const LIMITS: Limits = Limits {
     shutdown_grace: Duration::from_secs(5),
 };
 
-/// The port, taken and not served yet.
+/// An admin port that is bound but not yet serving requests.
 #[derive(Debug)]
 pub struct AdminPort(Server);
 
@@ -59,9 +59,9 @@ impl AdminPort {
         self.0.handle().local_address()
     }
 
-    /// Serves until `end` is ready.
-    pub async fn serve<S: Store>(self, state: AdminState<S>, end: impl Future<Output = ()>) {
+    /// Serves requests until the `shutdown` future completes.
+    pub async fn serve<S: Store>(self, state: AdminState<S>, shutdown: impl Future<Output = ()>) {
         let handler = AdminHandler::new(state, self.local_address().ip().is_loopback());
-        self.0.run(Arc::new(handler), end).await;
+        self.0.run(Arc::new(handler), shutdown).await;
     }
 }

@@ -1,4 +1,4 @@
-//! A complete response of the admin port.
+//! A fully buffered response from the admin port.
 
 use std::borrow::Cow;
 
@@ -14,7 +14,8 @@ pub(crate) struct Reply {
 }
 
 impl Reply {
-    /// Every handler builds its whole response in memory, so this does not wait.
+    /// Buffers a handler's response. This completes immediately, because every handler builds its
+    /// whole response in memory.
     pub(crate) async fn collect(response: axum::response::Response) -> Reply {
         let (head, body) = response.into_parts();
         let body = body.collect().await.unwrap_or_default().to_bytes();
@@ -24,7 +25,7 @@ impl Reply {
         }
     }
 
-    /// Returns a response with one line of text.
+    /// Creates a plain-text response that consists of one line.
     pub(crate) fn text(status: StatusCode, line: &str) -> Reply {
         let mut response = Response::new(format!("{line}\n").into());
         *response.status_mut() = status;
@@ -37,7 +38,8 @@ impl Reply {
         }
     }
 
-    /// A browser or a scraper that sent no credentials is asked for a name and a password.
+    /// Creates the response for an access error. A request without credentials gets a 401 with an
+    /// HTTP Basic challenge, which prompts browsers and scrapers to authenticate.
     pub(crate) fn rejection(error: AccessError) -> Reply {
         let status = StatusCode::from_u16(error.status()).unwrap_or(StatusCode::FORBIDDEN);
         let mut response = Reply::text(status, &error.client_message()).response;

@@ -1,4 +1,4 @@
-//! Finds the route of a request.
+//! Matches requests to routes.
 
 use std::collections::BTreeMap;
 
@@ -13,12 +13,13 @@ use crate::routes::{self, CHANGE_MEMBERS, GET_STATUS, Route, Rule, Target};
 
 pub(crate) struct Router<S> {
     paths: matchit::Router<Vec<Route<S>>>,
-    /// Only a caller that is authorized for some reads or some writes learns which routes exist.
+    /// Fallback routes for unmatched requests. They require authorization too, so that an
+    /// unauthorized caller cannot discover which routes exist.
     unknown_read: Route<S>,
     unknown_write: Route<S>,
 }
 
-/// The methods that a path supports, when a request uses another one.
+/// The `Allow` header value for a request whose path exists but does not support its method.
 #[derive(Clone, Debug)]
 pub(crate) struct Allowed(String);
 
@@ -38,7 +39,7 @@ impl<S: Store> Router<S> {
         for (path, routes) in by_path {
             paths
                 .insert(path, routes)
-                .expect("the paths of the routes do not conflict");
+                .expect("route paths should not conflict");
         }
         Router {
             paths,

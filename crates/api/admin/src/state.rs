@@ -1,4 +1,4 @@
-//! What the port shows, and whether there is a node yet that shows it.
+//! The state that all admin handlers share.
 
 use std::sync::Arc;
 
@@ -14,7 +14,7 @@ use crate::metrics::{
     CertificateMetrics, LimitMetrics, LostLines, ProcessMetrics, Requests, Scrape,
 };
 
-/// The parts of a started node that this port shows.
+/// Handles to the components that exist only while the node is running.
 #[derive(Clone, Debug)]
 pub struct Running<S> {
     pub node: Node<S>,
@@ -22,20 +22,21 @@ pub struct Running<S> {
     pub pipeline: Arc<Pipeline>,
 }
 
-/// What the port shows.
+/// The state that is passed to every admin handler.
 #[derive(Clone, Debug)]
 pub struct AdminState<S> {
-    /// `None` before the node has started and after it has ended.
+    /// The running node, or `None` before startup completes and after shutdown.
     pub running: watch::Receiver<Option<Running<S>>>,
-    /// What a node that is starting waits for; `None` while it reads its own disk.
+    /// A description of what startup is waiting for, or `None` while the node is loading its data
+    /// from disk.
     pub progress: watch::Receiver<Option<String>>,
-    /// The version of this process.
+    /// The version of the running binary.
     pub version: &'static str,
     pub lost_lines: fn() -> LostLines,
     pub owner: OwnerToken,
-    /// The admin port itself.
+    /// A handle to the admin port's own HTTP server.
     pub port: squorum_http::ServerHandle,
-    /// What clients are shown.
+    /// The certificate presented to clients, if TLS is configured.
     pub certificate: Option<Arc<ServedCertificate>>,
 }
 
@@ -44,23 +45,25 @@ impl<S: Store> AdminState<S> {
         self.running.borrow().clone()
     }
 
-    /// Whether the node can serve reads and writes.
+    /// Returns whether the node can serve reads and writes and, if it cannot, the reason.
     pub fn health(&self) -> Health {
         match self.running() {
             Some(running) => running.node.health(),
             None => Health {
                 ready: false,
-                reason: Some(self.waits_for()),
+                reason: Some(self.startup_status()),
             },
         }
     }
 
-    pub fn waits_for(&self) -> String {
+    /// Describes what a node that is still starting is doing or waiting for.
+    pub fn startup_status(&self) -> String {
         let progress = self.progress.borrow().clone();
-        progress.unwrap_or_else(|| "it reads what it has on disk".to_owned())
+        progress.unwrap_or_else(|| "the node is loading its data from disk".to_owned())
     }
 
-    /// Whether the node reads what it has on disk, and waits for nobody.
+    /// Returns `true` if the node is still loading its data from disk, as opposed to waiting for
+    /// other nodes.
     pub fn is_opening(&self) -> bool {
         self.running.borrow().is_none() && self.progress.borrow().is_none()
     }
@@ -72,11 +75,14 @@ impl<S: Store> AdminState<S> {
             ready: self.health().ready,
             process: ProcessMetrics::read(),
             lost_lines: (self.lost_lines)(),
-            certificate: self.certificate.as_deref().map(CertificateMetrics::of),
+            certificate: self
+                .certificate
+                .as_deref()
+                .map(CertificateMetrics::for_clients),
             cluster_certificate: running
                 .as_ref()
                 .and_then(|running| running.node.peer_tls())
-                .map(|encryption| CertificateMetrics::of_node(encryption.identity())),
+                .map(|encryption| CertificateMetrics::for_peers(encryption.identity())),
             node: running.as_ref().map(|running| running.node.observe()),
             audit_lost_lines: running
                 .as_ref()

@@ -1,21 +1,21 @@
-//! Requests that were rejected for who made them.
+//! Metrics for requests that failed authentication or authorization.
 
 use std::fmt;
 
 use squorum_pipeline::RejectionCounts;
 
-use super::sheet::MetricsEncoder;
+use super::encoder::MetricsEncoder;
 
-pub(super) fn write(sheet: &mut MetricsEncoder<'_>, counts: &RejectionCounts) -> fmt::Result {
-    let labelled = |(reason, count): &(&'static str, u64)| ([("reason", *reason)], *count);
-    sheet.counters(
+pub(super) fn write(encoder: &mut MetricsEncoder<'_>, counts: &RejectionCounts) -> fmt::Result {
+    let labeled = |(reason, count): &(&'static str, u64)| ([("reason", *reason)], *count);
+    encoder.counters(
         "squorum_authentication_failures",
-        "Requests that were rejected because their credentials were missing or invalid",
-        counts.authentication_failures.iter().map(labelled),
+        "Number of requests rejected because their credentials were missing or invalid",
+        counts.authentication_failures.iter().map(labeled),
     )?;
-    sheet.counters(
+    encoder.counters(
         "squorum_access_denied",
-        "Requests that were denied by a policy or another access rule",
-        counts.denials.iter().map(labelled),
+        "Number of requests denied by a policy or another access rule",
+        counts.denials.iter().map(labeled),
     )
 }

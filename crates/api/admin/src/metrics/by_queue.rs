@@ -1,12 +1,14 @@
-//! Queues by name: as many as a node names, the rest in a sum.
+//! Per-queue metrics. To bound the number of series, the node tracks a limited number of queues
+//! individually and aggregates the rest.
 
 use std::fmt;
 
 use squorum_node::{QueueCounts, QueueKey, QueuesByName};
 
-use super::sheet::MetricsEncoder;
+use super::encoder::MetricsEncoder;
 
-/// No queue or topic can have this name.
+/// The label value of the aggregate series. It is not a valid queue or topic name, so it cannot
+/// collide with one.
 pub(super) const OTHERS: &str = "(others)";
 
 type Counter = (&'static str, &'static str, fn(&QueueCounts) -> u64);
@@ -14,32 +16,34 @@ type Counter = (&'static str, &'static str, fn(&QueueCounts) -> u64);
 const COUNTERS: [Counter; 5] = [
     (
         "squorum_queue_messages_sent",
-        "Messages that clients sent through this node",
+        "Number of messages sent to the queue through this node",
         |counts| counts.sent,
     ),
     (
         "squorum_queue_sent_bytes",
-        "Bodies and attributes of these messages",
+        "Total size of the bodies and attributes of the messages sent to the queue through \
+         this node",
         |counts| counts.sent_bytes,
     ),
     (
         "squorum_queue_messages_received",
-        "Messages that clients received through this node, those received again included",
+        "Number of messages received from the queue through this node, including redeliveries",
         |counts| counts.received,
     ),
     (
         "squorum_queue_messages_deleted",
-        "Messages that clients deleted through this node",
+        "Number of messages deleted from the queue through this node",
         |counts| counts.deleted,
     ),
     (
         "squorum_queue_dead_letters",
-        "Messages that left the queue for its dead-letter queue, from shards that this node led",
+        "Number of messages moved to the queue's dead-letter queue by shards that this \
+         node led",
         |counts| counts.dead_letters,
     ),
 ];
 
-pub(super) fn write(sheet: &mut MetricsEncoder<'_>, queues: &QueuesByName) -> fmt::Result {
+pub(super) fn write(encoder: &mut MetricsEncoder<'_>, queues: &QueuesByName) -> fmt::Result {
     let named = &queues.queues;
     let states = named.iter().flat_map(|queue| {
         let messages = &queue.messages;
@@ -53,26 +57,28 @@ pub(super) fn write(sheet: &mut MetricsEncoder<'_>, queues: &QueuesByName) -> fm
             ([account, region, queue, ("state", state)], count)
         })
     });
-    sheet.gauges(
+    encoder.gauges(
         "squorum_queue_messages",
-        "Messages of a queue in the partitions that this node leads",
+        "Number of messages in the queue, counting only the partitions that this node leads",
         states,
     )?;
     let ages = named.iter().map(|queue| {
         let age = queue.messages.oldest_age.unwrap_or_default();
         (labels(&queue.key), age.as_secs_f64())
     });
-    sheet.gauges(
+    encoder.gauges(
         "squorum_queue_oldest_message_age_seconds",
-        "Age of the oldest message in the queue's partitions that this node leads, 0 without messages",
+        "Age of the queue's oldest message in the partitions that this node leads, or 0 if \
+         they are empty",
         ages,
     )?;
-    let takers = named.iter();
-    let takers = takers.map(|queue| (labels(&queue.key), u64::from(queue.takes_dead_letters)));
-    sheet.gauges(
+    let dead_letter_queues = named.iter();
+    let dead_letter_queues =
+        dead_letter_queues.map(|queue| (labels(&queue.key), u64::from(queue.takes_dead_letters)));
+    encoder.gauges(
         "squorum_queue_takes_dead_letters",
-        "1 if other queues send their dead letters there",
-        takers,
+        "1 if another queue uses this queue as its dead-letter queue, otherwise 0",
+        dead_letter_queues,
     )?;
     for (name, help, count) in COUNTERS {
         let counters = &queues.counters;
@@ -80,7 +86,7 @@ pub(super) fn write(sheet: &mut MetricsEncoder<'_>, queues: &QueuesByName) -> fm
         let named = named.map(|(key, counts)| (labels(key), count(counts)));
         let others = [("account", ""), ("region", ""), ("queue", OTHERS)];
         let others = (others, count(&counters.rest));
-        sheet.counters(name, help, named.chain([others]))?;
+        encoder.counters(name, help, named.chain([others]))?;
     }
     Ok(())
 }

@@ -1,48 +1,52 @@
-//! Topics by name: as many as a node names, the rest in a sum.
+//! Per-topic metrics. To bound the number of series, the node tracks a limited number of topics
+//! individually and aggregates the rest.
 
 use std::fmt;
 
 use squorum_aws::{TopicCounters, TopicCounts};
 
 use super::by_queue::OTHERS;
-use super::sheet::MetricsEncoder;
+use super::encoder::MetricsEncoder;
 
 type Counter = (&'static str, &'static str, fn(&TopicCounts) -> u64);
 
 const COUNTERS: [Counter; 6] = [
     (
         "squorum_topic_messages_published",
-        "Messages that clients published through this node, without duplicates",
+        "Number of messages published to the topic through this node, excluding duplicates",
         |counts| counts.published,
     ),
     (
         "squorum_topic_published_bytes",
-        "Bodies and attributes of these messages",
+        "Total size of the bodies and attributes of the messages published to the topic \
+         through this node",
         |counts| counts.published_bytes,
     ),
     (
         "squorum_topic_notifications_delivered",
-        "Copies of them for subscribed queues",
+        "Number of notifications delivered to the topic's subscribed queues",
         |counts| counts.delivered,
     ),
     (
         "squorum_topic_notifications_filtered_out",
-        "Copies that filter policies held back",
+        "Number of notifications that were not delivered because they did not match a \
+         filter policy",
         |counts| counts.filtered_out,
     ),
     (
         "squorum_topic_dead_letters",
-        "Copies that went to a subscription's dead-letter queue instead",
+        "Number of notifications sent to a subscription's dead-letter queue",
         |counts| counts.dead_letters,
     ),
     (
         "squorum_topic_notifications_dropped",
-        "Copies that neither the queue nor a dead-letter queue took",
+        "Number of notifications dropped because neither the subscribed queue nor a \
+         dead-letter queue accepted them",
         |counts| counts.dropped,
     ),
 ];
 
-pub(super) fn write(sheet: &mut MetricsEncoder<'_>, topics: &TopicCounters) -> fmt::Result {
+pub(super) fn write(encoder: &mut MetricsEncoder<'_>, topics: &TopicCounters) -> fmt::Result {
     let labels =
         |account, region, topic| [("account", account), ("region", region), ("topic", topic)];
     for (name, help, count) in COUNTERS {
@@ -52,7 +56,7 @@ pub(super) fn write(sheet: &mut MetricsEncoder<'_>, topics: &TopicCounters) -> f
                 count(counts),
             )
         });
-        sheet.counters(
+        encoder.counters(
             name,
             help,
             named.chain([(labels("", "", OTHERS), count(&topics.rest))]),

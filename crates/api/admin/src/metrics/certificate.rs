@@ -1,19 +1,19 @@
-//! The certificates that clients and other nodes are shown.
+//! Metrics for the TLS certificates that the node presents to clients and to other nodes.
 
 use std::fmt;
 
 use squorum_tls::{NodeIdentity, ServedCertificate};
 
-use super::sheet::MetricsEncoder;
+use super::encoder::MetricsEncoder;
 
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, Default)]
 pub struct CertificateMetrics {
     expires_at_seconds: u64,
     failed_reads: u64,
 }
 
 impl CertificateMetrics {
-    pub(crate) fn of(certificate: &ServedCertificate) -> CertificateMetrics {
+    pub(crate) fn for_clients(certificate: &ServedCertificate) -> CertificateMetrics {
         let expires_at = certificate.expires_at().unix_timestamp();
         CertificateMetrics {
             expires_at_seconds: u64::try_from(expires_at).unwrap_or_default(),
@@ -21,7 +21,7 @@ impl CertificateMetrics {
         }
     }
 
-    pub(crate) fn of_node(identity: &NodeIdentity) -> CertificateMetrics {
+    pub(crate) fn for_peers(identity: &NodeIdentity) -> CertificateMetrics {
         let expires_at = identity.expires_at().unix_timestamp();
         CertificateMetrics {
             expires_at_seconds: u64::try_from(expires_at).unwrap_or_default(),
@@ -31,33 +31,36 @@ impl CertificateMetrics {
 }
 
 pub(super) fn write(
-    sheet: &mut MetricsEncoder<'_>,
+    encoder: &mut MetricsEncoder<'_>,
     certificate: &CertificateMetrics,
 ) -> fmt::Result {
-    sheet.gauge(
+    encoder.gauge(
         "squorum_tls_certificate_expires_at_seconds",
-        "When the certificate that clients are shown ends, in seconds since 1970",
+        "Expiry time of the certificate presented to clients, in seconds since the Unix epoch",
         certificate.expires_at_seconds,
     )?;
-    sheet.counter(
+    encoder.counter(
         "squorum_tls_certificate_failed_reads",
-        "How often new files of the certificate were bad, so that the old one was served on",
+        "Number of failed attempts to reload the certificate presented to clients. The \
+         previous certificate stays in use",
         certificate.failed_reads,
     )
 }
 
 pub(super) fn write_cluster(
-    sheet: &mut MetricsEncoder<'_>,
+    encoder: &mut MetricsEncoder<'_>,
     certificate: &CertificateMetrics,
 ) -> fmt::Result {
-    sheet.gauge(
+    encoder.gauge(
         "squorum_cluster_tls_certificate_expires_at_seconds",
-        "When the certificate that other nodes are shown ends, in seconds since 1970",
+        "Expiry time of the certificate presented to other nodes, in seconds since the \
+         Unix epoch",
         certificate.expires_at_seconds,
     )?;
-    sheet.counter(
+    encoder.counter(
         "squorum_cluster_tls_certificate_failed_reads",
-        "How often new files in the cluster's TLS directory were bad, so that the old ones were used on",
+        "Number of failed attempts to reload the cluster TLS directory. The previous files \
+         stay in use",
         certificate.failed_reads,
     )
 }

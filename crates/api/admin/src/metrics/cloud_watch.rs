@@ -1,8 +1,8 @@
-//! `GET /metrics?names=cloudwatch`: queues under the names that exporters of CloudWatch give them, for
-//! dashboards and alerts that were made for AWS.
+//! Queue metrics under the names that CloudWatch exporters use, so that dashboards and alerts
+//! written for Amazon SQS work unchanged. They are served at `GET /metrics?names=cloudwatch`.
 //!
-//! The two common exporters give the queue's label different names, so each series has both labels.
-//! Every node answers for the whole cluster.
+//! The two common exporters use different labels for the queue name, so each series has both. Every
+//! node reports values for the whole cluster.
 
 use std::fmt;
 
@@ -10,53 +10,53 @@ use prometheus_client::collector::Collector;
 use prometheus_client::encoding::DescriptorEncoder;
 use squorum_node::{QueueOverview, QueuesOverview};
 
-use super::sheet::MetricsEncoder;
+use super::encoder::MetricsEncoder;
 
-/// Queues of one answer: those with the oldest messages.
+/// Maximum number of queues in one response. The queues with the oldest messages are included.
 const QUEUES_MAX: usize = 1_000;
 
-type Figure = (&'static str, &'static str, fn(&QueueOverview) -> u64);
+type Gauge = (&'static str, &'static str, fn(&QueueOverview) -> u64);
 
-/// Figures of one moment, so that all statistics of a minute are the same.
-const LEVELS: [Figure; 4] = [
+/// Instantaneous values. There is only one sample, so every statistic has the same value.
+const LEVELS: [Gauge; 4] = [
     (
         "approximate_number_of_messages_visible",
-        "Messages that can be received",
+        "Number of messages that are available to be received",
         |queue| queue.messages.visible,
     ),
     (
         "approximate_number_of_messages_not_visible",
-        "Messages in flight",
+        "Number of messages in flight",
         |queue| queue.messages.in_flight,
     ),
     (
         "approximate_number_of_messages_delayed",
-        "Messages that are delayed",
+        "Number of delayed messages",
         |queue| queue.messages.delayed,
     ),
     (
         "approximate_age_of_oldest_message",
-        "Seconds since the oldest message was sent",
+        "Age of the oldest message, in seconds",
         |queue| queue.messages.oldest_age.unwrap_or_default().as_secs(),
     ),
 ];
 const STATISTICS: [&str; 4] = ["average", "maximum", "minimum", "sum"];
 
-/// Sums over a minute.
-const SUMS: [Figure; 3] = [
+/// Totals for the last minute.
+const SUMS: [Gauge; 3] = [
     (
         "number_of_messages_sent",
-        "Messages sent in the last minute",
+        "Number of messages sent in the last minute",
         |queue| queue.traffic.sent.messages_last_minute,
     ),
     (
         "number_of_messages_received",
-        "Messages received in the last minute",
+        "Number of messages received in the last minute",
         |queue| queue.traffic.received.messages_last_minute,
     ),
     (
         "number_of_messages_deleted",
-        "Messages deleted in the last minute",
+        "Number of messages deleted in the last minute",
         |queue| queue.traffic.deleted.messages_last_minute,
     ),
 ];
@@ -72,8 +72,8 @@ impl CloudWatchNames {
         CloudWatchNames(queues)
     }
 
-    fn gauges(&self, sheet: &mut MetricsEncoder<'_>, name: &str, figure: &Figure) -> fmt::Result {
-        let (_, help, value) = figure;
+    fn gauges(&self, encoder: &mut MetricsEncoder<'_>, name: &str, gauge: &Gauge) -> fmt::Result {
+        let (_, help, value) = gauge;
         let series = self.0.iter().map(|overview| {
             let queue = &overview.queue;
             let labels = [
@@ -84,21 +84,21 @@ impl CloudWatchNames {
             ];
             (labels, value(overview))
         });
-        sheet.gauges(name, help, series)
+        encoder.gauges(name, help, series)
     }
 }
 
 impl Collector for CloudWatchNames {
     fn encode(&self, encoder: DescriptorEncoder<'_>) -> fmt::Result {
-        let mut sheet = MetricsEncoder::new(encoder);
+        let mut encoder = MetricsEncoder::new(encoder);
         for level in &LEVELS {
             for statistic in STATISTICS {
                 let name = format!("aws_sqs_{}_{statistic}", level.0);
-                self.gauges(&mut sheet, &name, level)?;
+                self.gauges(&mut encoder, &name, level)?;
             }
         }
         for sum in &SUMS {
-            self.gauges(&mut sheet, &format!("aws_sqs_{}_sum", sum.0), sum)?;
+            self.gauges(&mut encoder, &format!("aws_sqs_{}_sum", sum.0), sum)?;
         }
         Ok(())
     }

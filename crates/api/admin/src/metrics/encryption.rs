@@ -1,24 +1,25 @@
-//! Encryption at rest and the KMS.
+//! Metrics for encryption at rest and the KMS.
 
 use std::fmt;
 
 use squorum_node::EncryptionObservation;
 use squorum_types::QueueArn;
 
-use super::sheet::MetricsEncoder;
+use super::encoder::MetricsEncoder;
 
 pub(super) fn write(
-    sheet: &mut MetricsEncoder<'_>,
+    encoder: &mut MetricsEncoder<'_>,
     encryption: &EncryptionObservation,
 ) -> fmt::Result {
-    sheet.gauge(
+    encoder.gauge(
         "squorum_encryption_pending",
-        "1 if this node is configured to encrypt, but new messages are still stored in plaintext",
+        "1 if this node is configured for encryption at rest but new messages are still \
+         stored in plaintext, otherwise 0",
         u64::from(encryption.is_pending),
     )?;
-    sheet.gauge(
+    encoder.gauge(
         "squorum_kms_failing",
-        "1 if this node cannot use its KMS",
+        "1 if this node's KMS requests are failing, otherwise 0",
         u64::from(encryption.is_kms_failing),
     )?;
     let queues = encryption.unreadable.iter();
@@ -32,9 +33,10 @@ pub(super) fn write(
         ];
         (labels, *count)
     });
-    sheet.gauges(
+    encoder.gauges(
         "squorum_unreadable_messages",
-        "Messages that this node has recently failed to decrypt and that are kept in their queue",
+        "Number of messages that this node recently failed to decrypt. The messages remain \
+         in their queue",
         series,
     )
 }

@@ -1,28 +1,29 @@
-//! The two formats that scrapers ask for.
+//! Content negotiation between OpenMetrics and the Prometheus text format.
 
 use std::borrow::Cow;
 use std::fmt::Write;
 
 use squorum_types::printable;
 
-/// How a scrape is written down.
+/// The exposition format of a scrape response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Format {
     OpenMetrics,
-    /// Version 0.0.4 of Prometheus' own format, for scrapers that do not know OpenMetrics.
+    /// Version 0.0.4 of the Prometheus text format, for scrapers that do not support OpenMetrics.
     Text,
 }
 
 impl Format {
-    /// What an `Accept` header asks for. OpenMetrics unless only the older one will do.
+    /// Selects the format for an `Accept` header. OpenMetrics is used unless the header lists
+    /// `text/plain` and does not list OpenMetrics.
     pub(crate) fn accepted(accept: &str) -> Format {
-        let takes = |kind: &str| {
+        let accepts = |kind: &str| {
             let kinds = accept
                 .split(',')
                 .filter_map(|range| range.split(';').next());
             kinds.map(str::trim).any(|it| it.eq_ignore_ascii_case(kind))
         };
-        if takes("text/plain") && !takes("application/openmetrics-text") {
+        if accepts("text/plain") && !accepts("application/openmetrics-text") {
             Format::Text
         } else {
             Format::OpenMetrics
@@ -36,9 +37,10 @@ impl Format {
         }
     }
 
-    /// Writes OpenMetrics text in this format.
-    pub(super) fn written(self, open_metrics: String) -> String {
-        // The encoder escapes only quotes, backslashes and line feeds in labels.
+    /// Converts OpenMetrics text to this format.
+    pub(super) fn encoded(self, open_metrics: String) -> String {
+        // The encoder escapes only quotes, backslashes and line feeds in label values, so the
+        // remaining control characters must be escaped separately.
         let open_metrics = match printable::metrics(&open_metrics) {
             Cow::Owned(escaped) => escaped,
             Cow::Borrowed(_) => open_metrics,
@@ -50,14 +52,16 @@ impl Format {
     }
 }
 
-/// Turns OpenMetrics into Prometheus' own format, where descriptions name series, not metrics, and
-/// kinds are fewer.
+/// Converts OpenMetrics text to the Prometheus text format.
+///
+/// In the older format, `HELP` and `TYPE` lines use the full series name including its suffix, and
+/// the `info` type does not exist.
 fn to_text(open_metrics: &str) -> String {
     let mut text = String::with_capacity(open_metrics.len());
     let mut help = "";
     for line in open_metrics.lines() {
         if let Some(described) = line.strip_prefix("# HELP ") {
-            // The series' name depends on the kind, which comes next.
+            // The suffix depends on the metric's type, which is on the next line.
             help = described.split_once(' ').map_or("", |(_, help)| help);
         } else if let Some((name, kind)) = line
             .strip_prefix("# TYPE ")
@@ -68,7 +72,7 @@ fn to_text(open_metrics: &str) -> String {
                 "info" => ("_info", "gauge"),
                 kind => ("", kind),
             };
-            // Writing to memory does not fail.
+            // Writing to a `String` cannot fail.
             let _ = writeln!(text, "# HELP {name}{suffix} {help}");
             let _ = writeln!(text, "# TYPE {name}{suffix} {kind}");
         } else if !line.starts_with('#') {
@@ -84,7 +88,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn scrapers_get_what_they_can_read() {
+    fn the_format_follows_the_accept_header() {
         for (accept, format) in [
             ("", Format::OpenMetrics),
             ("*/*", Format::OpenMetrics),
@@ -103,7 +107,7 @@ mod tests {
     }
 
     #[test]
-    fn the_older_format_names_series() {
+    fn the_text_format_describes_series_by_their_full_name() {
         let open_metrics = "\
             # HELP a_build The program.\n# TYPE a_build info\na_build_info{version=\"1\"} 1\n\
             # HELP a_sends Sends.\n# TYPE a_sends counter\na_sends_total 3\n\
@@ -113,6 +117,6 @@ mod tests {
             # HELP a_build_info The program.\n# TYPE a_build_info gauge\na_build_info{version=\"1\"} 1\n\
             # HELP a_sends_total Sends.\n# TYPE a_sends_total counter\na_sends_total 3\n\
             # HELP a_room_bytes Room.\n# TYPE a_room_bytes gauge\na_room_bytes 5\n";
-        assert_eq!(Format::Text.written(open_metrics.to_owned()), text);
+        assert_eq!(Format::Text.encoded(open_metrics.to_owned()), text);
     }
 }

@@ -1,48 +1,48 @@
-//! The cluster and its Raft groups.
+//! Metrics for cluster membership and Raft groups.
 
 use std::fmt;
 
 use squorum_node::{GroupObservation, Observation};
 
-use super::sheet::MetricsEncoder;
+use super::encoder::MetricsEncoder;
 
-pub(super) fn write(sheet: &mut MetricsEncoder<'_>, node: &Observation) -> fmt::Result {
-    members(sheet, node)?;
+pub(super) fn write(encoder: &mut MetricsEncoder<'_>, node: &Observation) -> fmt::Result {
+    members(encoder, node)?;
     let groups = &node.groups;
-    sheet.gauges(
+    encoder.gauges(
         "squorum_group_has_leader",
-        "1 if this node knows who leads the group",
-        each(groups, |group| group.has_leader.into()),
+        "1 if the Raft group has a leader that is known to this node, otherwise 0",
+        per_group(groups, |group| group.has_leader.into()),
     )?;
-    sheet.gauges(
+    encoder.gauges(
         "squorum_group_leads",
-        "1 if this node leads the group",
-        each(groups, |group| group.leads.into()),
+        "1 if this node is the leader of the Raft group, otherwise 0",
+        per_group(groups, |group| group.leads.into()),
     )?;
-    sheet.counters(
+    encoder.counters(
         "squorum_group_leader_changes",
-        "How often this node heard of another leader of the group",
-        each(groups, |group| group.leader_changes),
+        "Number of leader changes that this node has observed in the Raft group",
+        per_group(groups, |group| group.leader_changes),
     )?;
-    sheet.gauges(
+    encoder.gauges(
         "squorum_group_term",
-        "The group's term: rises with every election",
-        each(groups, |group| group.term),
+        "Current term of the Raft group, which increases with every election",
+        per_group(groups, |group| group.term),
     )?;
-    sheet.gauges(
+    encoder.gauges(
         "squorum_group_applied_index",
-        "The last entry that this node has applied",
-        each(groups, |group| group.applied_index),
+        "Index of the last log entry that this node has applied",
+        per_group(groups, |group| group.applied_index),
     )?;
-    sheet.gauges(
+    encoder.gauges(
         "squorum_group_last_log_index",
-        "The last entry in this node's log",
-        each(groups, |group| group.last_log_index),
+        "Index of the last entry in this node's log",
+        per_group(groups, |group| group.last_log_index),
     )?;
-    sheet.gauges(
+    encoder.gauges(
         "squorum_group_unapplied_entries",
-        "Entries in this node's log that it has yet to apply",
-        each(groups, |group| {
+        "Number of entries in this node's log that have not been applied yet",
+        per_group(groups, |group| {
             group.last_log_index.saturating_sub(group.applied_index)
         }),
     )?;
@@ -53,43 +53,44 @@ pub(super) fn write(sheet: &mut MetricsEncoder<'_>, node: &Observation) -> fmt::
             (labels, replica.entries)
         })
     });
-    sheet.gauges(
+    encoder.gauges(
         "squorum_group_replica_lag_entries",
-        "Entries that another replica of a group led here has yet to acknowledge",
+        "Number of log entries that a replica has not acknowledged yet. Reported only by \
+         the group's leader",
         lags,
     )
 }
 
-fn members(sheet: &mut MetricsEncoder<'_>, node: &Observation) -> fmt::Result {
+fn members(encoder: &mut MetricsEncoder<'_>, node: &Observation) -> fmt::Result {
     let id = node.node.to_string();
-    sheet.info(
+    encoder.info(
         "squorum_node",
-        "The node as other nodes and people know it",
+        "ID and name of this node. The value is always 1",
         &[("id", &id), ("name", &node.name)],
     )?;
-    sheet.gauge(
+    encoder.gauge(
         "squorum_feature_level",
-        "The cluster's feature level",
+        "Current feature level of the cluster",
         u64::from(node.feature_level),
     )?;
-    sheet.gauge(
+    encoder.gauge(
         "squorum_members",
-        "Nodes of the cluster",
+        "Number of members in the cluster",
         node.members.all as u64,
     )?;
-    sheet.gauge(
+    encoder.gauge(
         "squorum_members_alive",
-        "Nodes of the cluster that this one hears, itself included",
+        "Number of members that this node can reach, including itself",
         node.members.alive as u64,
     )?;
-    sheet.gauge(
+    encoder.gauge(
         "squorum_cut_off",
-        "1 if this node hears no majority of the cluster",
+        "1 if this node cannot reach a majority of the members, otherwise 0",
         u64::from(node.members.cut_off),
     )
 }
 
-fn each<'a>(
+fn per_group<'a>(
     groups: &'a [GroupObservation],
     value: impl Fn(&GroupObservation) -> u64 + 'a,
 ) -> impl Iterator<Item = ([(&'static str, &'a str); 1], u64)> {

@@ -1,11 +1,11 @@
-//! Counts enforced limits, and reports the bytes that accounts store.
+//! Metrics for quotas and connection limits.
 
 use std::fmt;
 
 use squorum_http::LimitCounts;
 use squorum_node::QuotaObservation;
 
-use super::sheet::MetricsEncoder;
+use super::encoder::MetricsEncoder;
 
 #[derive(Clone, Debug, Default)]
 pub struct LimitMetrics {
@@ -15,7 +15,7 @@ pub struct LimitMetrics {
     pub admin_port: LimitCounts,
 }
 
-pub(super) fn write(sheet: &mut MetricsEncoder<'_>, limits: &LimitMetrics) -> fmt::Result {
+pub(super) fn write(encoder: &mut MetricsEncoder<'_>, limits: &LimitMetrics) -> fmt::Result {
     let (quotas, sqs, admin) = (&limits.quotas, limits.sqs_port, limits.admin_port);
     let rejections = [
         ("allowed-regions", quotas.rejected_by_regions),
@@ -29,9 +29,10 @@ pub(super) fn write(sheet: &mut MetricsEncoder<'_>, limits: &LimitMetrics) -> fm
         ("max-connections-per-address", sqs.rejected_by_address),
         ("connection-memory-mib", sqs.rejected_for_memory),
     ];
-    sheet.counters(
+    encoder.counters(
         "squorum_limit_rejections",
-        "Requests and connections that were rejected, by the setting that limits them",
+        "Number of requests and connections rejected because of a limit, labeled with the \
+         name of the setting",
         rejections.map(|(limit, count)| ([("limit", limit)], count)),
     )?;
     let evictions = [
@@ -40,23 +41,25 @@ pub(super) fn write(sheet: &mut MetricsEncoder<'_>, limits: &LimitMetrics) -> fm
         ("admin", "slots", admin.evicted_for_slots),
         ("admin", "memory", admin.evicted_for_memory),
     ];
-    sheet.counters(
+    encoder.counters(
         "squorum_connections_evicted",
-        "Idle or slow connections that were closed because others needed their slot or memory",
+        "Number of idle or slow connections closed to free a connection slot or memory",
         evictions.map(|(port, reason, count)| ([("port", port), ("reason", reason)], count)),
     )?;
     let Some(bytes_max) = quotas.stored_bytes_max else {
         return Ok(());
     };
-    sheet.gauge(
+    encoder.gauge(
         "squorum_account_stored_bytes_max",
-        "The limit of stored bytes for each account",
+        "Maximum number of bytes that each account may store. Exported only if this quota \
+         is set",
         bytes_max,
     )?;
     let accounts = quotas.stored_bytes.iter();
-    sheet.gauges(
+    encoder.gauges(
         "squorum_account_stored_bytes",
-        "Bytes of the messages in an account's queues, in the whole cluster",
+        "Total size of the messages in the account's queues across the cluster. Exported \
+         only if a storage quota is set",
         accounts.map(|(account, bytes)| ([("account", account.as_str())], *bytes)),
     )
 }

@@ -1,109 +1,115 @@
-//! Disk, log, checkpoints and snapshots.
+//! Metrics for disk space, the write-ahead log, checkpoints and snapshots.
 
 use std::fmt;
 
 use squorum_node::Observation;
 
-use super::sheet::MetricsEncoder;
+use super::encoder::MetricsEncoder;
 
-pub(super) fn write(sheet: &mut MetricsEncoder<'_>, node: &Observation) -> fmt::Result {
+pub(super) fn write(encoder: &mut MetricsEncoder<'_>, node: &Observation) -> fmt::Result {
     let log = &node.log;
     if let Some(space) = &log.space {
-        sheet.gauge(
+        encoder.gauge(
             "squorum_disk_free_bytes",
-            "Free on the file system with the data directory",
+            "Free space on the file system that contains the data directory",
             space.free_bytes,
         )?;
-        sheet.gauge(
+        encoder.gauge(
             "squorum_disk_size_bytes",
-            "Size of the file system with the data directory",
+            "Size of the file system that contains the data directory",
             space.total_bytes,
         )?;
-        sheet.gauge(
+        encoder.gauge(
             "squorum_disk_room_bytes",
-            "What messages may still take there; at 0 sends are refused",
+            "Disk space that is still usable for messages. Sends are rejected when it \
+             reaches 0",
             log.usable_bytes,
         )?;
     }
-    sheet.gauge(
+    encoder.gauge(
         "squorum_disk_standby",
-        "1 if other files have filled this node's disk and it has stopped replicating messages",
+        "1 if this node has stopped replicating messages because other files have filled \
+         its disk, otherwise 0",
         u64::from(log.is_standby),
     )?;
-    sheet.gauge(
+    encoder.gauge(
         "squorum_log_disk_bytes",
-        "Disk that the log holds",
+        "Disk space used by the write-ahead log",
         log.disk_bytes,
     )?;
-    sheet.gauge(
+    encoder.gauge(
         "squorum_log_segments",
-        "Segments of the log that are in use",
+        "Number of write-ahead log segments in use",
         log.segments,
     )?;
-    sheet.counter(
+    encoder.counter(
         "squorum_log_written_bytes",
-        "Bytes written to the log",
+        "Number of bytes written to the write-ahead log",
         log.written_bytes,
     )?;
-    sheet.counter(
+    encoder.counter(
         "squorum_log_records",
-        "Records written to the log",
+        "Number of records written to the write-ahead log",
         log.records,
     )?;
-    sheet.counter("squorum_log_syncs", "Syncs of the log", log.syncs)?;
-    sheet.durations(
+    encoder.counter(
+        "squorum_log_syncs",
+        "Number of times the write-ahead log was synced to disk",
+        log.syncs,
+    )?;
+    encoder.durations(
         "squorum_log_sync_duration_seconds",
-        "How long batches of records took to write and sync",
+        "Time taken to write and sync a batch of log records",
         &log.sync_times,
     )?;
-    sheet.gauge(
+    encoder.gauge(
         "squorum_log_sync_in_progress_seconds",
-        "For how long the sync in progress has been running",
+        "Elapsed time of the log sync that is currently in progress",
         log.sync_in_progress.as_secs_f64(),
     )?;
-    sheet.gauge(
+    encoder.gauge(
         "squorum_log_queued_bytes",
-        "Bytes that wait to be written to the log",
+        "Number of bytes waiting to be written to the write-ahead log",
         log.queued_bytes,
     )?;
-    sheet.gauge(
+    encoder.gauge(
         "squorum_log_tail_bytes",
-        "Memory that holds recent entries",
+        "Memory used to cache recent log entries",
         log.tail_bytes,
     )?;
-    sheet.durations(
+    encoder.durations(
         "squorum_checkpoint_duration_seconds",
-        "How long checkpoints took",
+        "Time taken to complete a checkpoint",
         &node.checkpoints,
     )?;
-    snapshots(sheet, node)
+    snapshots(encoder, node)
 }
 
-fn snapshots(sheet: &mut MetricsEncoder<'_>, node: &Observation) -> fmt::Result {
+fn snapshots(encoder: &mut MetricsEncoder<'_>, node: &Observation) -> fmt::Result {
     let snapshots = &node.snapshots;
-    sheet.counter(
+    encoder.counter(
         "squorum_snapshots_sent",
-        "Snapshots that this node has sent whole",
+        "Number of snapshots that this node has sent successfully",
         snapshots.sent,
     )?;
-    sheet.counter(
+    encoder.counter(
         "squorum_snapshots_sent_bytes",
-        "Bytes of snapshots that this node has sent",
+        "Number of snapshot bytes that this node has sent",
         snapshots.sent_bytes,
     )?;
-    sheet.counter(
+    encoder.counter(
         "squorum_snapshots_failed",
-        "Snapshots that this node began to send and did not bring to their end",
+        "Number of snapshot transfers from this node that did not complete",
         snapshots.failed,
     )?;
-    sheet.counter(
+    encoder.counter(
         "squorum_snapshots_installed",
-        "Snapshots that this node has received and installed",
+        "Number of snapshots that this node has received and installed",
         snapshots.installed,
     )?;
-    sheet.counter(
+    encoder.counter(
         "squorum_snapshots_installed_bytes",
-        "Bytes of snapshots that this node has installed",
+        "Number of snapshot bytes that this node has installed",
         snapshots.installed_bytes,
     )
 }

@@ -1,11 +1,11 @@
-//! Lines that the process wrote and nobody took.
+//! Metrics for log lines that were dropped because they could not be written.
 
 use std::fmt;
 use std::ops::Add;
 
-use super::sheet::MetricsEncoder;
+use super::encoder::MetricsEncoder;
 
-/// Lines lost on standard output and standard error since the process started.
+/// The amount of output dropped from standard output and standard error since the process started.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct LostLines {
     pub lines: u64,
@@ -23,23 +23,24 @@ impl Add for LostLines {
     }
 }
 
-pub(super) fn write(sheet: &mut MetricsEncoder<'_>, lost: LostLines) -> fmt::Result {
-    sheet.counter(
+pub(super) fn write(encoder: &mut MetricsEncoder<'_>, lost: LostLines) -> fmt::Result {
+    encoder.counter(
         "squorum_output_lost_lines",
-        "Lines of standard output and error that were lost: nobody took them, or not in time",
+        "Number of lines dropped from standard output and standard error because writing \
+         failed or was too slow",
         lost.lines,
     )?;
-    sheet.counter(
+    encoder.counter(
         "squorum_output_lost_bytes",
-        "Bytes of the lines that were lost",
+        "Number of bytes dropped from standard output and standard error",
         lost.bytes,
     )
 }
 
-pub(super) fn write_audit(sheet: &mut MetricsEncoder<'_>, lines: u64) -> fmt::Result {
-    sheet.counter(
+pub(super) fn write_audit(encoder: &mut MetricsEncoder<'_>, lines: u64) -> fmt::Result {
+    encoder.counter(
         "squorum_audit_log_lost_lines",
-        "Lines of the audit log that were lost: they could not be written, or not in time",
+        "Number of audit log lines dropped because writing failed or was too slow",
         lines,
     )
 }

@@ -1,13 +1,14 @@
-//! `GET /metrics`: what the node observes of itself, as text that Prometheus reads.
+//! Encodes the node's metrics for `GET /metrics`.
 //!
-//! Nothing is kept here. A scrape asks the node, the front end and the kernel for their figures and
-//! writes them down; hot paths only add to atomics.
+//! This module has no state. Each scrape reads the current values from the node, the SQS front end
+//! and the kernel, so hot paths only need to increment atomic counters.
 
 mod access;
 mod by_queue;
 mod by_topic;
 mod certificate;
 mod cloud_watch;
+mod encoder;
 mod encryption;
 mod format;
 mod groups;
@@ -17,7 +18,6 @@ mod lost_lines;
 mod process;
 mod queues;
 mod requests;
-mod sheet;
 
 use std::fmt;
 
@@ -30,24 +30,24 @@ use squorum_pipeline::RejectionCounts;
 
 pub(crate) use self::certificate::CertificateMetrics;
 use self::cloud_watch::CloudWatchNames;
+use self::encoder::MetricsEncoder;
 pub(crate) use self::format::Format;
 pub(crate) use self::limits::LimitMetrics;
 pub use self::lost_lines::LostLines;
 pub(crate) use self::process::ProcessMetrics;
-use self::sheet::MetricsEncoder;
 
-/// Everything that one scrape shows.
+/// The values collected for one scrape.
 #[derive(Debug)]
 pub struct Scrape {
     pub version: &'static str,
     pub ready: bool,
-    /// `None` where the kernel does not say.
+    /// Process statistics, or `None` if `/proc` cannot be read.
     pub process: Option<ProcessMetrics>,
-    /// `None` while the node is starting.
+    /// The node's own metrics, or `None` while the node is starting.
     pub node: Option<Observation>,
     pub requests: Option<Requests>,
     pub lost_lines: LostLines,
-    /// `None`: no TLS with clients.
+    /// The certificate presented to clients, or `None` if TLS is not configured for clients.
     pub certificate: Option<CertificateMetrics>,
     pub cluster_certificate: Option<CertificateMetrics>,
     pub audit_lost_lines: Option<u64>,
@@ -55,7 +55,7 @@ pub struct Scrape {
     pub limits: Option<LimitMetrics>,
 }
 
-/// Of the SQS port.
+/// Connection and request metrics of the SQS port.
 #[derive(Clone, Debug)]
 pub struct Requests {
     pub connections: usize,
@@ -64,69 +64,75 @@ pub struct Requests {
     pub topics: TopicCounters,
 }
 
-/// One scrape's answer.
+/// Returns the body of a scrape response.
 pub(crate) fn text(metrics: Scrape, format: Format) -> Result<String, fmt::Error> {
-    written(Box::new(metrics), format)
+    encoded(Box::new(metrics), format)
 }
 
-/// The answer to a scrape that asks for CloudWatch's names of queues.
+/// Returns the body of a scrape response that uses CloudWatch metric names.
 pub(crate) fn cloud_watch_text(
     overview: QueuesOverview,
     format: Format,
 ) -> Result<String, fmt::Error> {
-    written(Box::new(CloudWatchNames::new(overview)), format)
+    encoded(Box::new(CloudWatchNames::new(overview)), format)
 }
 
-fn written(collector: Box<dyn Collector>, format: Format) -> Result<String, fmt::Error> {
+fn encoded(collector: Box<dyn Collector>, format: Format) -> Result<String, fmt::Error> {
     let mut registry = Registry::default();
     registry.register_collector(collector);
     let mut open_metrics = String::new();
     text::encode(&mut open_metrics, &registry)?;
-    Ok(format.written(open_metrics))
+    Ok(format.encoded(open_metrics))
 }
 
 impl Collector for Scrape {
     fn encode(&self, encoder: DescriptorEncoder<'_>) -> fmt::Result {
-        let mut sheet = MetricsEncoder::new(encoder);
-        sheet.info("squorum_build", "The program", &[("version", self.version)])?;
-        sheet.gauge(
+        let mut encoder = MetricsEncoder::new(encoder);
+        encoder.info(
+            "squorum_build",
+            "Version of the running binary. The value is always 1",
+            &[("version", self.version)],
+        )?;
+        encoder.gauge(
             "squorum_ready",
-            "1 if this node can serve reads and writes",
+            "1 if this node can serve reads and writes, otherwise 0",
             u64::from(self.ready),
         )?;
         if let Some(process) = &self.process {
-            process::write(&mut sheet, process)?;
+            process::write(&mut encoder, process)?;
         }
-        lost_lines::write(&mut sheet, self.lost_lines)?;
+        lost_lines::write(&mut encoder, self.lost_lines)?;
         if let Some(certificate) = &self.certificate {
-            certificate::write(&mut sheet, certificate)?;
+            certificate::write(&mut encoder, certificate)?;
         }
         if let Some(certificate) = &self.cluster_certificate {
-            certificate::write_cluster(&mut sheet, certificate)?;
+            certificate::write_cluster(&mut encoder, certificate)?;
         }
         if let Some(lines) = self.audit_lost_lines {
-            lost_lines::write_audit(&mut sheet, lines)?;
+            lost_lines::write_audit(&mut encoder, lines)?;
         }
         if let Some(rejections) = &self.rejections {
-            access::write(&mut sheet, rejections)?;
+            access::write(&mut encoder, rejections)?;
         }
         if let Some(limits) = &self.limits {
-            limits::write(&mut sheet, limits)?;
+            limits::write(&mut encoder, limits)?;
         }
         if let Some(node) = &self.node {
-            groups::write(&mut sheet, node)?;
-            log::write(&mut sheet, node)?;
-            queues::write(&mut sheet, node)?;
-            encryption::write(&mut sheet, &node.encryption)?;
-            by_queue::write(&mut sheet, &node.queues)?;
+            groups::write(&mut encoder, node)?;
+            log::write(&mut encoder, node)?;
+            queues::write(&mut encoder, node)?;
+            encryption::write(&mut encoder, &node.encryption)?;
+            by_queue::write(&mut encoder, &node.queues)?;
         }
         if let Some(requests) = &self.requests {
-            requests::write(&mut sheet, requests)?;
-            by_topic::write(&mut sheet, &requests.topics)?;
+            requests::write(&mut encoder, requests)?;
+            by_topic::write(&mut encoder, &requests.topics)?;
         }
         Ok(())
     }
 }
 
+#[cfg(test)]
+mod reference;
 #[cfg(test)]
 mod tests;

@@ -1,11 +1,11 @@
-//! What the kernel says of this process, under the names that every dashboard knows.
+//! The standard Prometheus `process_*` metrics, read from `/proc`.
 
 use std::fmt;
 
-use super::sheet::MetricsEncoder;
+use super::encoder::MetricsEncoder;
 
-/// A tick of the times in `/proc/self/stat`: part of Linux's ABI on every architecture there is a
-/// build for.
+/// The unit of the times in `/proc/self/stat` (`USER_HZ`). The Linux ABI fixes it at 100 on every
+/// supported architecture.
 const TICKS_PER_SECOND: f64 = 100.0;
 
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -14,24 +14,24 @@ pub struct ProcessMetrics {
     resident_bytes: u64,
     virtual_bytes: u64,
     threads: u64,
-    /// `None` if the directory cannot be read.
+    /// Number of open file descriptors, or `None` if `/proc/self/fd` cannot be read.
     open_files: Option<u64>,
     open_files_max: Option<u64>,
-    /// Seconds from the boot of the machine to the start of the process.
+    /// The start time of the process, in seconds since the machine booted.
     started_after_boot: f64,
-    /// Seconds since 1970; `None` if `/proc/stat` cannot be read.
+    /// The boot time in seconds since the Unix epoch, or `None` if `/proc/stat` cannot be read.
     boot_time: Option<u64>,
 }
 
 impl ProcessMetrics {
-    /// Reads a few small files of `/proc`, which do not block.
+    /// Reads the current values. The files in `/proc` are small, and reading them does not block.
     pub fn read() -> Option<ProcessMetrics> {
         let stat = std::fs::read_to_string("/proc/self/stat").ok()?;
         let status = std::fs::read_to_string("/proc/self/status").ok()?;
         let open_files = std::fs::read_dir("/proc/self/fd").ok();
         let metrics = ProcessMetrics::parse(&stat, &status)?;
         Some(ProcessMetrics {
-            // The directory itself is open while it is counted.
+            // Exclude the descriptor that is used to list the directory.
             open_files: open_files.map(|files| files.count().saturating_sub(1) as u64),
             open_files_max: number_after("Max open files", "/proc/self/limits"),
             boot_time: number_after("btime", "/proc/stat"),
@@ -40,7 +40,8 @@ impl ProcessMetrics {
     }
 
     fn parse(stat: &str, status: &str) -> Option<ProcessMetrics> {
-        // The second field is the program's name in brackets, which may hold anything.
+        // The second field is the executable's name in parentheses. The name can contain any
+        // character, so search for its end from the right.
         let (_, fields) = stat.rsplit_once(") ")?;
         let mut fields = fields.split(' ').skip(11);
         let mut ticks = || fields.next()?.parse::<u64>().ok();
@@ -64,46 +65,54 @@ impl ProcessMetrics {
     }
 }
 
-/// The first number in the line of `file` that begins with `label`.
+/// Returns the first number on the line of `file` that starts with `label`.
 fn number_after(label: &str, file: &str) -> Option<u64> {
     let text = std::fs::read_to_string(file).ok()?;
     let line = text.lines().find_map(|line| line.strip_prefix(label))?;
     line.split_whitespace().next()?.parse().ok()
 }
 
-pub(super) fn write(sheet: &mut MetricsEncoder<'_>, process: &ProcessMetrics) -> fmt::Result {
-    sheet.seconds(
+pub(super) fn write(encoder: &mut MetricsEncoder<'_>, process: &ProcessMetrics) -> fmt::Result {
+    encoder.seconds(
         "process_cpu_seconds",
-        "CPU time of this process, in seconds",
+        "Total user and system CPU time used by the process, in seconds",
         process.cpu_seconds,
     )?;
-    sheet.gauge(
+    encoder.gauge(
         "process_resident_memory_bytes",
-        "Memory that this process has in RAM",
+        "Resident memory size of the process",
         process.resident_bytes,
     )?;
-    sheet.gauge(
+    encoder.gauge(
         "process_virtual_memory_bytes",
-        "Address space of this process",
+        "Virtual memory size of the process",
         process.virtual_bytes,
     )?;
-    sheet.gauge(
+    encoder.gauge(
         "process_threads",
-        "Threads of this process",
+        "Number of threads in the process",
         process.threads,
     )?;
     if let Some(boot_time) = process.boot_time {
-        sheet.gauge(
+        encoder.gauge(
             "process_start_time_seconds",
-            "Start time of this process, in seconds since 1970",
+            "Start time of the process, in seconds since the Unix epoch",
             boot_time as f64 + process.started_after_boot,
         )?;
     }
     if let Some(limit) = process.open_files_max {
-        sheet.gauge("process_max_fds", "Limit of open files and sockets", limit)?;
+        encoder.gauge(
+            "process_max_fds",
+            "Maximum number of open file descriptors",
+            limit,
+        )?;
     }
     match process.open_files {
-        Some(open_files) => sheet.gauge("process_open_fds", "Open files and sockets", open_files),
+        Some(open_files) => encoder.gauge(
+            "process_open_fds",
+            "Number of open file descriptors",
+            open_files,
+        ),
         None => Ok(()),
     }
 }
@@ -114,7 +123,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_name_with_brackets_and_blanks_shifts_nothing() {
+    fn a_process_name_with_parentheses_and_spaces_is_skipped() {
         let stat = "7 (a) b (c) S 1 7 7 0 -1 4194304 900 0 3 0 250 75 0 0 20 0 9 0 1000 99 88 77";
         let status = "Name:\ta\nVmSize:\t    8 kB\nVmRSS:\t    4 kB\nThreads:\t9\n";
         let expected = ProcessMetrics {

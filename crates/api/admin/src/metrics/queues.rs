@@ -1,18 +1,19 @@
-//! Operations on their way, messages, and what is refused.
+//! Node-wide metrics for messages, commands and admission control.
 
 use std::fmt;
 
 use squorum_node::{CommandCounts, Observation};
 
-use super::sheet::MetricsEncoder;
+use super::encoder::MetricsEncoder;
 
-pub(super) fn write(sheet: &mut MetricsEncoder<'_>, node: &Observation) -> fmt::Result {
-    messages(sheet, node)?;
-    commands(sheet, &node.commands)?;
+pub(super) fn write(encoder: &mut MetricsEncoder<'_>, node: &Observation) -> fmt::Result {
+    messages(encoder, node)?;
+    commands(encoder, &node.commands)?;
     let discards = &node.discards;
-    sheet.counters(
+    encoder.counters(
         "squorum_messages_discarded",
-        "Acknowledged messages that were removed without being deleted, in shards that this node led",
+        "Number of accepted messages that were discarded before a consumer deleted them, \
+         in shards that this node led",
         [
             ([("reason", "retention")], discards.retention),
             ([("reason", "purge")], discards.purge),
@@ -21,78 +22,81 @@ pub(super) fn write(sheet: &mut MetricsEncoder<'_>, node: &Observation) -> fmt::
         ],
     )?;
     let admission = &node.admission;
-    sheet.counters(
+    encoder.counters(
         "squorum_admission_refusals",
-        "Calls that were throttled because too much is under way on this node",
+        "Number of requests throttled because this node had too many pending operations",
         [
             ([("operation", "send")], admission.sends_refused),
             ([("operation", "receive")], admission.receives_refused),
         ],
     )?;
-    sheet.counter(
+    encoder.counter(
         "squorum_disk_refusals",
-        "Sends that this node refused because a member's disk was nearly full",
+        "Number of sends that this node rejected because a member's disk was nearly full",
         admission.sends_refused_by_disk,
     )?;
-    sheet.gauge(
+    encoder.gauge(
         "squorum_polls_waiting",
-        "Receives at this node that wait for messages",
+        "Number of long polls on this node that are waiting for messages",
         admission.polls_waiting,
     )
 }
 
-fn messages(sheet: &mut MetricsEncoder<'_>, node: &Observation) -> fmt::Result {
+fn messages(encoder: &mut MetricsEncoder<'_>, node: &Observation) -> fmt::Result {
     let messages = &node.messages;
-    sheet.gauges(
+    encoder.gauges(
         "squorum_messages",
-        "Messages in the partitions that this node leads",
+        "Number of messages in the partitions that this node leads",
         [
             ([("state", "visible")], messages.visible),
             ([("state", "in_flight")], messages.in_flight),
             ([("state", "delayed")], messages.delayed),
         ],
     )?;
-    sheet.gauge(
+    encoder.gauge(
         "squorum_messages_in_transfer",
-        "Messages on their way from shards that this node leads to others, such as dead letters",
+        "Number of messages, such as dead letters, that are waiting to be transferred out \
+         of shards that this node leads",
         messages.in_transfer,
     )?;
-    sheet.gauge(
+    encoder.gauge(
         "squorum_partitions_with_messages",
-        "Partitions with messages that this node leads",
+        "Number of non-empty partitions that this node leads",
         messages.partitions,
     )?;
-    sheet.gauge(
+    encoder.gauge(
         "squorum_oldest_message_age_seconds",
-        "Age of the oldest message in the partitions that this node leads, 0 without messages",
+        "Age of the oldest message in the partitions that this node leads, or 0 if they \
+         are empty",
         messages.oldest_age.as_secs_f64(),
     )?;
-    sheet.gauge(
+    encoder.gauge(
         "squorum_noisy_tenants",
-        "Tenants of standard queues that wait behind quiet ones, once for each partition led here",
+        "Number of standard-queue tenants that are deprioritized as noisy, counted once \
+         for each partition that this node leads",
         messages.noisy_tenants,
     )
 }
 
-fn commands(sheet: &mut MetricsEncoder<'_>, commands: &CommandCounts) -> fmt::Result {
-    sheet.counter(
+fn commands(encoder: &mut MetricsEncoder<'_>, commands: &CommandCounts) -> fmt::Result {
+    encoder.counter(
         "squorum_entries_proposed",
-        "Log entries that this node proposed to shards that it leads",
+        "Number of log entries that this node has proposed as a shard leader",
         commands.entries_proposed,
     )?;
-    sheet.counter(
+    encoder.counter(
         "squorum_commands_proposed",
-        "Commands in those entries",
+        "Number of commands that this node has proposed as a shard leader",
         commands.commands_proposed,
     )?;
-    sheet.counter(
+    encoder.counter(
         "squorum_commands_applied",
-        "Commands that this node's replicas of the shards have applied",
+        "Number of commands applied by this node's shard replicas",
         commands.commands_applied,
     )?;
-    sheet.counters(
+    encoder.counters(
         "squorum_batches_resubmitted",
-        "Batches of commands that this node had to submit again",
+        "Number of command batches that this node has resubmitted",
         [
             (
                 [("reason", "not_leader")],
@@ -104,19 +108,19 @@ fn commands(sheet: &mut MetricsEncoder<'_>, commands: &CommandCounts) -> fmt::Re
             ),
         ],
     )?;
-    sheet.counter(
+    encoder.counter(
         "squorum_batches_given_up",
-        "Batches of commands that found no leader in time",
+        "Number of command batches that timed out before a leader accepted them",
         commands.batches_given_up,
     )?;
-    sheet.counter(
+    encoder.counter(
         "squorum_releases",
-        "Receives that were undone because their client had gone",
+        "Number of receives that were rolled back because the client disconnected",
         commands.releases,
     )?;
-    sheet.counter(
+    encoder.counter(
         "squorum_sessions_reopened",
-        "Sessions of this node that a shard had forgotten",
+        "Number of sessions that this node reopened because the shard no longer had them",
         commands.sessions_reopened,
     )
 }

@@ -1,37 +1,39 @@
-//! What clients asked for.
+//! Metrics for client connections and requests on the SQS port.
 
 use std::fmt;
 
 use super::Requests;
-use super::sheet::MetricsEncoder;
+use super::encoder::MetricsEncoder;
 
-pub(super) fn write(sheet: &mut MetricsEncoder<'_>, requests: &Requests) -> fmt::Result {
-    sheet.gauge(
+pub(super) fn write(encoder: &mut MetricsEncoder<'_>, requests: &Requests) -> fmt::Result {
+    encoder.gauge(
         "squorum_connections",
-        "Open connections of clients",
+        "Number of open client connections",
         requests.connections as u64,
     )?;
-    sheet.gauge(
+    encoder.gauge(
         "squorum_connections_max",
-        "Maximum number of client connections; further ones wait in the listen backlog",
+        "Maximum number of client connections. Additional connections wait in the listen \
+         backlog",
         requests.connections_max as u64,
     )?;
-    let answers = requests.actions.iter().flat_map(|counts| {
+    let responses = requests.actions.iter().flat_map(|counts| {
         counts.responses.iter().map(|(class, count)| {
             let labels = [("action", counts.action), ("answer", class.as_str())];
             (labels, *count)
         })
     });
-    sheet.counters(
+    encoder.counters(
         "squorum_requests",
-        "Requests of clients by action and by how they were answered",
-        answers,
+        "Number of client requests, by action and outcome",
+        responses,
     )?;
     let durations = requests.actions.iter();
     let durations = durations.map(|counts| ([("action", counts.action)], &counts.durations));
-    sheet.duration_series(
+    encoder.duration_series(
         "squorum_request_duration_seconds",
-        "From a request's last byte to its answer, the waiting of long polls included",
+        "Time from reading the last byte of a request to responding, including the wait \
+         time of long polls",
         durations,
     )
 }

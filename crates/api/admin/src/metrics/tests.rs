@@ -112,7 +112,7 @@ fn requests() -> Requests {
     }
 }
 
-fn everything() -> Scrape {
+pub(super) fn sample_scrape() -> Scrape {
     Scrape {
         certificate: None,
         cluster_certificate: None,
@@ -128,16 +128,18 @@ fn everything() -> Scrape {
     }
 }
 
-/// Series and values of a scrape, after the rules of the format: each metric is described once,
-/// before its series and in one piece; each series stands once.
+/// Parses a scrape into series and values, and checks the rules of OpenMetrics. Each metric must be
+/// described exactly once, directly before its series, and no series may be repeated.
 fn parse(text: &str) -> BTreeMap<String, f64> {
-    let body = text.strip_suffix("# EOF\n").expect("the end is marked");
+    let body = text
+        .strip_suffix("# EOF\n")
+        .expect("the scrape should end with an EOF marker");
     let (mut described, mut series) = (BTreeSet::new(), BTreeMap::new());
     let (mut metric, mut kind) = ("", "");
     for line in body.lines() {
         if let Some(help) = line.strip_prefix("# HELP ") {
             metric = help.split_once(' ').unwrap().0;
-            assert!(described.insert(metric), "described twice: {line}");
+            assert!(described.insert(metric), "duplicate description: {line}");
             continue;
         }
         if let Some(described_as) = line.strip_prefix("# TYPE ") {
@@ -149,26 +151,29 @@ fn parse(text: &str) -> BTreeMap<String, f64> {
         let (name, value) = line.rsplit_once(' ').unwrap();
         let suffix = name
             .strip_prefix(metric)
-            .unwrap_or_else(|| panic!("{line} is not {metric}"));
+            .unwrap_or_else(|| panic!("{line} does not belong to metric {metric}"));
         let suffix = suffix.split('{').next().unwrap();
         let allowed: &[&str] = match kind {
             "gauge" => &[""],
             "counter" => &["_total"],
             "info" => &["_info"],
             "histogram" => &["_sum", "_count", "_bucket"],
-            other => panic!("unknown kind {other}"),
+            other => panic!("unknown metric type {other}"),
         };
-        assert!(allowed.contains(&suffix), "{line} is not of a {kind}");
+        assert!(
+            allowed.contains(&suffix),
+            "{line} has an invalid suffix for a {kind}"
+        );
         let value: f64 = value.parse().unwrap();
         let known = series.insert(name.to_owned(), value);
-        assert_eq!(known, None, "stands twice: {line}");
+        assert_eq!(known, None, "duplicate series: {line}");
     }
     series
 }
 
 #[test]
-fn every_figure_is_where_dashboards_look() {
-    let series = parse(&text(everything(), Format::OpenMetrics).unwrap());
+fn metrics_have_the_expected_names_labels_and_values() {
+    let series = parse(&text(sample_scrape(), Format::OpenMetrics).unwrap());
     let expected = [
         ("squorum_build_info{version=\"0.1.0\"}", 1.0),
         ("squorum_ready", 1.0),
@@ -234,18 +239,18 @@ fn every_figure_is_where_dashboards_look() {
         ),
     ];
     for (name, value) in expected {
-        assert_eq!(series.get(name), Some(&value), "{name} of {series:#?}");
+        assert_eq!(series.get(name), Some(&value), "{name} in {series:#?}");
     }
     assert!(series["process_resident_memory_bytes"] > 0.0);
 }
 
 #[test]
-fn a_node_that_is_starting_shows_what_there_is() {
+fn a_starting_node_exports_only_process_level_metrics() {
     let metrics = Scrape {
         ready: false,
         node: None,
         requests: None,
-        ..everything()
+        ..sample_scrape()
     };
     let series = parse(&text(metrics, Format::OpenMetrics).unwrap());
     assert_eq!(series["squorum_ready"], 0.0);
@@ -253,13 +258,13 @@ fn a_node_that_is_starting_shows_what_there_is() {
     assert!(!series.contains_key("squorum_log_disk_bytes"));
 }
 
-/// What is described is counted somewhere: a metric without series would be a name that lies.
+/// A metric without a series would be advertised to users but never report a value.
 #[test]
-fn nothing_is_described_without_a_series() {
-    let written = text(everything(), Format::OpenMetrics).unwrap();
-    let metrics = written.matches("# TYPE ").count();
-    let series = parse(&written);
-    let with_series: BTreeSet<_> = written
+fn every_described_metric_has_a_series() {
+    let encoded = text(sample_scrape(), Format::OpenMetrics).unwrap();
+    let metrics = encoded.matches("# TYPE ").count();
+    let series = parse(&encoded);
+    let with_series: BTreeSet<_> = encoded
         .lines()
         .filter_map(|line| line.strip_prefix("# TYPE "))
         .filter_map(|line| line.split_once(' '))

@@ -1,4 +1,5 @@
-//! `/access`, for the node's owner: root keys, the door, and who would stand before it.
+//! Handlers for `/access`, which the node's owner uses to create root access keys, enable
+//! authentication, and check which clients would be denied.
 
 use std::collections::BTreeSet;
 
@@ -6,7 +7,7 @@ use axum::extract::State;
 use axum::http::StatusCode;
 use axum::response::Response;
 use squorum_admin_api::access::{
-    AccessReport, AccessStep, OpenPolicy, RootKey, RootKeys, WouldRefuse,
+    AccessReport, AccessStep, Authentication, DeniedRequest, QueueStatement, RootKey, RootKeys,
 };
 use squorum_identities::{AccessState, Identities, SecuringError, close, new_root_key, prepare};
 use squorum_node::{Gateway, QueuesOverview};
@@ -27,14 +28,14 @@ pub(crate) async fn change<S: Store>(
     JsonBody(step): JsonBody<AccessStep>,
 ) -> Response {
     let Some(running) = state.running() else {
-        return rejection(StatusCode::SERVICE_UNAVAILABLE, &state.waits_for());
+        return rejection(StatusCode::SERVICE_UNAVAILABLE, &state.startup_status());
     };
-    match take(running.node.gateway(), step).await {
+    match apply_step(running.node.gateway(), step).await {
         Ok(keys) => json(&RootKeys {
-            root_keys: keys.into_iter().map(shown).collect(),
+            root_keys: keys.into_iter().map(to_root_key).collect(),
         }),
         Err(AccessChangeError::Account) => {
-            rejection(StatusCode::BAD_REQUEST, "an account has twelve digits")
+            rejection(StatusCode::BAD_REQUEST, "the account ID must be 12 digits")
         }
         Err(AccessChangeError::Securing(error)) => {
             let status = match &error {
@@ -65,18 +66,18 @@ impl<E: Into<SecuringError>> From<E> for AccessChangeError {
     }
 }
 
-async fn take<S: Store>(
+async fn apply_step<S: Store>(
     gateway: &Gateway<S>,
     step: AccessStep,
 ) -> Result<Vec<squorum_identities::RootKey>, AccessChangeError> {
-    // What other nodes did is known here first.
+    // Wait for the local replica to catch up with changes that were made through other nodes.
     gateway.access().await?;
     match step {
         AccessStep::Prepare => {
             let accounts = accounts(gateway).await?;
             Ok(prepare(gateway, accounts).await?)
         }
-        AccessStep::Close => Ok(close(gateway).await.map(|()| Vec::new())?),
+        AccessStep::Enable => Ok(close(gateway).await.map(|()| Vec::new())?),
         AccessStep::NewRootKey { account } => {
             let account = AccountId::parse(&account).ok_or(AccessChangeError::Account)?;
             if gateway.access().await?.state == AccessState::Open {
@@ -87,7 +88,7 @@ async fn take<S: Store>(
     }
 }
 
-fn unavailable(error: ServiceError) -> RecordError {
+fn internal_error(error: ServiceError) -> RecordError {
     RecordError::Internal {
         reason: error.to_string(),
     }
@@ -98,7 +99,7 @@ async fn accounts<S: Store>(gateway: &Gateway<S>) -> Result<BTreeSet<AccountId>,
     let queues = gateway
         .queues()
         .await
-        .map_err(unavailable)?
+        .map_err(internal_error)?
         .queues
         .into_iter();
     let mut accounts: BTreeSet<_> = queues.map(|queue| queue.queue.account.clone()).collect();
@@ -108,7 +109,7 @@ async fn accounts<S: Store>(gateway: &Gateway<S>) -> Result<BTreeSet<AccountId>,
     Ok(accounts)
 }
 
-fn shown(key: squorum_identities::RootKey) -> RootKey {
+fn to_root_key(key: squorum_identities::RootKey) -> RootKey {
     RootKey {
         account: key.account.as_str().to_owned(),
         access_key_id: key.access_key_id,
@@ -118,7 +119,7 @@ fn shown(key: squorum_identities::RootKey) -> RootKey {
 
 pub(crate) async fn report<S: Store>(State(state): State<AdminState<S>>) -> Response {
     let Some(running) = state.running() else {
-        return rejection(StatusCode::SERVICE_UNAVAILABLE, &state.waits_for());
+        return rejection(StatusCode::SERVICE_UNAVAILABLE, &state.startup_status());
     };
     let gateway = running.node.gateway();
     let (access, overview) = match (gateway.access().await, gateway.queues().await) {
@@ -130,44 +131,47 @@ pub(crate) async fn report<S: Store>(State(state): State<AdminState<S>>) -> Resp
         Ok(topics) => topics,
         Err(error) => return rejection(StatusCode::SERVICE_UNAVAILABLE, &error.to_string()),
     };
-    let (denials, silent) = gateway.denials().await;
-    let denials = denials.into_iter().map(|rejection| WouldRefuse {
-        access_key_id: rejection.access_key_id,
-        source_address: rejection.source_address,
-        action: rejection.action,
-        resource: rejection.resource,
-        reason: rejection.reason,
-        count: rejection.count,
-        last_at_ms: rejection.last_at.0,
+    let (denials, unreachable) = gateway.denials().await;
+    let denials = denials.into_iter().map(|denial| DeniedRequest {
+        access_key_id: denial.access_key_id,
+        source_address: denial.source_address,
+        action: denial.action,
+        resource: denial.resource,
+        reason: denial.reason,
+        count: denial.count,
+        last_at_ms: denial.last_at.0,
     });
     json(&AccessReport {
-        access: name_of(access.state).to_owned(),
+        authentication: authentication(access.state),
         denials: denials.collect(),
-        open_policies: statements(&overview, Policy::lets_strangers_in),
+        public_policies: statements(&overview, Policy::lets_strangers_in),
         conditional_policies: statements(&overview, Policy::lets_strangers_in_on_condition),
-        open_topic_policies: topics.open_policies,
+        public_topic_policies: topics.public_policies,
         denied_subscriptions: topics.denied_subscriptions,
-        silent_nodes: silent.iter().map(ToString::to_string).collect(),
+        unreachable_nodes: unreachable.iter().map(ToString::to_string).collect(),
     })
 }
 
-/// The statements that `pick` finds in the policies of all queues.
-fn statements(overview: &QueuesOverview, pick: fn(&Policy) -> Vec<String>) -> Vec<OpenPolicy> {
-    let picked = overview.queues.iter().flat_map(|queue| {
+/// Applies `select` to the policy of every queue and collects the statements that it returns.
+fn statements(
+    overview: &QueuesOverview,
+    select: fn(&Policy) -> Vec<String>,
+) -> Vec<QueueStatement> {
+    let selected = overview.queues.iter().flat_map(|queue| {
         let policy = queue.queue.attributes.policy.iter();
-        let statements = policy.flat_map(move |text| pick(&Policy::parse_stored(text)));
-        statements.map(|statement| OpenPolicy {
+        let statements = policy.flat_map(move |text| select(&Policy::parse_stored(text)));
+        statements.map(|statement| QueueStatement {
             queue: queue.queue.arn().to_string(),
             statement,
         })
     });
-    picked.collect()
+    selected.collect()
 }
 
-pub(crate) fn name_of(access: AccessState) -> &'static str {
+pub(crate) fn authentication(access: AccessState) -> Authentication {
     match access {
-        AccessState::Open => "open",
-        AccessState::Prepared => "prepared",
-        AccessState::Closed => "closed",
+        AccessState::Open => Authentication::Disabled,
+        AccessState::Prepared => Authentication::Prepared,
+        AccessState::Closed => Authentication::Enabled,
     }
 }

@@ -1,18 +1,18 @@
-//! The parts of `/keys` that concern the cluster's own keys and exposed secrets.
+//! The parts of the `/keys` handlers that deal with cluster keys and exposed secrets.
 
 use std::collections::BTreeSet;
 
 use axum::http::StatusCode;
 use axum::response::Response;
 use squorum_admin_api::keys::{
-    ClusterKeyKind, ClusterKeysRotated, ExposedSecret, Plaintext, ShownClusterKey, ShownExposure,
+    ClusterKey, ClusterKeyKind, ClusterKeysRotated, ExposedSecret, KeyExposure, Plaintext,
 };
 use squorum_identities::cluster_keys::{KeyPurpose, RotationError};
 use squorum_identities::exposure::Exposure;
 use squorum_node::{ClusterKeyInfo, EncryptionStart, ExposureReport, Node, Secret};
 use squorum_store::Store;
 
-use super::keys::rejected;
+use super::keys::change_error_response;
 use super::response::{json, rejection};
 
 pub(super) async fn rotate<S: Store>(
@@ -27,11 +27,11 @@ pub(super) async fn rotate<S: Store>(
     let rotated = Box::pin(node.rotate_cluster_keys(&purposes, revoke)).await;
     match rotated.and_then(|()| Ok(node.cluster_keys()?)) {
         Ok(keys) => {
-            let keys = keys.into_iter().map(shown_key);
+            let keys = keys.into_iter().map(to_cluster_key);
             let cluster_keys = keys.filter(|key| kinds.contains(&key.kind)).collect();
             json(&ClusterKeysRotated { cluster_keys })
         }
-        Err(RotationError::Change(error)) => rejected(&error),
+        Err(RotationError::Change(error)) => change_error_response(&error),
         Err(error @ RotationError::NotRevocable) => {
             rejection(StatusCode::BAD_REQUEST, &error.to_string())
         }
@@ -48,8 +48,8 @@ fn kind_of(purpose: KeyPurpose) -> ClusterKeyKind {
     }
 }
 
-pub(super) fn shown_key(key: ClusterKeyInfo) -> ShownClusterKey {
-    ShownClusterKey {
+pub(super) fn to_cluster_key(key: ClusterKeyInfo) -> ClusterKey {
+    ClusterKey {
         kind: kind_of(key.purpose),
         number: key.number,
         is_current: key.is_current,
@@ -57,21 +57,21 @@ pub(super) fn shown_key(key: ClusterKeyInfo) -> ShownClusterKey {
     }
 }
 
-pub(super) fn shown_exposure(report: ExposureReport) -> ShownExposure {
-    ShownExposure {
+pub(super) fn to_exposure(report: ExposureReport) -> KeyExposure {
+    KeyExposure {
         plaintext_messages: match report.encryption_start {
             None | Some(EncryptionStart::Later) => Plaintext::Yes,
             Some(EncryptionStart::Unknown) => Plaintext::Possibly,
             Some(EncryptionStart::AtCreation) => Plaintext::No,
         },
-        secrets: report.secrets.into_iter().map(shown_secret).collect(),
+        secrets: report.secrets.into_iter().map(to_exposed_secret).collect(),
         secret_count: report.secret_count,
         unkeyed_digests: report.unkeyed_digests,
         unkeyed_digest_count: report.unkeyed_digest_count,
     }
 }
 
-fn shown_secret((secret, exposure): (Secret, Exposure)) -> ExposedSecret {
+fn to_exposed_secret((secret, exposure): (Secret, Exposure)) -> ExposedSecret {
     let (kind, name, owner) = match secret {
         Secret::AccessKey { id, owner } => ("access-key", id, Some(owner)),
         Secret::ClusterKey { purpose, number } => {

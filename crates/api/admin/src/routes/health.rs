@@ -1,4 +1,4 @@
-//! `GET /health/live` and `GET /health/ready`, for load balancers and orchestrators.
+//! Liveness and readiness checks for load balancers and orchestrators.
 
 use axum::extract::State;
 use axum::http::StatusCode;

@@ -1,26 +1,26 @@
-//! `/keys`: by which keys what is stored is sealed.
+//! Handlers for `/keys`, which lists and rotates encryption keys.
 
 use axum::extract::{Query, State};
 use axum::http::StatusCode;
 use axum::response::Response;
 use serde::Deserialize;
 use squorum_admin_api::keys::{
-    KeyRotated, KeyRotation, ShownAccountKey, ShownKeys, ShownKmsKey, ShownMessageScan,
-    ShownNodeKeys, ShownSecrets,
+    AccountKey, KeyReport, KeyRotated, KeyRotation, KmsKey, KmsMessageScan, MemberKeys,
+    SecretRecords,
 };
 use squorum_node::{KeyOverview, NeededKmsKeys, Node, NodeKeys};
 use squorum_records::{ChangeError, RecordError};
 use squorum_store::Store;
 use squorum_types::AccountId;
 
-use super::cluster_keys::{self, shown_exposure, shown_key};
+use super::cluster_keys::{self, to_cluster_key, to_exposure};
 use super::request::JsonBody;
 use super::response::{json, rejection};
 use crate::state::AdminState;
 
 #[derive(Debug, Deserialize)]
 pub(crate) struct KeysQuery {
-    /// Also scans the stored messages for the KMS keys that they need.
+    /// Whether to scan stored messages for the KMS keys that they depend on.
     #[serde(default)]
     messages: bool,
 }
@@ -30,7 +30,7 @@ pub(crate) async fn show<S: Store>(
     Query(query): Query<KeysQuery>,
 ) -> Response {
     let Some(running) = state.running() else {
-        return rejection(StatusCode::SERVICE_UNAVAILABLE, &state.waits_for());
+        return rejection(StatusCode::SERVICE_UNAVAILABLE, &state.startup_status());
     };
     match running.node.key_overview() {
         Ok(overview) => {
@@ -38,13 +38,13 @@ pub(crate) async fn show<S: Store>(
             let needed = needed.await;
             let own_keys = running.node.cluster_keys().unwrap_or_default();
             let exposure = running.node.exposure_report().await;
-            json(&ShownKeys {
-                cluster_keys: own_keys.into_iter().map(shown_key).collect(),
-                exposure: exposure.ok().map(shown_exposure),
-                ..shown(overview, needed)
+            json(&KeyReport {
+                cluster_keys: own_keys.into_iter().map(to_cluster_key).collect(),
+                exposure: exposure.ok().map(to_exposure),
+                ..to_report(overview, needed)
             })
         }
-        Err(error) => rejected(&error.into()),
+        Err(error) => change_error_response(&error.into()),
     }
 }
 
@@ -53,13 +53,14 @@ pub(crate) async fn rotate<S: Store>(
     JsonBody(rotation): JsonBody<KeyRotation>,
 ) -> Response {
     let Some(running) = state.running() else {
-        return rejection(StatusCode::SERVICE_UNAVAILABLE, &state.waits_for());
+        return rejection(StatusCode::SERVICE_UNAVAILABLE, &state.startup_status());
     };
     match (rotation.account, rotation.keys.is_empty(), rotation.revoke) {
         (Some(account), true, false) => rotate_account_key(&running.node, &account).await,
         (None, false, revoke) => cluster_keys::rotate(&running.node, &rotation.keys, revoke).await,
         _ => {
-            let reason = "the body must have either `account`, or `keys` and optionally `revoke`";
+            let reason = "the request must set exactly one of `account` and `keys`, and `revoke` \
+                 requires `keys`";
             rejection(StatusCode::BAD_REQUEST, reason)
         }
     }
@@ -67,19 +68,20 @@ pub(crate) async fn rotate<S: Store>(
 
 async fn rotate_account_key<S: Store>(node: &Node<S>, account: &str) -> Response {
     let Some(account) = AccountId::parse(account) else {
-        return rejection(StatusCode::BAD_REQUEST, "an account has twelve digits");
+        return rejection(StatusCode::BAD_REQUEST, "the account ID must be 12 digits");
     };
     match node.rotate_account_key(&account).await {
         Ok(account_key) => json(&KeyRotated { account_key }),
         Err(ChangeError::NotYet) => {
-            let reason = "encryption is not on yet; it starts a few seconds after all nodes have the same --master-key-file";
+            let reason = "encryption at rest is not enabled yet; it is enabled a few seconds after all \
+                 nodes have the same --master-key-file";
             rejection(StatusCode::CONFLICT, reason)
         }
-        Err(error) => rejected(&error),
+        Err(error) => change_error_response(&error),
     }
 }
 
-pub(super) fn rejected(error: &ChangeError) -> Response {
+pub(super) fn change_error_response(error: &ChangeError) -> Response {
     let status = match error {
         ChangeError::Conflict | ChangeError::NotYet => StatusCode::CONFLICT,
         ChangeError::Store(RecordError::Unavailable { .. }) => StatusCode::SERVICE_UNAVAILABLE,
@@ -88,26 +90,26 @@ pub(super) fn rejected(error: &ChangeError) -> Response {
     rejection(status, &error.to_string())
 }
 
-fn shown(overview: KeyOverview, needed: NeededKmsKeys) -> ShownKeys {
-    let kms_keys = needed.keys.into_iter().map(|(key, uses)| ShownKmsKey {
+fn to_report(overview: KeyOverview, needed: NeededKmsKeys) -> KeyReport {
+    let kms_keys = needed.keys.into_iter().map(|(key, uses)| KmsKey {
         key,
         master_keys: uses.master_keys,
         messages: needed.messages.map(|_| uses.messages),
     });
     let (master_key, since) = overview.encryption.unzip();
-    let node = |keys: NodeKeys| ShownNodeKeys {
+    let node = |keys: NodeKeys| MemberKeys {
         node: keys.node.to_string(),
         name: keys.name,
         master_keys: keys.master_keys,
-        can_open: keys.can_open,
+        can_decrypt: keys.can_open,
     };
     let account_keys = overview.account_keys.into_iter();
     let secrets = overview.secrets.into_iter();
-    ShownKeys {
+    KeyReport {
         cluster_keys: Vec::new(),
         exposure: None,
         kms_keys: kms_keys.collect(),
-        message_scan: needed.messages.map(|scan| ShownMessageScan {
+        message_scan: needed.messages.map(|scan| KmsMessageScan {
             is_complete: scan.is_complete,
             unidentified: scan.unidentified,
         }),
@@ -116,13 +118,13 @@ fn shown(overview: KeyOverview, needed: NeededKmsKeys) -> ShownKeys {
         since_ms: since.map(|since| since.0),
         nodes: overview.nodes.into_iter().map(node).collect(),
         account_keys: account_keys
-            .map(|(name, created_at)| ShownAccountKey {
+            .map(|(name, created_at)| AccountKey {
                 name,
                 created_at_ms: created_at.0,
             })
             .collect(),
         secrets: secrets
-            .map(|(master_key, records)| ShownSecrets {
+            .map(|(master_key, records)| SecretRecords {
                 master_key: Some(master_key).filter(|name| !name.is_empty()),
                 records,
             })

@@ -1,5 +1,4 @@
-//! `GET /metrics`: figures for Prometheus; `?names=cloudwatch` has queues as exporters of CloudWatch name
-//! them.
+//! The handler for `GET /metrics`, which Prometheus scrapes.
 
 use axum::extract::{Query, State};
 use axum::http::{HeaderMap, StatusCode, header};
@@ -31,13 +30,18 @@ pub(crate) async fn metrics<S: Store>(
             Ok(overview) => metrics::cloud_watch_text(overview, format),
             Err(rejection) => return rejection,
         },
-        Some(_) => return rejection(StatusCode::BAD_REQUEST, "names is cloudwatch or not given"),
+        Some(_) => {
+            return rejection(
+                StatusCode::BAD_REQUEST,
+                "the only supported value of names is cloudwatch",
+            );
+        }
     };
     match text {
         Ok(text) => ([(header::CONTENT_TYPE, format.content_type())], text).into_response(),
-        // Writing to memory fails only if a metric is not well formed.
+        // Encoding into a string fails only if a metric is malformed.
         Err(error) => {
-            tracing::error!(%error, "metrics cannot be written");
+            tracing::error!(%error, "could not encode metrics");
             StatusCode::INTERNAL_SERVER_ERROR.into_response()
         }
     }

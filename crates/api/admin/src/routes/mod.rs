@@ -1,4 +1,4 @@
-//! The table of routes, and one file for each group of handlers.
+//! The route table. Each submodule implements a group of related handlers.
 
 mod access;
 mod cluster_keys;
@@ -27,7 +27,8 @@ use squorum_admin_api::{NodeChange, UpgradeStep};
 pub(crate) const GET_STATUS: &str = "squorum:GetStatus";
 pub(crate) const CHANGE_MEMBERS: &str = "squorum:ChangeMembers";
 
-/// Returns every route. A route cannot be registered without a rule that says who may call it.
+/// Returns every route. Each route must have an access rule, so that none is left unprotected by
+/// accident.
 #[rustfmt::skip]
 pub(crate) fn all<S: Store>() -> Vec<Route<S>> {
     use Rule::{Cluster, Messages, Metrics, Owner, Public, Queue, Status};

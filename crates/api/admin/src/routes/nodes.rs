@@ -1,9 +1,9 @@
-//! `POST /nodes`: members come, go and are replaced.
+//! The handler for `POST /nodes`, which adds, replaces, decommissions and removes members.
 
 use axum::extract::State;
 use axum::http::StatusCode;
 use axum::response::Response;
-use squorum_admin_api::{NodeChange, NodeChanged, node_id};
+use squorum_admin_api::{NodeChange, NodeChanged, parse_node_id};
 use squorum_node::{AdministrationError, ClusterHealth, MembershipStatus, Node, NodeStatus};
 use squorum_store::Store;
 use squorum_types::NodeId;
@@ -13,17 +13,17 @@ use super::request::JsonBody;
 use super::response::{json, rejection};
 use crate::state::AdminState;
 
-const NO_MAJORITY: &str = "this node reaches no majority of the cluster, which a membership change needs: \
-                           bring back the unreachable members with their data directories";
+const NO_MAJORITY: &str = "cannot change the membership because this node cannot reach a majority of the cluster; \
+     restart the unreachable members with their data directories";
 
 pub(crate) async fn change<S: Store>(
     State(state): State<AdminState<S>>,
     JsonBody(change): JsonBody<NodeChange>,
 ) -> Response {
     let Some(running) = state.running() else {
-        return rejection(StatusCode::SERVICE_UNAVAILABLE, &state.waits_for());
+        return rejection(StatusCode::SERVICE_UNAVAILABLE, &state.startup_status());
     };
-    let result = make(&running.node, &change).await;
+    let result = apply_change(&running.node, &change).await;
     let status = running.node.status();
     match result {
         Ok(node) => {
@@ -32,7 +32,8 @@ pub(crate) async fn change<S: Store>(
             let warning = redundancy_warning(&status.nodes, &node).filter(|_| leaves);
             json(&NodeChanged { node, warning })
         }
-        // The errors recommend other changes, which cannot be made either.
+        // The original error may suggest another membership change, which would also fail without a
+        // quorum.
         Err(NodeChangeError::Rejected(_)) if status.health == ClusterHealth::NoQuorum => {
             rejection(StatusCode::SERVICE_UNAVAILABLE, NO_MAJORITY)
         }
@@ -50,19 +51,18 @@ pub(crate) async fn change<S: Store>(
     }
 }
 
-/// A warning if the members that remain after `leaving` has left tolerate no failure.
+/// Returns a warning if the cluster cannot tolerate a failure once the member `leaving` is gone.
 fn redundancy_warning(members: &[NodeStatus], leaving: &str) -> Option<String> {
     let remaining = members.iter().filter(|member| {
-        let takes_a_place = member.replaces.as_ref().is_some_and(|id| id != leaving);
-        member.id != leaving && member.membership != MembershipStatus::Leaving && !takes_a_place
+        let is_replacement = member.replaces.as_ref().is_some_and(|id| id != leaving);
+        member.id != leaving && member.membership != MembershipStatus::Leaving && !is_replacement
     });
     let warning = match remaining.count() {
         1 => {
-            "one member remains, which tolerates no failure and holds the only copy of the messages"
+            "only one member remains, so it holds the only copy of every message and the \
+             cluster cannot tolerate a failure"
         }
-        2 => {
-            "two members remain, which tolerate no failure: the cluster stops when either one does"
-        }
+        2 => "only two members remain, so the cluster becomes unavailable if either one fails",
         _ => return None,
     };
     Some(format!("{warning}; add members with `squorum node add`"))
@@ -73,9 +73,12 @@ enum NodeChangeError {
     Rejected(AdministrationError),
 }
 
-/// Makes the change. Returns the node that comes or goes.
-async fn make<S: Store>(node: &Node<S>, change: &NodeChange) -> Result<NodeId, NodeChangeError> {
-    let id = |text: &str| node_id(text).map_err(NodeChangeError::Malformed);
+/// Applies a membership change and returns the ID of the node that is joining or leaving.
+async fn apply_change<S: Store>(
+    node: &Node<S>,
+    change: &NodeChange,
+) -> Result<NodeId, NodeChangeError> {
+    let id = |text: &str| parse_node_id(text).map_err(NodeChangeError::Malformed);
     let member =
         |text: &str| member(&node.status().nodes, text).map_err(NodeChangeError::Malformed);
     let result = match change {
@@ -96,10 +99,12 @@ async fn make<S: Store>(node: &Node<S>, change: &NodeChange) -> Result<NodeId, N
     result.map_err(NodeChangeError::Rejected)
 }
 
-/// The member that has this id or name. One that is only joining leaves its name to the member that it
-/// replaces, so that the command can be given again.
+/// Resolves a member's name or ID to its ID.
+///
+/// A replacement that is still joining is ignored. If it has the same name as the lost member, the
+/// name still refers to the lost member, so the command can safely be repeated.
 fn member(members: &[NodeStatus], text: &str) -> Result<NodeId, String> {
-    if let Ok(id) = node_id(text) {
+    if let Ok(id) = parse_node_id(text) {
         return Ok(id);
     }
     let named = members.iter().filter(|member| {
@@ -108,12 +113,12 @@ fn member(members: &[NodeStatus], text: &str) -> Result<NodeId, String> {
         member.name.as_deref() == Some(text) && !is_replacement
     });
     match *named.map(|member| &*member.id).collect::<Vec<_>>() {
-        [id] => node_id(id),
+        [id] => parse_node_id(id),
         [] => Err(format!(
-            "no member is called {text}; `squorum status` shows names and ids"
+            "no member is named {text}; run `squorum status` to list the members"
         )),
         ref ids => Err(format!(
-            "several members are called {text}: say which by its id: {}",
+            "several members are named {text}; specify one by its ID: {}",
             ids.join(", ")
         )),
     }
@@ -145,22 +150,22 @@ mod tests {
     }
 
     #[test]
-    fn fewer_than_three_remaining_members_are_a_warning() {
+    fn leaving_fewer_than_three_members_produces_a_warning() {
         let members = [1, 2, 3, 4].map(|id| named(id, "node"));
         let warning = |count: usize| redundancy_warning(&members[..count], &members[0].id);
         assert_eq!(warning(4), None);
-        assert!(warning(3).unwrap().starts_with("two members remain"));
-        assert!(warning(2).unwrap().starts_with("one member remains"));
+        assert!(warning(3).unwrap().starts_with("only two members remain"));
+        assert!(warning(2).unwrap().starts_with("only one member remains"));
     }
 
     #[test]
-    fn members_go_by_id_or_name() {
+    fn members_are_found_by_id_or_name() {
         let mut members = [named(1, "one"), named(2, "two"), named(3, "two")];
         assert_eq!(member(&members, "one"), Ok(NodeId(1)));
         assert_eq!(member(&members, &members[0].id), Ok(NodeId(1)));
         let unknown = member(&members, "three").unwrap_err();
         assert!(
-            unknown.starts_with("no member is called three;"),
+            unknown.starts_with("no member is named three;"),
             "{unknown}"
         );
         let ambiguous = member(&members, "two").unwrap_err();

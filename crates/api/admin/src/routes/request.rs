@@ -1,6 +1,7 @@
-//! What a change is asked with: a JSON body.
+//! Extracts the JSON body of a POST request.
 //!
-//! The body has to be declared as JSON, which keeps web pages of other origins from asking.
+//! The content type must be `application/json`. This prevents cross-site request forgery, because a
+//! browser does not send that content type to another origin without a CORS preflight.
 
 use axum::body::Bytes;
 use axum::extract::{FromRequest, Request};
@@ -11,7 +12,8 @@ use serde::de::DeserializeOwned;
 use super::response::rejection;
 
 const JSON: &str = "application/json";
-/// Every valid body is far shorter. Decoding a tagged enum buffers its input in many times its size.
+/// Maximum size of a JSON body. Valid requests are much smaller. The limit is needed because
+/// deserializing a tagged enum uses many times as much memory as its input.
 pub(super) const JSON_BYTES_MAX: usize = 16 * 1024;
 
 pub(crate) struct JsonBody<T>(pub(super) T);
@@ -25,10 +27,13 @@ impl<S: Send + Sync, T: DeserializeOwned> FromRequest<S> for JsonBody<T> {
         let body = body.map_err(IntoResponse::into_response)?;
         if !is_json {
             let status = StatusCode::UNSUPPORTED_MEDIA_TYPE;
-            return Err(rejection(status, "the body must be JSON"));
+            return Err(rejection(
+                status,
+                "the Content-Type header must be application/json",
+            ));
         }
         if body.len() > JSON_BYTES_MAX {
-            let reason = format!("the body must not be longer than {JSON_BYTES_MAX} bytes");
+            let reason = format!("the request body must not exceed {JSON_BYTES_MAX} bytes");
             return Err(rejection(StatusCode::PAYLOAD_TOO_LARGE, &reason));
         }
         let value = serde_json::from_slice(&body);
@@ -38,7 +43,7 @@ impl<S: Send + Sync, T: DeserializeOwned> FromRequest<S> for JsonBody<T> {
     }
 }
 
-/// Whether a body is declared as JSON.
+/// Returns `true` if the `Content-Type` header is `application/json`.
 fn is_json(headers: &HeaderMap) -> bool {
     let content_type = headers.get(header::CONTENT_TYPE);
     let essence = content_type.and_then(|value| value.to_str().ok()?.split(';').next());

@@ -1,4 +1,4 @@
-//! How the admin port answers: JSON, or a status with the reason in a line of text.
+//! Builds responses. A successful response is JSON, and an error is one line of plain text.
 
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
@@ -7,9 +7,9 @@ use serde::Serialize;
 pub(super) fn json(value: &impl Serialize) -> Response {
     match serde_json::to_string(value) {
         Ok(text) => ([(header::CONTENT_TYPE, "application/json")], text + "\n").into_response(),
-        // Plain values can always be written.
+        // This is not expected, because the response types contain only plain data.
         Err(error) => {
-            tracing::error!(%error, "an answer cannot be written as JSON");
+            tracing::error!(%error, "could not serialize an admin API response");
             StatusCode::INTERNAL_SERVER_ERROR.into_response()
         }
     }

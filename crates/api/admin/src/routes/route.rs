@@ -1,4 +1,4 @@
-//! The declaration of a route.
+//! Types for declaring a route and its access rule.
 
 use std::pin::Pin;
 use std::sync::Arc;
@@ -17,32 +17,36 @@ use squorum_types::service::QueueInfo;
 
 use crate::state::AdminState;
 
-/// The access rule of a route. The strings are the permissions that policies must allow.
+/// The access rule of a route. The string in a variant is the permission that the caller needs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Rule {
-    /// Anyone, even over plain HTTP on a node that requires TLS.
+    /// Allows any caller, even over plain HTTP on a node that requires TLS.
     Public,
-    /// Only a caller that can read the node's data directory. That caller may use all other routes too.
+    /// Requires the owner token from the node's data directory. The token also grants access to
+    /// every other route.
     Owner,
-    /// Needs the permission on the cluster.
+    /// Requires the permission on the cluster.
     Cluster(&'static str),
-    /// Like `Cluster`, but also works during startup, and without a quorum while authentication is off.
+    /// Like `Cluster`, but the route also works during startup. While authentication is disabled,
+    /// it works without a quorum as well.
     Status(&'static str),
     /// Like `Status`, and also accepts HTTP Basic authentication.
     Metrics(&'static str),
-    /// Needs the permission on the queue in the path.
+    /// Requires the permission on the queue that the path identifies.
     Queue(&'static str),
     /// Like `Queue`, for a route that returns message content.
     Messages(&'static str),
 }
 
-/// The resource that a path names. Handlers get it as an `Extension<Authorized<Target>>`.
+/// The resource that a request path identifies. Handlers receive it as an
+/// `Extension<Authorized<Target>>`.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Target {
-    /// The decoded `{account}` and `{name}` segments. They are empty if the route has none.
+    /// The decoded `{account}` path segment. This field and `name` are empty if the route has no
+    /// such segments.
     pub(crate) account: String,
     pub(crate) name: String,
-    /// The queue, if the route's rule is about one and it exists.
+    /// The queue, if the route's rule applies to a queue and the queue exists.
     pub(crate) queue: Option<Arc<QueueInfo>>,
 }
 
@@ -52,7 +56,7 @@ pub(crate) struct Route<S> {
     pub(crate) method: Method,
     pub(crate) path: &'static str,
     pub(crate) rule: Rule,
-    /// Decodes the body as the handler does, for the audit log.
+    /// Decodes the request body for the audit log, using the same type as the handler.
     pub(crate) parameters: fn(&[u8]) -> Option<Value>,
     pub(crate) handler: Box<dyn Fn(Request, AdminState<S>) -> Reply + Send + Sync>,
 }
@@ -72,7 +76,7 @@ impl<S: Store> Route<S> {
         }
     }
 
-    /// `B` is the type of the JSON body.
+    /// Creates a POST route whose JSON body has the type `B`.
     pub(crate) fn post<B: DeserializeOwned + Serialize, T: 'static>(
         path: &'static str,
         rule: Rule,
@@ -89,7 +93,7 @@ impl<S: Store> Route<S> {
         }
     }
 
-    /// Returns the route's declaration. `name` is the event name in the audit log.
+    /// Describes the route to the request pipeline. `name` is the event name for the audit log.
     pub(crate) fn action<'a>(&self, name: &'a str) -> Action<'a> {
         use Rule::{Cluster, Messages, Metrics, Owner, Public, Queue, Status};
         let (signature, category) = match self.rule {

@@ -1,4 +1,5 @@
-//! `GET /status` and `GET /status/queue`: how the cluster is, and where a queue lies, as JSON.
+//! Handlers for `GET /status` and `GET /status/queue`, which report the health of the cluster and
+//! the placement of a queue.
 
 use axum::extract::{Query, State};
 use axum::http::StatusCode;
@@ -13,24 +14,21 @@ use squorum_types::{AccountId, QueueName, Region};
 use super::response::{json, rejection};
 use crate::state::AdminState;
 
-/// Always 200: what is wrong with the cluster is in the answer.
+/// Returns the cluster status. The HTTP status is 200 even if the cluster is unhealthy.
 pub(crate) async fn status<S: Store>(State(state): State<AdminState<S>>) -> Response {
     let mut status = match state.running() {
         Some(running) => running.node.status(),
-        None => ClusterStatus::waiting(Some(state.waits_for())),
+        None => ClusterStatus::waiting(Some(state.startup_status())),
     };
     let certificate = state.certificate.as_ref();
-    let ends = certificate.and_then(|certificate| {
-        certificate_finding(
-            "that clients of this node are shown",
-            certificate.seconds_left(),
-        )
+    let expiry = certificate.and_then(|certificate| {
+        certificate_finding("for client connections", certificate.seconds_left())
     });
-    ends.into_iter().for_each(|finding| status.add(finding));
+    expiry.into_iter().for_each(|finding| status.add(finding));
     json(&status)
 }
 
-/// The queue that is asked for.
+/// The query parameters that identify a queue.
 #[derive(Debug, Deserialize)]
 pub(crate) struct QueueQuery {
     name: String,
@@ -45,11 +43,11 @@ pub(crate) async fn queue<S: Store>(
     let Some((account, region, name)) = query.parse() else {
         return rejection(
             StatusCode::BAD_REQUEST,
-            "no such name, account or region can be",
+            "invalid queue name, account ID or region",
         );
     };
     let Some(running) = state.running() else {
-        return rejection(StatusCode::SERVICE_UNAVAILABLE, &state.waits_for());
+        return rejection(StatusCode::SERVICE_UNAVAILABLE, &state.startup_status());
     };
     let places = running
         .node

@@ -1,8 +1,8 @@
-//! Finds what would go wrong with topics once authentication is on.
+//! Finds the topic policies and subscriptions that need attention before authentication is enabled.
 
 use std::error::Error;
 
-use squorum_admin_api::access::{DeniedSubscription, OpenTopicPolicy};
+use squorum_admin_api::access::{DeniedSubscription, TopicStatement};
 use squorum_aws::may_deliver;
 use squorum_policy::Policy;
 use squorum_proto::topic::Topic;
@@ -20,7 +20,7 @@ const FINDINGS_MAX: usize = 10_000;
 
 #[derive(Debug, Default)]
 pub(super) struct TopicFindings {
-    pub(super) open_policies: Vec<OpenTopicPolicy>,
+    pub(super) public_policies: Vec<TopicStatement>,
     pub(super) denied_subscriptions: Vec<DeniedSubscription>,
 }
 
@@ -51,7 +51,7 @@ pub(super) async fn examine<S: Store>(
     let mut findings = TopicFindings::default();
     for topic in all_topics(gateway) {
         let topic = topic?;
-        let arn = TopicArn::parse(&topic.arn).ok_or("a topic cannot be read")?;
+        let arn = TopicArn::parse(&topic.arn).ok_or("a stored topic has an invalid ARN")?;
         let policy = topic
             .attributes
             .get("Policy")
@@ -59,8 +59,8 @@ pub(super) async fn examine<S: Store>(
         for statement in policy.iter().flat_map(Policy::lets_strangers_in) {
             let topic = topic.arn.clone();
             findings
-                .open_policies
-                .push(OpenTopicPolicy { topic, statement });
+                .public_policies
+                .push(TopicStatement { topic, statement });
         }
         for subscription in records::subscriptions_of(gateway, &arn)? {
             let queues = [
@@ -85,7 +85,7 @@ pub(super) async fn examine<S: Store>(
                 }
             }
         }
-        findings.open_policies.truncate(FINDINGS_MAX);
+        findings.public_policies.truncate(FINDINGS_MAX);
         findings.denied_subscriptions.truncate(FINDINGS_MAX);
         tokio::task::yield_now().await;
     }

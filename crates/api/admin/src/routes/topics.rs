@@ -1,4 +1,5 @@
-//! `GET /topics?after=ARN` and `GET /topics/{account}/{name}?region=NAME`: topics as JSON.
+//! Handlers for `GET /topics` and `GET /topics/{account}/{name}`, which report on topics and their
+//! subscriptions.
 
 use std::error::Error;
 
@@ -8,7 +9,7 @@ use axum::http::StatusCode;
 use axum::response::Response;
 use serde::Deserialize;
 use squorum_admin_api::topics::{
-    ShownSubscription, ShownTopic, ShownTopics, SubscriptionTrouble, TopicSummary,
+    SubscriptionDetails, SubscriptionProblem, TopicDetails, TopicList, TopicSummary,
 };
 use squorum_aws::may_deliver;
 use squorum_identities::AccessState;
@@ -26,7 +27,7 @@ use crate::state::{AdminState, Running};
 
 const PAGE_LENGTH: usize = 100;
 
-/// Why this node cannot tell now.
+/// An error that prevents the node from serving the request. It is returned with status 503.
 type Unavailable = Box<dyn Error + Send + Sync>;
 
 #[derive(Debug, Deserialize)]
@@ -63,7 +64,7 @@ pub(crate) async fn show<S: Store>(
     else {
         return rejection(
             StatusCode::BAD_REQUEST,
-            "no topic can have this account, region and name",
+            "invalid topic name, account ID or region",
         );
     };
     match topic(&state, &arn).await {
@@ -73,8 +74,8 @@ pub(crate) async fn show<S: Store>(
     }
 }
 
-async fn caught_up<S: Store>(state: &AdminState<S>) -> Result<Running<S>, Unavailable> {
-    let running = state.running().ok_or_else(|| state.waits_for())?;
+async fn synchronized_node<S: Store>(state: &AdminState<S>) -> Result<Running<S>, Unavailable> {
+    let running = state.running().ok_or_else(|| state.startup_status())?;
     running.node.gateway().catch_up().await?;
     Ok(running)
 }
@@ -82,8 +83,8 @@ async fn caught_up<S: Store>(state: &AdminState<S>) -> Result<Running<S>, Unavai
 async fn page<S: Store>(
     state: &AdminState<S>,
     after: Option<&str>,
-) -> Result<ShownTopics, Unavailable> {
-    let running = caught_up(state).await?;
+) -> Result<TopicList, Unavailable> {
+    let running = synchronized_node(state).await?;
     let (all, after) = (records::topic(""), after.map(records::topic));
     let found = running
         .node
@@ -95,42 +96,42 @@ async fn page<S: Store>(
         topics.push(TopicSummary {
             arn: arn.to_string(),
             subscriptions: subscriptions.len(),
-            troubled: subscriptions.iter().filter_map(|it| it.trouble).count(),
+            failing_subscriptions: subscriptions.iter().filter_map(|it| it.problem).count(),
         });
     }
     let next = found
         .get(PAGE_LENGTH - 1)
         .map(|last| last.value.arn.clone());
-    Ok(ShownTopics { topics, next })
+    Ok(TopicList { topics, next })
 }
 
 async fn topic<S: Store>(
     state: &AdminState<S>,
     topic: &TopicArn,
-) -> Result<Option<ShownTopic>, Unavailable> {
-    let (running, arn) = (caught_up(state).await?, topic.to_string());
+) -> Result<Option<TopicDetails>, Unavailable> {
+    let (running, arn) = (synchronized_node(state).await?, topic.to_string());
     let found = running.node.gateway().read(&records::topic(&arn))?;
     let subscriptions = subscriptions(&running, topic).await?;
-    Ok(found.map(|_| ShownTopic { arn, subscriptions }))
+    Ok(found.map(|_| TopicDetails { arn, subscriptions }))
 }
 
 async fn subscriptions<S: Store>(
     running: &Running<S>,
     topic: &TopicArn,
-) -> Result<Vec<ShownSubscription>, Unavailable> {
+) -> Result<Vec<SubscriptionDetails>, Unavailable> {
     let gateway = &**running.node.gateway();
     let mut subscriptions = records::subscriptions_of(gateway, topic)?;
     subscriptions.retain(|it| !records::has_expired(it, gateway.now()));
     subscriptions.sort_by(|one, other| one.endpoint.cmp(&other.endpoint));
-    let mut shown = Vec::new();
+    let mut details = Vec::new();
     for it in subscriptions {
         let scope = if it.filters_body {
             "MessageBody"
         } else {
             "MessageAttributes"
         };
-        shown.push(ShownSubscription {
-            trouble: trouble(running, topic, &it).await?,
+        details.push(SubscriptionDetails {
+            problem: problem(running, topic, &it).await?,
             arn: it.arn,
             queue: it.endpoint,
             dead_letter_queue: Some(it.dead_letter_queue).filter(|arn| !arn.is_empty()),
@@ -138,31 +139,32 @@ async fn subscriptions<S: Store>(
             filter_scope: (!it.filter_policy.is_empty()).then(|| scope.to_owned()),
         });
     }
-    Ok(shown)
+    Ok(details)
 }
 
-async fn trouble<S: Store>(
+async fn problem<S: Store>(
     running: &Running<S>,
     topic: &TopicArn,
     subscription: &Subscription,
-) -> Result<Option<SubscriptionTrouble>, Unavailable> {
+) -> Result<Option<SubscriptionProblem>, Unavailable> {
     if records::is_pending(subscription) {
-        return Ok(Some(SubscriptionTrouble::Unconfirmed));
+        return Ok(Some(SubscriptionProblem::Unconfirmed));
     }
     let gateway = &**running.node.gateway();
-    let queue = QueueArn::parse(&subscription.endpoint).ok_or("a subscription cannot be read")?;
+    let queue = QueueArn::parse(&subscription.endpoint)
+        .ok_or("a stored subscription has an invalid queue ARN")?;
     let queue = match gateway.recipient(&queue).await {
-        Err(ServiceError::QueueDoesNotExist) => return Ok(Some(SubscriptionTrouble::NoQueue)),
+        Err(ServiceError::QueueDoesNotExist) => return Ok(Some(SubscriptionProblem::NoQueue)),
         found => found?,
     };
     match gateway.check_key(&queue).await {
         Err(ServiceError::KeyDenied { .. } | ServiceError::KeyUnavailable { .. }) => {
-            return Ok(Some(SubscriptionTrouble::NoKey));
+            return Ok(Some(SubscriptionProblem::NoKey));
         }
         checked => checked?,
     }
     let access = gateway.access_now()?;
     let is_forbidden = access.state == AccessState::Closed
         && !may_deliver(&running.pipeline, gateway, access.revision, topic, &queue)?;
-    Ok(is_forbidden.then_some(SubscriptionTrouble::Forbidden))
+    Ok(is_forbidden.then_some(SubscriptionProblem::Forbidden))
 }

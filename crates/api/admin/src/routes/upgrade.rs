@@ -1,4 +1,4 @@
-//! `POST /upgrade`: an update of the cluster is finished.
+//! The handler for `POST /upgrade`, which finishes a rolling upgrade.
 
 use axum::extract::State;
 use axum::http::StatusCode;
@@ -17,7 +17,7 @@ pub(crate) async fn upgrade<S: Store>(
     JsonBody(step): JsonBody<UpgradeStep>,
 ) -> Response {
     let Some(running) = state.running() else {
-        return rejection(StatusCode::SERVICE_UNAVAILABLE, &state.waits_for());
+        return rejection(StatusCode::SERVICE_UNAVAILABLE, &state.startup_status());
     };
     let finished = match step {
         UpgradeStep::Finish => running.node.finish_upgrade().await,

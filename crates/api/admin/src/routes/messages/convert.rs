@@ -1,14 +1,14 @@
-//! A message as it is shown: named as `ReceiveMessage` names it.
+//! Converts stored messages to their JSON representation.
 
 use std::collections::BTreeMap;
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD as BASE64;
-use squorum_admin_api::messages::{ShownAttribute, ShownMessage};
+use squorum_admin_api::messages::{Message, MessageAttribute};
 use squorum_aws::{CodecError, Value, hex, stored_attributes};
 use squorum_types::service::PeekedMessage;
 
-pub(super) fn to_message(message: &PeekedMessage) -> Result<ShownMessage, CodecError> {
+pub(super) fn to_message(message: &PeekedMessage) -> Result<Message, CodecError> {
     let body = std::str::from_utf8(&message.body).ok().map(str::to_owned);
     let body_base64 = body.is_none().then(|| BASE64.encode(&message.body));
     let message_attributes = stored_attributes(&message.attributes)?.into_iter();
@@ -17,14 +17,14 @@ pub(super) fn to_message(message: &PeekedMessage) -> Result<ShownMessage, CodecE
             Value::Text(text) => (Some(text.to_owned()), None),
             Value::Binary(bytes) => (None, Some(BASE64.encode(bytes))),
         };
-        let shown = ShownAttribute {
+        let converted = MessageAttribute {
             data_type: attribute.data_type.to_owned(),
             string_value,
             binary_value,
         };
-        (attribute.name.to_owned(), shown)
+        (attribute.name.to_owned(), converted)
     });
-    Ok(ShownMessage {
+    Ok(Message {
         message_id: message.id.to_string(),
         body,
         body_base64,
@@ -57,8 +57,8 @@ fn system_attributes(message: &PeekedMessage) -> BTreeMap<String, String> {
             text(&message.dead_letter_source),
         ),
     ];
-    let given = all.into_iter();
-    given
+    let entries = all.into_iter();
+    entries
         .filter_map(|(name, value)| Some((name.to_owned(), value?)))
         .collect()
 }
@@ -72,12 +72,13 @@ pub(super) mod tests {
 
     use super::*;
 
-    /// Version 1 of the stored form, without a digest that counts: `kind` is a `String`, `seal` binary.
+    /// Returns two attributes in version 1 of the storage format, with a dummy digest. `kind` is a
+    /// string and `blob` is binary.
     pub(crate) fn stored() -> Bytes {
         let mut stored = vec![1; 1];
         stored.extend([0; 16]);
         stored.extend(b"\x02\x01\x00\x04kind\x00\x06String\x00\x00\x00\x05order");
-        stored.extend(b"\x02\x00\x04seal\x00\x06Binary\x00\x00\x00\x02\xff\x00");
+        stored.extend(b"\x02\x00\x04blob\x00\x06Binary\x00\x00\x00\x02\xff\x00");
         stored.into()
     }
 
@@ -102,8 +103,8 @@ pub(super) mod tests {
     }
 
     #[test]
-    fn messages_are_shown_as_a_receive_names_them() {
-        let shown = to_message(&message(b"hello")).unwrap();
+    fn messages_use_the_field_names_of_receive_message() {
+        let converted = to_message(&message(b"hello")).unwrap();
         let expected = serde_json::json!({
             "MessageId": "11111111-1111-1111-1111-111111111111",
             "Body": "hello",
@@ -119,22 +120,22 @@ pub(super) mod tests {
             },
             "MessageAttributes": {
                 "kind": {"DataType": "String", "StringValue": "order"},
-                "seal": {"DataType": "Binary", "BinaryValue": "/wA="},
+                "blob": {"DataType": "Binary", "BinaryValue": "/wA="},
             },
             "VisibleAt": 1_700_000_030_000_u64,
             "Partition": 0,
         });
-        assert_eq!(serde_json::to_value(&shown).unwrap(), expected);
+        assert_eq!(serde_json::to_value(&converted).unwrap(), expected);
         assert_eq!(
-            serde_json::from_value::<ShownMessage>(expected).unwrap(),
-            shown
+            serde_json::from_value::<Message>(expected).unwrap(),
+            converted
         );
     }
 
     #[test]
-    fn a_body_that_is_no_text_is_shown_in_base64() {
-        let shown = to_message(&message(b"\xff\x00")).unwrap();
-        assert_eq!(shown.body, None);
-        assert_eq!(shown.body_base64.as_deref(), Some("/wA="));
+    fn a_non_utf8_body_is_encoded_in_base64() {
+        let converted = to_message(&message(b"\xff\x00")).unwrap();
+        assert_eq!(converted.body, None);
+        assert_eq!(converted.body_base64.as_deref(), Some("/wA="));
     }
 }

@@ -1,33 +1,37 @@
-//! Which messages a look shows.
+//! Filters peeked messages by body and attributes.
 
 use memchr::memmem;
-use squorum_admin_api::messages::ShownMessage;
+use squorum_admin_api::messages::Message;
 use squorum_types::service::PeekedMessage;
 
-/// All conditions have to hold.
+/// A set of conditions, all of which a message must satisfy.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Filter {
-    /// Somewhere in the body.
+    /// Text that must occur in the body.
     pub(super) body: Option<String>,
-    /// Names and whole values of message attributes, or of system attributes. Binary values are
+    /// Names and exact values of message attributes or system attributes. Binary values are
     /// compared in base64.
     pub(super) attributes: Vec<(String, String)>,
 }
 
 impl Filter {
-    /// Checks the body before the message is prepared for showing: bodies are most of the work.
-    pub(super) fn takes_body(&self, message: &PeekedMessage) -> bool {
+    /// Returns `true` if the body matches. This check runs on the stored message, because
+    /// converting the body is the most expensive part of building a response.
+    pub(super) fn matches_body(&self, message: &PeekedMessage) -> bool {
         let wanted = self.body.as_ref();
         wanted.is_none_or(|text| memmem::find(&message.body, text.as_bytes()).is_some())
     }
 
-    pub(super) fn takes_attributes(&self, shown: &ShownMessage) -> bool {
+    pub(super) fn matches_attributes(&self, converted: &Message) -> bool {
         self.attributes.iter().all(|(name, value)| {
-            let own = shown.message_attributes.get(name).and_then(|attribute| {
-                let binary = attribute.binary_value.as_ref();
-                attribute.string_value.as_ref().or(binary)
-            });
-            own.or_else(|| shown.attributes.get(name)) == Some(value)
+            let own = converted
+                .message_attributes
+                .get(name)
+                .and_then(|attribute| {
+                    let binary = attribute.binary_value.as_ref();
+                    attribute.string_value.as_ref().or(binary)
+                });
+            own.or_else(|| converted.attributes.get(name)) == Some(value)
         })
     }
 }
@@ -39,7 +43,7 @@ mod tests {
     use super::super::convert::to_message;
     use super::*;
 
-    fn takes(body: Option<&str>, attributes: &[(&str, &str)]) -> bool {
+    fn is_match(body: Option<&str>, attributes: &[(&str, &str)]) -> bool {
         let attributes = attributes.iter();
         let filter = Filter {
             body: body.map(str::to_owned),
@@ -48,30 +52,33 @@ mod tests {
                 .collect(),
         };
         let message = message(b"order 17 for Ms H\xc3\xa4u\xc3\x9fer");
-        let shown = to_message(&message).unwrap();
-        filter.takes_body(&message) && filter.takes_attributes(&shown)
+        let converted = to_message(&message).unwrap();
+        filter.matches_body(&message) && filter.matches_attributes(&converted)
     }
 
     #[test]
-    fn every_condition_has_to_hold() {
-        assert!(takes(None, &[]));
-        assert!(takes(Some("17 for"), &[]));
-        assert!(takes(Some("Häußer"), &[]));
-        assert!(!takes(Some("order 18"), &[]));
-        assert!(takes(None, &[("kind", "order")]));
-        assert!(takes(None, &[("seal", "/wA=")]));
-        assert!(takes(None, &[("MessageGroupId", "group")]));
-        assert!(takes(
+    fn a_message_must_match_every_condition() {
+        assert!(is_match(None, &[]));
+        assert!(is_match(Some("17 for"), &[]));
+        assert!(is_match(Some("Häußer"), &[]));
+        assert!(!is_match(Some("order 18"), &[]));
+        assert!(is_match(None, &[("kind", "order")]));
+        assert!(is_match(None, &[("blob", "/wA=")]));
+        assert!(is_match(None, &[("MessageGroupId", "group")]));
+        assert!(is_match(
             Some("order"),
             &[("kind", "order"), ("ApproximateReceiveCount", "2")]
         ));
-        for wrong in [
+        for invalid in [
             ("kind", "orde"),
             ("kind", ""),
             ("Kind", "order"),
             ("none", ""),
         ] {
-            assert!(!takes(None, &[("kind", "order"), wrong]), "{wrong:?}");
+            assert!(
+                !is_match(None, &[("kind", "order"), invalid]),
+                "{invalid:?}"
+            );
         }
     }
 }

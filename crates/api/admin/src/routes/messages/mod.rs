@@ -1,13 +1,5 @@
-//! `GET /queues/{account}/{name}/messages`: shows messages as JSON without receiving them.
-//!
-//! | parameter | |
-//! |---|---|
-//! | `state` | `visible` (default), `in-flight` or `delayed` |
-//! | `limit` | messages of one answer, 10 if not given, 1,000 at most |
-//! | `token` | of the page before |
-//! | `body` | only messages with this text in their bodies |
-//! | `attribute.NAME` | only messages whose attribute NAME has this value; any number of these |
-//! | `region` | of the queue |
+//! The handler for `GET /queues/{account}/{name}/messages`, which reads messages without receiving
+//! them.
 
 mod convert;
 mod filter;
@@ -20,7 +12,7 @@ use axum::Extension;
 use axum::extract::{Query, State};
 use axum::http::StatusCode;
 use axum::response::Response;
-use squorum_admin_api::messages::{LIMIT, LIMIT_DEFAULT, MessagesPage, ShownUnreadable};
+use squorum_admin_api::messages::{LIMIT, LIMIT_DEFAULT, MessagesPage, UndecryptableMessage};
 use squorum_node::Gateway;
 use squorum_store::Store;
 use squorum_types::service::Authorized;
@@ -37,11 +29,12 @@ use super::Target;
 use super::response::{json, rejection};
 use crate::state::AdminState;
 
-/// An answer is given after this time, or so many messages and bytes, with what was found.
-const LOOK_TIME_MAX: Duration = Duration::from_secs(2);
-const LOOKED_AT_MAX: usize = 50_000;
+/// Limits on the work done for one page. When any limit is reached, the handler returns the
+/// messages found so far and a token for the next page.
+const SCAN_TIME_MAX: Duration = Duration::from_secs(2);
+const SCANNED_MAX: usize = 50_000;
 const UNREADABLE_MAX: usize = 1_000;
-const ANSWER_BYTES_MAX: usize = 2 << 20;
+const RESPONSE_BYTES_MAX: usize = 2 << 20;
 
 pub(crate) async fn messages<S: Store>(
     State(state): State<AdminState<S>>,
@@ -53,22 +46,22 @@ pub(crate) async fn messages<S: Store>(
         Err(reason) => return rejection(StatusCode::BAD_REQUEST, &reason),
     };
     let Some(running) = state.running() else {
-        return rejection(StatusCode::SERVICE_UNAVAILABLE, &state.waits_for());
+        return rejection(StatusCode::SERVICE_UNAVAILABLE, &state.startup_status());
     };
     let Some(queue) = &target.queue else {
         return rejection(StatusCode::NOT_FOUND, "the queue does not exist");
     };
-    match request.answer(running.node.gateway(), queue).await {
-        Ok(answer) => json(&answer),
+    match request.read_page(running.node.gateway(), queue).await {
+        Ok(page) => json(&page),
         Err(PeekError::Token) => rejection(
             StatusCode::BAD_REQUEST,
-            "the token is none of this queue and state",
+            "the token was issued for a different queue or message state",
         ),
         Err(PeekError::Service(ServiceError::QueueDoesNotExist)) => {
             rejection(StatusCode::NOT_FOUND, "the queue does not exist")
         }
         Err(PeekError::Service(error @ ServiceError::Internal { .. })) => {
-            tracing::error!(%error, "messages cannot be shown");
+            tracing::error!(%error, "could not peek at messages");
             rejection(StatusCode::INTERNAL_SERVER_ERROR, &error.to_string())
         }
         Err(PeekError::Service(error)) => {
@@ -97,14 +90,14 @@ struct PeekRequest {
 }
 
 impl PeekRequest {
-    /// `Err` says what is wrong.
+    /// Parses the path segments and query parameters. The error is a message for the client.
     fn parse(
         account: &str,
         name: &str,
         parameters: Vec<(String, String)>,
     ) -> Result<PeekRequest, String> {
-        AccountId::parse(account).ok_or("an account has 12 digits")?;
-        QueueName::parse(name).map_err(|_| "no queue can have this name")?;
+        AccountId::parse(account).ok_or("the account ID must be 12 digits")?;
+        QueueName::parse(name).map_err(|_| "invalid queue name")?;
         let mut request = PeekRequest {
             state: MessageState::Visible,
             limit: LIMIT_DEFAULT,
@@ -124,51 +117,51 @@ impl PeekRequest {
                     "visible" => MessageState::Visible,
                     "in-flight" => MessageState::InFlight,
                     "delayed" => MessageState::Delayed,
-                    _ => return Err("state is visible, in-flight or delayed".to_owned()),
+                    _ => return Err("state must be visible, in-flight or delayed".to_owned()),
                 }
             }
             "limit" => {
                 let limit = value.parse().ok().filter(|limit| LIMIT.contains(limit));
-                self.limit = limit.ok_or("limit is a number from 1 to 1000")?;
+                self.limit = limit.ok_or("limit must be a number from 1 to 1000")?;
             }
-            "token" => self.token = Some(Token::decode(&value).ok_or("this is no token")?),
+            "token" => self.token = Some(Token::decode(&value).ok_or("invalid pagination token")?),
             "region" => {
-                Region::parse(&value).ok_or("no region can have this name")?;
+                Region::parse(&value).ok_or("invalid region name")?;
             }
             "body" => self.filter.body = Some(value),
             _ => match parameter.strip_prefix("attribute.") {
                 Some(name) => self.filter.attributes.push((name.to_owned(), value)),
-                None => return Err(format!("there is no parameter {parameter}")),
+                None => return Err(format!("unknown parameter {parameter}")),
             },
         }
         Ok(())
     }
 
-    async fn answer<S: Store>(
+    async fn read_page<S: Store>(
         self,
         gateway: &Gateway<S>,
         queue: &Arc<QueueInfo>,
     ) -> Result<MessagesPage, PeekError> {
-        let mut position = self.begin(queue)?;
-        let mut look = Look::new(&self);
-        let deadline = Instant::now() + LOOK_TIME_MAX;
+        let mut position = self.start_position(queue)?;
+        let mut builder = PageBuilder::new(&self);
+        let deadline = Instant::now() + SCAN_TIME_MAX;
         let next = loop {
             let page = gateway
                 .peek(queue, self.state, position, self.limit)
                 .await?;
-            look.answer.looked_at += page.looked_at;
-            let rest = look.take(&page.messages)?;
-            look.take_unreadable(page.unreadable, rest);
+            builder.page.scanned += page.looked_at;
+            let rest = builder.add(&page.messages)?;
+            builder.add_unreadable(page.unreadable, rest);
             if rest.is_some() {
                 break rest;
             }
             let Some(next) = page.next else { break None };
             position = next;
-            if look.is_full() || Instant::now() >= deadline {
+            if builder.is_full() || Instant::now() >= deadline {
                 break Some(next);
             }
         };
-        look.answer.next_token = next.map(|position| {
+        builder.page.next_token = next.map(|position| {
             let (queue, state) = (queue.id, self.state);
             let token = Token {
                 queue,
@@ -177,11 +170,12 @@ impl PeekRequest {
             };
             token.encode()
         });
-        Ok(look.answer)
+        Ok(builder.page)
     }
 
-    /// Where the page begins.
-    fn begin(&self, queue: &Arc<QueueInfo>) -> Result<PeekPosition, PeekError> {
+    /// Returns the position at which the page starts. Fails if the token belongs to a different
+    /// queue or message state.
+    fn start_position(&self, queue: &Arc<QueueInfo>) -> Result<PeekPosition, PeekError> {
         match self.token {
             None => Ok(PeekPosition::default()),
             Some(token) if token.queue == queue.id && token.state == self.state => {
@@ -192,62 +186,64 @@ impl PeekRequest {
     }
 }
 
-/// An answer that is being gathered.
-struct Look<'a> {
+/// Accumulates the messages of one response page.
+struct PageBuilder<'a> {
     request: &'a PeekRequest,
-    answer: MessagesPage,
+    page: MessagesPage,
     bytes: usize,
 }
 
-impl<'a> Look<'a> {
-    fn new(request: &'a PeekRequest) -> Look<'a> {
-        Look {
+impl<'a> PageBuilder<'a> {
+    fn new(request: &'a PeekRequest) -> PageBuilder<'a> {
+        PageBuilder {
             request,
-            answer: MessagesPage::default(),
+            page: MessagesPage::default(),
             bytes: 0,
         }
     }
 
     fn is_full(&self) -> bool {
-        self.answer.messages.len() >= self.request.limit
-            || self.answer.unreadable.len() >= UNREADABLE_MAX
-            || self.bytes >= ANSWER_BYTES_MAX
-            || self.answer.looked_at >= LOOKED_AT_MAX
+        self.page.messages.len() >= self.request.limit
+            || self.page.unreadable.len() >= UNREADABLE_MAX
+            || self.bytes >= RESPONSE_BYTES_MAX
+            || self.page.scanned >= SCANNED_MAX
     }
 
-    /// Adds the unreadable messages that come before `rest`, where the next page begins.
-    fn take_unreadable(&mut self, messages: Vec<UnreadableMessage>, rest: Option<PeekPosition>) {
+    /// Adds the unreadable messages that precede `rest`, the position at which the next page
+    /// starts.
+    fn add_unreadable(&mut self, messages: Vec<UnreadableMessage>, rest: Option<PeekPosition>) {
         let messages = messages.into_iter();
         let before = messages.filter(|it| rest.is_none_or(|rest| it.position.place < rest.place));
-        self.answer
+        self.page
             .unreadable
-            .extend(before.map(|message| ShownUnreadable {
+            .extend(before.map(|message| UndecryptableMessage {
                 message_id: message.id.map(|id| id.to_string()),
                 reason: message.reason,
             }));
     }
 
-    /// Adds the messages that pass the filter. Returns the position of the first one that has no room.
-    fn take(
+    /// Adds the messages that match the filter. If the page fills up, returns the position of the
+    /// first message that did not fit.
+    fn add(
         &mut self,
         messages: &[squorum_types::service::PeekedMessage],
     ) -> Result<Option<PeekPosition>, ServiceError> {
         let filter = &self.request.filter;
         for message in messages {
-            let has_room =
-                self.answer.messages.len() < self.request.limit && self.bytes < ANSWER_BYTES_MAX;
-            if !has_room {
+            let has_capacity =
+                self.page.messages.len() < self.request.limit && self.bytes < RESPONSE_BYTES_MAX;
+            if !has_capacity {
                 return Ok(Some(message.position));
             }
-            if !filter.takes_body(message) {
+            if !filter.matches_body(message) {
                 continue;
             }
-            let shown = to_message(message).map_err(|error| ServiceError::Internal {
+            let converted = to_message(message).map_err(|error| ServiceError::Internal {
                 reason: error.to_string(),
             })?;
-            if filter.takes_attributes(&shown) {
+            if filter.matches_attributes(&converted) {
                 self.bytes += message.body.len() + message.attributes.len();
-                self.answer.messages.push(shown);
+                self.page.messages.push(converted);
             }
         }
         Ok(None)
@@ -266,7 +262,7 @@ mod tests {
     }
 
     #[test]
-    fn parameters() {
+    fn parameters_are_parsed_and_validated() {
         let request = parse(&[]).unwrap();
         assert_eq!(
             (request.state, request.limit),
@@ -294,7 +290,7 @@ mod tests {
                 attributes: attributes.to_vec(),
             }
         );
-        for wrong in [
+        for invalid in [
             ("state", "all"),
             ("limit", "0"),
             ("limit", "1001"),
@@ -304,7 +300,7 @@ mod tests {
             ("Body", "x"),
             ("attribute", "x"),
         ] {
-            assert!(parse(&[wrong]).is_err(), "{wrong:?}");
+            assert!(parse(&[invalid]).is_err(), "{invalid:?}");
         }
         assert!(PeekRequest::parse("1", "jobs", Vec::new()).is_err());
         assert!(PeekRequest::parse("000000000000", "a b", Vec::new()).is_err());

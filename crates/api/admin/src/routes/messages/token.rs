@@ -1,4 +1,5 @@
-//! Where the next page begins, for whoever asks for it: opaque, and of no use for anything else.
+//! The opaque pagination token for peeking at messages. It encodes only a position in a queue, and
+//! grants no access.
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD as BASE64;
@@ -28,7 +29,7 @@ impl Token {
         BASE64.encode(bytes)
     }
 
-    /// `None` if it is no token.
+    /// Decodes a token, or returns `None` if the text is malformed.
     pub(super) fn decode(text: &str) -> Option<Token> {
         let bytes = BASE64.decode(text).ok()?;
         let mut rest = Reader(&bytes);
@@ -88,7 +89,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn tokens_come_back_and_nothing_else_does() {
+    fn tokens_round_trip_and_malformed_tokens_are_rejected() {
         let place = PeekPlace {
             generation: 2,
             priority: 3,
@@ -110,14 +111,15 @@ mod tests {
             };
             let text = token.encode();
             assert_eq!(Token::decode(&text), Some(token));
-            // A place that is missing is the partition's beginning; half a place is nothing.
+            // The first 16 characters are a valid token for the start of the partition. Every other
+            // truncation must be rejected.
             for cut in (1..text.len()).filter(|cut| *cut != 16) {
                 assert_eq!(Token::decode(&text[..cut]), None, "{cut}");
             }
             assert_eq!(Token::decode(&(text + "AA")), None);
         }
-        for wrong in ["", "x", "AgEAAAAAAAAAAQAA", "AQQAAAAAAAAAAQAA", "%%%%"] {
-            assert_eq!(Token::decode(wrong), None, "{wrong}");
+        for invalid in ["", "x", "AgEAAAAAAAAAAQAA", "AQQAAAAAAAAAAQAA", "%%%%"] {
+            assert_eq!(Token::decode(invalid), None, "{invalid}");
         }
     }
 }

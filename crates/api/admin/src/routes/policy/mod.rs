@@ -1,19 +1,12 @@
-//! `GET /policy/explain`: runs a hypothetical request through the pipeline, up to its authorization.
-//!
-//! | parameter | |
-//! |---|---|
-//! | `user`, `role`, `access-key` or `anonymous` | the caller; exactly one is required |
-//! | `action` | for example `sqs:SendMessage`, `SendMessage` or `sns:Publish` |
-//! | `queue` or `topic` | its name; required unless the action applies to a whole account |
-//! | `account`, `region` | those of the queue or topic, and the account of the user or role |
-//! | `set.KEY` | the value of a condition key, such as `set.aws:SourceIp`; may be repeated |
+//! The handler for `GET /policy/explain`, which runs a simulated request through the pipeline and
+//! stops after authorization.
 
-mod question;
+mod query;
 
 use axum::extract::{Query, State};
 use axum::http::StatusCode;
 use axum::response::Response;
-use squorum_admin_api::policy::{DecidingStatement, Explanation, ShownDecision};
+use squorum_admin_api::policy::{DecidingStatement, Decision, Explanation};
 use squorum_identities::{CredentialError, Identities, role_principal, user_principal};
 use squorum_pipeline::Simulation;
 use squorum_policy::{PolicyDecision, Principal};
@@ -22,8 +15,8 @@ use squorum_records::{RecordError, RecordKey};
 use squorum_store::Store;
 use thiserror::Error;
 
-use self::question::{Question, Who};
-use super::access::name_of;
+use self::query::{Caller, ExplainQuery};
+use super::access::authentication;
 use super::response::{json, rejection};
 use crate::state::{AdminState, Running};
 
@@ -31,14 +24,14 @@ pub(crate) async fn explain<S: Store>(
     State(state): State<AdminState<S>>,
     Query(parameters): Query<Vec<(String, String)>>,
 ) -> Response {
-    let question = match Question::parse(parameters) {
-        Ok(question) => question,
+    let query = match ExplainQuery::parse(parameters) {
+        Ok(query) => query,
         Err(reason) => return rejection(StatusCode::BAD_REQUEST, &reason),
     };
     let Some(running) = state.running() else {
-        return rejection(StatusCode::SERVICE_UNAVAILABLE, &state.waits_for());
+        return rejection(StatusCode::SERVICE_UNAVAILABLE, &state.startup_status());
     };
-    answer(&running, question).await.map_or_else(
+    evaluate(&running, query).await.map_or_else(
         |error| rejection(error.status(), &error.to_string()),
         |explanation| json(&explanation),
     )
@@ -67,36 +60,36 @@ impl ExplainError {
     }
 }
 
-async fn answer<S: Store>(
+async fn evaluate<S: Store>(
     running: &Running<S>,
-    question: Question,
+    query: ExplainQuery,
 ) -> Result<Explanation, ExplainError> {
     let gateway = &**running.node.gateway();
-    // This waits until the node knows about recent changes.
+    // Wait for the local replica to catch up, so that recent policy changes are taken into account.
     let access = gateway.access().await?;
-    let principal = principal(gateway, &question)?;
-    let caller = principal.arn();
+    let principal = principal(gateway, &query)?;
+    let principal_arn = principal.arn();
     let simulation = Simulation {
         principal,
-        account: question.account,
-        region: question.region,
-        keys: question.keys,
+        account: query.account,
+        region: query.region,
+        keys: query.keys,
     };
-    let explained = question
+    let explained = query
         .action
-        .explain(&running.pipeline, gateway, &question.name, simulation);
+        .explain(&running.pipeline, gateway, &query.name, simulation);
     let explained = Box::pin(explained).await.map_err(ExplainError::Request)?;
     let (decision, reason) = match explained.decision {
-        PolicyDecision::Allowed(reason) => (ShownDecision::Allowed, reason),
-        PolicyDecision::Denied(reason) => (ShownDecision::Denied, Some(reason)),
-        PolicyDecision::NotAllowed(_) => (ShownDecision::NotAllowed, None),
+        PolicyDecision::Allowed(reason) => (Decision::Allowed, reason),
+        PolicyDecision::Denied(reason) => (Decision::Denied, Some(reason)),
+        PolicyDecision::NotAllowed(_) => (Decision::NotAllowed, None),
     };
     Ok(Explanation {
         decision,
-        principal: caller,
+        principal: principal_arn,
         action: explained.permission,
         resource: explained.resource,
-        denial: explained.denial,
+        denial_message: explained.denial,
         decided_by: reason.map(|reason| DecidingStatement {
             policy_type: reason.policy_type.as_str().to_owned(),
             policy: reason.policy,
@@ -104,23 +97,28 @@ async fn answer<S: Store>(
         }),
         missing_keys: explained.missing_keys,
         unused_keys: explained.unused_keys,
-        access: name_of(access.state).to_owned(),
+        authentication: authentication(access.state),
     })
 }
 
-fn principal(identities: &impl Identities, question: &Question) -> Result<Principal, ExplainError> {
-    let account = &question.account;
-    let unknown = |what: String| ExplainError::Unknown(format!("there is no {what}"));
-    let principal = match &question.who {
-        Who::Anonymous => Ok(Principal::anonymous()),
-        Who::User(name) => {
+fn principal(
+    identities: &impl Identities,
+    query: &ExplainQuery,
+) -> Result<Principal, ExplainError> {
+    let account = &query.account;
+    let unknown = |subject: String| {
+        ExplainError::Unknown(format!("{subject} does not exist in account {account}"))
+    };
+    let principal = match &query.caller {
+        Caller::Anonymous => Ok(Principal::anonymous()),
+        Caller::User(name) => {
             let user = identities.get::<User>(&RecordKey::user(account, name))?;
-            let user = user.ok_or_else(|| unknown(format!("user {name} in account {account}")))?;
+            let user = user.ok_or_else(|| unknown(format!("user {name}")))?;
             user_principal(identities, &user.value.entity.unwrap_or_default())
         }
-        Who::Role(name) => {
+        Caller::Role(name) => {
             let role = identities.get::<Role>(&RecordKey::role(account, name))?;
-            let role = role.ok_or_else(|| unknown(format!("role {name} in account {account}")))?;
+            let role = role.ok_or_else(|| unknown(format!("role {name}")))?;
             let session = role_principal(
                 identities,
                 &role.value.entity.unwrap_or_default(),
@@ -131,17 +129,21 @@ fn principal(identities: &impl Identities, question: &Question) -> Result<Princi
                 ..session
             })
         }
-        Who::AccessKey(id) => {
+        Caller::AccessKey(id) => {
             let credential = identities.credential(id, None);
             credential.map(|credential| credential.principal.clone())
         }
     };
-    principal.map_err(|error| match error {
-        CredentialError::Unknown if matches!(&question.who, Who::AccessKey(id) if id.starts_with("ASIA")) => {
-            let text = "sessions are not stored; name the session's role or user instead";
-            ExplainError::Unknown(text.to_owned())
-        }
-        CredentialError::Unknown => unknown("such access key, or it is disabled".to_owned()),
-        CredentialError::Identity(error) => error.into(),
+    let is_temporary = matches!(&query.caller, Caller::AccessKey(id) if id.starts_with("ASIA"));
+    principal.map_err(|error| {
+        let reason = match error {
+            CredentialError::Unknown if is_temporary => {
+                "temporary credentials cannot be looked up because sessions are not stored; \
+                 specify the session's role or user instead"
+            }
+            CredentialError::Unknown => "the access key does not exist or is disabled",
+            CredentialError::Identity(error) => return error.into(),
+        };
+        ExplainError::Unknown(reason.to_owned())
     })
 }

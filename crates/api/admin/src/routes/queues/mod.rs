@@ -1,10 +1,4 @@
-//! `GET /queues` and `GET /queues/{account}/{name}`: queues at a glance, as JSON.
-//!
-//! | parameter | |
-//! |---|---|
-//! | `order` | `trouble` (default), `age`, `size`, `traffic` or `name` |
-//! | `limit` | queues of one answer, 20 if not given, 10,000 at most |
-//! | `account`, `region` | only queues of it |
+//! Handlers for `GET /queues` and `GET /queues/{account}/{name}`, which summarize queues.
 
 mod summary;
 
@@ -35,7 +29,7 @@ pub(crate) struct ListParameters {
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct ShowParameters {
-    /// The pipeline has already used it to find the queue.
+    /// Unused by the handler, because the pipeline has already looked up the queue in this region.
     #[serde(rename = "region")]
     _region: Option<String>,
 }
@@ -44,23 +38,27 @@ pub(crate) async fn list<S: Store>(
     State(state): State<AdminState<S>>,
     Query(parameters): Query<ListParameters>,
 ) -> Response {
-    let order = parameters.order.as_deref().unwrap_or("trouble");
+    let order = parameters.order.as_deref().unwrap_or("problem");
     let Ok(order) = Order::from_str(order, false) else {
-        let reason = "order is trouble, age, size, traffic or name";
+        let reason = "order must be problem, age, size, traffic or name";
         return rejection(StatusCode::BAD_REQUEST, reason);
     };
     let limit = parameters.limit.unwrap_or(LIMIT_DEFAULT);
     if !LIMIT.contains(&limit) {
-        return rejection(StatusCode::BAD_REQUEST, "limit is a number from 1 to 10000");
+        return rejection(
+            StatusCode::BAD_REQUEST,
+            "limit must be a number from 1 to 10000",
+        );
     }
-    let is = |wanted: &Option<String>, found: &str| wanted.as_ref().is_none_or(|it| it == found);
-    let is_wanted = |overview: &QueueOverview| {
+    let is =
+        |selected: &Option<String>, found: &str| selected.as_ref().is_none_or(|it| it == found);
+    let is_selected = |overview: &QueueOverview| {
         let queue = &overview.queue;
         is(&parameters.account, queue.account.as_str())
             && is(&parameters.region, queue.region.as_str())
     };
     match overview(&state).await {
-        Ok(overview) => json(&summary::to_list(overview, is_wanted, order, limit)),
+        Ok(overview) => json(&summary::to_list(overview, is_selected, order, limit)),
         Err(rejection) => rejection,
     }
 }
@@ -84,11 +82,11 @@ pub(crate) async fn show<S: Store>(
 
 pub(crate) async fn overview<S: Store>(state: &AdminState<S>) -> Result<QueuesOverview, Response> {
     let Some(running) = state.running() else {
-        let reason = state.waits_for();
+        let reason = state.startup_status();
         return Err(rejection(StatusCode::SERVICE_UNAVAILABLE, &reason));
     };
     running.node.gateway().queues().await.map_err(|error| {
-        tracing::error!(%error, "queues cannot be shown");
+        tracing::error!(%error, "could not collect queue statistics");
         rejection(StatusCode::INTERNAL_SERVER_ERROR, &error.to_string())
     })
 }

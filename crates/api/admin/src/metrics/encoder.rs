@@ -1,4 +1,4 @@
-//! One metric a call, in the encoder's terms.
+//! A wrapper around the `prometheus-client` encoder that writes a complete metric in one call.
 
 use std::fmt;
 
@@ -8,10 +8,13 @@ use prometheus_client::encoding::{
 use prometheus_client::metrics::MetricType;
 use squorum_types::measure::{BUCKET_BOUNDS_MICROS, DurationCounts};
 
-/// Labels of one series.
+/// The label names and values of one series.
 pub(super) type Labels<'a> = [(&'a str, &'a str)];
 
-/// What a scrape writes on. Names carry their units; those of counters are given without `_total`.
+/// Writes metrics into a scrape response.
+///
+/// A metric name must include its unit. Pass counter names without the `_total` suffix, which the
+/// encoder appends.
 #[derive(Debug)]
 pub(super) struct MetricsEncoder<'a>(DescriptorEncoder<'a>);
 
@@ -39,7 +42,7 @@ impl<'a> MetricsEncoder<'a> {
         metric.encode_gauge(&value)
     }
 
-    /// A gauge of several series.
+    /// Writes a gauge with one series per label set.
     pub(super) fn gauges<L: EncodeLabelSet, V: EncodeGaugeValue>(
         &mut self,
         name: &str,
@@ -62,7 +65,7 @@ impl<'a> MetricsEncoder<'a> {
         metric.encode_counter::<NoLabelSet, _, u64>(&value, None)
     }
 
-    /// A counter of seconds.
+    /// Writes a counter whose value is a fractional number of seconds.
     pub(super) fn seconds(&mut self, name: &str, help: &str, value: f64) -> fmt::Result {
         let mut metric = self
             .0
@@ -70,7 +73,7 @@ impl<'a> MetricsEncoder<'a> {
         metric.encode_counter::<NoLabelSet, _, u64>(&value, None)
     }
 
-    /// A counter of several series.
+    /// Writes a counter with one series per label set.
     pub(super) fn counters<L: EncodeLabelSet>(
         &mut self,
         name: &str,
@@ -98,7 +101,7 @@ impl<'a> MetricsEncoder<'a> {
         histogram(metric, durations)
     }
 
-    /// A histogram of several series.
+    /// Writes a duration histogram with one series per label set.
     pub(super) fn duration_series<'s, L: EncodeLabelSet>(
         &mut self,
         name: &str,
@@ -121,7 +124,7 @@ fn histogram(mut metric: MetricEncoder<'_>, durations: &DurationCounts) -> fmt::
     metric.encode_histogram::<NoLabelSet>(sum_seconds, durations.total(), &buckets, None)
 }
 
-/// Each bucket's upper bound in seconds, and its count.
+/// Returns the upper bound, in seconds, and the count of each bucket.
 fn buckets(durations: &DurationCounts) -> Vec<(f64, u64)> {
     let bounds = BUCKET_BOUNDS_MICROS.iter();
     let bounds = bounds.map(|micros| *micros as f64 / 1e6);

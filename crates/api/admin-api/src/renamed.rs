@@ -1,0 +1,175 @@
+//! Serde adapters for response fields that had a different name in a released version.
+//!
+//! Each field is written under both names, so existing scripts keep working. It is read from the
+//! old name, because nodes of every version send that name.
+//!
+//! To use an adapter, mark the field `#[serde(flatten, with = "crate::renamed::NAME")]`. Also add
+//! `#[schemars(!flatten, with = "TYPE")]`, so that the reference page lists only the new name.
+
+macro_rules! renamed {
+    ($($old:ident => $new:ident,)*) => {$(
+        pub(crate) mod $new {
+            use serde::{Deserialize, Deserializer, Serialize, Serializer};
+
+            pub(crate) fn serialize<T: Serialize, S: Serializer>(
+                value: &T,
+                serializer: S,
+            ) -> Result<S::Ok, S::Error> {
+                serializer.collect_map([(stringify!($new), value), (stringify!($old), value)])
+            }
+
+            pub(crate) fn deserialize<'de, T: Deserialize<'de>, D: Deserializer<'de>>(
+                deserializer: D,
+            ) -> Result<T, D::Error> {
+                #[derive(Deserialize)]
+                struct Released<T> {
+                    $old: T,
+                }
+                Ok(Released::deserialize(deserializer)?.$old)
+            }
+        }
+    )*};
+}
+
+renamed! {
+    can_open => can_decrypt,
+    looked_at => scanned,
+    open_policies => public_policies,
+    refusal => denial_message,
+    refusals => denials,
+    silent_nodes => unreachable_nodes,
+    takes_dead_letters => is_dead_letter_queue,
+    trouble => problem,
+    troubled => failing_subscriptions,
+    troubled_count => problem_count,
+    verdict => decision,
+}
+
+/// The adapter for `authentication`, which was released as `access` with different values.
+pub(crate) mod authentication {
+    use serde::{Deserialize, Deserializer, Serialize, Serializer};
+
+    use crate::access::Authentication;
+
+    #[derive(Serialize, Deserialize)]
+    #[serde(rename_all = "kebab-case")]
+    enum Access {
+        Open,
+        Prepared,
+        Closed,
+    }
+
+    #[derive(Serialize, Deserialize)]
+    struct Fields {
+        authentication: Option<Authentication>,
+        access: Access,
+    }
+
+    pub(crate) fn serialize<S: Serializer>(
+        value: &Authentication,
+        serializer: S,
+    ) -> Result<S::Ok, S::Error> {
+        let fields = Fields {
+            authentication: Some(*value),
+            access: match value {
+                Authentication::Disabled => Access::Open,
+                Authentication::Prepared => Access::Prepared,
+                Authentication::Enabled => Access::Closed,
+            },
+        };
+        fields.serialize(serializer)
+    }
+
+    pub(crate) fn deserialize<'de, D: Deserializer<'de>>(
+        deserializer: D,
+    ) -> Result<Authentication, D::Error> {
+        Ok(match Fields::deserialize(deserializer)?.access {
+            Access::Open => Authentication::Disabled,
+            Access::Prepared => Authentication::Prepared,
+            Access::Closed => Authentication::Enabled,
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used)]
+
+    use serde::Serialize;
+    use serde::de::DeserializeOwned;
+    use serde_json::{Value, json};
+
+    use crate::access::{AccessReport, AccessStep};
+    use crate::keys::MemberKeys;
+    use crate::messages::MessagesPage;
+    use crate::policy::Explanation;
+    use crate::queues::{QueueList, QueueSummary};
+    use crate::topics::{SubscriptionDetails, TopicSummary};
+
+    /// Parses a response of version 0.2.0, and checks that it is written back with all of its
+    /// `released` fields and with the `added` ones.
+    fn assert_compatible<T: Serialize + DeserializeOwned>(released: Value, added: Value) {
+        let parsed: T = serde_json::from_value(released.clone()).unwrap();
+        let written = serde_json::to_value(parsed).unwrap();
+        for fields in [released, added] {
+            for (name, value) in fields.as_object().unwrap() {
+                assert_eq!(written.get(name), Some(value), "{name} in {written}");
+            }
+        }
+        serde_json::from_value::<T>(written).unwrap();
+    }
+
+    #[test]
+    fn queue_and_topic_responses_have_both_names() {
+        let activity = json!({"messages_last_minute": 0, "last": null});
+        assert_compatible::<QueueSummary>(
+            json!({"name": "jobs", "account": "a", "region": "r", "trouble": "backlog",
+                "visible": 1, "in_flight": 0, "delayed": 0, "oldest_age_seconds": 70,
+                "sent": activity, "received": activity, "deleted": activity,
+                "dead_letters_last_hour": 0, "dead_letter_queue": null, "takes_dead_letters": true}),
+            json!({"problem": "backlog", "is_dead_letter_queue": true}),
+        );
+        assert_compatible::<QueueList>(
+            json!({"queues": [], "queue_count": 2, "troubled_count": 1, "silent_nodes": ["b2"]}),
+            json!({"problem_count": 1, "unreachable_nodes": ["b2"]}),
+        );
+        assert_compatible::<MessagesPage>(
+            json!({"messages": [], "next_token": null, "looked_at": 5}),
+            json!({"scanned": 5}),
+        );
+        assert_compatible::<TopicSummary>(
+            json!({"arn": "t", "subscriptions": 2, "troubled": 1}),
+            json!({"failing_subscriptions": 1}),
+        );
+        assert_compatible::<SubscriptionDetails>(
+            json!({"arn": "s", "queue": "q", "raw": true, "trouble": null}),
+            json!({"problem": null}),
+        );
+    }
+
+    #[test]
+    fn security_responses_have_both_names() {
+        assert_compatible::<MemberKeys>(
+            json!({"node": "a1", "name": "node1", "master_keys": [], "can_open": true}),
+            json!({"can_decrypt": true}),
+        );
+        assert_compatible::<Explanation>(
+            json!({"verdict": "denied", "principal": "p", "action": "a", "resource": "r",
+                "refusal": "no", "missing_keys": [], "unused_keys": [], "access": "closed"}),
+            json!({"decision": "denied", "denial_message": "no", "authentication": "enabled"}),
+        );
+        assert_compatible::<AccessReport>(
+            json!({"access": "open", "refusals": [], "open_policies": [],
+                "conditional_policies": [], "silent_nodes": []}),
+            json!({"authentication": "disabled", "denials": [], "public_policies": []}),
+        );
+    }
+
+    #[test]
+    fn the_enable_step_is_sent_under_its_released_name() {
+        for step in ["enable", "close"] {
+            let parsed: AccessStep = serde_json::from_value(json!({"step": step})).unwrap();
+            assert_eq!(json!(parsed), json!({"step": "close"}));
+        }
+    }
+}

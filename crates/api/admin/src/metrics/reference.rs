@@ -1,0 +1,166 @@
+//! Generates `docs/reference/metrics.md` from a scrape in which every optional metric is present, and
+//! checks that the committed page is current.
+#![allow(clippy::unwrap_used)]
+
+use squorum_aws::ResponseClass;
+use squorum_log::Space;
+use squorum_types::AccountId;
+
+use super::tests::sample_scrape;
+use super::*;
+use crate::reference::assert_page_is_current;
+
+const INTRODUCTION: &str = "\
+# Metrics
+
+Every node exports Prometheus metrics at [`GET /metrics`](admin-api.md#get-metrics) on its admin port. Scrape
+each node as a separate target. [`examples/monitoring`](../../examples/monitoring/README.md) contains a scrape
+configuration, alert rules and a Grafana dashboard.
+
+Counters start at zero when the process starts. While a node is starting, it exports only the metrics in the
+first two sections.
+";
+
+/// The first metric, heading and introduction of each section. A section extends to the start of the
+/// next one, in scrape order.
+#[rustfmt::skip]
+const SECTIONS: &[(&str, &str, &str)] = &[
+    ("squorum_build_info", "Process", ""),
+    ("squorum_tls_certificate_expires_at_seconds", "TLS for clients",
+        "These metrics are exported only if the node has a certificate for clients."),
+    ("squorum_cluster_tls_certificate_expires_at_seconds", "TLS between nodes",
+        "These metrics are exported only if the node has a cluster TLS directory."),
+    ("squorum_audit_log_lost_lines_total", "Access control",
+        "Rejected requests are counted whether or not the audit log is enabled."),
+    ("squorum_limit_rejections_total", "Quotas and limits", ""),
+    ("squorum_node_info", "Cluster and Raft groups",
+        "The `group` label is `meta` for the metadata group and `shard-N` for a shard. The `replica` label is a \
+         node ID."),
+    ("squorum_disk_free_bytes", "Disk, log and snapshots", ""),
+    ("squorum_messages", "Messages and commands",
+        "Each node counts only the partitions that it leads, so sum `squorum_messages` over all nodes to get the \
+         cluster total. The age of the oldest message covers only partitions that have been modified since the \
+         node started."),
+    ("squorum_encryption_pending", "Encryption at rest", ""),
+    ("squorum_queue_messages", "Queues",
+        "Sum these metrics over all nodes to get a queue's totals, and take the maximum for its age.\n\n\
+         The number of series is bounded, regardless of the number of queues. Each node keeps counters for up to \
+         1,000 queues: the first 500 that are used, and then the busiest. A queue keeps its counters until the \
+         process exits. All other queues are aggregated under `queue=\"(others)\"`. Gauges cover the same queues, \
+         plus the 200 with the most messages and the 200 with the oldest messages.\n\n\
+         The counters of a queue or topic first appear when it is used, often with a value above zero. \
+         `increase()` misses that initial value. The example alert rules show how to account for it."),
+    ("squorum_connections", "Connections and requests",
+        "These metrics cover the SQS port. The `answer` label is the outcome of the request."),
+    ("squorum_topic_messages_published_total", "Topics",
+        "A notification is the copy of a published message for one subscription. As with queues, the number of \
+         series is bounded, and the remaining topics are aggregated under `topic=\"(others)\"`."),
+    ("aws_sqs_approximate_number_of_messages_visible_average", "CloudWatch names",
+        "`GET /metrics?names=cloudwatch` returns these metrics instead of those above. They use the same names as \
+         CloudWatch exporters, so that dashboards written for Amazon SQS keep working. The response covers the \
+         1,000 queues with the oldest messages. Every node reports values for the whole cluster, so scrape only \
+         one node.\n\n\
+         Each series has the labels `account_id`, `region`, `queue_name` and `dimension_QueueName`."),
+];
+
+/// Labels that have a fixed set of values, which the page lists.
+const ENUMERATED_LABELS: &[&str] = &["answer", "limit", "operation", "port", "reason", "state"];
+
+fn complete_scrape() -> Scrape {
+    use ResponseClass::{Abandoned, ClientError, Internal, Success, Throttled, Unavailable};
+    let sample = sample_scrape();
+    let (mut node, mut requests) = (sample.node.unwrap(), sample.requests.unwrap());
+    node.log.space = Some(Space {
+        free_bytes: 1,
+        total_bytes: 1,
+    });
+    let classes = [
+        Success,
+        ClientError,
+        Throttled,
+        Unavailable,
+        Internal,
+        Abandoned,
+    ];
+    requests.actions[0].responses = classes.map(|class| (class, 1)).into();
+    let mut limits = LimitMetrics::default();
+    limits.quotas.stored_bytes_max = Some(1);
+    limits.quotas.stored_bytes = vec![(AccountId::default(), 1)];
+    let counts = |reasons: [&'static str; 4]| reasons.map(|reason| (reason, 0)).into();
+    // Every field is listed, so that a new group of metrics cannot be left out of the page.
+    Scrape {
+        version: "",
+        ready: true,
+        process: ProcessMetrics::read(),
+        node: Some(node),
+        requests: Some(requests),
+        lost_lines: LostLines::default(),
+        certificate: Some(CertificateMetrics::default()),
+        cluster_certificate: Some(CertificateMetrics::default()),
+        audit_lost_lines: Some(0),
+        rejections: Some(RejectionCounts {
+            authentication_failures: counts([
+                "signature",
+                "unknown_key",
+                "expired_token",
+                "unsigned",
+            ]),
+            denials: counts(["policy", "owner_only", "tls_required", "browser"]),
+        }),
+        limits: Some(limits),
+    }
+}
+
+/// Describes the labels that occur in a metric's series.
+fn labels<'a>(series: impl Iterator<Item = &'a str>) -> String {
+    let label_sets = series.filter_map(|line| line.split_once('{')?.1.split_once('}'));
+    let pairs = label_sets.flat_map(|(set, _)| set.split(','));
+    let mut labels: Vec<(&str, Vec<&str>)> = Vec::new();
+    for (name, value) in pairs.filter_map(|pair| pair.split_once('=')) {
+        let value = value.trim_matches('"');
+        match labels.iter_mut().find(|(known, _)| *known == name) {
+            Some((_, values)) if values.contains(&value) => {}
+            Some((_, values)) => values.push(value),
+            None if name == "le" => {}
+            None => labels.push((name, vec![value])),
+        }
+    }
+    let labels = labels
+        .iter()
+        .map(|(name, values)| match ENUMERATED_LABELS.contains(name) {
+            true => format!("`{name}` (`{}`)", values.join("`, `")),
+            false => format!("`{name}`"),
+        });
+    Vec::from_iter(labels).join(", ")
+}
+
+#[test]
+fn the_metrics_reference_is_current() {
+    let no_queues = QueuesOverview {
+        queues: Vec::new(),
+        silent: Vec::new(),
+    };
+    let scrape = text(complete_scrape(), Format::Text).unwrap()
+        + &cloud_watch_text(no_queues, Format::Text).unwrap();
+    let mut page = INTRODUCTION.to_owned();
+    let mut sections = SECTIONS.iter().peekable();
+    for metric in scrape.split("# HELP ").skip(1) {
+        let mut lines = metric.lines();
+        let (name, help) = lines.next().unwrap().split_once(' ').unwrap();
+        let (_, kind) = lines.next().unwrap().rsplit_once(' ').unwrap();
+        if let Some((_, heading, introduction)) = sections.next_if(|(first, ..)| *first == name) {
+            page += &format!("\n## {heading}\n\n");
+            if !introduction.is_empty() {
+                page += &format!("{introduction}\n\n");
+            }
+            page += "| Metric | Type | Labels | Description |\n|---|---|---|---|\n";
+        }
+        page += &format!("| `{name}` | {kind} | {} | {help}. |\n", labels(lines));
+    }
+    assert_eq!(
+        sections.next(),
+        None,
+        "a section's first metric was not found"
+    );
+    assert_page_is_current("metrics.md", &page);
+}

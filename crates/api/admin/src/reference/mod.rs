@@ -1,0 +1,146 @@
+//! Generates `docs/reference/admin-api.md` and checks that the committed page is current.
+//!
+//! Paths and permissions come from the route table, and the fields from the JSON schemas of the types
+//! in `squorum-admin-api`. The remaining text is in [`routes`].
+#![allow(clippy::unwrap_used)]
+
+mod routes;
+mod schema;
+mod status;
+
+use std::path::Path;
+
+use squorum_store::memory::MemoryStore;
+
+use self::routes::RouteDoc;
+use crate::routes::{Route, Rule};
+
+const INTRODUCTION: &str = "\
+# Admin API
+
+Every node serves an HTTP API on its admin port, 9325 by default. The `squorum` commands use this API, and
+you can call it from your own tools. You can send a request to any node.
+
+## Requests and responses
+
+The body of a POST request must be JSON, must have the header `Content-Type: application/json`, and must not
+exceed 16 KiB. Every GET route also accepts HEAD. A successful response has status 200 and a JSON body, except
+where noted. A node ID is a string of 16 hexadecimal digits. Ignore any response fields that are not listed on
+this page.
+
+The body of an error response is plain text:
+
+| Status | Meaning |
+|---|---|
+| 400 | A parameter or the request body is invalid. |
+| 401 | The route requires credentials, but the request has none. |
+| 403 | The credentials are invalid, or the caller does not have the required permission. |
+| 404 | The route or the resource does not exist. |
+| 405 | The route does not support the method. |
+| 409 | The change is not possible in the cluster's current state. |
+| 413 | The request body is too large. |
+| 415 | The content type is not `application/json`. |
+| 429 | The caller has exceeded a request or connection limit. |
+| 500 | An internal error occurred. |
+| 503 | The node is starting, or it cannot reach a quorum or a shard's leader. |
+
+Strings in responses can contain text that clients chose, such as message bodies. The API applies only
+standard JSON escaping, so take care when you print these strings to a terminal.
+
+## Authentication
+
+There are two ways to authenticate:
+
+- **Signature.** Sign the request with AWS Signature Version 4, using the service name `squorum`. The caller's
+  policies must allow the route's permission. Unless a route applies to a single queue, the resource is
+  `arn:aws:squorum:us-east-1:000000000000:cluster`. `AdministratorAccess` is the only AWS managed policy that
+  includes these permissions.
+- **Owner token.** Send the contents of the file `owner-token`, from the node's data directory, in the
+  `X-Squorum-Owner` header. The token grants access to every route on that node. It changes each time the node
+  starts.
+
+Whether credentials are required depends on the cluster's authentication mode:
+
+| Mode | GET routes | POST routes |
+|---|---|---|
+| Disabled | Not required | Not required |
+| Prepared | Not required | Required |
+| Enabled | Required | Required |
+
+In every mode, `/access` requires the owner token and the health checks require no credentials. Until
+authentication is enabled, any client that can reach the admin port can read every message.
+
+When authentication is enabled, a node that cannot reach a quorum cannot verify signatures, and returns 503 for
+signed requests. You can still read `/status` with the owner token. A node that is starting, or that was
+partitioned before authentication was enabled, serves `/status` and `/metrics` without credentials.
+";
+
+/// Compares `docs/reference/{name}` with `body`, or overwrites it if `SQUORUM_WRITE_DOCS=1` is set.
+pub(crate) fn assert_page_is_current(name: &str, body: &str) {
+    let page = format!(
+        "<!-- Generated from crates/api/admin by `make reference`. Do not edit. -->\n\n{body}"
+    );
+    let directory = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../docs/reference");
+    let path = directory.join(name);
+    if std::env::var_os("SQUORUM_WRITE_DOCS").is_some_and(|value| value == "1") {
+        std::fs::write(&path, &page).unwrap();
+    }
+    assert!(
+        std::fs::read_to_string(&path).is_ok_and(|committed| committed == page),
+        "docs/reference/{name} is out of date; run `make reference`"
+    );
+}
+
+fn permission(rule: Rule) -> String {
+    match rule {
+        Rule::Public => "None".to_owned(),
+        Rule::Owner => "Owner token".to_owned(),
+        Rule::Cluster(name) | Rule::Status(name) | Rule::Metrics(name) => format!("`{name}`"),
+        Rule::Queue(name) | Rule::Messages(name) => format!("`{name}` on the queue"),
+    }
+}
+
+fn section(doc: &RouteDoc, rule: Rule) -> String {
+    let mut text = format!("\n## {}\n\n{}\n\n", doc.route, doc.purpose);
+    if !doc.details.is_empty() {
+        text += &format!("{}\n\n", doc.details);
+    }
+    text += &format!("**Permission:** {}\n", permission(rule));
+    if !doc.parameters.is_empty() {
+        text += "\n**Parameters**\n\n| Parameter | Description |\n|---|---|\n";
+        for (name, description) in doc.parameters {
+            text += &format!("| `{name}` | {description} |\n");
+        }
+    }
+    if let Some(request) = &doc.request {
+        text += &format!("\n**Request body**\n{}", schema::request(request));
+    }
+    if !doc.responses.is_empty() {
+        text += &format!("\n**Response**\n{}", schema::table(&doc.responses));
+    }
+    text
+}
+
+#[test]
+fn the_admin_api_reference_is_current() {
+    let (routes, docs) = (crate::routes::all::<MemoryStore>(), routes::all());
+    let name = |route: &Route<_>| format!("{} {}", route.method, route.path);
+    assert_eq!(
+        Vec::from_iter(routes.iter().map(name)),
+        Vec::from_iter(docs.iter().map(|doc| doc.route)),
+        "reference/routes.rs must describe every route, in the order of the route table"
+    );
+    let mut index = "\n## Routes\n\n| Route | Permission | Purpose |\n|---|---|---|\n".to_owned();
+    let mut sections = String::new();
+    for (route, doc) in routes.iter().zip(&docs) {
+        let anchor = doc.route.to_lowercase().replace(['/', '{', '}'], "");
+        let link = format!("[`{}`](#{})", doc.route, anchor.replace(' ', "-"));
+        index += &format!(
+            "| {link} | {} | {} |\n",
+            permission(route.rule),
+            doc.purpose
+        );
+        sections += &section(doc, route.rule);
+    }
+    assert_page_is_current("admin-api.md", &format!("{INTRODUCTION}{index}{sections}"));
+}

@@ -1,0 +1,128 @@
+//! Renders JSON schemas as Markdown tables.
+
+use schemars::JsonSchema;
+use schemars::generate::SchemaSettings;
+use serde_json::Value;
+
+const HEADER: &str = "\n| Field | Type | Description |\n|---|---|---|\n";
+
+/// Returns the schema of `T`, with all nested types inlined.
+pub(super) fn schema<T: JsonSchema>() -> Value {
+    let settings = SchemaSettings::default().for_serialize();
+    let settings = settings.with(|settings| settings.inline_subschemas = true);
+    settings
+        .into_generator()
+        .into_root_schema_for::<T>()
+        .to_value()
+}
+
+/// Renders a request body. A tagged enum is rendered as one paragraph for each variant.
+pub(super) fn request(schema: &Value) -> String {
+    let Some(variants) = schema["oneOf"].as_array() else {
+        return table(std::slice::from_ref(schema));
+    };
+    let mut text = String::new();
+    for variant in variants {
+        let (tags, others): (Vec<_>, Vec<_>) = fields("", variant)
+            .into_iter()
+            .partition(|(_, field)| field["const"].is_string());
+        let (tag, field) = &tags[0];
+        text += &format!(
+            "\n`\"{tag}\": {}`: {}\n",
+            field["const"],
+            description(variant)
+        );
+        if !others.is_empty() {
+            text += HEADER;
+            text.extend(others.into_iter().map(row));
+        }
+    }
+    text
+}
+
+/// Renders the fields of all `schemas` in one table.
+pub(super) fn table(schemas: &[Value]) -> String {
+    let fields = schemas.iter().flat_map(|schema| fields("", schema));
+    HEADER.to_owned() + &fields.map(row).collect::<String>()
+}
+
+/// Returns the path and schema of every field nested in `schema`, such as `nodes[].name`.
+pub(super) fn fields<'a>(path: &str, schema: &'a Value) -> Vec<(String, &'a Value)> {
+    let schema = non_null(schema);
+    if let Some(items) = schema.get("items") {
+        return fields(&format!("{path}[]"), items);
+    }
+    if let Some(values) = schema.get("additionalProperties") {
+        return fields(&format!("{path}.NAME"), values);
+    }
+    let mut properties = Vec::from_iter(schema["properties"].as_object().into_iter().flatten());
+    // The properties are sorted by name, but `required` preserves the order of declaration.
+    let required = schema["required"].as_array().cloned().unwrap_or_default();
+    properties.sort_by_key(|(name, _)| {
+        let position = required.iter().position(|required| required == *name);
+        position.unwrap_or(usize::MAX)
+    });
+    let mut all = Vec::new();
+    for (name, field) in properties {
+        let path = match path {
+            "" => name.clone(),
+            _ => format!("{path}.{name}"),
+        };
+        all.push((path.clone(), field));
+        all.extend(fields(&path, field));
+    }
+    all
+}
+
+fn row((path, field): (String, &Value)) -> String {
+    let text = description(field);
+    assert!(!text.is_empty(), "the field {path} needs a doc comment");
+    format!(
+        "| `{path}` | {} | {text}{} |\n",
+        type_name(field),
+        values(field)
+    )
+}
+
+fn description(schema: &Value) -> String {
+    let words = schema["description"].as_str().unwrap_or_default();
+    Vec::from_iter(words.split_whitespace()).join(" ")
+}
+
+/// Returns the schema of `T` given the schema of `Option<T>`. Other schemas are returned unchanged.
+fn non_null(schema: &Value) -> &Value {
+    schema["anyOf"].get(0).unwrap_or(schema)
+}
+
+fn type_name(field: &Value) -> String {
+    let schema = non_null(field);
+    // A nullable type is written as `[TYPE, "null"]`, and an enum has a type only in its variants.
+    let types = [
+        &schema["type"],
+        &schema["type"][0],
+        &schema["oneOf"][0]["type"],
+    ];
+    let name = match types.into_iter().find_map(Value::as_str).unwrap() {
+        "array" => format!("array of {}s", type_name(&schema["items"])),
+        name => name.to_owned(),
+    };
+    match field["anyOf"].is_array() || field["type"].is_array() {
+        true => format!("{name} or null"),
+        false => name,
+    }
+}
+
+/// Lists the possible values of an enum, or returns an empty string for any other type.
+fn values(field: &Value) -> String {
+    let schema = non_null(field.get("items").unwrap_or(field));
+    if let Some(values) = schema["enum"].as_array() {
+        let values = Vec::from_iter(values.iter().filter_map(Value::as_str));
+        return format!(" One of `{}`.", values.join("`, `"));
+    }
+    let variants = schema["oneOf"].as_array().into_iter().flatten();
+    let lines = variants.map(|variant| {
+        let value = variant["const"].as_str().unwrap();
+        format!("<br>`{value}`: {}", description(variant))
+    });
+    lines.collect()
+}

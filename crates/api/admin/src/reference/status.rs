@@ -1,0 +1,165 @@
+//! The documented schema of `GET /status`.
+//!
+//! The real types are defined in `squorum-cluster`, which does not depend on `schemars`. A test checks
+//! that the types in this module cover every field of the real response.
+#![allow(dead_code, reason = "the types exist only to generate a schema")]
+
+use schemars::JsonSchema;
+use serde_json::{Value, json};
+use squorum_admin_api::status::ClusterStatus;
+
+use super::schema::{fields, schema};
+
+/// Fields that are still sent for compatibility, but are documented only under their new names.
+const LEGACY_FIELDS: [&str; 5] = [
+    "verdict",
+    "nodes[].last_heard_ms",
+    "nodes[].leads",
+    "groups[].replicas[].votes",
+    "groups[].replicas[].applied",
+];
+
+#[derive(JsonSchema)]
+pub(super) struct Status {
+    /// The overall health of the cluster.
+    health: Health,
+    /// The cluster ID, as 32 hexadecimal digits. Null if the node has not joined a cluster yet.
+    cluster_id: Option<String>,
+    /// The ID of the responding node. Null while the node is starting.
+    this_node: Option<String>,
+    /// The version of the responding node.
+    version: String,
+    /// The feature level that the metadata group and all shards use.
+    feature_level: Option<u32>,
+    /// The members, sorted by ID.
+    nodes: Vec<Node>,
+    /// The nodes that are waiting to join, sorted by ID.
+    waiting: Vec<WaitingNode>,
+    /// The metadata group, followed by the shards.
+    groups: Vec<Group>,
+    /// Problems and notices, most severe first.
+    findings: Vec<Finding>,
+}
+
+#[derive(JsonSchema)]
+#[schemars(rename_all = "kebab-case")]
+enum Health {
+    /// No action is needed.
+    Healthy,
+    /// The cluster is serving requests, but a finding needs attention.
+    Degraded,
+    /// The responding node cannot reach a quorum, or no Raft group has a leader.
+    Unavailable,
+}
+
+#[derive(JsonSchema)]
+struct Node {
+    /// The node ID.
+    id: String,
+    /// The name of the node, if it is known.
+    name: Option<String>,
+    /// The address at which other nodes connect to the node.
+    address: String,
+    /// Either `alive` or `unreachable`.
+    state: String,
+    /// One of `active`, `joining` or `leaving`. An active member votes in every Raft group.
+    membership: String,
+    /// The ID of the member that the node is replacing, if any.
+    replaces: Option<String>,
+    /// The number of milliseconds since the last contact with the node. Null if there has been no
+    /// contact since the responding node started.
+    last_seen_ms: Option<u64>,
+    /// The version that the node is running.
+    version: Option<String>,
+    /// The number of Raft groups that the node leads.
+    leader_count: u32,
+    /// The free space on the node's data disk.
+    disk_free_bytes: Option<u64>,
+    /// The size of the node's data disk.
+    disk_total_bytes: Option<u64>,
+    /// The offset of the node's clock from the responding node's clock. Positive if it is ahead.
+    clock_offset_ms: Option<i64>,
+}
+
+#[derive(JsonSchema)]
+struct WaitingNode {
+    /// The node ID, which you can pass to `POST /nodes`.
+    id: String,
+    /// The address at which other nodes connect to the node.
+    address: String,
+}
+
+#[derive(JsonSchema)]
+struct Group {
+    /// The name of the Raft group, such as `meta` or `shard-0`.
+    name: String,
+    /// The node ID of the leader. Null if the group has no leader.
+    leader: Option<String>,
+    /// The current Raft term.
+    term: u64,
+    /// The group's replicas.
+    replicas: Vec<Replica>,
+}
+
+#[derive(JsonSchema)]
+struct Replica {
+    /// The ID of the node that hosts the replica.
+    node: String,
+    /// Whether the replica is a voter, according to the group's leader.
+    is_voter: bool,
+    /// The index of the last entry that the replica has reported as applied.
+    applied_index: Option<u64>,
+    /// The number of entries between `applied_index` and the end of the group's log.
+    lag_entries: Option<u64>,
+    /// A digest of the replica's state at `digest_index`, as 16 hexadecimal digits.
+    digest: Option<String>,
+    /// The log index at which `digest` was computed.
+    digest_index: Option<u64>,
+}
+
+#[derive(JsonSchema)]
+struct Finding {
+    /// A stable identifier for the kind of finding. Match on this field rather than on the text.
+    code: String,
+    /// One of `info`, `warning` or `critical`.
+    severity: String,
+    /// A description of the problem.
+    what: String,
+    /// The cause or consequence of the problem.
+    why: String,
+    /// The recommended action.
+    next_step: String,
+}
+
+fn collect_paths(path: &str, value: &Value, paths: &mut Vec<String>) {
+    for element in value.as_array().into_iter().flatten() {
+        collect_paths(&format!("{path}[]."), element, paths);
+    }
+    for (name, field) in value.as_object().into_iter().flatten() {
+        paths.push(format!("{path}{name}"));
+        collect_paths(&format!("{path}{name}"), field, paths);
+    }
+}
+
+#[test]
+fn every_status_field_is_documented() {
+    let sample = json!({
+        "version": "", "verdict": "well",
+        "nodes": [{"id": "", "address": "", "state": "alive", "leads": 0}],
+        "waiting": [{"id": "", "address": ""}],
+        "groups": [{"name": "", "term": 0, "replicas": [{"node": ""}]}],
+        "findings": [{"code": "", "severity": "info", "what": "", "why": "", "next_step": ""}],
+    });
+    let status: ClusterStatus = serde_json::from_value(sample).unwrap();
+    let mut paths = Vec::new();
+    collect_paths("", &json!(status), &mut paths);
+    let schema = schema::<Status>();
+    let documented = fields("", &schema);
+    for path in paths
+        .iter()
+        .filter(|path| !LEGACY_FIELDS.contains(&path.as_str()))
+    {
+        let is_documented = documented.iter().any(|(name, _)| name == path);
+        assert!(is_documented, "{path} is missing from reference/status.rs");
+    }
+}
