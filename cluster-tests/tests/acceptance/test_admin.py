@@ -48,7 +48,7 @@ def test_status_and_health_say_that_all_is_well(own_node, sqs_of_own):
 
     table = squorum("status", *admin)
     assert (table.returncode, table.stderr) == (0, "")
-    assert table.stdout.splitlines()[-1].startswith("WELL: ")
+    assert table.stdout.startswith("HEALTHY: 1 of 1 node is up and every shard has a leader.\n")
     shown = squorum("status", *admin, "-o", "json")
     assert json.loads(shown.stdout)["verdict"] == own_node.status()["verdict"] == "well"
     health = squorum("health", *admin)
@@ -88,5 +88,18 @@ def test_who_is_not_there_is_unreachable():
     status = squorum("status", *admin)
 
     assert status.returncode == 2
-    assert status.stdout.startswith("UNREACHABLE: ")
-    assert squorum("health", *admin).returncode == 1
+    assert status.stdout.startswith(f"UNREACHABLE: cannot connect to {admin[1]}: ")
+    for command in ("health", "queue list", "topic list", "keys", "node drain x", "upgrade finish"):
+        failed = squorum(*command.split(), *admin)
+        assert failed.returncode == 1
+        assert f"cannot connect to {admin[1]}: " in failed.stdout + failed.stderr
+
+
+def test_the_admin_flag_is_accepted_in_any_position(own_node):
+    admin = ("--admin", f"http://127.0.0.1:{own_node.admin_port}")
+    for words in (["status"], ["queue", "list"], ["topic", "list"], ["keys"]):
+        for position in range(len(words) + 1):
+            done = squorum(*words[:position], *admin, *words[position:])
+            assert (done.returncode, done.stderr) == (0, ""), (words, position)
+    for command in ("config", "bench"):
+        assert "unexpected argument '--admin'" in squorum(*admin, command).stderr

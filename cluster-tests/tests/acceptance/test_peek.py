@@ -221,7 +221,8 @@ def test_what_cannot_be_shown(queue, fifo, look):
     token = look(made.name, limit=1)[1]["next_token"]
     assert look(made.name, token=token)[0] == 200
     for name, more in ((other.name, {}), (made.name, {"state": "delayed"})):
-        assert look(name, token=token, **more) == (400, "the token is none of this queue and state")
+        reason = "the token was issued for a different queue or message state"
+        assert look(name, token=token, **more) == (400, reason)
 
 
 def test_a_queue_that_is_gone_is_not_shown(queue, look):
@@ -241,10 +242,10 @@ def test_the_command_shows_tables_and_json(queue, node):
     table = squorum(node, made.name)
     assert (table.returncode, table.stderr) == (0, "")
     lines = table.stdout.splitlines()
-    assert lines[0].split() == ["MESSAGE", "SENT", "RECEIVES", "GROUP", "VISIBLE", "BODY"]
+    assert lines[0].split() == ["MESSAGE", "ID", "SENT", "RECEIVES", "GROUP", "VISIBLE", "BODY"]
     assert lines[1].endswith(r"first\nline")
     assert len(lines) == 12
-    token = lines[-1].removeprefix("There may be more: --token ")
+    token = lines[-1].removeprefix("To show the next page, add --token ")
     rest = squorum(node, made.name, "--token", token, "-o", "json")
     assert [m["Body"] for m in json.loads(rest.stdout)["messages"]] == ["other 9", "other 10"]
 
@@ -254,7 +255,7 @@ def test_the_command_shows_tables_and_json(queue, node):
     by_body = squorum(node, made.name, "--body", "other 7", "-o", "json")
     assert [m["Body"] for m in json.loads(by_body.stdout)["messages"]] == ["other 7"]
     delayed = squorum(node, made.name, "--state", "delayed")
-    assert delayed.stdout.startswith("No messages among 0 ")
+    assert delayed.stdout.startswith("No messages found (0 scanned)")
     missing = squorum(node, "nowhere")
     assert (missing.returncode, missing.stdout) == (1, "")
     assert missing.stderr == "squorum: the queue does not exist\n"

@@ -62,10 +62,10 @@ def test_the_one_queue_of_many_without_a_consumer_comes_first(sqs_of_own, squoru
     assert cells[:6] == ["stuck", "no consumer", cells[2], "3", "0", "0"]
     assert cells[2].startswith("1m")
     assert cells[-1].startswith("127.0.0.1 1m")
-    assert "5 of 31 queues; 1 in trouble." in listed
+    assert "Showing 5 of 31 queues. 1 has a problem." in listed
 
     shown = json.loads(squorum("show", "stuck", "-o", "json"))
-    assert shown["trouble"] == "no-consumer"
+    assert shown["problem"] == shown["trouble"] == "no-consumer"
     assert shown["oldest_age_seconds"] >= WAIT_MAX_SECONDS
     assert shown["sent"]["last"]["address"] == "127.0.0.1"
     assert "127.0.0.1" in squorum("show", "stuck")

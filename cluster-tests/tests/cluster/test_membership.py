@@ -83,7 +83,7 @@ def test_a_wiped_node_waits_until_it_is_taken_in_and_its_ghost_is_refused(cluste
     assert "no member" in refused(cluster, 0, "node", "replace", "00000000000000aa")
     assert "does not wait" in refused(cluster, 0, "node", "add", "00000000000000aa")
     said = given(cluster, 2, "node", "replace", lost)
-    assert f"node {new} is a member" in said
+    assert f"({new}) is a member" in said
     cluster.nodes[1].wait_until_ready()
     wait_until_voters(cluster.nodes[0], set(ids(cluster)))
     wait_until_equal(cluster.nodes[0])
@@ -149,7 +149,7 @@ def test_a_node_is_drained_and_takes_part_again(cluster):
     leaving = ids_of(cluster, 0)
     rest = {ids_of(cluster, 1), ids_of(cluster, 2)}
     said = given(cluster, 1, "node", "drain", leaving)
-    assert f"node {leaving} has left the cluster" in said
+    assert f"{leaving} has left the cluster" in said.replace(")", "")
     code, said = ended(cluster.nodes[0])
     assert code == 0, said
     assert "has left the cluster" in said

@@ -102,7 +102,7 @@ def test_a_lost_member_is_replaced_by_name_after_a_restart(make_cluster):
     wait_for(lambda: {member["name"] for member in cluster.nodes[0].status()["nodes"]} == names)
     new = cluster.start_waiting(2, through=0)
     replaced = cluster.command(0, "node", "replace", "node3")
-    assert f"node {new} is a member" in replaced.stdout, replaced.stderr
+    assert f"({new}) is a member" in replaced.stdout, replaced.stderr
 
 
 def test_draining_to_two_members_warns(make_cluster):
@@ -112,7 +112,7 @@ def test_draining_to_two_members_warns(make_cluster):
     cluster.wait_until_well()
     drained = cluster.command(0, "node", "drain", "node3")
     assert drained.returncode == 0, drained.stderr
-    assert "warning: two members remain, which tolerate no failure" in drained.stderr
+    assert "warning: only two members remain, so the cluster becomes unavailable" in drained.stderr
     assert "a cluster of two members tolerates no failure" in findings(cluster.nodes[0])
     assert cluster.command(0, "status").returncode == 1
 

@@ -38,7 +38,7 @@ def test_only_the_key_that_is_printed_is_taken(cluster):
 
     # Whoever may enter a container owns its node.
     assert "shard-0" in docker.healthy_status(cluster.nodes[0].name)
-    assert "Messages and secrets are sealed" in cluster.compose(
+    assert "Encryption at rest is enabled" in cluster.compose(
         "exec", "-T", "node1", "squorum", "keys"
     )
 

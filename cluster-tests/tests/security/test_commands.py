@@ -146,6 +146,7 @@ def test_explanations_are_what_clients_are_told(commands):
     local = ("--set", "aws:SourceIp=127.0.0.1")
     denied = explained("--user ana", "sqs:SendMessage", *local, code=1)
     assert (denied["verdict"], denied["refusal"]) == ("denied", told)
+    assert (denied["decision"], denied["denial_message"]) == ("denied", told)
     assert denied["decided_by"]["sid"] == "Here"
     without = explained("--user ana", "SendMessage", code=0)
     assert without["missing_keys"] == ["aws:sourceip"]
@@ -154,13 +155,13 @@ def test_explanations_are_what_clients_are_told(commands):
     assert explained("--anonymous", "ReceiveMessage", code=1)["principal"] == "anonymous"
     explained(f"--access-key {ROOT[0]}", "ReceiveMessage", code=0)
     unknown = ("--user", "eve", "--action", "SendMessage", "--queue", "orders")
-    assert "no user eve" in commands.run("policy", "explain", *unknown, code=2)
+    assert "user eve does not exist" in commands.run("policy", "explain", *unknown, code=2)
 
 
 def test_who_has_no_key_hears_what_to_do(commands):
     nobody = {"AWS_ACCESS_KEY_ID": "", "AWS_SECRET_ACCESS_KEY": ""}
     shown = commands.run("status", code=2, **nobody)
-    assert shown.startswith("REFUSED")
+    assert shown.startswith("ACCESS DENIED")
     assert "AWS_ACCESS_KEY_ID" in shown
     assert "AWS_ACCESS_KEY_ID" in commands.run("queue", "list", code=1, **nobody)
     assert "AWS_ACCESS_KEY_ID" in commands.run("user", "list", code=1, **nobody)

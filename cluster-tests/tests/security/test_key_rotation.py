@@ -134,10 +134,10 @@ def test_retired_keys_expire(make_node, tmp_path):
 @pytest.mark.parametrize(
     ("body", "status", "reason"),
     [
-        ({}, 400, "either `account`"),
-        ({"revoke": True}, 400, "either `account`"),
-        ({"account": client.ACCOUNT, "revoke": True}, 400, "either `account`"),
-        ({"account": client.ACCOUNT, "keys": ["sns"]}, 400, "either `account`"),
+        ({}, 400, "exactly one of `account`"),
+        ({"revoke": True}, 400, "exactly one of `account`"),
+        ({"account": client.ACCOUNT, "revoke": True}, 400, "exactly one of `account`"),
+        ({"account": client.ACCOUNT, "keys": ["sns"]}, 400, "exactly one of `account`"),
         ({"keys": ["master"]}, 400, "unknown variant"),
         ({"keys": ["session", "deduplication"], "revoke": True}, 400, "cannot be revoked"),
         ({"keys": ["session", "deduplication"]}, 409, "requires encryption"),

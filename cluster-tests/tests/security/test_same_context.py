@@ -258,7 +258,7 @@ def test_secure_reports_what_topics_would_lose(own_node):
     public = Topic(sns_at(own_node.endpoint, OTHER), "public")
     public.set(Policy=document(allow("sns:Publish", Principal="*", Sid="All")))
     report = secure(cluster, "--check")
-    assert report["open_topic_policies"] == [{"topic": public.arn, "statement": "All"}]
+    assert report["public_topic_policies"] == [{"topic": public.arn, "statement": "All"}]
     found = {(it["queue"], it["is_dead_letter_queue"]) for it in report["denied_subscriptions"]}
     arns = denied.arn, dead.arn
     assert found == {(arns[0], False), (arns[1], True)}

@@ -66,7 +66,8 @@ fn main() -> ExitCode {
 fn run() -> anyhow::Result<ExitCode> {
     let command = Cli::command();
     let unknown = variables::unknown(&command);
-    let matches = variables::without_empty(command).get_matches();
+    let words = squorum_cli::move_connection_flags(&command, std::env::args_os());
+    let matches = variables::without_empty(command).get_matches_from(words);
     let arguments = Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
     match arguments.command {
         Command::Serve(arguments) => serve::run(arguments.resolve()?, &unknown)?,

@@ -1,4 +1,4 @@
-//! `squorum certificates`: an authority of a cluster's own, and certificates for its nodes.
+//! `squorum certificates`: creates a private CA and issues certificates for nodes.
 
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -7,32 +7,35 @@ use clap::Args;
 use squorum_tls::{CaError, CertificateAuthority};
 use time::OffsetDateTime;
 
-use crate::say::tell;
+use crate::output::print_result;
 
 const AFTER_HELP: &str = "\
-Run it once for each node, with one directory for all of them:
+Run this command once for each node, using the same --out directory each time:
 
   squorum certificates --out tls --name node1 --host node1.internal,10.0.0.1
-  squorum serve --tls-certificate tls/node1/node.pem --tls-key tls/node1/node-key.pem …
-  export AWS_CA_BUNDLE=tls/ca.pem     # what clients need
+  squorum serve --tls-certificate tls/node1/node.pem --tls-key tls/node1/node-key.pem ...
+  export AWS_CA_BUNDLE=tls/ca.pem     # makes clients trust the CA
 
-Run it again before the certificate ends: nodes take the new files without a restart.";
+To renew a certificate, run the command again before it expires. Nodes reload the files without a restart.";
 
 #[derive(Debug, Args)]
 #[command(after_help = AFTER_HELP)]
 pub struct CertificatesArguments {
-    /// Where the authority is, or is made, with a folder for each node; its ca-key.pem belongs on no node
+    /// Directory for the CA and the node certificates
+    ///
+    /// The CA is created if the directory does not contain one. Each node's files are written to a
+    /// subdirectory. Do not copy the CA's private key, ca-key.pem, to any node.
     #[arg(long, value_name = "DIRECTORY")]
     out: PathBuf,
 
-    /// The name of the node, as it has it by --name
+    /// Name of the node, as passed to `squorum serve --name`
     #[arg(long)]
     name: String,
 
-    /// What clients call the node: names and addresses
+    /// Host names and IP addresses that clients use to reach the node
     #[arg(
         long = "host",
-        value_name = "HOST,…",
+        value_name = "HOST,...",
         value_delimiter = ',',
         required = true
     )]
@@ -40,24 +43,25 @@ pub struct CertificatesArguments {
 }
 
 pub(crate) fn run(arguments: &CertificatesArguments) -> ExitCode {
-    tell(make(arguments))
+    print_result(issue(arguments))
 }
 
-fn make(arguments: &CertificatesArguments) -> Result<String, CaError> {
+fn issue(arguments: &CertificatesArguments) -> Result<String, CaError> {
     let now = OffsetDateTime::now_utc();
-    let authority = CertificateAuthority::open(&arguments.out, now)?;
-    let issued = authority.issue(&arguments.name, &arguments.hosts, now)?;
+    let ca = CertificateAuthority::open(&arguments.out, now)?;
+    let issued = ca.issue(&arguments.name, &arguments.hosts, now)?;
     let mut text = String::new();
-    if authority.is_new {
+    if ca.is_new {
         text = format!(
-            "{}: a new authority, until {}\n",
+            "Created the CA {}, valid until {}.\n",
             arguments.out.join("ca.pem").display(),
-            authority.expires_at.date()
+            ca.expires_at.date()
         );
     }
     let directory = issued.directory.display();
     Ok(format!(
-        "{text}{directory}: node.pem and node-key.pem for {}, until {}",
+        "{text}Wrote node.pem and node-key.pem to {directory}. The certificate is valid \
+         for {} until {}.",
         arguments.hosts.join(", "),
         issued.expires_at.date()
     ))

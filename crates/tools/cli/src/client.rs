@@ -1,4 +1,4 @@
-//! Asks the admin port of a node: what the commands beside `squorum serve` stand on.
+//! The admin API client that the commands share.
 
 use std::str::FromStr;
 use std::time::Duration;
@@ -7,41 +7,61 @@ use hyper::body::Bytes;
 use hyper::header::{CONTENT_TYPE, HOST, HeaderValue};
 use hyper::{Method, Request};
 use serde::Serialize;
+use serde::de::DeserializeOwned;
 use squorum_admin_api::{OWNER_HEADER, SERVICE};
 use thiserror::Error;
 
 use crate::credentials::{CredentialsError, Signer, configured_sts};
-use crate::exchange::{Address, Trust, exchange};
-
-pub(crate) use crate::exchange::{AskError, NEXT_STEP_UNSIGNED, NodeResponse};
 use crate::owner::local_owner_token;
+use crate::transport::{Address, CONNECTION_HEADING, TlsArguments, exchange};
+
+pub(crate) use crate::transport::{NodeResponse, RequestError};
 
 const PORT_DEFAULT: u16 = 9325;
 const SQS_PORT_DEFAULT: u16 = 9324;
 
-/// What every command takes that asks a node.
+/// The default request timeout. It is longer than the time that a node waits for a leader, so that the
+/// user sees the node's own error message.
+pub(crate) const TIMEOUT: Duration = Duration::from_secs(15);
+
+/// A client for one node's admin port, configured by the connection flags.
 #[derive(Clone, Debug, clap::Args)]
-pub(crate) struct AdminArguments {
-    /// The admin port of the node to ask
+pub(crate) struct AdminClient {
+    /// URL of a node's admin port
     #[arg(
         long,
+        global = true,
         env = "SQUORUM_ADMIN",
         value_name = "URL",
-        default_value = "http://localhost:9325"
+        default_value = "http://localhost:9325",
+        help_heading = CONNECTION_HEADING
     )]
-    pub admin: AdminUrl,
+    admin: AdminUrl,
 
     #[command(flatten)]
-    pub trust: Trust,
+    tls: TlsArguments,
+
+    /// An owner token that overrides the token in the default data directory.
+    #[arg(skip)]
+    owner_token: Option<OwnerToken>,
 }
 
-/// `http://host:port` or `https://host:port`; the port may be left out.
+#[derive(Clone)]
+struct OwnerToken(String);
+
+impl std::fmt::Debug for OwnerToken {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("OwnerToken")
+    }
+}
+
+/// A URL of the form `http://host:port` or `https://host:port`. The port is optional.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct AdminUrl(Address);
+struct AdminUrl(Address);
 
 #[derive(Debug, Error)]
 #[error("must be a URL such as http://localhost:9325")]
-pub(crate) struct AdminUrlError;
+struct AdminUrlError;
 
 impl FromStr for AdminUrl {
     type Err = AdminUrlError;
@@ -52,38 +72,134 @@ impl FromStr for AdminUrl {
     }
 }
 
-impl std::fmt::Display for AdminArguments {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        self.admin.0.fmt(f)
+impl AdminClient {
+    pub(crate) fn address(&self) -> &Address {
+        &self.admin.0
     }
-}
 
-impl AdminArguments {
-    /// Loads the user's credentials. The admin port does not serve STS, so a role is assumed at the
-    /// configured endpoint, or else at the default SQS port of the same host.
+    /// Returns a client that authenticates with the given owner token.
+    pub(crate) fn with_owner_token(&self, token: String) -> AdminClient {
+        AdminClient {
+            owner_token: Some(OwnerToken(token)),
+            ..self.clone()
+        }
+    }
+
+    /// Sends a GET request and parses the JSON response. `path` may include a query string.
+    pub(crate) fn get<T: DeserializeOwned>(
+        &self,
+        path: &str,
+        timeout: Duration,
+    ) -> Result<T, RequestError> {
+        self.parse(&self.get_raw(path, timeout)?)
+    }
+
+    /// Sends a GET request and returns the response unparsed. Only the statuses 401 and 403 are
+    /// treated as errors.
+    pub(crate) fn get_raw(
+        &self,
+        path: &str,
+        timeout: Duration,
+    ) -> Result<NodeResponse, RequestError> {
+        self.send(Method::GET, path, Bytes::new(), timeout)
+    }
+
+    /// Sends a POST request with a JSON body and parses the JSON response.
+    pub(crate) fn post<T: DeserializeOwned>(
+        &self,
+        path: &str,
+        body: &impl Serialize,
+        timeout: Duration,
+    ) -> Result<T, RequestError> {
+        let body = serde_json::to_vec(body).map_err(RequestError::other)?;
+        self.parse(&self.send(Method::POST, path, body.into(), timeout)?)
+    }
+
+    /// Parses the body of a successful response, or converts any other response into an error.
+    pub(crate) fn parse<T: DeserializeOwned>(
+        &self,
+        response: &NodeResponse,
+    ) -> Result<T, RequestError> {
+        let invalid = |reason| RequestError::InvalidResponse(self.address().clone(), reason);
+        if response.status == 200 {
+            return serde_json::from_slice(&response.body)
+                .map_err(|error| invalid(error.to_string()));
+        }
+        let (status, message) = (response.status, response.text().trim().to_owned());
+        Err(match message.is_empty() {
+            true => invalid(format!("HTTP status {status}")),
+            false => RequestError::Rejected { status, message },
+        })
+    }
+
+    fn send(
+        &self,
+        method: Method,
+        path: &str,
+        body: Bytes,
+        timeout: Duration,
+    ) -> Result<NodeResponse, RequestError> {
+        let address = self.address();
+        let mut request = Request::builder()
+            .method(method)
+            .uri(path)
+            .header(HOST, address.authority());
+        if !body.is_empty() {
+            request = request.header(CONTENT_TYPE, "application/json");
+        }
+        let mut request = request.body(body).map_err(|error| {
+            RequestError::Other(format!("cannot build the request to {address}: {error}"))
+        })?;
+        // A failure to load credentials is reported only if the node turns out to require them.
+        let mut credentials_error = None;
+        if !path.starts_with("/health/") {
+            let signer = self.signer().unwrap_or_else(|error| {
+                credentials_error = Some(error);
+                None
+            });
+            request = self.authenticate(request, signer.as_ref())?;
+        }
+        let response = exchange(address, &self.tls, request, timeout)?;
+        match (response.status, credentials_error) {
+            (401, None) => Err(RequestError::Unauthenticated(address.clone())),
+            (401, Some(error)) => Err(RequestError::AccessDenied(format!(
+                "{address} requires authentication, but the credentials could not be loaded: {error}"
+            ))),
+            (403, _) => Err(RequestError::AccessDenied(
+                response.text().trim().to_owned(),
+            )),
+            _ => Ok(response),
+        }
+    }
+
+    /// Loads the user's credentials.
+    ///
+    /// The admin port does not serve STS. If the profile specifies a role, the role is assumed at the
+    /// configured STS endpoint, or else at the default SQS port of the same host.
     fn signer(&self) -> Result<Option<Signer>, CredentialsError> {
         let sts = configured_sts().unwrap_or_else(|| Address {
             port: SQS_PORT_DEFAULT,
-            ..self.admin.0.clone()
+            ..self.address().clone()
         });
-        Signer::load(&sts, self.trust.file().as_deref())
+        Signer::load(&sts, self.tls.ca_file().as_deref())
     }
-}
 
-impl AdminUrl {
-    /// Adds the owner token of a node on this machine, and a signature.
-    fn prove(
+    /// Adds an owner token and a signature to the request, if they are available.
+    fn authenticate(
         &self,
         request: Request<Bytes>,
-        owner_token: Option<String>,
         signer: Option<&Signer>,
-    ) -> Result<Request<Bytes>, AskError> {
+    ) -> Result<Request<Bytes>, RequestError> {
         let (mut head, body) = request.into_parts();
-        // No other machine is told the token of this one.
-        let is_here = matches!(self.0.host.as_str(), "localhost" | "127.0.0.1" | "[::1]");
-        let token = owner_token.or_else(|| is_here.then(local_owner_token).flatten());
-        if let Some(token) = token {
-            let token = HeaderValue::try_from(token).map_err(local)?;
+        // A token that was found implicitly must never be sent to another machine.
+        let is_local = matches!(
+            self.address().host.as_str(),
+            "localhost" | "127.0.0.1" | "[::1]"
+        );
+        let token = self.owner_token.clone().map(|OwnerToken(token)| token);
+        if let Some(token) = token.or_else(|| is_local.then(local_owner_token).flatten()) {
+            let token = HeaderValue::try_from(token)
+                .map_err(|_| RequestError::other("the owner token contains invalid characters"))?;
             head.headers.insert(OWNER_HEADER, token);
         }
         if let Some(signer) = signer {
@@ -93,117 +209,19 @@ impl AdminUrl {
     }
 }
 
-/// Gets `path` (with its query). Returns by the deadline, whatever hangs.
-pub(crate) fn get(
-    admin: &AdminArguments,
-    path: &str,
-    timeout: Duration,
-) -> Result<NodeResponse, AskError> {
-    ask(
-        admin,
-        request(Method::GET, path, Bytes::new()),
-        None,
-        timeout,
-    )
-}
-
-/// The same with the proof that the node is the asker's.
-pub(crate) fn get_as_owner(
-    admin: &AdminArguments,
-    path: &str,
-    token: &str,
-    timeout: Duration,
-) -> Result<NodeResponse, AskError> {
-    let request = request(Method::GET, path, Bytes::new());
-    ask(admin, request, Some(token.to_owned()), timeout)
-}
-
-/// Posts a body as JSON. Returns by the deadline, whatever hangs.
-pub(crate) fn post(
-    admin: &AdminArguments,
-    path: &str,
-    body: &impl Serialize,
-    timeout: Duration,
-) -> Result<NodeResponse, AskError> {
-    let body = serde_json::to_vec(body).map_err(local)?;
-    ask(
-        admin,
-        request(Method::POST, path, body.into()),
-        None,
-        timeout,
-    )
-}
-
-/// The same with the proof that the node is the asker's.
-pub(crate) fn post_as_owner(
-    admin: &AdminArguments,
-    path: &str,
-    token: &str,
-    body: &impl Serialize,
-    timeout: Duration,
-) -> Result<NodeResponse, AskError> {
-    let body = serde_json::to_vec(body).map_err(local)?;
-    let request = request(Method::POST, path, body.into());
-    ask(admin, request, Some(token.to_owned()), timeout)
-}
-
-fn request(method: Method, path: &str, body: Bytes) -> Result<Request<Bytes>, hyper::http::Error> {
-    let mut request = Request::builder().method(method).uri(path);
-    if !body.is_empty() {
-        request = request.header(CONTENT_TYPE, "application/json");
-    }
-    request.body(body)
-}
-
-fn ask(
-    admin: &AdminArguments,
-    request: Result<Request<Bytes>, hyper::http::Error>,
-    owner_token: Option<String>,
-    timeout: Duration,
-) -> Result<NodeResponse, AskError> {
-    let mut request = request.map_err(local)?;
-    let address = &admin.admin.0;
-    let authority = HeaderValue::try_from(address.authority()).map_err(local)?;
-    request.headers_mut().insert(HOST, authority);
-    // Unusable credentials matter only if the node turns out to require a signature.
-    let mut unusable = None;
-    if !request.uri().path().starts_with("/health/") {
-        let signer = admin.signer().unwrap_or_else(|error| {
-            unusable = Some(error);
-            None
-        });
-        request = admin.admin.prove(request, owner_token, signer.as_ref())?;
-    }
-    let answer = exchange(address, &admin.trust, request, timeout)?;
-    match answer.status {
-        401 => Err(unusable.map_or(AskError::Unsigned, |error| {
-            AskError::Rejected(format!("the node requires a signature: {error}"))
-        })),
-        403 => {
-            let reason = String::from_utf8_lossy(&answer.body).trim().to_owned();
-            Err(AskError::Rejected(reason))
-        }
-        _ => Ok(answer),
-    }
-}
-
-/// Escapes a part of a path, or a query's value. Valid names of queues and accounts need no escapes;
-/// names that a user mistypes may.
-pub(crate) fn escaped(text: &str) -> String {
-    let mut escaped = String::with_capacity(text.len());
+/// Percent-encodes a path segment or query value. Valid queue names and account IDs are unchanged,
+/// but user input may contain any character.
+pub(crate) fn percent_encode(text: &str) -> String {
+    let mut encoded = String::with_capacity(text.len());
     for byte in text.bytes() {
         match byte {
             b'A'..=b'Z' | b'a'..=b'z' | b'0'..=b'9' | b'-' | b'_' | b'.' => {
-                escaped.push(byte.into());
+                encoded.push(byte.into());
             }
-            _ => escaped.push_str(&format!("%{byte:02X}")),
+            _ => encoded.push_str(&format!("%{byte:02X}")),
         }
     }
-    escaped
-}
-
-fn local(error: impl std::fmt::Display) -> AskError {
-    AskError::Local(error.to_string())
+    encoded
 }
 
 #[cfg(test)]
@@ -216,31 +234,36 @@ pub(crate) mod tests {
 
     use super::*;
 
-    fn asking(url: &str) -> AdminArguments {
-        AdminArguments {
+    fn client(url: &str) -> AdminClient {
+        AdminClient {
             admin: url.parse().unwrap(),
-            trust: Trust::default(),
+            tls: TlsArguments::default(),
+            owner_token: None,
         }
     }
 
-    /// Answers one request with `answer`, byte for byte; gives the request's first line.
-    pub(crate) fn answer_once(answer: &str) -> (AdminArguments, JoinHandle<String>) {
+    /// Starts a server that sends each of `responses` verbatim on its own connection. The thread
+    /// returns the request lines that it received.
+    pub(crate) fn serve(responses: &[&str]) -> (AdminClient, JoinHandle<Vec<String>>) {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-        let port = listener.local_addr().unwrap().port();
-        let answer = answer.to_owned();
-        let served = std::thread::spawn(move || {
-            let (mut stream, _) = listener.accept().unwrap();
-            let mut request = Vec::new();
-            while !request.ends_with(b"\r\n\r\n") {
-                let mut byte = [0];
-                stream.read_exact(&mut byte).unwrap();
-                request.push(byte[0]);
-            }
-            stream.write_all(answer.as_bytes()).unwrap();
-            let request = String::from_utf8(request).unwrap();
-            request.lines().next().unwrap().to_owned()
+        let url = format!("http://{}", listener.local_addr().unwrap());
+        let responses = Vec::from_iter(responses.iter().map(|text| (*text).to_owned()));
+        let server = std::thread::spawn(move || {
+            let request_lines = responses.iter().map(|response| {
+                let (mut stream, _) = listener.accept().unwrap();
+                let mut request = Vec::new();
+                while !request.ends_with(b"\r\n\r\n") {
+                    let mut byte = [0];
+                    stream.read_exact(&mut byte).unwrap();
+                    request.push(byte[0]);
+                }
+                stream.write_all(response.as_bytes()).unwrap();
+                let request = String::from_utf8(request).unwrap();
+                request.lines().next().unwrap().to_owned()
+            });
+            request_lines.collect()
         });
-        (asking(&format!("http://127.0.0.1:{port}")), served)
+        (client(&url), server)
     }
 
     pub(crate) fn http(status: &str, body: &str) -> String {
@@ -248,14 +271,24 @@ pub(crate) mod tests {
         format!("HTTP/1.1 {status}\r\ncontent-length: {length}\r\n\r\n{body}")
     }
 
+    /// Sends a request that must fail, and checks that the error message contains the address.
+    fn failure(admin: &AdminClient, timeout: Duration) -> RequestError {
+        let error = admin.get::<()>("/", timeout).unwrap_err();
+        assert!(
+            error.to_string().contains(&admin.address().to_string()),
+            "{error}"
+        );
+        error
+    }
+
     #[test]
-    fn urls() {
+    fn admin_urls_need_a_scheme_and_default_to_port_9325() {
         let parse = |text: &str| text.parse::<AdminUrl>().map(|url| url.0.to_string());
         assert_eq!(parse("http://a:1").unwrap(), "http://a:1");
         assert_eq!(parse("http://a/").unwrap(), "http://a:9325");
         assert_eq!(parse("http://[::1]:2").unwrap(), "http://[::1]:2");
         assert_eq!(parse("https://a").unwrap(), "https://a:9325");
-        for wrong in [
+        for invalid in [
             "",
             "a",
             "a:9325",
@@ -263,50 +296,68 @@ pub(crate) mod tests {
             "http://a:1/status",
             "http://:1",
         ] {
-            assert!(parse(wrong).is_err(), "{wrong}");
+            assert!(parse(invalid).is_err(), "{invalid}");
         }
     }
 
     #[test]
-    fn what_a_user_mistypes_stays_one_value() {
-        assert_eq!(escaped("jobs-1.fifo"), "jobs-1.fifo");
-        assert_eq!(escaped("a b&c=é/"), "a%20b%26c%3D%C3%A9%2F");
+    fn reserved_characters_are_percent_encoded() {
+        assert_eq!(percent_encode("jobs-1.fifo"), "jobs-1.fifo");
+        assert_eq!(percent_encode("a b&c=é/"), "a%20b%26c%3D%C3%A9%2F");
     }
 
     #[test]
-    fn answers_of_any_status_are_answers() {
-        let (url, served) = answer_once(&http("503 Service Unavailable", "not ready: why\n"));
-        let answer = get(&url, "/health/ready", Duration::from_secs(60)).unwrap();
+    fn get_raw_returns_error_responses() {
+        let (admin, server) = serve(&[&http("503 Service Unavailable", "not ready: why\n")]);
+        let response = admin
+            .get_raw("/health/ready", Duration::from_secs(60))
+            .unwrap();
         assert_eq!(
-            (answer.status, &answer.body[..]),
-            (503, &b"not ready: why\n"[..])
+            (response.status, &*response.text()),
+            (503, "not ready: why\n")
         );
-        assert_eq!(served.join().unwrap(), "GET /health/ready HTTP/1.1");
+        assert_eq!(server.join().unwrap(), ["GET /health/ready HTTP/1.1"]);
     }
 
     #[test]
-    fn a_node_that_hangs_is_left_at_the_deadline() {
-        // Takes connections into its queue and never answers, as a stopped process does.
+    fn a_request_to_a_hung_node_times_out() {
+        // Like a stopped process, the listener queues connections but never responds.
+        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+        let admin = client(&format!("http://{}", listener.local_addr().unwrap()));
+        let start = Instant::now();
+        let error = failure(&admin, Duration::from_millis(200));
+        assert!(matches!(error, RequestError::TimedOut(..)), "{error}");
+        assert!(start.elapsed() >= Duration::from_millis(200));
+    }
+
+    #[test]
+    fn connection_errors_are_distinguished_and_include_the_address() {
+        let timeout = Duration::from_secs(60);
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let address = listener.local_addr().unwrap();
-        let url = asking(&format!("http://{address}"));
-        let begun = Instant::now();
-        let error = get(&url, "/", Duration::from_millis(200)).unwrap_err();
-        assert!(matches!(error, AskError::TimedOut(_)), "{error}");
-        assert!(begun.elapsed() >= Duration::from_millis(200));
-    }
-
-    #[test]
-    fn who_is_not_there_is_told_from_who_breaks_off() {
-        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-        let url = format!("http://{}", listener.local_addr().unwrap());
         drop(listener);
-        let error = get(&asking(&url), "/", Duration::from_secs(60)).unwrap_err();
-        assert!(matches!(error, AskError::Connect(_)), "{error}");
+        let error = failure(&client(&format!("http://{address}")), timeout);
+        assert!(matches!(error, RequestError::Connect(..)), "{error}");
 
-        let (url, served) = answer_once("HTTP/1.1 200 OK\r\ncontent-length: 9\r\n\r\nhalf");
-        let error = get(&url, "/", Duration::from_secs(60)).unwrap_err();
-        assert!(matches!(error, AskError::Unusable(_)), "{error}");
-        served.join().unwrap();
+        let mut admin = client(&format!("https://{address}"));
+        admin.tls.ca = Some("no-such-file.pem".into());
+        let error = failure(&admin, timeout);
+        assert!(matches!(error, RequestError::Certificate(..)), "{error}");
+
+        let (admin, server) = serve(&[
+            "HTTP/1.1 200 OK\r\ncontent-length: 9\r\n\r\nhalf",
+            &http("404 Not Found", ""),
+            "",
+        ]);
+        for _ in 0..2 {
+            let error = failure(&admin, timeout);
+            assert!(
+                matches!(error, RequestError::InvalidResponse(..)),
+                "{error}"
+            );
+        }
+        let error = failure(&admin, timeout);
+        assert!(matches!(error, RequestError::ConnectionLost(..)), "{error}");
+        server.join().unwrap();
     }
 }

@@ -1,4 +1,4 @@
-//! Finds the credentials and the region with which commands sign, as the AWS CLI would.
+//! Resolves the credentials and region for signing requests, in the same way as the AWS CLI.
 
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, PoisonError};
@@ -15,12 +15,13 @@ use squorum_tls::{CertificateError, client_config};
 use squorum_types::Region;
 use thiserror::Error;
 
-use crate::exchange::block_on;
+use crate::transport::block_on;
 
-/// Temporary credentials are replaced this long before they expire.
+/// Temporary credentials are refreshed when they have less than this much time left.
 const REFRESH_MARGIN: Duration = Duration::from_secs(60);
 
-/// Keeps a command that makes many requests from running a process or assuming a role for each.
+/// The most recently loaded credentials. Without this cache, every request could run a credential
+/// process or assume a role again.
 static CACHED: Mutex<Option<Signer>> = Mutex::new(None);
 
 #[derive(Debug, Error)]
@@ -31,9 +32,9 @@ pub enum CredentialsError {
     Provider(#[from] ProfileCredentialsError),
     #[error(transparent)]
     Certificate(#[from] CertificateError),
-    #[error("the access key id or the session token contains quotes, spaces or control characters")]
+    #[error("the access key ID or session token contains quotes, spaces or control characters")]
     InvalidCharacter,
-    #[error("cannot start the runtime: {0}")]
+    #[error("cannot start the async runtime: {0}")]
     Runtime(#[from] std::io::Error),
 }
 
@@ -46,8 +47,10 @@ pub struct Signer {
 }
 
 impl Signer {
-    /// Returns `None` if the user has no credentials. A profile's role is assumed at `sts`, whose
-    /// certificate is verified with `ca`.
+    /// Loads the user's credentials, or returns `None` if there are none.
+    ///
+    /// If the profile specifies a role, the role is assumed at the endpoint `sts`, and `ca` is used
+    /// to verify that endpoint's certificate.
     pub fn load(sts: &Address, ca: Option<&Path>) -> Result<Option<Signer>, CredentialsError> {
         let mut cached = CACHED.lock().unwrap_or_else(PoisonError::into_inner);
         if !cached.as_ref().is_some_and(Signer::is_fresh) {
@@ -71,7 +74,7 @@ impl Signer {
 
 async fn resolve(sts: &Address, ca: Option<&Path>) -> Result<Option<Signer>, CredentialsError> {
     let profiles = Profiles::load();
-    let region = region_of(profiles.as_ref().ok()).await;
+    let region = resolve_region(profiles.as_ref().ok()).await;
     let found = match environment_credentials().await {
         Some(found) => Some(found),
         None => {
@@ -102,7 +105,7 @@ async fn resolve(sts: &Address, ca: Option<&Path>) -> Result<Option<Signer>, Cre
     }))
 }
 
-async fn region_of(profiles: Option<&Profiles>) -> Region {
+async fn resolve_region(profiles: Option<&Profiles>) -> Region {
     let region = user_region(profiles).await;
     region
         .as_deref()
@@ -110,19 +113,19 @@ async fn region_of(profiles: Option<&Profiles>) -> Region {
         .unwrap_or_default()
 }
 
-/// Returns the user's region, or the default one.
+/// Returns the region from the environment or the selected profile, or else the default region.
 pub fn region() -> Region {
     let profiles = Profiles::load().ok();
-    block_on(Box::pin(region_of(profiles.as_ref()))).unwrap_or_default()
+    block_on(Box::pin(resolve_region(profiles.as_ref()))).unwrap_or_default()
 }
 
-/// Returns the CA bundle that `AWS_CA_BUNDLE` or the selected profile names.
+/// Returns the path of the CA bundle from `AWS_CA_BUNDLE` or the selected profile.
 pub fn ca_bundle() -> Option<PathBuf> {
     let path = variable("AWS_CA_BUNDLE").or_else(|| profile_setting("ca_bundle"))?;
     Some(expand_home(&path))
 }
 
-/// Returns the STS endpoint that the environment or the selected profile names.
+/// Returns the STS endpoint that is configured in the environment or the selected profile.
 pub(crate) fn configured_sts() -> Option<Address> {
     let url = variable("AWS_ENDPOINT_URL_STS")
         .or_else(|| variable("AWS_ENDPOINT_URL"))
@@ -130,7 +133,7 @@ pub(crate) fn configured_sts() -> Option<Address> {
     endpoint_address(&url)
 }
 
-/// Parses an endpoint URL with the default ports that the SDKs use.
+/// Parses an endpoint URL. As in the AWS SDKs, the port defaults to 80 for HTTP and 443 for HTTPS.
 pub fn endpoint_address(url: &str) -> Option<Address> {
     Address::parse(url, |is_encrypted| if is_encrypted { 443 } else { 80 })
 }

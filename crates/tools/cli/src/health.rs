@@ -1,38 +1,41 @@
-//! `squorum health`: whether a node can serve, as an exit code for container health checks.
+//! `squorum health`: reports a node's readiness through the exit code, for container health checks.
 
 use std::process::ExitCode;
 use std::time::Duration;
 
 use clap::Args;
 
-use crate::client::{self, AdminArguments, AskError, NodeResponse};
-use crate::say::say;
+use crate::client::{AdminClient, NodeResponse, RequestError};
+use crate::output::say;
 
 const TIMEOUT: Duration = Duration::from_secs(2);
 
 #[derive(Debug, Args)]
+#[command(
+    after_help = "The exit code is 0 if the node is ready. It is 1 if the node is not ready or does \
+    not respond within 2 seconds."
+)]
 pub struct HealthArguments {
     #[command(flatten)]
-    admin: AdminArguments,
+    admin: AdminClient,
 }
 
-/// Says in one line how the node is. 0 if it is ready, else 1: Docker keeps 2 for itself.
+/// Prints the node's readiness on one line. Every failure exits with 1, because Docker reserves the
+/// exit code 2.
 pub(crate) fn run(arguments: &HealthArguments) -> ExitCode {
-    let admin = &arguments.admin;
-    let (ready, line) = judge(client::get(admin, "/health/ready", TIMEOUT));
+    let (is_ready, line) = readiness(arguments.admin.get_raw("/health/ready", TIMEOUT));
     say(line);
-    match ready {
+    match is_ready {
         true => ExitCode::SUCCESS,
         false => ExitCode::FAILURE,
     }
 }
 
-fn judge(answer: Result<NodeResponse, AskError>) -> (bool, String) {
-    match answer {
-        Ok(answer) => {
-            let body = String::from_utf8_lossy(&answer.body);
-            let line = body.split_whitespace().collect::<Vec<_>>().join(" ");
-            (answer.status == 200, line)
+fn readiness(response: Result<NodeResponse, RequestError>) -> (bool, String) {
+    match response {
+        Ok(response) => {
+            let line = Vec::from_iter(response.text().split_whitespace()).join(" ");
+            (response.status == 200, line)
         }
         Err(error) => (false, format!("not ready: {error}")),
     }
@@ -40,21 +43,27 @@ fn judge(answer: Result<NodeResponse, AskError>) -> (bool, String) {
 
 #[cfg(test)]
 mod tests {
+    #![allow(clippy::unwrap_used)]
     use super::*;
+    use crate::credentials::endpoint_address;
 
-    fn answered(status: u16, body: &'static str) -> (bool, String) {
+    fn check(status: u16, body: &'static str) -> (bool, String) {
         let body = body.into();
-        judge(Ok(NodeResponse { status, body }))
+        readiness(Ok(NodeResponse { status, body }))
     }
 
     #[test]
     fn only_200_is_ready_and_the_reason_is_one_line() {
-        assert_eq!(answered(200, "ready\n"), (true, "ready".to_owned()));
+        assert_eq!(check(200, "ready\n"), (true, "ready".to_owned()));
         let reason = "not ready: waiting for seed c:9326: connection refused";
         let two_lines = "not ready: waiting for seed c:9326:\n  connection refused\n";
-        assert_eq!(answered(503, two_lines), (false, reason.to_owned()));
-        assert!(!answered(204, "").0);
-        let (ready, line) = judge(Err(AskError::TimedOut(TIMEOUT)));
-        assert_eq!((ready, &*line), (false, "not ready: no answer within 2 s"));
+        assert_eq!(check(503, two_lines), (false, reason.to_owned()));
+        assert!(!check(204, "").0);
+        let address = endpoint_address("http://a:1").unwrap();
+        let (is_ready, line) = readiness(Err(RequestError::TimedOut(address, TIMEOUT)));
+        assert_eq!(
+            (is_ready, &*line),
+            (false, "not ready: no response from http://a:1 within 2 s")
+        );
     }
 }

@@ -1,23 +1,26 @@
-//! The commands that ask a node, by its admin port or, about users, by IAM's protocol. `squorum serve`, `config` and
-//! `bench` are not among them.
+//! The `squorum` subcommands for operating a cluster.
+//!
+//! Most commands call a node's admin API. `squorum user` calls the IAM API on the SQS port instead. The
+//! `serve`, `config` and `bench` commands are implemented in other crates.
 
 mod certificates;
 mod client;
+mod connection_flags;
 pub mod credentials;
-mod exchange;
 mod health;
 mod keys;
-mod look;
 mod new_profile;
 mod node;
+mod node_names;
+mod output;
 mod owner;
 mod policy;
 mod queue;
-mod say;
 mod secure;
 mod status;
 pub mod table;
 mod topic;
+mod transport;
 mod upgrade;
 mod user;
 
@@ -25,35 +28,37 @@ use std::process::ExitCode;
 
 use clap::Subcommand;
 
-pub use self::say::{complain, say};
+pub use self::connection_flags::move_connection_flags;
+pub use self::output::{complain, say};
 
 #[derive(Debug, Subcommand)]
 pub enum Command {
-    /// Show how the cluster is: exit code 0 if well, 1 if degraded, 2 if not served or not reached.
+    /// Show the health of the cluster, its nodes and its Raft groups
     Status(status::StatusArguments),
-    /// Take nodes in, replace them, take them out.
+    /// Add, replace, decommission or remove a node
     Node(node::NodeArguments),
-    /// Finish an update of the cluster.
+    /// Finish a rolling upgrade
     Upgrade(upgrade::UpgradeArguments),
-    /// Look at queues and their messages.
+    /// Inspect queues and their messages
     Queue(queue::QueueArguments),
-    /// Look at topics, and whether their queues get messages.
+    /// Inspect topics and their subscriptions
     Topic(topic::TopicArguments),
-    /// Give the cluster access keys, and have it judge every request.
+    /// Enable authentication and create the root access keys
     Secure(secure::SecureArguments),
-    /// Make users with access keys, change their keys, remove them.
+    /// Manage users and their access keys
     User(user::UserArguments),
-    /// Show by which keys what is stored is sealed, and who has them.
+    /// Show, create and rotate encryption keys
     Keys(keys::KeysArguments),
-    /// Make certificates for nodes, and an authority that clients can trust.
+    /// Create a CA and issue TLS certificates for nodes
     Certificates(certificates::CertificatesArguments),
-    /// Find out why somebody may do something, or may not.
+    /// Find out why a request is allowed or denied
     Policy(policy::PolicyArguments),
-    /// Say whether a node can serve: exit code 0 if so, else 1.
+    /// Check whether a node is ready to serve requests
     Health(health::HealthArguments),
 }
 
 impl Command {
+    /// Runs the command and returns the exit code for the process.
     pub fn run(&self) -> ExitCode {
         match self {
             Command::Status(arguments) => status::run(arguments),

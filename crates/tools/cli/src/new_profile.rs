@@ -1,4 +1,4 @@
-//! Formats new access keys so that redirecting standard output leaves a valid credentials file.
+//! Formats new access keys so that standard output can be appended to an AWS credentials file.
 
 use std::collections::BTreeSet;
 use std::fs::File;
@@ -9,12 +9,13 @@ use squorum_aws_client::parse_ini;
 
 const STANDARD_OUTPUT: &str = "/proc/self/fd/1";
 
-/// The profile names in use in the file that receives standard output.
+/// The profile names that already exist in the file to which standard output is redirected.
 pub(crate) struct ProfileNames(BTreeSet<String>);
 
 impl ProfileNames {
-    /// Reads the file to which standard output is redirected, if there is one.
-    pub(crate) fn of_standard_output() -> ProfileNames {
+    /// Reads the profile names from the file. The set is empty if standard output is not a regular
+    /// file.
+    pub(crate) fn from_standard_output() -> ProfileNames {
         let path = Path::new(STANDARD_OUTPUT);
         let text = path
             .is_file()
@@ -24,8 +25,8 @@ impl ProfileNames {
         ProfileNames(names.collect())
     }
 
-    /// Returns `name`, with a number appended if it is in use. The AWS CLI rejects the whole file if
-    /// a section is repeated.
+    /// Reserves and returns an unused profile name, appending a number to `name` if necessary. The
+    /// AWS CLI rejects a file that contains the same section twice.
     pub(crate) fn reserve(&mut self, name: &str) -> String {
         let numbered = (2..self.0.len() + 3).map(|number| format!("{name}-{number}"));
         let mut candidates = std::iter::once(name.to_owned()).chain(numbered);
@@ -36,25 +37,28 @@ impl ProfileNames {
     }
 }
 
-/// Returns a section. It starts with a line break, because the file may not end with one.
+/// Formats a profile section. The section starts with a newline, in case the existing file does not
+/// end with one.
 pub(crate) fn section(name: &str, access_key_id: &str, secret: &str) -> String {
     format!("\n[{name}]\naws_access_key_id = {access_key_id}\naws_secret_access_key = {secret}\n")
 }
 
-/// Turns a note for the user into comment lines, after a line break.
+/// Formats a note for the user as a newline followed by INI comment lines.
 pub(crate) fn comment(note: &str) -> String {
     let lines: String = note.lines().map(|line| format!("# {line}\n")).collect();
     format!("\n{lines}")
 }
 
-/// Prints lines in the encoding of the file that they are appended to. Unlike other output, a secret is
-/// shown only once, so a closed pipe is an error too.
+/// Prints text in the same encoding as the file to which standard output is redirected.
+///
+/// A closed pipe is reported as an error, because a secret that is not delivered cannot be shown
+/// again.
 pub(crate) fn print(text: &str) -> io::Result<()> {
     let path = Path::new(STANDARD_OUTPUT);
     let mut start = [0; 2];
     if path.is_file() {
-        // An empty or unreadable file gets UTF-8.
+        // If the file is empty or unreadable, the output defaults to UTF-8.
         let _ = File::open(path).and_then(|mut file| file.read_exact(&mut start));
     }
-    crate::say::write_encoded(&format!("{}\n", text.trim_end()), &start)
+    crate::output::write_encoded(&format!("{}\n", text.trim_end()), &start)
 }

@@ -1,22 +1,61 @@
-//! The output of all commands other than `serve`.
+//! Writes the output of every command except `serve`.
 //!
-//! Much of it was written by clients, so every character that could control the terminal is escaped here.
-//! `clippy.toml` forbids any other access to standard output and standard error in this crate.
+//! The output often contains text that clients supplied, so this module escapes every character
+//! that could control the terminal. `clippy.toml` forbids the rest of the crate from accessing
+//! standard output and standard error directly.
 #![allow(
     clippy::disallowed_methods,
-    reason = "this is the one place that writes output"
+    reason = "this is the only module that may write output"
 )]
 
 use std::fmt::Display;
 use std::io::{self, ErrorKind, Write};
 use std::process::ExitCode;
 
+use clap::{Args, ValueEnum};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
+
+pub(crate) use serde_json::to_string_pretty as json_pretty;
 use squorum_types::printable;
 
-/// Writes text to standard output, in the encoding of a file that begins with the bytes `start`.
+/// The format in which a command prints its result.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub(crate) enum Output {
+    // Some commands were released with `table` as the name of this format.
+    #[value(alias = "table")]
+    Text,
+    Json,
+}
+
+/// The flag that selects the output format.
+#[derive(Debug, Args)]
+pub(crate) struct OutputArguments {
+    /// Output format
+    #[arg(
+        short,
+        long,
+        global = true,
+        value_enum,
+        value_name = "FORMAT",
+        default_value = "text"
+    )]
+    pub(crate) output: Output,
+}
+
+/// Serializes a value as a single line of JSON, followed by a newline.
+pub(crate) fn json_line(value: &impl Serialize) -> serde_json::Result<String> {
+    Ok(serde_json::to_string(value)? + "\n")
+}
+
+/// Formats a count with a noun, adding a plural "s" unless the count is 1.
+pub(crate) fn count(count: usize, noun: &str) -> String {
+    format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
+}
+
+/// Writes text to standard output. The encoding is inferred from `start`, the first bytes of the
+/// destination file.
 pub(crate) fn write_encoded(text: &str, start: &[u8]) -> io::Result<()> {
     let mut output = io::stdout().lock();
     output.write_all(&squorum_encryption::secret_file::encode_like(
@@ -31,34 +70,37 @@ pub(crate) fn write(text: &str) -> io::Result<()> {
     write_encoded(text, &[])
 }
 
-/// Formats a node's response for people. `format` sees every string escaped, so that a line feed in a value
-/// cannot forge a line, and the columns of a table stay aligned.
+/// Formats a node's response as text.
+///
+/// Every string in the response is escaped before `format` is called. A newline in a value
+/// therefore cannot forge a line of output, and table columns stay aligned.
 pub(crate) fn render<T: Serialize + DeserializeOwned>(
     response: &T,
     format: impl FnOnce(&T) -> String,
 ) -> String {
-    match serde_json::to_value(response).and_then(|it| serde_json::from_value(escaped(it))) {
+    match serde_json::to_value(response).and_then(|it| serde_json::from_value(escape_strings(it))) {
         Ok(escaped) => format(&escaped),
-        // The text is still safe for a terminal.
+        // The output is escaped again when it is written, so it is still safe for a terminal.
         Err(_) => format(response),
     }
 }
 
-fn escaped(value: Value) -> Value {
+fn escape_strings(value: Value) -> Value {
     let line = |text: &str| printable::line(text).into_owned();
     match value {
         Value::String(text) => line(&text).into(),
-        Value::Array(elements) => elements.into_iter().map(escaped).collect(),
+        Value::Array(elements) => elements.into_iter().map(escape_strings).collect(),
         Value::Object(all) => all
             .into_iter()
-            .map(|(key, it)| (line(&key), escaped(it)))
+            .map(|(key, it)| (line(&key), escape_strings(it)))
             .collect(),
         other => other,
     }
 }
 
-/// Prints a line, and returns false after reporting a failure. A reader that has closed the pipe, as
-/// `head` does, is not a failure.
+/// Prints a line to standard output. If the write fails, reports the error and returns `false`.
+///
+/// A broken pipe is not treated as a failure, because readers such as `head` close the pipe early.
 pub fn say(line: impl Display) -> bool {
     match write(&format!("{line}\n")) {
         Err(error) if error.kind() != ErrorKind::BrokenPipe => {
@@ -69,13 +111,13 @@ pub fn say(line: impl Display) -> bool {
     }
 }
 
-/// Says on standard error what is wrong, if anybody listens.
+/// Prints a line to standard error, ignoring write errors.
 pub fn complain(line: impl Display) {
     let _ = writeln!(io::stderr(), "{}", printable::lines(&line.to_string()));
 }
 
-/// Says what became of a command, without blank lines at the end.
-pub(crate) fn tell(result: Result<String, impl Display>) -> ExitCode {
+/// Prints a command's output, without trailing blank lines, or its error. Returns the exit code.
+pub(crate) fn print_result(result: Result<String, impl Display>) -> ExitCode {
     match result {
         Ok(text) if text.is_empty() || say(text.trim_end()) => ExitCode::SUCCESS,
         Ok(_) => ExitCode::FAILURE,

@@ -1,27 +1,28 @@
-//! The token that proves who owns a node: it lies in the node's data directory.
+//! Reads the owner token, which proves to a node that the caller has access to its data directory.
 
 use std::io::ErrorKind;
 use std::path::Path;
 
 const FILE: &str = "owner-token";
 
-/// The token of the node whose data directory this is; an error says what to do.
+/// Reads the owner token from a node's data directory. The error is a message for the user.
 pub(crate) fn read_owner_token(data_directory: &Path) -> Result<String, String> {
     let file = data_directory.join(FILE);
     match std::fs::read_to_string(&file) {
         Ok(token) => Ok(token.trim().to_owned()),
         Err(error) if error.kind() == ErrorKind::NotFound => Err(format!(
-            "{} is not there: name the data directory of a running node by --data-dir",
+            "{} does not exist; set --data-dir to the data directory of a running node",
             file.display()
         )),
         Err(error) => Err(format!(
-            "{} proves that the cluster is yours, and cannot be read: {error}",
+            "cannot read the owner token {}: {error}; run the command as a user that can read the node's \
+             data directory",
             file.display()
         )),
     }
 }
 
-/// The token of a node on this machine, if this user can read it.
+/// Returns the owner token from `SQUORUM_DATA_DIR` or the default data directory, if it is readable.
 pub(crate) fn local_owner_token() -> Option<String> {
     let directory = std::env::var_os("SQUORUM_DATA_DIR").filter(|path| !path.is_empty());
     let directory = directory.unwrap_or_else(|| "./squorum-data".into());

@@ -1,173 +1,138 @@
-//! `squorum secure`: how a cluster that takes anybody gets access keys, and closes.
+//! `squorum secure`: creates the root access keys and enables authentication.
 
 use std::path::PathBuf;
 use std::process::ExitCode;
 use std::time::Duration;
 
-use clap::{Args, ValueEnum};
-use serde::Serialize;
-use serde::de::DeserializeOwned;
-use squorum_admin_api::access::{AccessReport, AccessStep, RootKeys, WouldRefuse};
+use clap::Args;
+use squorum_admin_api::access::{
+    AccessReport, AccessStep, Authentication, DeniedRequest, RootKeys,
+};
 use squorum_types::AccountId;
 
-use crate::client::{self, AdminArguments, AskError};
+use crate::client::{AdminClient, RequestError};
 use crate::new_profile::{ProfileNames, comment, print, section};
+use crate::node_names::NodeNames;
+use crate::output::{Output, OutputArguments, complain, json_pretty, print_result, render};
 use crate::owner::read_owner_token;
-use crate::say::{complain, render, tell};
 use crate::table;
+use crate::transport::CONNECTION_HEADING;
 
-/// Longer than the node holds a request that it cannot decide, for each account with queues.
+/// Longer than the default timeout, because the node creates a key for each account that has queues.
 const TIMEOUT: Duration = Duration::from_secs(60);
-/// Refusals that the table shows; JSON has them all.
+/// Maximum number of denied requests in the text output. The JSON output includes all of them.
 const ROWS_MAX: usize = 20;
 
+const AFTER_HELP: &str = "\
+Run this command on a node, as a user that can read the node's data directory. Access to that directory proves
+that you own the cluster. New keys are printed once, in the format of ~/.aws/credentials.
+
+To enable authentication without interrupting existing clients:
+  1. Run `squorum secure --prepare` to create the root access keys.
+  2. Give each client an access key.
+  3. Run `squorum secure --check` to find clients that would still be denied.
+  4. Run `squorum secure` to enable authentication.
+
+On a new cluster, you can run `squorum secure` alone to create the keys and enable authentication in one step.";
+
+const PREPARED: &str = "\
+The root access keys exist, but authentication is not enabled yet. Give each client an access key, and
+run `squorum secure --check` to find any that would be denied. Then run `squorum secure` to enable it.
+";
+const ENABLED: &str = "\
+Authentication is enabled. Every request is now checked against its signature and your policies.
+To secure traffic between nodes, set --cluster-tls-directory on every node. To encrypt messages and
+secrets on disk, set --master-key-file on every node. `squorum status` lists any remaining steps.
+";
+
 #[derive(Debug, Args)]
-#[command(
-    long_about = "Give the cluster access keys, and have it judge every request.\n\n\
-    Run it where the data directory of a node can be read: that proves who owns the cluster. \
-    `--prepare` makes the keys while SQS still takes anybody; `--check` shows who would be refused; without \
-    either the cluster closes."
-)]
+#[command(after_help = AFTER_HELP)]
 pub struct SecureArguments {
     #[command(flatten)]
-    admin: AdminArguments,
+    admin: AdminClient,
 
-    /// The data directory of the node that is asked
+    /// Data directory of the node that --admin refers to
     #[arg(
         long,
         env = "SQUORUM_DATA_DIR",
         value_name = "DIRECTORY",
-        default_value = "./squorum-data"
+        default_value = "./squorum-data",
+        help_heading = CONNECTION_HEADING
     )]
     data_dir: PathBuf,
 
-    /// Make root keys; SQS still takes anybody
+    /// Create the root access keys without enabling authentication
     #[arg(long, conflicts_with_all = ["check", "new_root_key"])]
     prepare: bool,
 
-    /// Show which clients and subscriptions would be denied, and which policies let anybody in
+    /// List the clients and subscriptions that would be denied, and the policies that allow public access
     #[arg(long, conflicts_with = "new_root_key")]
     check: bool,
 
-    /// Make one more key for an account's root, in place of the older of two
+    /// Create another root access key; if the account already has two, the older key is deleted
     #[arg(long)]
     new_root_key: bool,
 
-    /// The account of that key
-    #[arg(long, requires = "new_root_key", value_name = "NUMBER", default_value = AccountId::DEFAULT)]
+    /// Account for which to create the root access key
+    #[arg(long, requires = "new_root_key", value_name = "ID", default_value = AccountId::DEFAULT)]
     account: String,
 
-    /// How to show it
-    #[arg(short, long, value_enum, default_value = "text")]
-    output: Output,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-enum Output {
-    Text,
-    Json,
+    #[command(flatten)]
+    format: OutputArguments,
 }
 
 pub(crate) fn run(arguments: &SecureArguments) -> ExitCode {
-    tell(secure(arguments))
+    print_result(secure(arguments))
 }
 
-fn secure(arguments: &SecureArguments) -> Result<String, AskError> {
-    let node = Node {
-        admin: &arguments.admin,
-        token: read_owner_token(&arguments.data_dir).map_err(AskError::Local)?,
-    };
+fn secure(arguments: &SecureArguments) -> Result<String, RequestError> {
+    let token = read_owner_token(&arguments.data_dir).map_err(RequestError::Other)?;
+    let admin = arguments.admin.with_owner_token(token);
+    let output = arguments.format.output;
     if arguments.check {
-        let report: AccessReport = node.get()?;
-        return match arguments.output {
-            Output::Json => json(&report),
-            Output::Text => Ok(render(&report, checked)),
-        };
+        return check(&admin, output);
     }
-    let keys = if arguments.new_root_key {
-        let account = arguments.account.clone();
-        node.take(&AccessStep::NewRootKey { account })?
-    } else {
-        node.take(&AccessStep::Prepare)?
+    let step = match arguments.new_root_key {
+        true => AccessStep::NewRootKey {
+            account: arguments.account.clone(),
+        },
+        false => AccessStep::Prepare,
     };
-    // Authentication must not be turned on unless the root keys have been printed.
-    let text = shown(arguments.output, &keys)?;
+    let keys: RootKeys = admin.post("/access", &step, TIMEOUT)?;
+    // Print the keys before enabling authentication, so that a failed write cannot lock the user out.
+    let text = format_keys(&keys, output)?;
     if !text.is_empty() {
-        print(&text)
-            .map_err(|error| AskError::Local(format!("{UNPRINTED}: {error}; {RECOVERY}")))?;
+        print(&text).map_err(|error| {
+            RequestError::Other(format!(
+                "cannot write the new root access keys to standard output: {error}; they cannot be shown \
+                 again, so create another key with `squorum secure --new-root-key`"
+            ))
+        })?;
     }
-    let closes = !arguments.prepare && !arguments.new_root_key;
-    if closes {
-        node.take(&AccessStep::Close)?;
-        // The cluster is closed even if the report cannot be read.
-        let denied = node
-            .get()
-            .map(|report| render(&report, denied_subscriptions));
+    let should_enable = !arguments.prepare && !arguments.new_root_key;
+    if should_enable {
+        admin.post::<RootKeys>("/access", &AccessStep::Enable, TIMEOUT)?;
+        // Authentication is already enabled, so a failure to fetch the report is not an error.
+        let report = admin.get("/access", TIMEOUT);
+        let denied = report.map(|report| render(&report, denied_subscriptions));
         if let Some(text) = denied.ok().filter(|text| !text.is_empty()) {
             complain(format!("squorum: warning: {}", text.trim()));
         }
     }
-    if arguments.output == Output::Text && !arguments.new_root_key {
-        // The note is not essential, and the reader may have stopped after the keys.
-        let _ = print(&comment(if closes { CLOSED } else { PREPARED }));
+    if output == Output::Text && !arguments.new_root_key {
+        // The note is optional, and the reader may have closed the pipe after the keys.
+        let _ = print(&comment(if should_enable { ENABLED } else { PREPARED }));
     }
     Ok(String::new())
 }
 
-const UNPRINTED: &str = "cannot write the new root keys to standard output";
-const RECOVERY: &str =
-    "they cannot be shown again, so create another with `squorum secure --new-root-key`";
-const PREPARED: &str = "\
-The cluster has access keys, and SQS still takes anybody. Give your clients their keys, see with
-`squorum secure --check` who would be refused, and close it by `squorum secure`.
-";
-const CLOSED: &str = "\
-The cluster is closed: every request is judged by its signature and by policies.
-The port between the nodes asks for certificates once all have a --cluster-tls-directory, and messages
-and secrets are sealed on disk once all have a --master-key-file; `squorum status` says what is missing.
-";
-
-/// The node that is asked, and the proof that it is the asker's.
-struct Node<'a> {
-    admin: &'a AdminArguments,
-    token: String,
-}
-
-impl Node<'_> {
-    fn take(&self, step: &AccessStep) -> Result<RootKeys, AskError> {
-        let answer = client::post_as_owner(self.admin, "/access", &self.token, step, TIMEOUT)?;
-        read(&answer)
-    }
-
-    fn get(&self) -> Result<AccessReport, AskError> {
-        read(&client::get_as_owner(
-            self.admin,
-            "/access",
-            &self.token,
-            TIMEOUT,
-        )?)
-    }
-}
-
-fn read<T: DeserializeOwned>(answer: &client::NodeResponse) -> Result<T, AskError> {
-    if answer.status != 200 {
-        let reason = String::from_utf8_lossy(&answer.body).trim().to_owned();
-        return Err(AskError::Rejected(reason));
-    }
-    serde_json::from_slice(&answer.body).map_err(|error| AskError::Unusable(error.to_string()))
-}
-
-fn json(value: &impl Serialize) -> Result<String, AskError> {
-    serde_json::to_string_pretty(value).map_err(|error| AskError::Local(error.to_string()))
-}
-
-/// Formats the keys as a valid credentials file.
-fn shown(output: Output, keys: &RootKeys) -> Result<String, AskError> {
+/// Formats the keys as JSON or as a valid AWS credentials file.
+fn format_keys(keys: &RootKeys, output: Output) -> Result<String, RequestError> {
     if output == Output::Json {
-        return json(keys);
+        return json_pretty(keys).map_err(RequestError::other);
     }
     let mut text = String::new();
-    let mut names = ProfileNames::of_standard_output();
+    let mut names = ProfileNames::from_standard_output();
     for key in &keys.root_keys {
         let profile = match key.account.as_str() {
             AccountId::DEFAULT => "default",
@@ -178,43 +143,92 @@ fn shown(output: Output, keys: &RootKeys) -> Result<String, AskError> {
         text += &format!("aws_account_id = {}\n", key.account);
     }
     if !text.is_empty() {
-        text += &comment("These root keys are shown only once. Keep them in a safe place.");
+        text += &comment("These root access keys are shown only once. Store them in a safe place.");
     }
     Ok(text)
 }
 
-fn checked(report: &AccessReport) -> String {
-    let mut text = format!("The cluster is {}.\n", report.access);
-    if report.access == "open" {
-        text += "Nobody has an access key yet, so everybody would be refused: `squorum secure --prepare` makes the \
-                 first keys.\n";
-    } else if report.denials.is_empty() {
-        text += "Since it is prepared, nobody was served who would be refused.\n";
-    } else {
-        text += "\nThese were served and would be refused:\n";
-        text += &denials(&report.denials);
+fn check(admin: &AdminClient, output: Output) -> Result<String, RequestError> {
+    let report: AccessReport = admin.get("/access", TIMEOUT)?;
+    if output == Output::Json {
+        return json_pretty(&report).map_err(RequestError::other);
     }
-    for (policies, who) in [
-        (&report.open_policies, ", also without a signature"),
-        (&report.conditional_policies, " who meets their conditions"),
+    Ok(render(&report, |report| {
+        let mut text =
+            denied_requests(report) + &public_policies(report) + &denied_subscriptions(report);
+        if !report.unreachable_nodes.is_empty() {
+            let nodes = NodeNames::fetch(admin).list(&report.unreachable_nodes);
+            text += &format!(
+                "\nThis report omits requests to these nodes, which did not respond: {nodes}\n"
+            );
+        }
+        text
+    }))
+}
+
+fn denied_requests(report: &AccessReport) -> String {
+    let mode = match report.authentication {
+        Authentication::Disabled => {
+            return "Authentication is disabled. No access keys exist yet, so every client would be denied.\n\
+                    Run `squorum secure --prepare` to create the root access keys.\n"
+                .to_owned();
+        }
+        Authentication::Prepared => "Authentication is prepared but not enabled.",
+        Authentication::Enabled => "Authentication is enabled.",
+    };
+    match &report.denials[..] {
+        [] => format!(
+            "{mode}\nNo request that would be denied has been accepted since the keys were created.\n"
+        ),
+        denials => format!(
+            "{mode}\n\nThese requests were accepted, but would be denied with authentication enabled:\n{}",
+            denials_table(denials)
+        ),
+    }
+}
+
+fn denials_table(denials: &[DeniedRequest]) -> String {
+    let mut rows = table::plain(&["ACCESS KEY", "SOURCE ADDRESS", "REQUESTS", "REASON"]);
+    for denial in denials.iter().take(ROWS_MAX) {
+        let count = denial.count.to_string();
+        rows.add_row([
+            &denial.access_key_id,
+            &denial.source_address,
+            &count,
+            &denial.reason,
+        ]);
+    }
+    let mut text = table::text(&rows);
+    if let omitted @ 1.. = denials.len().saturating_sub(ROWS_MAX) {
+        text += &format!(" ... and {omitted} more. Use `-o json` to list all of them.\n");
+    }
+    text
+}
+
+fn public_policies(report: &AccessReport) -> String {
+    let mut text = String::new();
+    for (statements, callers) in [
+        (
+            &report.public_policies,
+            "everyone, including anonymous callers",
+        ),
+        (
+            &report.conditional_policies,
+            "any caller that meets their conditions",
+        ),
     ] {
-        if !policies.is_empty() {
-            text += &format!("\nThese statements of queue policies let anybody in{who}:\n");
+        if !statements.is_empty() {
+            text += &format!("\nThese queue policy statements grant access to {callers}:\n");
         }
-        for policy in policies {
-            text += &format!("  {}: {}\n", policy.queue, policy.statement);
+        for entry in statements {
+            text += &format!("  {}: {}\n", entry.queue, entry.statement);
         }
     }
-    if !report.open_topic_policies.is_empty() {
-        text += "\nThese statements of topic policies let every account of the cluster in:\n";
+    if !report.public_topic_policies.is_empty() {
+        text += "\nThese topic policy statements grant access to every account in the cluster:\n";
     }
-    for policy in &report.open_topic_policies {
-        text += &format!("  {}: {}\n", policy.topic, policy.statement);
-    }
-    text += &denied_subscriptions(report);
-    if !report.silent_nodes.is_empty() {
-        let nodes = report.silent_nodes.join(", ");
-        text += &format!("\nThese nodes did not say whom they have served: {nodes}\n");
+    for entry in &report.public_topic_policies {
+        text += &format!("  {}: {}\n", entry.topic, entry.statement);
     }
     text
 }
@@ -233,31 +247,10 @@ fn denied_subscriptions(report: &AccessReport) -> String {
         rows.add_row([denied.topic.as_str(), &denied.queue, role]);
     }
     format!(
-        "\nWith authentication on, these queues get no messages from their topics, although Publish succeeds.\n\
-         Each needs a policy that allows sqs:SendMessage for the service sns.amazonaws.com if aws:SourceArn is the\n\
-         topic, and that has no invalid or matching Deny:\n{}",
+        "\nWith authentication enabled, these queues receive no messages from their topics, even though Publish succeeds:\n\
+         {}\
+         Give each queue a policy that allows sqs:SendMessage for the service sns.amazonaws.com when aws:SourceArn\n\
+         is the topic. The policy must not contain a matching or invalid Deny statement.\n",
         table::text(&rows)
     )
-}
-
-fn denials(denials: &[WouldRefuse]) -> String {
-    let mut rows = table::plain(&["KEY", "FROM", "COUNT", "WHY"]);
-    for rejection in denials.iter().take(ROWS_MAX) {
-        let WouldRefuse {
-            access_key_id,
-            source_address,
-            count,
-            reason,
-            ..
-        } = rejection;
-        rows.add_row([access_key_id, source_address, &count.to_string(), reason]);
-    }
-    let mut text = table::text(&rows);
-    if denials.len() > ROWS_MAX {
-        text += &format!(
-            "and {} more: `-o json` has them all\n",
-            denials.len() - ROWS_MAX
-        );
-    }
-    text
 }

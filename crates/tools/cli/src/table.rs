@@ -1,8 +1,9 @@
-//! Tables that scripts can cut and terminals of any width show.
+//! Plain-text tables. Rows are never wrapped, so the output is the same at any terminal width and
+//! is easy to process in scripts.
 
 use comfy_table::{ContentArrangement, Table, presets};
 
-/// A table without lines.
+/// Creates a table without borders.
 pub fn plain(header: &[&str]) -> Table {
     let mut table = Table::new();
     table.load_style(presets::NOTHING);
@@ -11,7 +12,7 @@ pub fn plain(header: &[&str]) -> Table {
     table
 }
 
-/// The table without the blanks at its lines' ends.
+/// Renders a table, removing trailing whitespace from each line.
 pub fn text(table: &Table) -> String {
     let lines = table.lines();
     lines.fold(String::new(), |text, line| text + line.trim_end() + "\n")

@@ -1,129 +1,134 @@
-//! `squorum topic`: which topics there are, and why a queue gets nothing from one.
+//! `squorum topic`: lists topics and explains why a subscribed queue receives no messages.
 
 use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
-use squorum_admin_api::topics::{ShownTopic, ShownTopics};
+use squorum_admin_api::topics::{TopicDetails, TopicList};
 use squorum_types::{AccountId, Region};
 
-use crate::client::{AdminArguments, AskError, escaped};
-use crate::look::{Output, ask, json};
-use crate::say::{render, tell};
+use crate::client::{AdminClient, RequestError, TIMEOUT, percent_encode};
+use crate::output::{Output, OutputArguments, json_line, print_result, render};
 use crate::table;
 
-/// Of 100 topics each.
+/// Maximum number of pages to fetch. Each page contains up to 100 topics.
 const PAGES_MAX: usize = 1_000;
 
 #[derive(Debug, Args)]
 pub struct TopicArguments {
+    #[command(flatten)]
+    admin: AdminClient,
+
+    #[command(flatten)]
+    format: OutputArguments,
+
     #[command(subcommand)]
-    look: Look,
+    command: TopicCommand,
 }
 
 #[derive(Debug, Subcommand)]
-enum Look {
-    /// Show all topics; those come first that have queues which get nothing.
-    List(LookArguments),
-    /// Show a topic's subscriptions, and what is wrong with them.
+enum TopicCommand {
+    /// List topics, starting with any that have failing subscriptions
+    List,
+    /// Show a topic's subscriptions and any delivery problems
     Show(ShowArguments),
 }
 
 #[derive(Debug, Args)]
-struct LookArguments {
-    #[command(flatten)]
-    admin: AdminArguments,
-
-    /// How to show it
-    #[arg(short, long, value_enum, default_value = "table")]
-    output: Output,
-}
-
-#[derive(Debug, Args)]
 struct ShowArguments {
-    /// The topic's name
+    /// Name of the topic
     name: String,
 
-    /// The account of the topic
-    #[arg(long, value_name = "NUMBER", default_value = AccountId::DEFAULT)]
+    /// Account that owns the topic
+    #[arg(long, value_name = "ID", default_value = AccountId::DEFAULT)]
     account: String,
 
-    /// The region of the topic
+    /// Region of the topic
     #[arg(long, value_name = "NAME", default_value = Region::DEFAULT)]
     region: String,
-
-    #[command(flatten)]
-    look: LookArguments,
 }
 
 pub(crate) fn run(arguments: &TopicArguments) -> ExitCode {
-    tell(match &arguments.look {
-        Look::List(arguments) => list(arguments),
-        Look::Show(arguments) => show(arguments),
+    let (admin, output) = (&arguments.admin, arguments.format.output);
+    print_result(match &arguments.command {
+        TopicCommand::List => list(admin, output),
+        TopicCommand::Show(arguments) => show(admin, arguments, output),
     })
 }
 
-fn list(arguments: &LookArguments) -> Result<String, AskError> {
-    let mut all: ShownTopics = ask(&arguments.admin, "/topics")?;
+fn list(admin: &AdminClient, output: Output) -> Result<String, RequestError> {
+    let mut all: TopicList = admin.get("/topics", TIMEOUT)?;
     for _ in 1..PAGES_MAX {
         let Some(after) = &all.next else { break };
-        let page: ShownTopics = ask(
-            &arguments.admin,
-            &format!("/topics?after={}", escaped(after)),
-        )?;
+        let path = format!("/topics?after={}", percent_encode(after));
+        let page: TopicList = admin.get(&path, TIMEOUT)?;
         all.topics.extend(page.topics);
         all.next = page.next;
     }
-    all.topics.sort_by_key(|topic| topic.troubled == 0);
-    match arguments.output {
-        Output::Json => json(&all),
-        Output::Table if all.topics.is_empty() => Ok("There are no topics.".to_owned()),
-        Output::Table => Ok(render(&all, topics_table)),
+    all.topics
+        .sort_by_key(|topic| topic.failing_subscriptions == 0);
+    match output {
+        Output::Json => json_line(&all).map_err(RequestError::other),
+        Output::Text if all.topics.is_empty() => Ok("There are no topics.".to_owned()),
+        Output::Text => Ok(render(&all, topics_table)),
     }
 }
 
-fn topics_table(all: &ShownTopics) -> String {
-    let mut table = table::plain(&["TOPIC", "SUBSCRIPTIONS", "TROUBLED"]);
+fn topics_table(all: &TopicList) -> String {
+    let mut table = table::plain(&["TOPIC", "SUBSCRIPTIONS", "FAILING"]);
     for topic in &all.topics {
         table.add_row([
             topic.arn.clone(),
             topic.subscriptions.to_string(),
-            topic.troubled.to_string(),
+            topic.failing_subscriptions.to_string(),
         ]);
     }
-    table::text(&table) + all.next.as_ref().map_or("", |_| "There are more.")
+    table::text(&table)
+        + all
+            .next
+            .as_ref()
+            .map_or("", |_| "The remaining topics are not shown.")
 }
 
-fn show(arguments: &ShowArguments) -> Result<String, AskError> {
+fn show(
+    admin: &AdminClient,
+    arguments: &ShowArguments,
+    output: Output,
+) -> Result<String, RequestError> {
     let ShowArguments {
         name,
         account,
         region,
-        look,
     } = arguments;
     let path = format!(
         "/topics/{}/{}?region={}",
-        escaped(account),
-        escaped(name),
-        escaped(region)
+        percent_encode(account),
+        percent_encode(name),
+        percent_encode(region)
     );
-    let topic: ShownTopic = ask(&look.admin, &path)?;
-    match look.output {
-        Output::Json => json(&topic),
-        Output::Table if topic.subscriptions.is_empty() => {
+    let topic: TopicDetails = admin.get(&path, TIMEOUT)?;
+    match output {
+        Output::Json => json_line(&topic).map_err(RequestError::other),
+        Output::Text if topic.subscriptions.is_empty() => {
             Ok("The topic has no subscriptions.".to_owned())
         }
-        Output::Table => Ok(render(&topic, |topic| {
-            let place = format!(":{region}:{account}:");
-            let short = |arn: &str| arn.rsplit(&place).next().unwrap_or(arn).to_owned();
-            let mut table =
-                table::plain(&["QUEUE", "DELIVERY", "FILTER", "DEAD LETTERS", "TROUBLE"]);
-            for it in &topic.subscriptions {
+        Output::Text => Ok(render(&topic, |topic| {
+            // Queues in the topic's own account and region are shown by name instead of by ARN.
+            let scope = format!(":{region}:{account}:");
+            let shorten = |arn: &str| arn.rsplit(&scope).next().unwrap_or(arn).to_owned();
+            let mut table = table::plain(&[
+                "QUEUE",
+                "DELIVERY",
+                "FILTER SCOPE",
+                "DEAD-LETTER QUEUE",
+                "PROBLEM",
+            ]);
+            for subscription in &topic.subscriptions {
                 table.add_row([
-                    short(&it.queue).as_str(),
-                    if it.raw { "raw" } else { "enveloped" },
-                    it.filter_scope.as_deref().unwrap_or("-"),
-                    &short(it.dead_letter_queue.as_deref().unwrap_or("-")),
-                    it.trouble.map_or("-", |trouble| trouble.text()),
+                    shorten(&subscription.queue).as_str(),
+                    if subscription.raw { "raw" } else { "enveloped" },
+                    subscription.filter_scope.as_deref().unwrap_or("-"),
+                    &shorten(subscription.dead_letter_queue.as_deref().unwrap_or("-")),
+                    subscription.problem.map_or("-", |problem| problem.text()),
                 ]);
             }
             table::text(&table)

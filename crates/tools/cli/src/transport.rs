@@ -1,6 +1,9 @@
-//! One request on one connection, under one deadline, on the calling thread: a health check runs every few
-//! seconds in a container of its own and must cost next to nothing.
+//! Sends one HTTP request over a new connection, with a single deadline for the whole exchange.
+//!
+//! The request runs on the calling thread. This keeps `squorum health` cheap, which matters because a
+//! container runtime starts it every few seconds.
 
+use std::io;
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -13,103 +16,136 @@ use squorum_tls::{CertificateError, client_config};
 use squorum_types::printable;
 use thiserror::Error;
 
-/// More than the status of any cluster takes.
-const ANSWER_BYTES_MAX: usize = 16 << 20;
+/// Maximum size of a response body. The status of even the largest cluster is smaller.
+const RESPONSE_BYTES_MAX: usize = 16 << 20;
 
-/// Whose certificates are believed.
+/// The help section that lists the connection flags.
+pub(crate) const CONNECTION_HEADING: &str = "Connection options";
+
+/// Advice for a user whose request was rejected for lack of credentials.
+pub(crate) const CREDENTIALS_HINT: &str = "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or run the \
+    command on the node with SQUORUM_DATA_DIR set to its data directory";
+
+/// The flags that control how a node's certificate is verified.
 #[derive(Clone, Debug, Default, clap::Args)]
-pub(crate) struct Trust {
-    /// The authority of the node's certificate, in PEM [default: AWS_CA_BUNDLE, the profile's ca_bundle, or the system's CAs]
-    #[arg(long, global = true, env = "SQUORUM_CA", value_name = "FILE")]
+pub(crate) struct TlsArguments {
+    /// PEM file of the CA that signed the node's certificate [default: AWS_CA_BUNDLE, the profile's
+    /// ca_bundle, or the system's CAs]
+    #[arg(long, global = true, env = "SQUORUM_CA", value_name = "FILE", help_heading = CONNECTION_HEADING)]
     pub(crate) ca: Option<PathBuf>,
 }
 
-impl Trust {
-    pub(crate) fn file(&self) -> Option<PathBuf> {
+impl TlsArguments {
+    /// Returns the CA file to use, or `None` to use the system's CAs.
+    pub(crate) fn ca_file(&self) -> Option<PathBuf> {
         let file = self.ca.clone().or_else(crate::credentials::ca_bundle);
         file.filter(|file| !file.as_os_str().is_empty())
     }
 }
 
-/// What the node said.
+/// A complete HTTP response from a node.
 #[derive(Debug)]
 pub(crate) struct NodeResponse {
     pub status: u16,
     pub body: Bytes,
 }
 
-pub(crate) const NEXT_STEP_UNSIGNED: &str = "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or run this where the \
-    node's data directory can be read, and name that by SQUORUM_DATA_DIR";
-
-/// Why there is no answer.
-#[derive(Debug, Error)]
-pub(crate) enum AskError {
-    #[error("cannot connect: {0}")]
-    Connect(#[source] std::io::Error),
-    #[error("cannot speak TLS with it: {0}")]
-    Encrypt(#[source] std::io::Error),
-    #[error(transparent)]
-    Certificate(#[from] CertificateError),
-    #[error("no answer within {} s", .0.as_secs_f64())]
-    TimedOut(Duration),
-    #[error("the connection broke: {0}")]
-    Broken(#[source] hyper::Error),
-    #[error("the answer is no use: {}", printable::line(.0))]
-    Unusable(String),
-    #[error("cannot ask: {0}")]
-    Local(String),
-    /// The cluster is closed, and there was nothing to sign with.
-    #[error("the node takes signed requests only: {NEXT_STEP_UNSIGNED}")]
-    Unsigned,
-    /// In the node's own words. Further lines are indented, because they may quote a client.
-    #[error("{}", .0.replace('\n', "\n  "))]
-    Rejected(String),
-}
-
-impl From<ExchangeError> for AskError {
-    fn from(error: ExchangeError) -> AskError {
-        match error {
-            ExchangeError::Connect(error) => AskError::Connect(error),
-            ExchangeError::Encrypt(error) => AskError::Encrypt(error),
-            ExchangeError::Broken(error) => AskError::Broken(error),
-            ExchangeError::Unusable(reason) => AskError::Unusable(reason),
-        }
+impl NodeResponse {
+    /// Returns the body as text.
+    pub(crate) fn text(&self) -> String {
+        String::from_utf8_lossy(&self.body).into_owned()
     }
 }
 
-/// One request to any port of a node. Returns by the deadline, whatever hangs.
-pub(crate) fn exchange(
-    address: &Address,
-    trust: &Trust,
-    request: Request<Bytes>,
-    timeout: Duration,
-) -> Result<NodeResponse, AskError> {
-    let tls = address
-        .is_encrypted
-        .then(|| client_config(trust.file().as_deref()));
-    let tls = tls.transpose()?;
-    let answer = block_on(async {
-        let answer = client::exchange(address, tls, request, ANSWER_BYTES_MAX);
-        match tokio::time::timeout(timeout, answer).await {
-            Ok(answer) => Ok(answer?),
-            Err(_) => Err(AskError::TimedOut(timeout)),
-        }
-    });
-    let answer = answer.map_err(|error| AskError::Local(error.to_string()))?;
-    let (head, body) = answer?.into_parts();
-    Ok(NodeResponse {
-        status: head.status.as_u16(),
-        body,
-    })
+/// The reason that a request to a node failed.
+#[derive(Debug, Error)]
+pub(crate) enum RequestError {
+    #[error("cannot connect to {0}: {1}")]
+    Connect(Address, #[source] io::Error),
+    #[error("TLS handshake with {} failed: {}{}", .0, .1, ca_hint(.1))]
+    Tls(Address, #[source] io::Error),
+    #[error("cannot load the CA certificates for {0}: {1}")]
+    Certificate(Address, #[source] Box<CertificateError>),
+    #[error("no response from {} within {} s", .0, .1.as_secs_f64())]
+    TimedOut(Address, Duration),
+    #[error("the connection to {0} failed: {1}")]
+    ConnectionLost(Address, #[source] hyper::Error),
+    #[error("invalid response from {}: {}", .0, printable::line(.1))]
+    InvalidResponse(Address, String),
+    /// The node requires authentication, but no credentials were found.
+    #[error("{0} requires authentication; {CREDENTIALS_HINT}")]
+    Unauthenticated(Address),
+    /// The credentials were unusable or the caller lacks a permission.
+    #[error("{}", indented(.0))]
+    AccessDenied(String),
+    /// The node returned any other error.
+    #[error("{}", indented(.message))]
+    Rejected { status: u16, message: String },
+    /// The command failed for a reason other than the connection or an error response.
+    #[error("{0}")]
+    Other(String),
 }
 
-/// Runs a future on the calling thread.
-pub(crate) fn block_on<T>(future: impl Future<Output = T>) -> std::io::Result<T> {
+impl RequestError {
+    pub(crate) fn other(error: impl std::fmt::Display) -> RequestError {
+        RequestError::Other(error.to_string())
+    }
+}
+
+/// Indents continuation lines, so that client text quoted in an error cannot imitate our own output.
+fn indented(message: &str) -> String {
+    message.replace('\n', "\n  ")
+}
+
+fn ca_hint(error: &io::Error) -> &'static str {
+    match error.to_string().contains("UnknownIssuer") {
+        true => "; use --ca to specify the CA that signed the node's certificate",
+        false => "",
+    }
+}
+
+/// Sends a request to any port of a node. Returns within `timeout` even if the node or the resolver
+/// hangs.
+pub(crate) fn exchange(
+    address: &Address,
+    tls: &TlsArguments,
+    request: Request<Bytes>,
+    timeout: Duration,
+) -> Result<NodeResponse, RequestError> {
+    let config = address
+        .is_encrypted
+        .then(|| client_config(tls.ca_file().as_deref()));
+    let config = config
+        .transpose()
+        .map_err(|error| RequestError::Certificate(address.clone(), Box::new(error)))?;
+    let result = block_on(async {
+        let response = client::exchange(address, config, request, RESPONSE_BYTES_MAX);
+        tokio::time::timeout(timeout, response).await
+    });
+    let address = address.clone();
+    match result {
+        Ok(Ok(Ok(response))) => Ok(NodeResponse {
+            status: response.status().as_u16(),
+            body: response.into_body(),
+        }),
+        Ok(Ok(Err(error))) => Err(match error {
+            ExchangeError::Connect(error) => RequestError::Connect(address, error),
+            ExchangeError::Encrypt(error) => RequestError::Tls(address, error),
+            ExchangeError::Broken(error) => RequestError::ConnectionLost(address, error),
+            ExchangeError::Unusable(reason) => RequestError::InvalidResponse(address, reason),
+        }),
+        Ok(Err(_elapsed)) => Err(RequestError::TimedOut(address, timeout)),
+        Err(error) => Err(RequestError::Connect(address, error)),
+    }
+}
+
+/// Runs a future to completion on the calling thread.
+pub(crate) fn block_on<T>(future: impl Future<Output = T>) -> io::Result<T> {
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_all()
         .build()?;
     let output = runtime.block_on(future);
-    // Do not wait for the thread of a resolver that hangs.
+    // Dropping the runtime would wait for a DNS lookup that is still blocked.
     runtime.shutdown_background();
     Ok(output)
 }

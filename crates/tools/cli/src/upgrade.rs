@@ -1,53 +1,56 @@
-//! `squorum upgrade`: the last step of an update, after all nodes have the new version.
+//! `squorum upgrade`: finishes a rolling upgrade after every node has been restarted on the new version.
 
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
-use clap::Args;
-use squorum_admin_api::status::ClusterStatus;
+use clap::{Args, Subcommand};
 use squorum_admin_api::{UpgradeStep, Upgraded};
 
-use crate::client::{self, AdminArguments, AskError};
-use crate::say::tell;
+use crate::client::{AdminClient, RequestError, TIMEOUT};
+use crate::output::print_result;
 use crate::status;
 
-/// Longer than the node holds a request that it cannot decide.
-const TIMEOUT: Duration = Duration::from_secs(15);
-/// How long to wait for the shards, which follow by themselves.
-const PATIENCE: Duration = Duration::from_secs(30);
-const INTERVAL: Duration = Duration::from_millis(200);
+/// Maximum time to wait for all shards to switch to the new feature level.
+const SHARD_TIMEOUT: Duration = Duration::from_secs(30);
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 #[derive(Debug, Args)]
 pub struct UpgradeArguments {
     #[command(flatten)]
-    admin: AdminArguments,
+    admin: AdminClient,
 
     #[command(subcommand)]
-    step: UpgradeStep,
+    command: UpgradeCommand,
+}
+
+#[derive(Debug, Subcommand)]
+enum UpgradeCommand {
+    /// Enable the features of the new version
+    ///
+    /// Run this command after every node has been restarted on the new version. It raises the cluster's
+    /// feature level, after which you can no longer roll back to the previous version.
+    Finish,
 }
 
 pub(crate) fn run(arguments: &UpgradeArguments) -> ExitCode {
-    tell(upgrade(&arguments.admin, arguments.step))
+    print_result(match arguments.command {
+        UpgradeCommand::Finish => finish(&arguments.admin),
+    })
 }
 
-fn upgrade(admin: &AdminArguments, step: UpgradeStep) -> Result<String, AskError> {
-    let answer = client::post(admin, "/upgrade", &step, TIMEOUT)?;
-    if answer.status != 200 {
-        let reason = String::from_utf8_lossy(&answer.body).trim().to_owned();
-        return Err(AskError::Rejected(reason));
-    }
-    let Upgraded { feature_level } = serde_json::from_slice(&answer.body)
-        .map_err(|error| AskError::Unusable(error.to_string()))?;
-    let deadline = Instant::now() + PATIENCE;
+fn finish(admin: &AdminClient) -> Result<String, RequestError> {
+    let Upgraded { feature_level } = admin.post("/upgrade", &UpgradeStep::Finish, TIMEOUT)?;
+    let deadline = Instant::now() + SHARD_TIMEOUT;
     while Instant::now() < deadline {
-        let asked = status::ask::<ClusterStatus>(admin, "/status");
-        if asked.is_ok_and(|(_, status)| status.feature_level >= Some(feature_level)) {
-            return Ok(format!("The cluster uses feature level {feature_level}."));
+        if status::fetch(admin).is_ok_and(|status| status.feature_level >= Some(feature_level)) {
+            return Ok(format!(
+                "The upgrade is complete. The cluster uses feature level {feature_level}."
+            ));
         }
-        std::thread::sleep(INTERVAL);
+        std::thread::sleep(POLL_INTERVAL);
     }
     Ok(format!(
-        "The cluster goes on to feature level {feature_level}: the last shards follow by themselves \
-         once every node has stored it."
+        "The upgrade to feature level {feature_level} is committed, but some shards have not switched yet.\n\
+         They switch automatically once every node has stored the new level. Run `squorum status` to check."
     ))
 }

@@ -1,4 +1,4 @@
-//! `squorum keys`: by which keys what is stored is sealed.
+//! `squorum keys`: shows, creates and rotates encryption keys.
 
 mod overview;
 
@@ -7,39 +7,38 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use clap::{Args, Subcommand, ValueEnum};
-use serde::Serialize;
-use serde::de::DeserializeOwned;
 use squorum_admin_api::keys::{
-    ClusterKeyKind, ClusterKeysRotated, KeyRotated, KeyRotation, ShownKeys,
+    ClusterKeyKind, ClusterKeysRotated, KeyReport, KeyRotated, KeyRotation,
 };
 use squorum_encryption::{add_master_key, unused_master_key_id};
 use squorum_types::AccountId;
 use time::OffsetDateTime;
 
-use crate::client::{self, AdminArguments, AskError, NodeResponse};
-use crate::say::{complain, tell};
+use crate::client::{AdminClient, RequestError, TIMEOUT};
+use crate::output::{Output, OutputArguments, complain, json_pretty, print_result, render};
 
-/// Longer than the node holds a request that it cannot decide.
-const TIMEOUT: Duration = Duration::from_secs(15);
-/// A rotation can wait twice for a member that is down.
+/// The timeout for rotating cluster keys. A rotation may wait twice for an unreachable member.
 const ROTATION_TIMEOUT: Duration = Duration::from_secs(45);
 
-const ROTATION: &str = "\
-To replace the master key:
-  1. `squorum keys new --out FILE` adds a key to a file; give it to every node, which reads it by itself
-  2. wait until `squorum keys` shows that the new key seals, and that no secret is sealed by the old one
-  3. remove the old key's line from the files
-Messages stay as they are: keys of accounts open them, and those are sealed anew.";
+const AFTER_HELP: &str = "\
+Without a subcommand, this command shows the keys that are in use and which nodes have them.
+
+To rotate the master key:
+  1. Run `squorum keys new --out FILE` to add a new key to the master key file.
+  2. Copy the file to every node. Nodes reload it without a restart.
+  3. Wait until `squorum keys` shows that the new key is active and that no secret uses the old key.
+  4. Remove the old key's line from the file on every node.
+
+Messages are not rewritten. They are encrypted with account keys, which are re-wrapped with the new master key.";
 
 #[derive(Debug, Args)]
-#[command(after_help = ROTATION)]
+#[command(after_help = AFTER_HELP)]
 pub struct KeysArguments {
     #[command(flatten)]
-    admin: AdminArguments,
+    admin: AdminClient,
 
-    /// The output format
-    #[arg(short, long, value_enum, default_value = "table", global = true)]
-    output: Output,
+    #[command(flatten)]
+    format: OutputArguments,
 
     #[command(subcommand)]
     command: Option<KeysCommand>,
@@ -47,89 +46,85 @@ pub struct KeysArguments {
 
 #[derive(Debug, Subcommand)]
 enum KeysCommand {
-    /// Make a master key in a file for --master-key-file; every node needs the same file.
+    /// Generate a master key and add it to a key file
+    ///
+    /// Copy the file to every node, and pass it to `squorum serve` with --master-key-file.
     New {
-        /// The file; the key is added to those that it has
+        /// Master key file to create or add to
         #[arg(long, value_name = "FILE")]
         out: PathBuf,
-        /// The id of the new key [default: the date, with a number if the file has that id]
+        /// ID of the new key [default: today's date, with a numeric suffix if that ID is already in
+        /// use]
         #[arg(long)]
         id: Option<String>,
     },
-    /// Replace the cluster's own keys, or the key that encrypts an account's new messages.
+    /// Rotate cluster keys, or the key that encrypts an account's messages
     Rotate {
-        /// The cluster keys to replace; without any, the key of --account is replaced
+        /// Cluster keys to rotate; if none is given, the key of --account is rotated
         #[arg(value_name = "KEY", value_enum)]
-        keys: Vec<ClusterKey>,
-        /// Reject everything that the old keys signed, instead of accepting it until it expires
+        keys: Vec<RotatedKey>,
+        /// Immediately reject everything that was signed with the old keys, instead of accepting it
+        /// until it expires
         #[arg(long, requires = "keys", conflicts_with = "account")]
         revoke: bool,
-        /// The account whose new messages get a new key; its older messages remain readable
-        #[arg(long, default_value = AccountId::DEFAULT, conflicts_with = "keys")]
+        /// Account whose key to rotate; its existing messages remain readable
+        #[arg(long, value_name = "ID", default_value = AccountId::DEFAULT, conflicts_with = "keys")]
         account: String,
     },
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-enum ClusterKey {
-    /// Signs the sessions of AssumeRole and GetSessionToken
+enum RotatedKey {
+    /// Signs the session tokens that AssumeRole and GetSessionToken issue
     Session,
     /// Signs receipt handles
     ReceiptHandle,
     /// Signs SNS notifications
     Sns,
-    /// Keys the deduplication digests of new FIFO queues and topics
+    /// Used to compute the deduplication digests of new FIFO queues and topics
     Deduplication,
 }
 
-impl From<&ClusterKey> for ClusterKeyKind {
-    fn from(key: &ClusterKey) -> ClusterKeyKind {
+impl From<&RotatedKey> for ClusterKeyKind {
+    fn from(key: &RotatedKey) -> ClusterKeyKind {
         match key {
-            ClusterKey::Session => ClusterKeyKind::Session,
-            ClusterKey::ReceiptHandle => ClusterKeyKind::ReceiptHandle,
-            ClusterKey::Sns => ClusterKeyKind::Sns,
-            ClusterKey::Deduplication => ClusterKeyKind::Deduplication,
+            RotatedKey::Session => ClusterKeyKind::Session,
+            RotatedKey::ReceiptHandle => ClusterKeyKind::ReceiptHandle,
+            RotatedKey::Sns => ClusterKeyKind::Sns,
+            RotatedKey::Deduplication => ClusterKeyKind::Deduplication,
         }
     }
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-enum Output {
-    Table,
-    Json,
 }
 
 pub(crate) fn run(arguments: &KeysArguments) -> ExitCode {
     let text = match &arguments.command {
         None => overview(arguments),
-        Some(KeysCommand::New { out, id }) => make(out, id.as_deref()),
+        Some(KeysCommand::New { out, id }) => create_master_key(out, id.as_deref()),
         Some(KeysCommand::Rotate { keys, account, .. }) if keys.is_empty() => {
-            rotate(arguments, account)
+            rotate_account_key(arguments, account)
         }
         Some(KeysCommand::Rotate { keys, revoke, .. }) => {
             rotate_cluster_keys(arguments, keys, *revoke)
         }
     };
-    tell(text)
+    print_result(text)
 }
 
-fn overview(arguments: &KeysArguments) -> Result<String, AskError> {
-    let response = client::get(&arguments.admin, "/keys?messages=true", TIMEOUT)?;
-    let keys: ShownKeys = read(&response)?;
-    match arguments.output {
-        Output::Table => Ok(crate::say::render(&keys, overview::shown)),
-        Output::Json => json(&keys),
+fn overview(arguments: &KeysArguments) -> Result<String, RequestError> {
+    let keys: KeyReport = arguments.admin.get("/keys?messages=true", TIMEOUT)?;
+    match arguments.format.output {
+        Output::Text => Ok(render(&keys, overview::format)),
+        Output::Json => json_pretty(&keys).map_err(RequestError::other),
     }
 }
 
-fn rotate(arguments: &KeysArguments, account: &str) -> Result<String, AskError> {
+fn rotate_account_key(arguments: &KeysArguments, account: &str) -> Result<String, RequestError> {
     let rotation = KeyRotation {
         account: Some(account.to_owned()),
         ..KeyRotation::default()
     };
     let before = keys_if_allowed(arguments);
-    let answer = client::post(&arguments.admin, "/keys", &rotation, TIMEOUT)?;
-    let rotated: KeyRotated = read(&answer)?;
+    let rotated: KeyRotated = arguments.admin.post("/keys", &rotation, TIMEOUT)?;
     if let Some(keys) = before {
         warn_of_pending_master_key(&keys);
         let prefix = format!("{account}/");
@@ -139,65 +134,60 @@ fn rotate(arguments: &KeysArguments, account: &str) -> Result<String, AskError> 
             .any(|key| key.name.starts_with(&prefix))
         {
             complain(format!(
-                "warning: Account {account} had no key to replace. Check the account id."
+                "warning: account {account} had no key to rotate; check that the account ID is correct"
             ));
         }
     }
-    match arguments.output {
-        Output::Table => Ok(format!("{} seals from now on.", rotated.account_key)),
-        Output::Json => json(&rotated),
+    match arguments.format.output {
+        Output::Text => Ok(format!(
+            "New messages in account {account} are now encrypted with key {}.",
+            rotated.account_key
+        )),
+        Output::Json => json_pretty(&rotated).map_err(RequestError::other),
     }
 }
 
 fn rotate_cluster_keys(
     arguments: &KeysArguments,
-    keys: &[ClusterKey],
+    keys: &[RotatedKey],
     revoke: bool,
-) -> Result<String, AskError> {
+) -> Result<String, RequestError> {
     let rotation = KeyRotation {
         account: None,
         keys: keys.iter().map(ClusterKeyKind::from).collect(),
         revoke,
     };
     let before = keys_if_allowed(arguments);
-    let response = client::post(&arguments.admin, "/keys", &rotation, ROTATION_TIMEOUT)?;
-    let rotated: ClusterKeysRotated = read(&response)?;
+    let rotated: ClusterKeysRotated = arguments.admin.post("/keys", &rotation, ROTATION_TIMEOUT)?;
     before.iter().for_each(warn_of_pending_master_key);
-    match arguments.output {
-        Output::Table => Ok(overview::cluster_keys(&rotated.cluster_keys)),
-        Output::Json => json(&rotated),
+    match arguments.format.output {
+        Output::Text => Ok(format!(
+            "Rotation is complete.\n\n{}",
+            overview::cluster_keys(&rotated.cluster_keys)
+        )),
+        Output::Json => json_pretty(&rotated).map_err(RequestError::other),
     }
 }
 
-/// Permission to rotate keys does not imply permission to list them.
-fn keys_if_allowed(arguments: &KeysArguments) -> Option<ShownKeys> {
-    read(&client::get(&arguments.admin, "/keys", TIMEOUT).ok()?).ok()
+/// Fetches the current keys, or returns `None` on failure. A caller that is allowed to rotate keys
+/// is not necessarily allowed to list them.
+fn keys_if_allowed(arguments: &KeysArguments) -> Option<KeyReport> {
+    arguments.admin.get("/keys", TIMEOUT).ok()
 }
 
-fn warn_of_pending_master_key(keys: &ShownKeys) {
-    if let Some(pending) = overview::pending_master_key(keys) {
+fn warn_of_pending_master_key(keys: &KeyReport) {
+    if let Some(key) = &keys.pending_master_key {
         complain(format!(
-            "warning: {pending} It does not protect the new keys, so repeat this rotation then."
+            "warning: the master key {key} is not in use yet, so it does not protect the new keys; repeat this \
+             rotation once every member is running and has loaded it"
         ));
     }
 }
 
-fn make(file: &Path, id: Option<&str>) -> Result<String, AskError> {
+fn create_master_key(file: &Path, id: Option<&str>) -> Result<String, RequestError> {
     let today = OffsetDateTime::now_utc().date().to_string();
     let id = id.map_or_else(|| unused_master_key_id(file, &today), str::to_owned);
     let added = add_master_key(file, &id);
-    added.map_err(|error| AskError::Rejected(error.to_string()))?;
-    Ok(format!("{} has the new master key {id}.", file.display()))
-}
-
-fn read<T: DeserializeOwned>(answer: &NodeResponse) -> Result<T, AskError> {
-    if answer.status != 200 {
-        let reason = String::from_utf8_lossy(&answer.body).trim().to_owned();
-        return Err(AskError::Rejected(reason));
-    }
-    serde_json::from_slice(&answer.body).map_err(|error| AskError::Unusable(error.to_string()))
-}
-
-fn json(value: &impl Serialize) -> Result<String, AskError> {
-    serde_json::to_string_pretty(value).map_err(|error| AskError::Unusable(error.to_string()))
+    added.map_err(RequestError::other)?;
+    Ok(format!("Added the master key {id} to {}.", file.display()))
 }

@@ -1,41 +1,37 @@
-//! The text output of `squorum keys`.
+//! Formats the text output of `squorum keys`.
 
-use squorum_admin_api::keys::{
-    ClusterKeyKind, Plaintext, ShownClusterKey, ShownExposure, ShownKeys,
-};
+use squorum_admin_api::keys::{ClusterKey, ClusterKeyKind, KeyExposure, KeyReport, Plaintext};
 use squorum_types::Timestamp;
 
 use crate::table;
 
-pub(super) fn shown(keys: &ShownKeys) -> String {
-    let mut nodes = table::plain(&["NODE", "NAME", "MASTER KEYS", "CAN OPEN"]);
+pub(super) fn format(keys: &KeyReport) -> String {
+    let mut nodes = table::plain(&["NODE", "ID", "MASTER KEYS", "CAN DECRYPT"]);
     for node in &keys.nodes {
         let master_keys = match node.master_keys.is_empty() {
             true => "none".to_owned(),
             false => node.master_keys.join(" "),
         };
-        let can_open = if node.can_open { "yes" } else { "NO" };
-        nodes.add_row([&node.node, &node.name, &master_keys, can_open]);
+        let can_decrypt = if node.can_decrypt { "yes" } else { "NO" };
+        nodes.add_row([&node.name, &node.node, &master_keys, can_decrypt]);
     }
     let heading = match &keys.master_key {
-        Some(key) => format!("Messages and secrets are sealed; {key} seals the keys."),
-        None => "Nothing is sealed: messages and secrets lie readable on disk.".to_owned(),
+        Some(key) => format!("Encryption at rest is enabled. The active master key is {key}."),
+        None => "Encryption at rest is disabled. Messages and secrets are stored in plaintext."
+            .to_owned(),
     };
     let pending = pending_master_key(keys).map_or_else(String::new, |it| format!("{it}\n"));
     let mut text = format!("{heading}\n{pending}\n{}", table::text(&nodes));
     if !keys.account_keys.is_empty() {
         let names = keys.account_keys.iter().map(|key| key.name.as_str());
-        text += &format!(
-            "\nKeys of accounts: {}\n",
-            names.collect::<Vec<_>>().join(", ")
-        );
+        text += &format!("\nAccount keys: {}\n", names.collect::<Vec<_>>().join(", "));
     }
     for secrets in &keys.secrets {
-        let by = match &secrets.master_key {
-            Some(key) => format!("sealed by {key}"),
-            None => "readable".to_owned(),
+        let storage = match &secrets.master_key {
+            Some(key) => format!("encrypted with {key}"),
+            None => "stored in plaintext".to_owned(),
         };
-        text += &format!("Records with secrets, {by}: {}\n", secrets.records);
+        text += &format!("Secrets {storage}: {}\n", secrets.records);
     }
     if !keys.cluster_keys.is_empty() {
         text += &format!("\n{}", cluster_keys(&keys.cluster_keys));
@@ -45,24 +41,24 @@ pub(super) fn shown(keys: &ShownKeys) -> String {
         _ if keys.master_key.is_none() => text,
         Some(exposure) => text + &exposed_secrets(exposure) + &exposed_messages(exposure),
         None => {
-            text + "\nThis node cannot report exposed secrets. It lacks the master key, or runs an older version."
+            text + "\nThis node cannot report exposed secrets, because it does not have the master key or runs an older version."
         }
     }
 }
 
-pub(super) fn pending_master_key(keys: &ShownKeys) -> Option<String> {
+fn pending_master_key(keys: &KeyReport) -> Option<String> {
     let key = keys.pending_master_key.as_ref()?;
     Some(format!(
-        "The master key {key} is not in use yet. It takes effect a few seconds after every member is running and has it."
+        "The master key {key} is not in use yet. It takes effect a few seconds after every member is running and has loaded it."
     ))
 }
 
-pub(super) fn cluster_keys(keys: &[ShownClusterKey]) -> String {
+pub(super) fn cluster_keys(keys: &[ClusterKey]) -> String {
     let mut rows = table::plain(&["CLUSTER KEY", "STATE"]);
     for key in keys {
         let state = match key.expires_at_ms {
             _ if key.is_current => "current".to_owned(),
-            Some(at_ms) => format!("verifies until {}", utc_minute(at_ms)),
+            Some(at_ms) => format!("retired; accepted until {}", utc_minute(at_ms)),
             None if key.kind == ClusterKeyKind::Deduplication => "valid".to_owned(),
             None => "pending; repeat the rotation if it was interrupted".to_owned(),
         };
@@ -76,7 +72,7 @@ fn utc_minute(at_ms: u64) -> String {
     format!("{} {:02}:{:02} UTC", at.date(), at.hour(), at.minute())
 }
 
-fn exposed_secrets(exposure: &ShownExposure) -> String {
+fn exposed_secrets(exposure: &KeyExposure) -> String {
     if exposure.secrets.is_empty() {
         return "\nNo valid key was ever stored in plaintext.\n".to_owned();
     }
@@ -91,17 +87,17 @@ fn exposed_secrets(exposure: &ShownExposure) -> String {
         rows.add_row([&secret.name, owner, plaintext]);
     }
     let mut text = format!(
-        "\nEXPOSED: old files and backups can reveal these keys without the master key:\n{}{}",
+        "\nWarning: these keys can be read from old files and backups without the master key:\n{}{}",
         table::text(&rows),
         omitted(exposure.secret_count, exposure.secrets.len())
     );
     let secrets = exposure.secrets.iter();
-    let own_keys = secrets.clone().filter(|secret| secret.owner.is_none());
-    let mut kinds: Vec<_> = own_keys.map(|secret| secret.kind.as_str()).collect();
+    let cluster_secrets = secrets.clone().filter(|secret| secret.owner.is_none());
+    let mut kinds: Vec<_> = cluster_secrets.map(|secret| secret.kind.as_str()).collect();
     kinds.dedup();
     if !kinds.is_empty() {
         text += &format!(
-            "Run `squorum keys rotate {}`. The old keys stay listed until they expire, unless you add --revoke.\n",
+            "To replace the cluster keys, run `squorum keys rotate {}`. The old keys stay listed until they expire, unless you add --revoke.\n",
             kinds.join(" ")
         );
     }
@@ -111,16 +107,17 @@ fn exposed_secrets(exposure: &ShownExposure) -> String {
     text
 }
 
-fn exposed_messages(exposure: &ShownExposure) -> String {
+fn exposed_messages(exposure: &KeyExposure) -> String {
     let mut text = match exposure.plaintext_messages {
         Plaintext::No => String::new(),
         Plaintext::Yes | Plaintext::Possibly => {
-            "\nAny messages from before encryption began can still be in plaintext on disk.\n"
+            "\nMessages that were sent before encryption was enabled may still be stored in plaintext.\n"
                 .to_owned()
         }
     };
     if !exposure.unkeyed_digests.is_empty() {
-        text += "\nThe deduplication digests of these queues and topics can confirm a guessed body or id until they are recreated:\n";
+        text += "\nThese queues and topics have unkeyed deduplication digests, which let an attacker confirm a guessed\n\
+                 message body or deduplication ID. Recreate them to switch to keyed digests:\n";
         text.extend(
             exposure
                 .unkeyed_digests
@@ -138,11 +135,11 @@ fn exposed_messages(exposure: &ShownExposure) -> String {
 fn omitted(count: usize, listed: usize) -> String {
     match count.saturating_sub(listed) {
         0 => String::new(),
-        more => format!(" and {more} more\n"),
+        more => format!(" ... and {more} more\n"),
     }
 }
 
-fn needed_kms_keys(keys: &ShownKeys) -> String {
+fn needed_kms_keys(keys: &KeyReport) -> String {
     if keys.kms_keys.is_empty() {
         return String::new();
     }
@@ -156,18 +153,18 @@ fn needed_kms_keys(keys: &ShownKeys) -> String {
         needed.add_row([&key.key, &master_keys, &messages]);
     }
     let mut text = format!(
-        "\nKMS keys that are still needed:\n{}",
+        "\nStored data depends on these KMS keys:\n{}",
         table::text(&needed)
     );
     if let Some(scan) = keys.message_scan {
         if scan.unidentified > 0 {
             text += &format!(
-                "Messages that need a disabled or inaccessible KMS key, which may not be listed above: {}\n",
+                "Messages whose KMS key is disabled or inaccessible, and may be missing from this list: {}\n",
                 scan.unidentified
             );
         }
         if !scan.is_complete {
-            text += "Not all messages were examined, so other KMS keys may be needed too.\n";
+            text += "Not all messages were scanned, so other KMS keys may also be needed.\n";
         }
     }
     text

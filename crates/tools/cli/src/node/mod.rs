@@ -1,110 +1,104 @@
-//! `squorum node`: nodes are taken into the cluster, replaced and taken out.
-//!
-//! The command returns when it is done, which takes as long as a new node needs to catch up; it may be
-//! interrupted and given again.
+//! `squorum node`: adds, replaces, decommissions and removes members.
 
 mod progress;
 
 use std::process::ExitCode;
-use std::time::Duration;
 
 use clap::{Args, Subcommand};
-use squorum_admin_api::{NodeChange, NodeChanged, node_id};
+use squorum_admin_api::{NodeChange, NodeChanged, parse_node_id};
 use squorum_types::NodeId;
 
-use self::progress::{Goal, follow};
-use crate::client::{self, AdminArguments, AskError};
-use crate::say::{complain, say};
+use self::progress::Goal;
+use crate::client::{AdminClient, RequestError, TIMEOUT};
+use crate::output::{complain, print_result, say};
 
-/// Longer than the node holds a request that it cannot decide.
-const TIMEOUT: Duration = Duration::from_secs(15);
+const AFTER_HELP: &str = "\
+Each command waits until the change is complete, which includes the time that a new node needs to catch up.
+It is safe to interrupt a command and run it again. `squorum status` lists the names and IDs of all members
+and of the nodes that are waiting to join.";
 
 #[derive(Debug, Args)]
+#[command(after_help = AFTER_HELP)]
 pub struct NodeArguments {
     #[command(flatten)]
-    admin: AdminArguments,
+    admin: AdminClient,
 
-    /// Return when it is decided, before it is done
+    /// Return as soon as the change is committed, without waiting for it to complete
     #[arg(long, global = true)]
     no_wait: bool,
 
     #[command(subcommand)]
-    change: Change,
+    command: NodeCommand,
 }
 
 #[derive(Clone, Debug, Subcommand)]
-enum Change {
-    /// Take a node in that waits, as one more member.
+enum NodeCommand {
+    /// Add a node that is waiting to join the cluster
     Add {
-        #[arg(value_parser = node_id)]
+        /// ID of the waiting node, as shown by `squorum status`
+        #[arg(value_parser = parse_node_id)]
         node: NodeId,
     },
-    /// Put a node that waits in the place of a member that is lost.
+    /// Replace a lost member with a node that is waiting to join
     Replace {
-        /// The id or name of the member that does not come back
+        /// Name or ID of the member that is permanently lost
         lost: String,
-        /// The node that waits, if several do
-        #[arg(long, value_parser = node_id)]
+        /// ID of the replacement; required only if several nodes are waiting to join
+        #[arg(long, value_name = "ID", value_parser = parse_node_id)]
         with: Option<NodeId>,
     },
-    /// Have a member leave that is alive: leaderships first, then replicas; its process ends.
+    /// Decommission a running member
+    ///
+    /// The member first transfers leadership of its Raft groups to other members, and then leaves each
+    /// group. Its process exits when it has left the cluster.
     Drain {
-        /// Its id or name
+        /// Name or ID of the member
         node: String,
     },
-    /// Take a member out that is lost, without a replacement.
+    /// Remove a lost member without replacing it
     Remove {
-        /// Its id or name
+        /// Name or ID of the member that is permanently lost
         node: String,
     },
 }
 
-impl From<&Change> for NodeChange {
-    fn from(change: &Change) -> Self {
-        match change {
-            Change::Add { node } => NodeChange::Add {
+impl From<&NodeCommand> for NodeChange {
+    fn from(command: &NodeCommand) -> Self {
+        match command {
+            NodeCommand::Add { node } => NodeChange::Add {
                 node: node.to_string(),
             },
-            Change::Replace { lost, with } => NodeChange::Replace {
+            NodeCommand::Replace { lost, with } => NodeChange::Replace {
                 lost: lost.clone(),
                 with: with.map(|node| node.to_string()),
             },
-            Change::Drain { node } => NodeChange::Drain { node: node.clone() },
-            Change::Remove { node } => NodeChange::Remove { node: node.clone() },
+            NodeCommand::Drain { node } => NodeChange::Drain { node: node.clone() },
+            NodeCommand::Remove { node } => NodeChange::Remove { node: node.clone() },
         }
     }
 }
 
 pub(crate) fn run(arguments: &NodeArguments) -> ExitCode {
-    match change(arguments) {
-        Ok(()) => ExitCode::SUCCESS,
-        Err(error) => {
-            complain(format!("squorum: {error}"));
-            ExitCode::FAILURE
-        }
-    }
+    print_result(change(arguments).map(|()| String::new()))
 }
 
-fn change(arguments: &NodeArguments) -> Result<(), AskError> {
+fn change(arguments: &NodeArguments) -> Result<(), RequestError> {
     let admin = &arguments.admin;
-    let request = NodeChange::from(&arguments.change);
-    let answer = client::post(admin, "/nodes", &request, TIMEOUT)?;
-    if answer.status != 200 {
-        let reason = String::from_utf8_lossy(&answer.body).trim().to_owned();
-        return Err(AskError::Rejected(reason));
-    }
-    let changed: NodeChanged = serde_json::from_slice(&answer.body)
-        .map_err(|error| AskError::Unusable(error.to_string()))?;
+    let request = NodeChange::from(&arguments.command);
+    let changed: NodeChanged = admin.post("/nodes", &request, TIMEOUT)?;
     if let Some(warning) = &changed.warning {
         complain(format!("warning: {warning}"));
     }
-    let goal = match arguments.change {
-        Change::Add { .. } | Change::Replace { .. } => Goal::Active,
-        Change::Drain { .. } | Change::Remove { .. } => Goal::Gone,
+    let (goal, verb) = match arguments.command {
+        NodeCommand::Add { .. } | NodeCommand::Replace { .. } => (Goal::Active, "joining"),
+        NodeCommand::Drain { .. } | NodeCommand::Remove { .. } => (Goal::Removed, "leaving"),
     };
     if arguments.no_wait {
-        say("Decided; `squorum status` shows how far it is.");
+        let node = &changed.node;
+        say(format!(
+            "Node {node} is {verb} the cluster. Run `squorum status` to follow its progress."
+        ));
         return Ok(());
     }
-    follow(admin, &changed.node, goal)
+    progress::wait(admin, &changed.node, goal)
 }

@@ -1,67 +1,77 @@
+//! Waits for a membership change to complete and prints its progress.
+
 use std::time::{Duration, Instant};
 
 use squorum_admin_api::status::{ClusterStatus, MembershipStatus};
+use squorum_types::printable;
 
-use crate::client::{AdminArguments, AskError};
-use crate::say::say;
+use crate::client::{AdminClient, RequestError};
+use crate::output::say;
 use crate::status;
 
-const INTERVAL: Duration = Duration::from_millis(500);
-/// The node that is asked may be away for a while, but not for ever.
-const SILENCE_MAX: Duration = Duration::from_secs(60);
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
+/// Maximum time to keep polling a node that has stopped responding.
+const UNREACHABLE_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// What a node is to become.
+/// The state that a node reaches when its membership change is complete.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Goal {
     Active,
-    Gone,
+    Removed,
 }
 
-/// Prints the progress until the goal is reached. Fails if a node to be taken in is taken out
-/// meanwhile, or if nobody answers any more.
-pub(super) fn follow(admin: &AdminArguments, node: &str, goal: Goal) -> Result<(), AskError> {
-    let mut said = String::new();
-    let mut heard = Instant::now();
-    let mut asks_who_leaves = false;
+/// Polls the cluster status and prints each step until the node with the ID `node` reaches `goal`.
+///
+/// Fails if a joining node is removed before it becomes active, or if the admin port stops responding.
+pub(super) fn wait(admin: &AdminClient, node: &str, goal: Goal) -> Result<(), RequestError> {
+    let mut last_line = String::new();
+    let mut last_response = Instant::now();
+    let mut is_polling_leaving_node = false;
     let mut was_member = false;
+    // The label is remembered because the status no longer lists a node once it has left.
+    let mut label = node.to_owned();
     loop {
-        match status::ask::<ClusterStatus>(admin, "/status") {
-            Ok((_, status)) => {
-                heard = Instant::now();
-                let (line, is_done) = progress(&status, node, goal);
-                if line != said {
+        match status::fetch(admin) {
+            Ok(status) => {
+                last_response = Instant::now();
+                let member = status.nodes.iter().find(|member| member.id == node);
+                if let Some(name) = member.and_then(|member| member.name.as_deref()) {
+                    label = format!("{} ({node})", printable::line(name));
+                }
+                let (line, is_done) = progress(&status, node, &label, goal);
+                if line != last_line {
                     say(&line);
-                    said = line;
+                    last_line = line;
                 }
                 if is_done {
                     return Ok(());
                 }
-                let member = status.nodes.iter().find(|member| member.id == node);
                 let is_leaving = member.is_some_and(|m| m.membership == MembershipStatus::Leaving);
-                let is_gone = was_member && member.is_none() && !status.nodes.is_empty();
-                if goal == Goal::Active && (is_leaving || is_gone) {
-                    let reason = format!("node {node} was taken out meanwhile");
-                    return Err(AskError::Rejected(reason));
+                let is_removed = was_member && member.is_none() && !status.nodes.is_empty();
+                if goal == Goal::Active && (is_leaving || is_removed) {
+                    let reason = format!("node {label} was removed before it finished joining");
+                    return Err(RequestError::Other(reason));
                 }
                 was_member |= member.is_some();
-                asks_who_leaves = is_leaving && status.this_node.as_deref() == Some(node);
+                is_polling_leaving_node = is_leaving && status.this_node.as_deref() == Some(node);
             }
-            // A node that leaves cannot say itself that it has gone.
-            Err(_) if goal == Goal::Gone && asks_who_leaves => {
+            // A decommissioned node exits, so it cannot report its own removal.
+            Err(_) if goal == Goal::Removed && is_polling_leaving_node => {
                 say(format!(
-                    "node {node} has ended; another member says whether it has left"
+                    "Node {label} has stopped. Run `squorum status` on another member to confirm that it \
+                     has left the cluster."
                 ));
                 return Ok(());
             }
-            Err(error) if heard.elapsed() > SILENCE_MAX => return Err(error),
+            Err(error) if last_response.elapsed() > UNREACHABLE_TIMEOUT => return Err(error),
             Err(_) => {}
         }
-        std::thread::sleep(INTERVAL);
+        std::thread::sleep(POLL_INTERVAL);
     }
 }
 
-/// One line, and whether the goal is reached.
-fn progress(status: &ClusterStatus, node: &str, goal: Goal) -> (String, bool) {
+/// Returns a line that describes the node's progress, and whether the node has reached `goal`.
+fn progress(status: &ClusterStatus, node: &str, label: &str, goal: Goal) -> (String, bool) {
     let member = status.nodes.iter().find(|member| member.id == node);
     let votes = status.groups.iter().filter(|group| {
         let mut replicas = group.replicas.iter();
@@ -70,45 +80,46 @@ fn progress(status: &ClusterStatus, node: &str, goal: Goal) -> (String, bool) {
     let (votes, all) = (votes.count(), status.groups.len());
     match (goal, member) {
         (Goal::Active, Some(member)) if member.membership == MembershipStatus::Active => (
-            format!("node {node} is a member: a voter of all {all} groups"),
+            format!("Node {label} is a member and votes in all {all} Raft groups."),
             true,
         ),
         (Goal::Active, Some(_)) => (
-            format!("node {node} is joining: a voter of {votes} of {all} groups"),
+            format!("Node {label} is joining. It votes in {votes} of {all} Raft groups."),
             false,
         ),
-        (Goal::Active, None) => (format!("node {node} is being taken in"), false),
-        (Goal::Gone, Some(_)) => (
-            format!("node {node} is leaving: still a voter of {votes} of {all} groups"),
+        (Goal::Active, None) => (format!("Waiting for node {label} to start joining."), false),
+        (Goal::Removed, Some(_)) => (
+            format!("Node {label} is leaving. It still votes in {votes} of {all} Raft groups."),
             false,
         ),
-        // A node that is starting knows of no members.
-        (Goal::Gone, None) if status.nodes.is_empty() => {
-            ("the node that is asked is starting".to_owned(), false)
-        }
-        (Goal::Gone, None) => (format!("node {node} has left the cluster"), true),
+        // A node that is starting reports no members, which does not mean that any have left.
+        (Goal::Removed, None) if status.nodes.is_empty() => (
+            "Waiting for the node at the admin URL to finish starting.".to_owned(),
+            false,
+        ),
+        (Goal::Removed, None) => (format!("Node {label} has left the cluster."), true),
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::status::tests::{IDS, well};
+    use crate::status::tests::{IDS, healthy};
 
     #[test]
-    fn a_node_has_arrived_when_it_is_active_and_is_gone_when_nobody_knows_it() {
-        let mut status = well();
-        let node = IDS[2];
-        assert!(progress(&status, node, Goal::Active).1);
-        assert!(!progress(&status, node, Goal::Gone).1);
+    fn a_change_is_complete_when_the_node_is_active_or_no_longer_listed() {
+        let mut status = healthy();
+        let check = |status: &ClusterStatus, goal| progress(status, IDS[2], "node3", goal);
+        assert!(check(&status, Goal::Active).1);
+        assert!(!check(&status, Goal::Removed).1);
         status.nodes[2].membership = MembershipStatus::Joining;
         status.groups[0].replicas[2].votes = false;
-        let (line, is_done) = progress(&status, node, Goal::Active);
-        assert!(!is_done && line.ends_with("joining: a voter of 1 of 2 groups"));
+        let joining = "Node node3 is joining. It votes in 1 of 2 Raft groups.";
+        assert_eq!(check(&status, Goal::Active), (joining.to_owned(), false));
         status.nodes.pop();
-        assert!(!progress(&status, node, Goal::Active).1);
-        assert!(progress(&status, node, Goal::Gone).1);
+        assert!(!check(&status, Goal::Active).1);
+        assert!(check(&status, Goal::Removed).1);
         status.nodes.clear();
-        assert!(!progress(&status, node, Goal::Gone).1);
+        assert!(!check(&status, Goal::Removed).1);
     }
 }

@@ -1,182 +1,169 @@
-use std::process::ExitCode;
-use std::time::Duration;
+//! `squorum policy explain`: evaluates policies for a simulated request and explains the decision.
 
-use clap::{ArgGroup, Args, ValueEnum};
-use squorum_admin_api::policy::{DecidingStatement, Explanation, ShownDecision};
+use std::process::ExitCode;
+
+use clap::{ArgGroup, Args};
+use squorum_admin_api::access::Authentication;
+use squorum_admin_api::policy::{DecidingStatement, Decision, Explanation};
 use squorum_types::{AccountId, Region};
 
-use crate::client::{self, AdminArguments, AskError, escaped};
-use crate::say::{complain, render, say};
+use crate::client::{AdminClient, RequestError, TIMEOUT, percent_encode};
+use crate::output::{Output, OutputArguments, complain, render, say};
 
-/// Longer than the node holds a request that it cannot decide.
-const TIMEOUT: Duration = Duration::from_secs(15);
-const CANNOT_SAY: u8 = 2;
+/// The exit code when the request could not be evaluated.
+const EXIT_ERROR: u8 = 2;
 
 #[derive(Debug, Args)]
-#[command(group = ArgGroup::new("who").required(true))]
+#[command(
+    group = ArgGroup::new("caller").required(true),
+    after_help = "The exit code is 0 if the request is allowed, 1 if it is denied, and 2 if it could not be \
+        evaluated."
+)]
 pub(super) struct ExplainArguments {
-    #[command(flatten)]
-    admin: AdminArguments,
-
-    /// Somebody who signs with a key of this user
-    #[arg(long, value_name = "NAME", group = "who")]
+    /// Simulate a request from this user
+    #[arg(long, value_name = "NAME", group = "caller")]
     user: Option<String>,
 
-    /// Somebody who has assumed this role
-    #[arg(long, value_name = "NAME", group = "who")]
+    /// Simulate a request from a session of this role
+    #[arg(long, value_name = "NAME", group = "caller")]
     role: Option<String>,
 
-    /// Whoever signs with this access key, of any account
-    #[arg(long, value_name = "ID", group = "who")]
+    /// Simulate a request signed with this access key, which may belong to any account
+    #[arg(long, value_name = "ID", group = "caller")]
     access_key: Option<String>,
 
-    /// Somebody who does not sign
-    #[arg(long, group = "who")]
+    /// Simulate an unsigned request
+    #[arg(long, group = "caller")]
     anonymous: bool,
 
-    /// The action, such as sqs:SendMessage, SendMessage or sns:Publish
+    /// Action to evaluate, such as sqs:SendMessage, SendMessage or sns:Publish
     #[arg(long)]
     action: String,
 
-    /// The queue that the action applies to
+    /// Queue that the action applies to
     #[arg(long, value_name = "NAME")]
     queue: Option<String>,
 
-    /// The topic that the action applies to
+    /// Topic that the action applies to
     #[arg(long, value_name = "NAME", conflicts_with = "queue")]
     topic: Option<String>,
 
-    /// The account of the queue or topic, and of the user or role
-    #[arg(long, value_name = "NUMBER", default_value = AccountId::DEFAULT)]
+    /// Account of the queue or topic, and of the user or role
+    #[arg(long, value_name = "ID", default_value = AccountId::DEFAULT)]
     account: String,
 
-    /// The region of the queue or topic
+    /// Region of the queue or topic
     #[arg(long, value_name = "NAME", default_value = Region::DEFAULT)]
     region: String,
 
-    /// What the request has for a condition: aws:SourceIp=192.0.2.7; any number of these
-    #[arg(long = "set", value_name = "KEY=VALUE", value_parser = key)]
+    /// Set a condition key, such as aws:SourceIp=192.0.2.7 (can be repeated)
+    #[arg(long = "set", value_name = "KEY=VALUE", value_parser = parse_condition_key)]
     keys: Vec<(String, String)>,
 
-    /// How to show it
-    #[arg(short, long, value_enum, default_value = "text")]
-    output: Output,
+    #[command(flatten)]
+    format: OutputArguments,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-enum Output {
-    Text,
-    Json,
-}
-
-fn key(text: &str) -> Result<(String, String), String> {
+fn parse_condition_key(text: &str) -> Result<(String, String), String> {
     let pair = text.split_once('=').filter(|(name, _)| name.contains(':'));
     let (name, value) = pair.ok_or("must be KEY=VALUE, such as aws:SourceIp=192.0.2.7")?;
     Ok((name.to_owned(), value.to_owned()))
 }
 
-pub(super) fn run(arguments: &ExplainArguments) -> ExitCode {
-    match ask(arguments) {
-        Ok((body, explanation)) => {
-            say(match arguments.output {
-                Output::Text => render(&explanation, text),
-                Output::Json => body,
-            }
-            .trim_end());
-            match explanation.decision {
-                ShownDecision::Allowed => ExitCode::SUCCESS,
-                ShownDecision::Denied | ShownDecision::NotAllowed => ExitCode::FAILURE,
-            }
-        }
+pub(super) fn run(admin: &AdminClient, arguments: &ExplainArguments) -> ExitCode {
+    match explain(admin, arguments) {
+        Ok(Decision::Allowed) => ExitCode::SUCCESS,
+        Ok(Decision::Denied | Decision::NotAllowed) => ExitCode::FAILURE,
         Err(error) => {
             complain(format!("squorum: {error}"));
-            ExitCode::from(CANNOT_SAY)
+            ExitCode::from(EXIT_ERROR)
         }
     }
 }
 
-fn ask(arguments: &ExplainArguments) -> Result<(String, Explanation), AskError> {
-    let answer = client::get(&arguments.admin, &path(arguments), TIMEOUT)?;
-    let body = String::from_utf8_lossy(&answer.body).into_owned();
-    if answer.status != 200 {
-        return Err(AskError::Rejected(body.trim().to_owned()));
-    }
-    let explanation = serde_json::from_str(&body);
-    let explanation = explanation.map_err(|error| AskError::Unusable(error.to_string()))?;
-    Ok((body, explanation))
+fn explain(admin: &AdminClient, arguments: &ExplainArguments) -> Result<Decision, RequestError> {
+    let response = admin.get_raw(&path(arguments), TIMEOUT)?;
+    let explanation: Explanation = admin.parse(&response)?;
+    let text = match arguments.format.output {
+        Output::Text => render(&explanation, format),
+        Output::Json => response.text(),
+    };
+    say(text.trim_end());
+    Ok(explanation.decision)
 }
 
 fn path(arguments: &ExplainArguments) -> String {
     let mut path = format!(
         "/policy/explain?action={}&account={}&region={}",
-        escaped(&arguments.action),
-        escaped(&arguments.account),
-        escaped(&arguments.region)
+        percent_encode(&arguments.action),
+        percent_encode(&arguments.account),
+        percent_encode(&arguments.region)
     );
-    let named = [
+    let optional = [
         ("user", &arguments.user),
         ("role", &arguments.role),
         ("access-key", &arguments.access_key),
         ("queue", &arguments.queue),
         ("topic", &arguments.topic),
     ];
-    for (name, value) in named {
+    for (name, value) in optional {
         if let Some(value) = value {
-            path += &format!("&{name}={}", escaped(value));
+            path += &format!("&{name}={}", percent_encode(value));
         }
     }
     if arguments.anonymous {
         path += "&anonymous";
     }
     for (name, value) in &arguments.keys {
-        path += &format!("&set.{}={}", escaped(name), escaped(value));
+        path += &format!("&set.{}={}", percent_encode(name), percent_encode(value));
     }
     path
 }
 
-fn text(explanation: &Explanation) -> String {
+fn format(explanation: &Explanation) -> String {
     let Explanation {
         principal,
         action,
         resource,
         ..
     } = explanation;
-    let mut text = match &explanation.denial {
-        None => format!("ALLOWED: {principal} may do {action} on {resource}.\n"),
-        Some(denial) => format!("REFUSED: {denial}.\n"),
+    let mut text = match &explanation.denial_message {
+        None => format!("ALLOWED: {principal} can perform {action} on {resource}.\n"),
+        Some(message) => format!("DENIED: {message}.\n"),
     };
     text += &match &explanation.decided_by {
-        Some(statement) => format!("  Decided by {}.\n", shown(statement)),
-        None if explanation.decision == ShownDecision::Allowed => {
-            "  The root of an account may do everything that no policy denies.\n".to_owned()
+        Some(statement) => format!("  Decided by {}.\n", describe(statement)),
+        None if explanation.decision == Decision::Allowed => {
+            "  An account's root user can perform any action that is not explicitly denied.\n"
+                .to_owned()
         }
         None => String::new(),
     };
     for key in &explanation.missing_keys {
         text += &format!(
-            "  Policies ask for {key}, which a request may have: set it by --set {key}=…\n"
+            "  A policy tests the condition key {key}, which a real request may set. Simulate it with \
+             --set {key}=VALUE.\n"
         );
     }
     for key in &explanation.unused_keys {
-        text += &format!("  {key} makes no difference: no policy asks this request for it.\n");
-    }
-    if explanation.access != "closed" {
         text += &format!(
-            "  The cluster is {}: until `squorum secure` closes it, it serves everybody.\n",
-            explanation.access
+            "  The condition key {key} had no effect, because no applicable policy tests it.\n"
         );
+    }
+    if explanation.authentication != Authentication::Enabled {
+        text += "  This decision is not enforced until you enable authentication with `squorum secure`.\n";
     }
     text
 }
 
-fn shown(statement: &DecidingStatement) -> String {
+fn describe(statement: &DecidingStatement) -> String {
     let sid = match &statement.sid {
         Some(sid) => format!("statement {sid}"),
         None => "a statement without a Sid".to_owned(),
     };
     let policy_type = &statement.policy_type;
     match &statement.policy {
-        Some(policy) => format!("{sid} of the {policy_type} {policy}"),
-        None => format!("{sid} of the {policy_type}, which is the queue's own"),
+        Some(policy) => format!("{sid} in the {policy_type} {policy}"),
+        None => format!("{sid} in the {policy_type} attached to the resource"),
     }
 }

@@ -1,4 +1,4 @@
-//! `squorum policy`: what policies come to.
+//! `squorum policy`: tools for debugging access policies.
 
 mod explain;
 
@@ -7,22 +7,25 @@ use std::process::ExitCode;
 use clap::{Args, Subcommand};
 
 use self::explain::ExplainArguments;
+use crate::client::AdminClient;
 
 #[derive(Debug, Args)]
 pub struct PolicyArguments {
+    #[command(flatten)]
+    admin: AdminClient,
+
     #[command(subcommand)]
     command: PolicyCommand,
 }
 
 #[derive(Debug, Subcommand)]
 enum PolicyCommand {
-    /// Show whether somebody may do something, and which statement of which policy decides: exit code 0 if he may, 1
-    /// if not, 2 if nobody can say.
+    /// Show whether a request would be allowed, and which policy statement determines the result
     Explain(ExplainArguments),
 }
 
 pub(crate) fn run(arguments: &PolicyArguments) -> ExitCode {
     match &arguments.command {
-        PolicyCommand::Explain(arguments) => explain::run(arguments),
+        PolicyCommand::Explain(explain) => explain::run(&arguments.admin, explain),
     }
 }

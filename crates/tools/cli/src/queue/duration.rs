@@ -1,6 +1,6 @@
-//! How long, for people.
+//! Formats durations for display.
 
-/// Two units at most, as people say it.
+/// Formats a duration with at most two units, such as `12m5s`.
 pub(super) fn duration(ms: u64) -> String {
     let seconds = ms.div_ceil(1000);
     let (minutes, hours, days) = (seconds / 60, seconds / 3_600, seconds / 86_400);

@@ -1,45 +1,44 @@
-//! Messages as text: one line each.
+//! Formats peeked messages as a table with one row per message.
 
-use squorum_admin_api::messages::{MessagesPage, ShownMessage};
+use squorum_admin_api::messages::{Message, MessagesPage};
 use squorum_types::Timestamp;
 
 use super::duration::duration;
 use crate::table;
 
-/// How much of a body is shown, so that a line stays a line.
+/// Maximum number of body characters to show, so that each message fits on one line.
 const BODY_CHARACTERS_MAX: usize = 60;
 const UNREADABLE_LINES_MAX: usize = 10;
 
-pub(super) fn text(answer: &MessagesPage, now: Timestamp) -> String {
+pub(super) fn text(page: &MessagesPage, now: Timestamp) -> String {
     let mut text = String::new();
-    if answer.messages.is_empty() {
-        text.push_str("No messages");
-        let looked_at = answer.looked_at;
-        text.push_str(&format!(" among {looked_at} that were looked at.\n"));
+    if page.messages.is_empty() {
+        text.push_str(&format!("No messages found ({} scanned).\n", page.scanned));
     } else {
-        let mut table = table::plain(&["MESSAGE", "SENT", "RECEIVES", "GROUP", "VISIBLE", "BODY"]);
-        for message in &answer.messages {
+        let mut table =
+            table::plain(&["MESSAGE ID", "SENT", "RECEIVES", "GROUP", "VISIBLE", "BODY"]);
+        for message in &page.messages {
             table.add_row(row(message, now));
         }
         text.push_str(&table::text(&table));
     }
-    for message in answer.unreadable.iter().take(UNREADABLE_LINES_MAX) {
-        let id = message.message_id.as_deref().unwrap_or("without an id");
+    for message in page.unreadable.iter().take(UNREADABLE_LINES_MAX) {
+        let id = message.message_id.as_deref().unwrap_or("(unknown ID)");
         text.push_str(&format!(
             "Cannot decrypt message {id}: {}\n",
             message.reason
         ));
     }
-    if let more @ 1.. = answer.unreadable.len().saturating_sub(UNREADABLE_LINES_MAX) {
-        text.push_str(&format!("{more} more messages cannot be decrypted.\n"));
+    if let more @ 1.. = page.unreadable.len().saturating_sub(UNREADABLE_LINES_MAX) {
+        text.push_str(&format!("{more} more messages could not be decrypted.\n"));
     }
-    if let Some(token) = &answer.next_token {
-        text.push_str(&format!("There may be more: --token {token}\n"));
+    if let Some(token) = &page.next_token {
+        text.push_str(&format!("To show the next page, add --token {token}\n"));
     }
     text
 }
 
-fn row(message: &ShownMessage, now: Timestamp) -> [String; 6] {
+fn row(message: &Message, now: Timestamp) -> [String; 6] {
     let attribute = |name: &str| message.attributes.get(name).cloned().unwrap_or_default();
     let sent_at = attribute("SentTimestamp").parse().map_or(now, Timestamp);
     let visible = match message.visible_at {
@@ -61,12 +60,12 @@ fn row(message: &ShownMessage, now: Timestamp) -> [String; 6] {
     ]
 }
 
-fn body(message: &ShownMessage) -> String {
+fn body(message: &Message) -> String {
     let text = message.body.as_ref().or(message.body_base64.as_ref());
     let text = text.map(String::as_str).unwrap_or_default();
-    let shown: String = text.chars().take(BODY_CHARACTERS_MAX).collect();
-    let is_cut = text.chars().nth(BODY_CHARACTERS_MAX).is_some();
-    if is_cut { shown + "…" } else { shown }
+    let prefix: String = text.chars().take(BODY_CHARACTERS_MAX).collect();
+    let is_truncated = text.chars().nth(BODY_CHARACTERS_MAX).is_some();
+    if is_truncated { prefix + "…" } else { prefix }
 }
 
 #[cfg(test)]
@@ -75,7 +74,7 @@ mod tests {
 
     use super::*;
 
-    fn message(body: &str, visible_at: Option<u64>, group: &str) -> ShownMessage {
+    fn message(body: &str, visible_at: Option<u64>, group: &str) -> Message {
         let mut attributes = BTreeMap::from([
             ("SentTimestamp".to_owned(), "1000".to_owned()),
             ("ApproximateReceiveCount".to_owned(), "2".to_owned()),
@@ -83,7 +82,7 @@ mod tests {
         if !group.is_empty() {
             attributes.insert("MessageGroupId".to_owned(), group.to_owned());
         }
-        ShownMessage {
+        Message {
             message_id: "id".to_owned(),
             body: Some(body.to_owned()),
             body_base64: None,
@@ -96,25 +95,25 @@ mod tests {
     }
 
     #[test]
-    fn a_line_for_each_message() {
-        let answer = MessagesPage {
+    fn each_message_is_shown_on_one_line() {
+        let page = MessagesPage {
             messages: vec![
                 message("hello", None, ""),
                 message("two\nlines \u{1b}[31m", Some(7_265_000), "g"),
                 message(&"ü".repeat(61), Some(66_000), ""),
             ],
             next_token: Some("TOKEN".to_owned()),
-            looked_at: 9,
+            scanned: 9,
             unreadable: Vec::new(),
         };
         let long = "ü".repeat(60);
         let expected = format!(
             "\
- MESSAGE  SENT     RECEIVES  GROUP  VISIBLE   BODY
+ MESSAGE ID  SENT     RECEIVES  GROUP  VISIBLE   BODY
  id       1m4s ago  2         -      now       hello
  id       1m4s ago  2         g      in 2h0m   two\\nlines \\u001b[31m
  id       1m4s ago  2         -      in 1s     {long}…
-There may be more: --token TOKEN
+To show the next page, add --token TOKEN
 "
         );
         let words = |text: &str| -> Vec<Vec<String>> {
@@ -123,20 +122,20 @@ There may be more: --token TOKEN
                 .map(|line| line.split_whitespace().map(str::to_owned).collect())
                 .collect()
         };
-        let shown = crate::say::render(&answer, |page| text(page, Timestamp(65_000)));
-        assert_eq!(words(&shown), words(&expected));
-        let nothing = MessagesPage {
-            looked_at: 9,
+        let output = crate::output::render(&page, |page| text(page, Timestamp(65_000)));
+        assert_eq!(words(&output), words(&expected));
+        let empty = MessagesPage {
+            scanned: 9,
             ..MessagesPage::default()
         };
         assert_eq!(
-            text(&nothing, Timestamp(0)),
-            "No messages among 9 that were looked at.\n"
+            text(&empty, Timestamp(0)),
+            "No messages found (9 scanned).\n"
         );
     }
 
     #[test]
-    fn durations() {
+    fn durations_use_at_most_two_units() {
         for (ms, expected) in [
             (0, "0s"),
             (1, "1s"),

@@ -1,9 +1,10 @@
-//! `squorum queue`: which queues have a problem, and what lies in them.
+//! `squorum queue`: inspects queues and their messages.
 
 mod duration;
 mod list;
 mod messages_table;
 mod peek;
+mod problem;
 mod show;
 
 use std::process::ExitCode;
@@ -13,58 +14,69 @@ use squorum_types::{AccountId, Region};
 
 use self::list::ListArguments;
 use self::peek::PeekArguments;
-use self::show::ShowArguments;
-use crate::client::escaped;
-use crate::look::{Output, ask, json};
-use crate::say::{complain, render, write};
+use crate::client::{AdminClient, percent_encode};
+use crate::output::{OutputArguments, complain, write};
 
 #[derive(Debug, Args)]
 pub struct QueueArguments {
+    #[command(flatten)]
+    admin: AdminClient,
+
+    #[command(flatten)]
+    format: OutputArguments,
+
     #[command(subcommand)]
-    look: Look,
+    command: QueueCommand,
 }
 
 #[derive(Debug, Subcommand)]
-enum Look {
-    /// Show which queues have a problem, since when, and who sends; the most troubled ones first.
+enum QueueCommand {
+    /// List queues with their message counts and recent activity, starting with any that have a problem
     List(ListArguments),
-    /// Show what a queue holds and who uses it.
-    Show(ShowArguments),
-    /// Show messages without receiving them: counts, visibility and order stay as they are.
+    /// Show the message counts and recent activity of one queue
+    Show(QueueNameArguments),
+    /// Show messages without receiving them
+    ///
+    /// Peeking does not change receive counts, visibility timeouts or message order.
     Peek(PeekArguments),
 }
 
-/// Which queue.
+/// The arguments that identify a queue.
 #[derive(Debug, Args)]
 struct QueueNameArguments {
-    /// The queue's name
+    /// Name of the queue
     name: String,
 
-    /// The account of the queue
-    #[arg(long, value_name = "NUMBER", default_value = AccountId::DEFAULT)]
+    /// Account that owns the queue
+    #[arg(long, value_name = "ID", default_value = AccountId::DEFAULT)]
     account: String,
 
-    /// The region of the queue
+    /// Region of the queue
     #[arg(long, value_name = "NAME", default_value = Region::DEFAULT)]
     region: String,
 }
 
 impl QueueNameArguments {
-    /// Its path on the admin port.
+    /// Returns the queue's path in the admin API.
     fn path(&self) -> String {
-        format!("/queues/{}/{}", escaped(&self.account), escaped(&self.name))
+        format!(
+            "/queues/{}/{}",
+            percent_encode(&self.account),
+            percent_encode(&self.name)
+        )
     }
 }
 
 pub(crate) fn run(arguments: &QueueArguments) -> ExitCode {
-    let text = match &arguments.look {
-        Look::List(arguments) => list::text(arguments),
-        Look::Show(arguments) => show::text(arguments),
-        Look::Peek(arguments) => peek::text(arguments),
+    let (admin, output) = (&arguments.admin, arguments.format.output);
+    let text = match &arguments.command {
+        QueueCommand::List(arguments) => list::run(admin, arguments, output),
+        QueueCommand::Show(queue) => show::run(admin, queue, output),
+        QueueCommand::Peek(arguments) => peek::run(admin, arguments, output),
     };
     match text {
         Ok(text) => {
-            // A pipe that was closed early is no failure.
+            // A reader such as `head` may close the pipe early, which is not a failure.
             let _ = write(&text);
             ExitCode::SUCCESS
         }

@@ -6,80 +6,76 @@ use clap::{Args, ValueEnum};
 use squorum_admin_api::messages::{LIMIT, LIMIT_DEFAULT, MessagesPage};
 use squorum_types::Timestamp;
 
-use super::{Output, QueueNameArguments, ask, json, messages_table};
-use crate::client::{AdminArguments, AskError, escaped};
+use super::{QueueNameArguments, messages_table};
+use crate::client::{AdminClient, RequestError, TIMEOUT, percent_encode};
+use crate::output::{Output, json_line, render};
 
-/// Pages are asked for until there is enough to show, but not for longer.
-const LOOK_TIME_MAX: Duration = Duration::from_secs(60);
+/// Maximum time to spend fetching pages in search of matching messages.
+const SCAN_TIME_MAX: Duration = Duration::from_secs(60);
 
 #[derive(Debug, Args)]
 pub(super) struct PeekArguments {
     #[command(flatten)]
-    admin: AdminArguments,
-
-    #[command(flatten)]
     queue: QueueNameArguments,
 
-    /// Which messages to show
+    /// State of the messages to show
     #[arg(long, value_enum, default_value = "visible")]
-    state: ShownState,
+    state: MessageState,
 
-    /// How many messages to show, 1,000 at most
-    #[arg(long, value_name = "N", default_value_t = LIMIT_DEFAULT, value_parser = limit)]
+    /// Maximum number of messages to show, up to 1,000
+    #[arg(long, value_name = "N", default_value_t = LIMIT_DEFAULT, value_parser = parse_limit)]
     limit: usize,
 
-    /// Go on where an earlier command ended
+    /// Continue from the token that a previous command printed
     #[arg(long)]
     token: Option<String>,
 
-    /// Show only messages with this text in their bodies
+    /// Show only messages whose body contains this text
     #[arg(long, value_name = "TEXT")]
     body: Option<String>,
 
-    /// Show only messages with this value of a message attribute or system attribute
-    #[arg(long = "attribute", value_name = "NAME=VALUE", value_parser = attribute)]
+    /// Show only messages that have this message attribute or system attribute (can be repeated)
+    #[arg(long = "attribute", value_name = "NAME=VALUE", value_parser = parse_attribute)]
     attributes: Vec<(String, String)>,
-
-    /// How to show them
-    #[arg(short, long, value_enum, default_value = "table")]
-    output: Output,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-enum ShownState {
+enum MessageState {
     Visible,
     InFlight,
     Delayed,
 }
 
-impl ShownState {
+impl MessageState {
     fn name(self) -> &'static str {
         match self {
-            ShownState::Visible => "visible",
-            ShownState::InFlight => "in-flight",
-            ShownState::Delayed => "delayed",
+            MessageState::Visible => "visible",
+            MessageState::InFlight => "in-flight",
+            MessageState::Delayed => "delayed",
         }
     }
 }
 
-fn limit(text: &str) -> Result<usize, String> {
+fn parse_limit(text: &str) -> Result<usize, String> {
     let limit = text.parse().ok().filter(|limit| LIMIT.contains(limit));
     limit.ok_or_else(|| "must be a number from 1 to 1000".to_owned())
 }
 
-fn attribute(text: &str) -> Result<(String, String), String> {
+fn parse_attribute(text: &str) -> Result<(String, String), String> {
     let pair = text.split_once('=').filter(|(name, _)| !name.is_empty());
     let (name, value) = pair.ok_or("must be NAME=VALUE")?;
     Ok((name.to_owned(), value.to_owned()))
 }
 
-pub(super) fn text(arguments: &PeekArguments) -> Result<String, AskError> {
-    let answer = gather(arguments)?;
-    match arguments.output {
-        Output::Table => Ok(super::render(&answer, |page| {
-            messages_table::text(page, now())
-        })),
-        Output::Json => json(&answer),
+pub(super) fn run(
+    admin: &AdminClient,
+    arguments: &PeekArguments,
+    output: Output,
+) -> Result<String, RequestError> {
+    let page = fetch_messages(admin, arguments)?;
+    match output {
+        Output::Text => Ok(render(&page, |page| messages_table::text(page, now()))),
+        Output::Json => json_line(&page).map_err(RequestError::other),
     }
 }
 
@@ -88,24 +84,28 @@ fn now() -> Timestamp {
     Timestamp(since_epoch.unwrap_or_default().as_millis() as u64)
 }
 
-/// Pages until there are as many messages as wanted: with a filter most of them may be empty.
-fn gather(arguments: &PeekArguments) -> Result<MessagesPage, AskError> {
-    let began = Instant::now();
-    let mut gathered = MessagesPage {
+/// Fetches pages until the limit is reached, the queue is exhausted, or time runs out. With a
+/// filter, most pages may be empty.
+fn fetch_messages(
+    admin: &AdminClient,
+    arguments: &PeekArguments,
+) -> Result<MessagesPage, RequestError> {
+    let start = Instant::now();
+    let mut result = MessagesPage {
         next_token: arguments.token.clone(),
         ..MessagesPage::default()
     };
     loop {
-        let limit = arguments.limit - gathered.messages.len();
-        let path = path(arguments, limit, gathered.next_token.as_deref());
-        let page: MessagesPage = ask(&arguments.admin, &path)?;
-        gathered.messages.extend(page.messages);
-        gathered.unreadable.extend(page.unreadable);
-        gathered.looked_at += page.looked_at;
-        gathered.next_token = page.next_token;
-        let is_enough = gathered.messages.len() >= arguments.limit;
-        if is_enough || gathered.next_token.is_none() || began.elapsed() >= LOOK_TIME_MAX {
-            return Ok(gathered);
+        let limit = arguments.limit - result.messages.len();
+        let path = path(arguments, limit, result.next_token.as_deref());
+        let page: MessagesPage = admin.get(&path, TIMEOUT)?;
+        result.messages.extend(page.messages);
+        result.unreadable.extend(page.unreadable);
+        result.scanned += page.scanned;
+        result.next_token = page.next_token;
+        let is_enough = result.messages.len() >= arguments.limit;
+        if is_enough || result.next_token.is_none() || start.elapsed() >= SCAN_TIME_MAX {
+            return Ok(result);
         }
     }
 }
@@ -114,11 +114,15 @@ fn path(arguments: &PeekArguments, limit: usize, token: Option<&str>) -> String 
     let mut path = format!(
         "{}/messages?region={}&state={}&limit={limit}",
         arguments.queue.path(),
-        escaped(&arguments.queue.region),
+        percent_encode(&arguments.queue.region),
         arguments.state.name(),
     );
     let mut add = |name: &str, value: &str| {
-        path.push_str(&format!("&{}={}", escaped(name), escaped(value)));
+        path.push_str(&format!(
+            "&{}={}",
+            percent_encode(name),
+            percent_encode(value)
+        ));
     };
     if let Some(token) = token {
         add("token", token);
@@ -135,12 +139,11 @@ fn path(arguments: &PeekArguments, limit: usize, token: Option<&str>) -> String 
 #[cfg(test)]
 mod tests {
     #![allow(clippy::unwrap_used)]
-    use std::io::{Read, Write};
-    use std::net::TcpListener;
 
     use clap::Parser;
 
     use super::*;
+    use crate::client::tests::{http, serve};
 
     #[derive(Parser)]
     struct Cli {
@@ -148,85 +151,62 @@ mod tests {
         arguments: PeekArguments,
     }
 
-    fn arguments(more: &[&str]) -> Result<PeekArguments, clap::Error> {
-        let words = ["peek", "jobs"].iter().chain(more);
+    fn arguments(extra: &[&str]) -> Result<PeekArguments, clap::Error> {
+        let words = ["peek", "jobs"].iter().chain(extra);
         Cli::try_parse_from(words).map(|cli| cli.arguments)
     }
 
-    /// Answers one request after the other; gives their first lines.
-    fn answer_all(answers: &[&str]) -> (String, std::thread::JoinHandle<Vec<String>>) {
-        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-        let url = format!("http://{}", listener.local_addr().unwrap());
-        let answers: Vec<String> = answers.iter().map(|answer| (*answer).to_owned()).collect();
-        let served = std::thread::spawn(move || {
-            let answered = answers.iter().map(|body| {
-                let (mut stream, _) = listener.accept().unwrap();
-                let mut request = Vec::new();
-                while !request.ends_with(b"\r\n\r\n") {
-                    let mut byte = [0];
-                    stream.read_exact(&mut byte).unwrap();
-                    request.push(byte[0]);
-                }
-                let length = body.len();
-                let head = format!("HTTP/1.1 200 OK\r\ncontent-length: {length}\r\n\r\n");
-                stream.write_all((head + body).as_bytes()).unwrap();
-                let request = String::from_utf8(request).unwrap();
-                request.lines().next().unwrap().to_owned()
-            });
-            answered.collect()
-        });
-        (url, served)
-    }
-
     #[test]
-    fn empty_pages_are_gone_over_until_there_is_enough() {
+    fn pages_are_fetched_until_the_limit_is_reached() {
         let message = r#"{"MessageId": "m", "MD5OfBody": "", "Attributes": {}, "Partition": 0}"#;
         let page = |messages: &str, token: &str| {
-            format!(r#"{{"messages": [{messages}], "next_token": {token}, "looked_at": 5}}"#)
+            let body =
+                format!(r#"{{"messages": [{messages}], "next_token": {token}, "looked_at": 5}}"#);
+            http("200 OK", &body)
         };
-        let (url, served) = answer_all(&[
+        let (admin, server) = serve(&[
             &page("", "\"A\""),
             &page(message, "\"B\""),
             &page(&format!("{message},{message}"), "\"C\""),
         ]);
-        let more = ["--admin", &url, "--limit", "3", "--body", "a b"];
-        let found = gather(&arguments(&more).unwrap()).unwrap();
-        assert_eq!((found.messages.len(), found.looked_at), (3, 15));
+        let extra = ["--limit", "3", "--body", "a b"];
+        let found = fetch_messages(&admin, &arguments(&extra).unwrap()).unwrap();
+        assert_eq!((found.messages.len(), found.scanned), (3, 15));
         assert_eq!(found.next_token.as_deref(), Some("C"));
-        let begin = "GET /queues/000000000000/jobs/messages?region=us-east-1&state=visible";
+        let prefix = "GET /queues/000000000000/jobs/messages?region=us-east-1&state=visible";
         assert_eq!(
-            served.join().unwrap(),
+            server.join().unwrap(),
             [
-                format!("{begin}&limit=3&body=a%20b HTTP/1.1"),
-                format!("{begin}&limit=3&token=A&body=a%20b HTTP/1.1"),
-                format!("{begin}&limit=2&token=B&body=a%20b HTTP/1.1"),
+                format!("{prefix}&limit=3&body=a%20b HTTP/1.1"),
+                format!("{prefix}&limit=3&token=A&body=a%20b HTTP/1.1"),
+                format!("{prefix}&limit=2&token=B&body=a%20b HTTP/1.1"),
             ]
         );
     }
 
     #[test]
-    fn conditions_are_parts_of_the_query() {
-        let more = [
+    fn filters_are_sent_as_query_parameters() {
+        let extra = [
             ["--state", "in-flight"],
             ["--attribute", "kind=a=b"],
             ["--attribute", "MessageGroupId=g"],
         ];
-        let arguments = arguments(more.as_flattened()).unwrap();
+        let arguments = arguments(extra.as_flattened()).unwrap();
         let path = path(&arguments, 10, None);
         let conditions = "state=in-flight&limit=10&attribute.kind=a%3Db&attribute.MessageGroupId=g";
         assert!(path.ends_with(conditions), "{path}");
     }
 
     #[test]
-    fn what_cannot_be_asked_is_refused_at_once() {
-        for wrong in [
+    fn invalid_arguments_are_rejected() {
+        for invalid in [
             ["--limit", "0"],
             ["--limit", "1001"],
             ["--state", "all"],
             ["--attribute", "kind"],
             ["--attribute", "=order"],
         ] {
-            assert!(arguments(&wrong).is_err(), "{wrong:?}");
+            assert!(arguments(&invalid).is_err(), "{invalid:?}");
         }
     }
 }

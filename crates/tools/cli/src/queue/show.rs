@@ -1,76 +1,63 @@
-//! `squorum queue show`: one queue, in lines.
+//! `squorum queue show`: prints the details of one queue.
 
-use clap::Args;
-use squorum_admin_api::queues::{ShownCalls, ShownQueue};
+use squorum_admin_api::queues::{Activity, QueueSummary};
 
 use super::duration::duration;
-use super::{Output, QueueNameArguments, ask, json};
-use crate::client::{AdminArguments, AskError, escaped};
-use crate::table;
+use super::{QueueNameArguments, problem};
+use crate::client::{AdminClient, RequestError, TIMEOUT, percent_encode};
+use crate::output::{Output, count, json_line, render};
 
-#[derive(Debug, Args)]
-pub(super) struct ShowArguments {
-    #[command(flatten)]
-    admin: AdminArguments,
-
-    #[command(flatten)]
-    queue: QueueNameArguments,
-
-    /// How to show it
-    #[arg(short, long, value_enum, default_value = "table")]
+pub(super) fn run(
+    admin: &AdminClient,
+    queue: &QueueNameArguments,
     output: Output,
-}
-
-pub(super) fn text(arguments: &ShowArguments) -> Result<String, AskError> {
-    let region = escaped(&arguments.queue.region);
-    let path = format!("{}?region={region}", arguments.queue.path());
-    let queue: ShownQueue = ask(&arguments.admin, &path)?;
-    match arguments.output {
-        Output::Table => Ok(super::render(&queue, lines)),
-        Output::Json => json(&queue),
+) -> Result<String, RequestError> {
+    let path = format!("{}?region={}", queue.path(), percent_encode(&queue.region));
+    let queue: QueueSummary = admin.get(&path, TIMEOUT)?;
+    match output {
+        Output::Text => Ok(render(&queue, format)),
+        Output::Json => json_line(&queue).map_err(RequestError::other),
     }
 }
 
-fn lines(queue: &ShownQueue) -> String {
+fn format(queue: &QueueSummary) -> String {
+    let problem = queue.problem.map_or("none".to_owned(), |problem| {
+        format!("{}. {}", problem.text(), problem::explain(problem))
+    });
     let dead_letters = match &queue.dead_letter_queue {
         Some(target) => format!(
-            "{} in the last hour, to {target}",
+            "{} moved to {target} in the last hour",
             queue.dead_letters_last_hour
         ),
-        None => "stay here: there is no redrive policy".to_owned(),
+        None => "no dead-letter queue is configured".to_owned(),
     };
     let oldest = queue.oldest_age_seconds.filter(|_| queue.has_messages());
-    let mut table = table::plain(&["QUEUE", &queue.path()]);
-    for (name, value) in [
-        (
-            "trouble",
-            queue.trouble.map_or("-", |it| it.text()).to_owned(),
-        ),
-        (
-            "oldest message",
-            oldest.map_or("-".to_owned(), |seconds| {
-                format!("sent {} ago", duration(seconds * 1000))
-            }),
-        ),
-        ("visible", queue.visible.to_string()),
-        ("in flight", queue.in_flight.to_string()),
-        ("delayed", queue.delayed.to_string()),
-        ("sent", calls(&queue.sent)),
-        ("received", calls(&queue.received)),
-        ("deleted", calls(&queue.deleted)),
-        ("dead letters", dead_letters),
-    ] {
-        table.add_row([name, &value]);
-    }
-    table::text(&table)
+    let oldest = oldest.map_or("-".to_owned(), |seconds| {
+        format!("sent {} ago", duration(seconds * 1000))
+    });
+    let fields = [
+        ("Queue:", queue.display_name()),
+        ("Problem:", problem),
+        ("Visible:", queue.visible.to_string()),
+        ("In flight:", queue.in_flight.to_string()),
+        ("Delayed:", queue.delayed.to_string()),
+        ("Oldest message:", oldest),
+        ("Sent:", activity(&queue.sent)),
+        ("Received:", activity(&queue.received)),
+        ("Deleted:", activity(&queue.deleted)),
+        ("Dead letters:", dead_letters),
+    ];
+    fields
+        .map(|(label, value)| format!("{label:<17}{value}\n"))
+        .concat()
 }
 
-fn calls(calls: &ShownCalls) -> String {
-    let count = calls.messages_last_minute;
-    match &calls.last {
-        None => "not since the nodes started".to_owned(),
+fn activity(activity: &Activity) -> String {
+    match &activity.last {
+        None => "no requests since the nodes started".to_owned(),
         Some(last) => format!(
-            "{count} in the last minute; last call {} ago from {} by {}",
+            "{} in the last minute; last request {} ago from {} by {}",
+            count(activity.messages_last_minute as usize, "message"),
             duration(last.seconds_ago * 1000),
             last.address,
             last.principal,

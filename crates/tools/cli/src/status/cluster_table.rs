@@ -1,201 +1,193 @@
-//! The status as text: nodes, groups, findings, and the verdict last, where a terminal shows it.
+//! Formats the cluster status as text: the conclusion first, then the findings, then the tables.
 
 use comfy_table::{CellAlignment, Table};
 use squorum_admin_api::status::{
-    ClusterHealth, ClusterStatus, Finding, GroupStatus, MembershipStatus, NodeState, NodeStatus,
-    ReplicaStatus, Severity,
+    ClusterStatus, GroupStatus, MembershipStatus, NodeState, NodeStatus, Severity,
 };
 
-use crate::table::{plain, text};
+use super::{Condition, findings};
+use crate::node_names::NodeNames;
+use crate::output::count;
+use crate::table;
 
-const NOT_KNOWN: &str = "-";
+const UNKNOWN: &str = "-";
+const METADATA_GROUP: &str = "meta";
 
-pub(super) fn cluster(status: &ClusterStatus) -> String {
-    let mut text = heading(status);
+pub(super) fn format(status: &ClusterStatus) -> String {
+    let names = NodeNames::new(status);
+    let mut text = conclusion(status) + &findings::format(&status.findings);
     if !status.nodes.is_empty() {
-        text.push('\n');
-        text.push_str(&nodes(status));
+        text += &format!("\n{}", nodes_table(status));
     }
     if !status.groups.is_empty() {
-        text.push('\n');
-        text.push_str(&groups(status));
+        text += &format!("\n{}", groups_table(status, &names));
     }
-    text.push('\n');
-    for finding in &status.findings {
-        text.push_str(&finding_text(finding));
-    }
-    text.push_str(&verdict(status));
-    text
+    text + "\n" + &footer(status, &names)
 }
 
-fn heading(status: &ClusterStatus) -> String {
-    let this_node = match &status.this_node {
-        Some(id) => format!("node {id}"),
-        None => "a node that is starting".to_owned(),
-    };
-    let cluster = match &status.cluster_id {
-        Some(id) => format!("Cluster {id}"),
-        None => "No cluster yet".to_owned(),
-    };
-    format!("{cluster}, as seen by {this_node} ({})\n", status.version)
+fn conclusion(status: &ClusterStatus) -> String {
+    let condition = Condition::from(status.health);
+    let label = condition.label();
+    if status.nodes.is_empty() {
+        return format!("{label}: this node is still starting.\n");
+    }
+    let up = status
+        .nodes
+        .iter()
+        .filter(|node| node.state == NodeState::Alive)
+        .count();
+    let verb = if up == 1 { "is" } else { "are" };
+    let nodes = count(status.nodes.len(), "node");
+    let mut text = format!(
+        "{label}: {up} of {nodes} {verb} up and {}.",
+        leadership(&status.groups)
+    );
+    let findings = status.findings.iter();
+    match findings
+        .filter(|finding| finding.severity > Severity::Info)
+        .count()
+    {
+        problems if problems == 0 || condition != Condition::Degraded => {}
+        1 => text += " 1 problem needs attention.",
+        problems => text += &format!(" {problems} problems need attention."),
+    }
+    text + "\n"
 }
 
-fn nodes(status: &ClusterStatus) -> String {
-    let mut table = plain(&[
+/// Returns a clause that describes which Raft groups have no leader.
+fn leadership(groups: &[GroupStatus]) -> String {
+    let leaderless = Vec::from_iter(groups.iter().filter(|group| group.leader.is_none()));
+    match leaderless[..] {
+        [] => "every shard has a leader".to_owned(),
+        [group] if group.name == METADATA_GROUP => "the metadata group has no leader".to_owned(),
+        [group] => format!("{} has no leader", group.name),
+        _ if leaderless.len() == groups.len() => "no shard has a leader".to_owned(),
+        _ => format!(
+            "{} of {} Raft groups have no leader",
+            leaderless.len(),
+            groups.len()
+        ),
+    }
+}
+
+fn footer(status: &ClusterStatus, names: &NodeNames) -> String {
+    let mut text = String::new();
+    if let Some(id) = &status.cluster_id {
+        text += &match status.feature_level {
+            Some(level) => format!("Cluster {id}, feature level {level}. "),
+            None => format!("Cluster {id}. "),
+        };
+    }
+    let node = status.this_node.as_deref();
+    let node = node.map_or("a starting node", |id| names.get(id));
+    text + &format!("Reported by {node} (version {}).\n", status.version)
+}
+
+fn nodes_table(status: &ClusterStatus) -> String {
+    let mut table = table::plain(&[
         "NODE",
-        "ADDRESS",
         "STATE",
-        "HEARD",
+        "ID",
+        "ADDRESS",
         "VERSION",
-        "LEADS",
+        "LAST SEEN",
+        "GROUPS LED",
         "DISK FREE",
-        "CLOCK",
-        // The name is the last column, so that scripts find the others where they were.
-        "NAME",
+        "CLOCK OFFSET",
     ]);
-    for node in &status.nodes {
+    let mut nodes = Vec::from_iter(&status.nodes);
+    nodes.sort_by_key(|&node| &node.name);
+    for node in nodes {
         let is_this_node = status.this_node.as_ref() == Some(&node.id);
         table.add_row(node_row(node, is_this_node));
     }
-    for column in [3, 5, 6, 7] {
-        align_right(&mut table, column);
-    }
-    text(&table)
+    align_right(&mut table, &[5, 6, 7, 8]);
+    table::text(&table)
 }
 
 fn node_row(node: &NodeStatus, is_this_node: bool) -> [String; 9] {
     let state = match (node.state, node.membership) {
-        (NodeState::Alive, MembershipStatus::Active) => "alive",
+        (NodeState::Alive, MembershipStatus::Active) => "up",
         (NodeState::Alive, MembershipStatus::Joining) => "joining",
         (NodeState::Alive, MembershipStatus::Leaving) => "leaving",
         (NodeState::Unreachable, _) => "UNREACHABLE",
     };
-    let heard = match node.last_heard_ms {
+    let last_seen = match node.last_heard_ms {
         _ if is_this_node => "this node".to_owned(),
         Some(ago_ms) => format!("{} ago", duration(ago_ms)),
         None => "never".to_owned(),
     };
     [
+        or_unknown(node.name.as_ref()),
+        state.to_owned(),
         node.id.clone(),
         node.address.clone(),
-        state.to_owned(),
-        heard,
-        known(node.version.clone()),
+        or_unknown(node.version.as_ref()),
+        last_seen,
         node.leads.to_string(),
-        known(node.disk_free_bytes.map(bytes)),
-        known(
-            node.clock_offset_ms
-                .map(|offset_ms| format!("{offset_ms:+} ms")),
-        ),
-        known(node.name.clone()),
+        or_unknown(node.disk_free_bytes.map(bytes)),
+        or_unknown(node.clock_offset_ms.map(|offset| format!("{offset:+} ms"))),
     ]
 }
 
-fn groups(status: &ClusterStatus) -> String {
-    let node_ids = replica_nodes(&status.groups);
-    let mut header = vec!["GROUP", "LEADER", "TERM"];
-    header.extend(node_ids.iter().copied());
-    let mut table = plain(&header);
+fn groups_table(status: &ClusterStatus, names: &NodeNames) -> String {
+    let mut table = table::plain(&[
+        "RAFT GROUP",
+        "LEADER",
+        "VOTERS",
+        "TERM",
+        "APPLIED INDEX",
+        "LAG (ENTRIES)",
+    ]);
     for group in &status.groups {
-        let leader = group.leader.clone().unwrap_or_else(|| "NONE".to_owned());
-        let mut row = vec![group.name.clone(), leader, group.term.to_string()];
-        row.extend(node_ids.iter().map(|node| replica_cell(group, node)));
-        table.add_row(row);
+        table.add_row(group_row(group, names));
     }
-    for column in 2..header.len() {
-        align_right(&mut table, column);
-    }
-    text(&table)
+    align_right(&mut table, &[3, 4]);
+    table::text(&table)
 }
 
-/// Every node with a replica, in the order in which they first appear.
-fn replica_nodes(groups: &[GroupStatus]) -> Vec<&str> {
-    let mut nodes: Vec<&str> = Vec::new();
-    for replica in groups.iter().flat_map(|group| &group.replicas) {
-        if !nodes.contains(&replica.node.as_str()) {
-            nodes.push(&replica.node);
+fn group_row(group: &GroupStatus, names: &NodeNames) -> [String; 6] {
+    let mut replicas = Vec::from_iter(&group.replicas);
+    replicas.sort_by_key(|replica| names.get(&replica.node).to_owned());
+    let voters = replicas.iter().filter(|replica| replica.votes);
+    let voters = names.list(voters.map(|replica| &replica.node));
+    let lags = replicas.iter().filter_map(|replica| {
+        let name = names.get(&replica.node);
+        match replica.lag_entries {
+            Some(0) => None,
+            Some(lag) => Some(format!("{name}: {lag}")),
+            None => Some(format!("{name}: unknown")),
         }
-    }
-    nodes
+    });
+    let lags = Vec::from_iter(lags).join(", ");
+    let leader = group.leader.as_deref();
+    [
+        group.name.clone(),
+        leader.map_or("NONE", |id| names.get(id)).to_owned(),
+        or_unknown(Some(voters).filter(|voters| !voters.is_empty())),
+        group.term.to_string(),
+        or_unknown(replicas.iter().filter_map(|replica| replica.applied).max()),
+        if lags.is_empty() {
+            "none".to_owned()
+        } else {
+            lags
+        },
+    ]
 }
 
-/// How far a replica has applied the group's log, and how much of the log it lacks.
-fn replica_cell(group: &GroupStatus, node: &str) -> String {
-    let replica = group.replicas.iter().find(|replica| replica.node == node);
-    match replica {
-        None => String::new(),
-        Some(ReplicaStatus {
-            applied,
-            lag_entries,
-            ..
-        }) => {
-            let applied = known(*applied);
-            match lag_entries {
-                None | Some(0) => applied,
-                Some(lag) => format!("{applied} (-{lag})"),
-            }
-        }
-    }
-}
-
-fn finding_text(finding: &Finding) -> String {
-    let severity = match finding.severity {
-        Severity::Critical => "critical",
-        Severity::Warning => "warning",
-        Severity::Info => "note",
-    };
-    let Finding {
-        what,
-        why,
-        next_step,
-        ..
-    } = finding;
-    let mut text = format!("{severity}: {what}\n");
-    for (label, part) in [("why", why), ("next step", next_step)] {
-        if !part.is_empty() {
-            text.push_str(&format!("  {label}: {part}\n"));
-        }
-    }
-    text
-}
-
-/// One line: the verdict, its first reason and what to do about it.
-fn verdict(status: &ClusterStatus) -> String {
-    let worst = status
-        .findings
-        .iter()
-        .rev()
-        .max_by_key(|finding| finding.severity);
-    match (status.health, worst) {
-        (ClusterHealth::Healthy, _) => {
-            "WELL: all nodes are alive, all groups have leaders.\n".to_owned()
-        }
-        (verdict, finding) => {
-            let word = match verdict {
-                ClusterHealth::NoQuorum => "NO QUORUM",
-                _ => "DEGRADED",
-            };
-            let reason = finding.map_or("the node gives no reason", |finding| &*finding.what);
-            let next_step = finding.map_or("", |finding| &*finding.next_step);
-            match next_step {
-                "" => format!("{word}: {reason}.\n"),
-                step => format!("{word}: {reason}. Next step: {step}.\n"),
-            }
+fn align_right(table: &mut Table, columns: &[usize]) {
+    for &index in columns {
+        if let Some(column) = table.column_mut(index) {
+            column.set_cell_alignment(CellAlignment::Right);
         }
     }
 }
 
-fn align_right(table: &mut Table, column: usize) {
-    if let Some(column) = table.column_mut(column) {
-        column.set_cell_alignment(CellAlignment::Right);
-    }
+fn or_unknown(value: Option<impl ToString>) -> String {
+    value.map_or_else(|| UNKNOWN.to_owned(), |value| value.to_string())
 }
 
-fn known(value: Option<impl ToString>) -> String {
-    value.map_or_else(|| NOT_KNOWN.to_owned(), |value| value.to_string())
-}
-
-/// A duration in the unit that suits it: milliseconds, seconds or minutes.
+/// Formats a duration in milliseconds, seconds or minutes, depending on its length.
 fn duration(ms: u64) -> String {
     match ms {
         0..1_000 => format!("{ms} ms"),

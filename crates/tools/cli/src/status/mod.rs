@@ -1,80 +1,82 @@
-//! `squorum status`: how the cluster is, in tables or JSON, with a verdict as the exit code.
-//!
-//! | exit code | meaning |
-//! |---|---|
-//! | 0 | well |
-//! | 1 | degraded: all is served, but the next failure may not be survived |
-//! | 2 | no quorum, or nobody could be asked, or the node refuses to say; the text says which |
+//! `squorum status`: prints the health of the cluster and reports it through the exit code.
 
 mod cluster_table;
+mod findings;
 mod queue;
 
 use std::process::ExitCode;
 use std::time::Duration;
 
-use clap::{Args, ValueEnum};
+use clap::Args;
 use serde::de::DeserializeOwned;
 use squorum_admin_api::status::{ClusterHealth, ClusterStatus};
 use squorum_types::{AccountId, Region};
 
-use crate::client::{self, AdminArguments, AskError, NEXT_STEP_UNSIGNED};
-use crate::say::{render, write};
+use crate::client::{AdminClient, RequestError};
+use crate::output::{Output, OutputArguments, render, write};
+use crate::transport::CREDENTIALS_HINT;
 
 const TIMEOUT: Duration = Duration::from_secs(5);
 
+const AFTER_HELP: &str = "\
+Exit codes:
+  0  The cluster is healthy.
+  1  The cluster is degraded. It is serving requests, but a problem needs attention.
+  2  The cluster is unavailable, the node is unreachable or denied access, or the command line is invalid.";
+
 #[derive(Debug, Args)]
+#[command(after_help = AFTER_HELP)]
 pub struct StatusArguments {
     #[command(flatten)]
-    admin: AdminArguments,
+    admin: AdminClient,
 
-    /// How to show it
-    #[arg(short, long, value_enum, default_value = "table")]
-    output: Output,
+    #[command(flatten)]
+    format: OutputArguments,
 
-    /// Show where a queue's partitions are instead
+    /// Show the shard and leader of each partition of this queue instead
     #[arg(long, value_name = "NAME")]
     queue: Option<String>,
 
-    /// The account of that queue
-    #[arg(
-        long,
-        requires = "queue",
-        value_name = "NUMBER",
-        default_value = AccountId::DEFAULT
-    )]
+    /// Account that owns the queue
+    #[arg(long, requires = "queue", value_name = "ID", default_value = AccountId::DEFAULT)]
     account: String,
 
-    /// The region of that queue
-    #[arg(
-        long,
-        requires = "queue",
-        value_name = "NAME",
-        default_value = Region::DEFAULT
-    )]
+    /// Region of the queue
+    #[arg(long, requires = "queue", value_name = "NAME", default_value = Region::DEFAULT)]
     region: String,
 }
 
-#[derive(Clone, Copy, Debug, ValueEnum)]
-enum Output {
-    Table,
-    Json,
+/// The outcome of the command. Each discriminant is the corresponding exit code.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Condition {
+    Healthy = 0,
+    Degraded = 1,
+    Unavailable = 2,
 }
 
-/// What the exit code says.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Condition {
-    Well,
-    Degraded,
-    NoQuorum,
+impl Condition {
+    fn label(self) -> &'static str {
+        match self {
+            Condition::Healthy => "HEALTHY",
+            Condition::Degraded => "DEGRADED",
+            Condition::Unavailable => "UNAVAILABLE",
+        }
+    }
+}
+
+impl From<ClusterHealth> for Condition {
+    fn from(health: ClusterHealth) -> Condition {
+        match health {
+            ClusterHealth::Healthy => Condition::Healthy,
+            ClusterHealth::Degraded => Condition::Degraded,
+            ClusterHealth::NoQuorum => Condition::Unavailable,
+        }
+    }
 }
 
 impl From<Condition> for ExitCode {
     fn from(condition: Condition) -> ExitCode {
-        ExitCode::from(match condition {
-            Condition::Well => 0,
-            Condition::Degraded => 1,
-            Condition::NoQuorum => 2,
-        })
+        ExitCode::from(condition as u8)
     }
 }
 
@@ -83,83 +85,85 @@ pub(crate) fn run(arguments: &StatusArguments) -> ExitCode {
         Some(name) => queue::report(arguments, name),
         None => report(arguments),
     };
-    // A pipe that was closed early is no failure of the cluster.
+
+    // The exit code describes the cluster, so a closed pipe must not affect it.
     let _ = write(&text);
     condition.into()
 }
 
+/// Fetches the cluster status.
+pub(crate) fn fetch(admin: &AdminClient) -> Result<ClusterStatus, RequestError> {
+    admin.get("/status", TIMEOUT)
+}
+
 fn report(arguments: &StatusArguments) -> (String, Condition) {
-    let admin = &arguments.admin;
-    let (body, status) = match ask::<ClusterStatus>(admin, "/status") {
-        Ok(answer) => answer,
-        Err(error) => return unanswered(arguments.output, admin, &error),
+    let (body, status) = match get_with_body::<ClusterStatus>(&arguments.admin, "/status") {
+        Ok(response) => response,
+        Err(error) => return failure_report(arguments, &error),
     };
-    let text = match arguments.output {
-        Output::Table => render(&status, cluster_table::cluster),
+    let text = match arguments.format.output {
+        Output::Text => render(&status, cluster_table::format),
         Output::Json => body,
     };
-    let condition = match status.health {
-        ClusterHealth::Healthy => Condition::Well,
-        ClusterHealth::Degraded => Condition::Degraded,
-        ClusterHealth::NoQuorum => Condition::NoQuorum,
-    };
-    (text, condition)
+    (text, status.health.into())
 }
 
-/// The node's answer, as text and as a value.
-pub(crate) fn ask<T: DeserializeOwned>(
-    admin: &AdminArguments,
+/// Returns both the original body and the parsed response, so that JSON output can include fields that
+/// this version does not recognize.
+fn get_with_body<T: DeserializeOwned>(
+    admin: &AdminClient,
     path: &str,
-) -> Result<(String, T), AskError> {
-    let answer = client::get(admin, path, TIMEOUT)?;
-    let body = String::from_utf8_lossy(&answer.body).into_owned();
-    if answer.status != 200 {
-        let reason = format!("{} {}", answer.status, body.trim());
-        return Err(AskError::Unusable(reason.trim().to_owned()));
-    }
-    match serde_json::from_slice(&answer.body) {
-        Ok(value) => Ok((body, value)),
-        Err(error) => Err(AskError::Unusable(error.to_string())),
-    }
+) -> Result<(String, T), RequestError> {
+    let response = admin.get_raw(path, TIMEOUT)?;
+    Ok((response.text(), admin.parse(&response)?))
 }
 
-fn unanswered(output: Output, admin: &AdminArguments, error: &AskError) -> (String, Condition) {
-    let (verdict, what, next_step) = match error {
-        AskError::Unsigned => (
-            "refused",
-            format!("{admin} takes signed requests only"),
-            NEXT_STEP_UNSIGNED,
+/// Builds the report for a status request that failed.
+fn failure_report(arguments: &StatusArguments, error: &RequestError) -> (String, Condition) {
+    let address = arguments.admin.address();
+    let (summary, next_step) = match error {
+        RequestError::Unauthenticated(_) => (
+            format!("{address} requires authentication"),
+            CREDENTIALS_HINT,
         ),
-        AskError::Rejected(reason) => (
-            "refused",
-            format!("{admin} does not say how the cluster is: {reason}"),
-            "check that --admin names an admin port and that your credentials are valid, or run this where \
-             the node's data directory can be read",
+        RequestError::AccessDenied(_) => (
+            format!("cannot read the status from {address}: {error}"),
+            "check that --admin is the URL of an admin port and that your credentials are valid, or run the \
+             command on the node with SQUORUM_DATA_DIR set to its data directory",
         ),
-        error => (
-            "unreachable",
-            format!("{admin} did not answer: {error}"),
-            "ask another node with --admin; see whether this one runs, and read its log",
+        RequestError::Rejected { status, .. } => (
+            format!("{address} returned HTTP status {status}: {error}"),
+            "use --admin to query another node, or check this node's log",
+        ),
+        _ => (
+            error.to_string(),
+            "check that the node is running and read its log, or use --admin to query another node",
         ),
     };
-    let text = match output {
-        Output::Table => {
-            let verdict = verdict.to_uppercase();
-            let what = what.trim_end_matches('.');
-            format!("{verdict}: {what}.\n  Next step: {next_step}.\n")
+    // `verdict` is the released predecessor of `health`.
+    let (label, health, verdict) = match error {
+        RequestError::Unauthenticated(_) | RequestError::AccessDenied(_) => {
+            ("ACCESS DENIED", "access-denied", "refused")
+        }
+        _ => ("UNREACHABLE", "unreachable", "unreachable"),
+    };
+    let text = match arguments.format.output {
+        Output::Text => {
+            let summary = summary.trim_end_matches('.');
+            format!("{label}: {summary}.\n  Next step: {next_step}.\n")
         }
         Output::Json => {
-            let error = error.to_string();
-            let answer = serde_json::json!({
+            let report = serde_json::json!({
+                "health": health,
                 "verdict": verdict,
-                "admin": admin.to_string(),
-                "error": error,
+                "admin": address.to_string(),
+                "error": error.to_string(),
                 "next_step": next_step,
             });
-            format!("{answer}\n")
+            format!("{report}\n")
         }
     };
-    (text, Condition::NoQuorum)
+    (text, Condition::Unavailable)
 }
 
 #[cfg(test)]

@@ -1,65 +1,75 @@
-//! Where a queue's partitions are.
+//! `squorum status --queue`: shows the shard and leader of each partition of a queue.
 
-use comfy_table::Table;
 use squorum_admin_api::QueueLocation;
 
-use super::{Condition, Output, StatusArguments, ask, unanswered};
-use crate::client::{AskError, escaped};
+use super::{Condition, StatusArguments, failure_report, get_with_body};
+use crate::client::{RequestError, percent_encode};
+use crate::node_names::NodeNames;
+use crate::output::{Output, count, render};
 use crate::table;
 
 pub(super) fn report(arguments: &StatusArguments, name: &str) -> (String, Condition) {
-    let admin = &arguments.admin;
+    let StatusArguments {
+        admin,
+        account,
+        region,
+        ..
+    } = arguments;
     let path = format!(
         "/status/queue?name={}&account={}&region={}",
-        escaped(name),
-        escaped(&arguments.account),
-        escaped(&arguments.region)
+        percent_encode(name),
+        percent_encode(account),
+        percent_encode(region)
     );
-    match ask::<QueueLocation>(admin, &path) {
+    match get_with_body::<QueueLocation>(admin, &path) {
         Ok((body, queue)) => {
-            let condition = condition(&queue);
-            let text = match arguments.output {
-                Output::Table => super::render(&queue, rendered),
+            let text = match arguments.format.output {
+                Output::Text => render(&queue, |queue| format(queue, &NodeNames::fetch(admin))),
                 Output::Json => body,
             };
-            (text, condition)
+            (text, condition(&queue))
         }
-        Err(AskError::Unusable(reason)) if reason.starts_with("404") => {
-            let reason = format!(
-                "there is no queue {name} in account {}\n",
-                arguments.account
-            );
-            (reason, Condition::NoQuorum)
-        }
-        Err(error) => unanswered(arguments.output, admin, &error),
+        Err(RequestError::Rejected { status: 404, .. }) => (
+            format!("Queue {name} does not exist in account {account} and region {region}.\n"),
+            Condition::Unavailable,
+        ),
+        Err(error) => failure_report(arguments, &error),
     }
 }
 
-/// A queue is served by the partitions that have leaders.
+fn partitions_with_leader(queue: &QueueLocation) -> usize {
+    let partitions = queue.partitions.iter();
+    partitions
+        .filter(|partition| partition.leader.is_some())
+        .count()
+}
+
+/// Returns the condition of a queue, which is degraded if only some of its partitions have a leader.
 pub(super) fn condition(queue: &QueueLocation) -> Condition {
-    let led = queue.partitions.iter();
-    let led = led.filter(|partition| partition.leader.is_some()).count();
-    match led {
-        0 => Condition::NoQuorum,
-        led if led < queue.partitions.len() => Condition::Degraded,
-        _ => Condition::Well,
+    match partitions_with_leader(queue) {
+        0 => Condition::Unavailable,
+        available if available < queue.partitions.len() => Condition::Degraded,
+        _ => Condition::Healthy,
     }
 }
 
-pub(super) fn rendered(queue: &QueueLocation) -> String {
-    let mut table: Table = table::plain(&["PARTITION", "SHARD", "LEADER"]);
+pub(super) fn format(queue: &QueueLocation, names: &NodeNames) -> String {
+    let mut table = table::plain(&["PARTITION", "SHARD", "LEADER"]);
     for partition in &queue.partitions {
-        let leader = partition.leader.clone();
+        let leader = partition.leader.as_deref();
         table.add_row([
             partition.partition.to_string(),
-            partition.shard.to_string(),
-            leader.unwrap_or_else(|| "none".to_owned()),
+            format!("shard-{}", partition.shard),
+            leader.map_or("NONE", |id| names.get(id)).to_owned(),
         ]);
     }
     format!(
-        "Queue {} of account {}\n{}",
+        "{}: queue {} in account {} has a leader for {} of {}.\n\n{}",
+        condition(queue).label(),
         queue.name,
         queue.account,
+        partitions_with_leader(queue),
+        count(queue.partitions.len(), "partition"),
         table::text(&table)
     )
 }

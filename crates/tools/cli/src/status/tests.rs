@@ -1,215 +1,210 @@
 #![allow(clippy::unwrap_used)]
 
-use squorum_admin_api::status::{
-    Finding, GroupStatus, MembershipStatus, NodeState, NodeStatus, ReplicaStatus, Severity,
-};
+use serde_json::{Value, json};
+use squorum_admin_api::status::{Finding, NodeState};
 use squorum_admin_api::{PartitionLocation, QueueLocation};
 
 use super::*;
-use crate::client::tests::{answer_once, http};
+use crate::client::tests::{http, serve};
+use crate::node_names::NodeNames;
 
-pub(crate) const IDS: [&str; 3] = ["00000000000000a1", "00000000000000b2", "00000000000000c3"];
+pub(crate) const IDS: [&str; 3] = ["a100000000000000", "b200000000000000", "c300000000000000"];
 
-fn node(index: usize, heard_ms: Option<u64>) -> NodeStatus {
-    NodeStatus {
-        name: (index < 2).then(|| format!("host{index}")),
-        id: IDS[index].to_owned(),
-        address: format!("node{}:9326", index + 1),
-        state: NodeState::Alive,
-        membership: MembershipStatus::Active,
-        replaces: None,
-        last_heard_ms: heard_ms,
-        version: Some("0.1.0".to_owned()),
-        leads: 1,
-        disk_free_bytes: Some(75 << 30),
-        disk_total_bytes: Some(100 << 30),
-        clock_offset_ms: Some(index as i64 - 1),
-    }
+fn node(index: usize, last_heard_ms: u64) -> Value {
+    json!({
+        "id": IDS[index], "name": format!("node{}", index + 1), "address": format!("host{}:9326", index + 1),
+        "state": "alive", "membership": "active", "last_heard_ms": last_heard_ms, "version": "0.1.0",
+        "leads": 1, "disk_free_bytes": 75_u64 << 30, "clock_offset_ms": index as i64 - 1,
+    })
 }
 
-fn group(name: &str, leader: usize, lags: [u64; 3]) -> GroupStatus {
-    let replicas = lags.iter().zip(IDS).map(|(lag, node)| ReplicaStatus {
-        node: node.to_owned(),
-        votes: true,
-        applied: Some(1_000 - lag),
-        lag_entries: Some(*lag),
-        digest: None,
-        digest_index: None,
+fn group(name: &str, leader: usize, lags: [u64; 3]) -> Value {
+    let replicas = lags.iter().zip(IDS).map(|(lag, node)| {
+        json!({"node": node, "votes": true, "applied": 1_000 - lag, "lag_entries": lag})
     });
-    GroupStatus {
-        name: name.to_owned(),
-        leader: Some(IDS[leader].to_owned()),
-        term: 4,
-        replicas: replicas.collect(),
-    }
+    json!({"name": name, "leader": IDS[leader], "term": 4, "replicas": Vec::from_iter(replicas)})
 }
 
-pub(crate) fn well() -> ClusterStatus {
-    ClusterStatus {
-        cluster_id: Some("0123456789abcdef0123456789abcdef".to_owned()),
-        this_node: Some(IDS[0].to_owned()),
-        version: "0.1.0".to_owned(),
-        feature_level: Some(2),
-        health: ClusterHealth::Healthy,
-        nodes: vec![node(0, Some(0)), node(1, Some(87)), node(2, Some(1_250))],
-        waiting: Vec::new(),
-        groups: vec![group("meta", 0, [0; 3]), group("shard-0", 1, [0, 0, 12])],
-        findings: Vec::new(),
-    }
+fn finding(severity: &str, what: &str, why: &str, next_step: &str) -> Finding {
+    let finding = json!({"severity": severity, "what": what, "why": why, "next_step": next_step});
+    serde_json::from_value(finding).unwrap()
 }
 
-fn degraded() -> ClusterStatus {
-    let mut status = well();
-    status.health = ClusterHealth::Degraded;
-    let lost = &mut status.nodes[2];
-    (lost.state, lost.leads) = (NodeState::Unreachable, 0);
-    lost.last_heard_ms = Some(754_000);
-    for group in &mut status.groups {
-        (group.replicas[2].applied, group.replicas[2].lag_entries) = (None, None);
-    }
-    status.findings = vec![
-        Finding {
-            severity: Severity::Info,
-            what: "a note".to_owned(),
-            why: String::new(),
-            next_step: String::new(),
-        },
-        Finding {
-            severity: Severity::Warning,
-            what: format!("node {} does not answer", IDS[2]),
-            why: "connection refused".to_owned(),
-            next_step: "start it again, or find out why it cannot be reached".to_owned(),
-        },
-    ];
-    status
+/// Returns a healthy status. It is parsed from the JSON of version 0.2.0, which must remain readable.
+pub(crate) fn healthy() -> ClusterStatus {
+    let status = json!({
+        "cluster_id": "0123456789abcdef0123456789abcdef", "this_node": IDS[0], "version": "0.1.0",
+        "feature_level": 2, "verdict": "well", "nodes": [node(0, 0), node(1, 87), node(2, 1_250)],
+        "waiting": [], "groups": [group("meta", 0, [0; 3]), group("shard-0", 1, [0, 0, 12])],
+        "findings": [],
+    });
+    serde_json::from_value(status).unwrap()
 }
 
 #[test]
-fn a_cluster_that_is_well() {
+fn a_healthy_cluster_is_shown_with_its_conclusion_first() {
     let expected = "\
-Cluster 0123456789abcdef0123456789abcdef, as seen by node 00000000000000a1 (0.1.0)
+HEALTHY: 3 of 3 nodes are up and every shard has a leader.
 
- NODE              ADDRESS     STATE      HEARD  VERSION  LEADS  DISK FREE  CLOCK  NAME
- 00000000000000a1  node1:9326  alive  this node  0.1.0        1   75.0 GiB  -1 ms  host0
- 00000000000000b2  node2:9326  alive  87 ms ago  0.1.0        1   75.0 GiB  +0 ms  host1
- 00000000000000c3  node3:9326  alive  1.2 s ago  0.1.0        1   75.0 GiB  +1 ms  -
+ NODE   STATE  ID                ADDRESS     VERSION  LAST SEEN  GROUPS LED  DISK FREE  CLOCK OFFSET
+ node1  up     a100000000000000  host1:9326  0.1.0    this node           1   75.0 GiB         -1 ms
+ node2  up     b200000000000000  host2:9326  0.1.0    87 ms ago           1   75.0 GiB         +0 ms
+ node3  up     c300000000000000  host3:9326  0.1.0    1.2 s ago           1   75.0 GiB         +1 ms
 
- GROUP    LEADER            TERM  00000000000000a1  00000000000000b2  00000000000000c3
- meta     00000000000000a1     4              1000              1000              1000
- shard-0  00000000000000b2     4              1000              1000         988 (-12)
+ RAFT GROUP  LEADER  VOTERS               TERM  APPLIED INDEX  LAG (ENTRIES)
+ meta        node1   node1, node2, node3     4           1000  none
+ shard-0     node2   node1, node2, node3     4           1000  node3: 12
 
-WELL: all nodes are alive, all groups have leaders.
+Cluster 0123456789abcdef0123456789abcdef, feature level 2. Reported by node1 (version 0.1.0).
 ";
-    assert_eq!(cluster_table::cluster(&well()), expected);
+    assert_eq!(cluster_table::format(&healthy()), expected);
 }
 
 #[test]
-fn a_degraded_cluster_names_the_worst_reason_and_the_next_step() {
-    let text = cluster_table::cluster(&degraded());
-    let node_line = " 00000000000000c3  node3:9326  UNREACHABLE  12 min ago";
-    assert!(text.contains(node_line), "{text}");
-    let ending = "
-note: a note
-warning: node 00000000000000c3 does not answer
-  why: connection refused
-  next step: start it again, or find out why it cannot be reached
-DEGRADED: node 00000000000000c3 does not answer. Next step: start it again, or find out why it \
-cannot be reached.
-";
-    assert!(text.ends_with(ending), "{text}");
+fn findings_that_share_a_next_step_are_grouped() {
+    let mut status = healthy();
+    status.health = ClusterHealth::Degraded;
+    status.nodes[2].state = NodeState::Unreachable;
+    status.nodes[2].last_heard_ms = Some(754_000);
+    status.findings = vec![
+        finding("warning", "meta is behind", "the disk is slow", "wait"),
+        finding(
+            "warning",
+            "node3 is unreachable",
+            "connection refused",
+            "restart it",
+        ),
+        finding("warning", "shard-0 is behind", "the disk is slow", "wait"),
+        finding("info", "a note", "", ""),
+    ];
+    let expected = "\
+DEGRADED: 2 of 3 nodes are up and every shard has a leader. 3 problems need attention.
+
+Warning: meta is behind.
+Warning: shard-0 is behind.
+  Details: the disk is slow.
+  Next step: wait.
+
+Warning: node3 is unreachable.
+  Details: connection refused.
+  Next step: restart it.
+
+Note: a note.
+
+ NODE ";
+    let text = cluster_table::format(&status);
+    assert!(text.starts_with(expected), "{text}");
+    let row = " node3  UNREACHABLE  c300000000000000  host3:9326  0.1.0    12 min ago";
+    assert!(text.contains(row), "{text}");
 }
 
 #[test]
-fn a_node_that_waits_for_its_seeds_has_no_tables() {
+fn the_conclusion_reports_groups_without_a_leader() {
+    let mut status = healthy();
+    status.groups[0].leader = None;
+    assert!(cluster_table::format(&status).contains("up and the metadata group has no leader."));
+    status.groups[1].leader = None;
+    assert!(cluster_table::format(&status).contains("up and no shard has a leader."));
+}
+
+#[test]
+fn duplicate_and_missing_names_fall_back_to_the_id() {
+    let mut status = healthy();
+    status.nodes[1].name = status.nodes[0].name.clone();
+    status.nodes[2].name = None;
+    let names = NodeNames::new(&status);
+    assert_eq!(IDS.map(|id| names.get(id)), IDS);
+}
+
+#[test]
+fn a_node_that_is_waiting_for_its_seeds_has_no_tables() {
     let status = ClusterStatus::waiting(Some("waiting for seed c:9326".to_owned()));
-    let text = cluster_table::cluster(&status);
-    let heading = "No cluster yet, as seen by a node that is starting";
-    assert!(text.starts_with(heading), "{text}");
+    let text = cluster_table::format(&status);
     assert!(
-        text.contains("\n  why: waiting for seed c:9326\n"),
+        text.starts_with("UNAVAILABLE: this node is still starting.\n"),
         "{text}"
     );
-    assert!(text.contains("\nNO QUORUM: "), "{text}");
+    assert!(
+        text.contains("\n  Details: waiting for seed c:9326.\n"),
+        "{text}"
+    );
     assert!(!text.contains("GROUP"), "{text}");
 }
 
-fn asked(answer: &str, output: Output) -> (String, Condition) {
-    let (admin, served) = answer_once(answer);
+/// Runs the command against a server that sends `response`.
+fn report_for(response: &str, output: Output) -> (String, Condition) {
+    let (admin, server) = serve(&[response]);
     let arguments = StatusArguments {
         admin,
-        output,
+        format: OutputArguments { output },
         queue: None,
         account: String::new(),
         region: String::new(),
     };
     let result = report(&arguments);
-    assert_eq!(served.join().unwrap(), "GET /status HTTP/1.1");
+    assert_eq!(server.join().unwrap(), ["GET /status HTTP/1.1"]);
     result
 }
 
 #[test]
-fn exit_codes_follow_the_verdict() {
-    let verdicts = [
-        (ClusterHealth::Healthy, Condition::Well),
-        (ClusterHealth::Degraded, Condition::Degraded),
-        (ClusterHealth::NoQuorum, Condition::NoQuorum),
-    ];
-    for (verdict, expected) in verdicts {
-        let status = ClusterStatus {
-            health: verdict,
-            ..well()
-        };
-        let body = serde_json::to_string(&status).unwrap();
-        let (text, condition) = asked(&http("200 OK", &body), Output::Json);
-        assert_eq!((text, condition), (body.clone(), expected));
-        assert_eq!(asked(&http("200 OK", &body), Output::Table).1, expected);
-    }
-    let codes = [Condition::Well, Condition::Degraded, Condition::NoQuorum];
-    let codes = codes.map(|condition| format!("{:?}", ExitCode::from(condition)));
-    assert_eq!(
-        codes,
-        [0, 1, 2].map(|code| format!("{:?}", ExitCode::from(code)))
-    );
-}
-
-#[test]
-fn who_does_not_answer_is_unreachable() {
-    for answer in [
-        &*http("404 Not Found", ""),
-        &*http("200 OK", "<html>"),
-        "nothing of HTTP\n\n",
+fn the_exit_code_reflects_the_health() {
+    for (health, expected, code) in [
+        (ClusterHealth::Healthy, Condition::Healthy, 0),
+        (ClusterHealth::Degraded, Condition::Degraded, 1),
+        (ClusterHealth::NoQuorum, Condition::Unavailable, 2),
     ] {
-        let (text, condition) = asked(answer, Output::Table);
-        assert_eq!(condition, Condition::NoQuorum);
-        assert!(text.starts_with("UNREACHABLE: http://127.0.0.1:"), "{text}");
-        assert!(text.contains("Next step: "), "{text}");
-        let (text, _) = asked(answer, Output::Json);
-        let json: serde_json::Value = serde_json::from_str(&text).unwrap();
-        assert_eq!(json["verdict"], "unreachable");
+        let mut status = healthy();
+        status.health = health;
+        let body = serde_json::to_string(&status).unwrap();
+        let response = http("200 OK", &body);
+        assert_eq!(report_for(&response, Output::Json), (body, expected));
+        assert_eq!(report_for(&response, Output::Text).1, expected);
+        assert_eq!(ExitCode::from(expected), ExitCode::from(code));
     }
 }
 
 #[test]
-fn who_is_refused_hears_what_to_do() {
+fn a_node_without_a_valid_response_is_unreachable() {
+    for response in [
+        &*http("404 Not Found", ""),
+        &*http("503 Service Unavailable", "no quorum"),
+        &*http("200 OK", "<html>"),
+        "not HTTP\n\n",
+    ] {
+        let (text, condition) = report_for(response, Output::Text);
+        assert_eq!(condition, Condition::Unavailable);
+        assert!(text.starts_with("UNREACHABLE: "), "{text}");
+        assert!(text.contains("http://127.0.0.1:"), "{text}");
+        assert!(text.contains("Next step: "), "{text}");
+        let json: Value = serde_json::from_str(&report_for(response, Output::Json).0).unwrap();
+        assert_eq!([&json["health"], &json["verdict"]], ["unreachable"; 2]);
+    }
+}
+
+#[test]
+fn a_denied_request_is_reported_with_advice() {
     let unsigned = http(
         "401 Unauthorized",
         "Request is missing Authentication Token\n",
     );
-    let (text, condition) = asked(&unsigned, Output::Table);
-    assert_eq!(condition, Condition::NoQuorum);
-    assert!(text.starts_with("REFUSED: http://127.0.0.1:"), "{text}");
+    let (text, condition) = report_for(&unsigned, Output::Text);
+    assert_eq!(condition, Condition::Unavailable);
+    assert!(
+        text.starts_with("ACCESS DENIED: http://127.0.0.1:"),
+        "{text}"
+    );
     assert!(text.contains("Next step: set AWS_ACCESS_KEY_ID"), "{text}");
     let reason = "The security token included in the request is invalid.";
-    let (text, _) = asked(&http("403 Forbidden", reason), Output::Json);
-    let json: serde_json::Value = serde_json::from_str(&text).unwrap();
+    let (text, _) = report_for(&http("403 Forbidden", reason), Output::Json);
+    let json: Value = serde_json::from_str(&text).unwrap();
     assert_eq!(
-        (&json["verdict"], &json["error"]),
-        (&"refused".into(), &reason.into())
+        [&json["health"], &json["verdict"], &json["error"]],
+        ["access-denied", "refused", reason]
     );
 }
 
 #[test]
-fn a_queue_is_as_well_as_its_partitions() {
+fn the_health_of_a_queue_depends_on_its_partition_leaders() {
     let partition = |partition, leader: Option<&str>| PartitionLocation {
         partition,
         shard: partition + 5,
@@ -220,15 +215,26 @@ fn a_queue_is_as_well_as_its_partitions() {
         account: "000000000000".to_owned(),
         partitions: vec![partition(0, leaders[0]), partition(1, leaders[1])],
     };
-    let led = Some(IDS[0]);
-    assert_eq!(queue::condition(&queue([led, led])), Condition::Well);
-    assert_eq!(queue::condition(&queue([led, None])), Condition::Degraded);
-    assert_eq!(queue::condition(&queue([None, None])), Condition::NoQuorum);
+    let leader = Some(IDS[0]);
+    assert_eq!(
+        queue::condition(&queue([leader, leader])),
+        Condition::Healthy
+    );
+    assert_eq!(
+        queue::condition(&queue([leader, None])),
+        Condition::Degraded
+    );
+    assert_eq!(
+        queue::condition(&queue([None, None])),
+        Condition::Unavailable
+    );
     let expected = "\
-Queue jobs of account 000000000000
- PARTITION  SHARD  LEADER
- 0          5      00000000000000a1
- 1          6      none
+DEGRADED: queue jobs in account 000000000000 has a leader for 1 of 2 partitions.
+
+ PARTITION  SHARD    LEADER
+ 0          shard-5  node1
+ 1          shard-6  NONE
 ";
-    assert_eq!(queue::rendered(&queue([led, None])), expected);
+    let names = NodeNames::new(&healthy());
+    assert_eq!(queue::format(&queue([leader, None]), &names), expected);
 }

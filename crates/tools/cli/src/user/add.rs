@@ -1,56 +1,64 @@
+//! `squorum user add`: creates a user with an access key and, optionally, a policy.
+
 use clap::Args;
 
 use super::grant::{GrantedAction, QueuePattern, policy};
 use super::iam::{Iam, IamError, text};
-use super::{Output, new_key, remove};
+use super::{new_key, remove};
+use crate::output::OutputArguments;
 
-/// Of the policy that `--allow` makes.
-const POLICY: &str = "queues";
+/// The name of the inline policy that `--allow` creates.
+const POLICY_NAME: &str = "queues";
 
 #[derive(Debug, Args)]
 pub(super) struct AddArguments {
-    /// The user's name
+    /// Name of the user
     name: String,
 
-    /// What he may do with queues: ReceiveMessage,DeleteMessage for example, or * for everything. Without it he may
-    /// do nothing until a policy allows it
+    /// SQS actions to allow, such as ReceiveMessage,DeleteMessage, or * for all actions
+    ///
+    /// Without this option, the user has no permissions until a policy grants some.
     #[arg(
         long,
-        value_name = "ACTION,…",
+        value_name = "ACTION,...",
         value_delimiter = ',',
         requires = "queue"
     )]
     allow: Vec<GrantedAction>,
 
-    /// Which queues, by name: orders, orders-* or *
+    /// Name or pattern of the queues that --allow applies to, such as orders, orders-* or *
     #[arg(long, value_name = "PATTERN", requires = "allow")]
     queue: Option<QueuePattern>,
 
-    /// How to show the key
-    #[arg(short, long, value_enum, default_value = "text")]
-    output: Output,
+    #[command(flatten)]
+    format: OutputArguments,
 }
 
 pub(super) fn add(iam: &Iam, arguments: &AddArguments) -> Result<(), IamError> {
     let name = arguments.name.as_str();
     let created = iam.call("CreateUser", &[("UserName", name)])?;
-    complete(iam, arguments, &created["User"]).inspect_err(|_| {
-        // Half a user would be in the way of the next try. What went wrong first is what counts.
+    add_policy_and_key(iam, arguments, &created["User"]).inspect_err(|_| {
+        // Delete the partially created user so that the command can be retried. A failure here is
+        // ignored because the original error is more useful.
         let _ = remove::remove(iam, name);
     })
 }
 
-fn complete(iam: &Iam, arguments: &AddArguments, user: &serde_json::Value) -> Result<(), IamError> {
+fn add_policy_and_key(
+    iam: &Iam,
+    arguments: &AddArguments,
+    user: &serde_json::Value,
+) -> Result<(), IamError> {
     if let Some(pattern) = &arguments.queue {
         let arn = text(user, "Arn")?;
         let account = arn.split(':').nth(4).unwrap_or_default();
         let document = policy(&arguments.allow, pattern, account).to_string();
         let parameters = [
             ("UserName", arguments.name.as_str()),
-            ("PolicyName", POLICY),
+            ("PolicyName", POLICY_NAME),
             ("PolicyDocument", &document),
         ];
         iam.call("PutUserPolicy", &parameters)?;
     }
-    new_key::create(iam, &arguments.name, arguments.output)
+    new_key::create(iam, &arguments.name, arguments.format.output)
 }

@@ -1,4 +1,4 @@
-//! What a new user may do with which queues, as a policy.
+//! Builds the policy for the `--allow` and `--queue` options of `squorum user add`.
 
 use std::str::FromStr;
 
@@ -6,23 +6,18 @@ use serde_json::{Value, json};
 use squorum_policy::{QUEUE_PERMISSIONS, queue_permission};
 use thiserror::Error;
 
-/// The longest name that a queue can have.
+/// Maximum length of a pattern, which equals the maximum length of a queue name.
 const PATTERN_BYTES_MAX: usize = 80;
 
-/// An action on queues as policies name it, or all: `sqs:*`.
+/// An SQS permission such as `sqs:SendMessage`, or the wildcard `sqs:*`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct GrantedAction(String);
 
 #[derive(Debug, PartialEq, Eq, Error)]
 pub(super) enum GrantError {
-    #[error(
-        "no policy can allow that on queues: choose from {}, or * for all of them",
-        names()
-    )]
+    #[error("must be * or one of these SQS actions: {}", names())]
     Action,
-    #[error(
-        "must be a queue's name, or a pattern such as orders-* or *.fifo, without account and region"
-    )]
+    #[error("must be a queue name or a pattern such as orders-* or *.fifo, not a URL or an ARN")]
     Pattern,
 }
 
@@ -44,7 +39,7 @@ impl FromStr for GrantedAction {
     }
 }
 
-/// Names of queues, with `*` and `?`.
+/// A queue name that may contain the wildcards `*` and `?`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct QueuePattern(String);
 
@@ -62,9 +57,10 @@ impl FromStr for QueuePattern {
     }
 }
 
-/// A policy that allows the actions on queues of an account, in every region.
+/// Returns a policy that allows `actions` on the account's matching queues in every region.
 pub(super) fn policy(actions: &[GrantedAction], pattern: &QueuePattern, account: &str) -> Value {
-    // The list of all queues has no name that a pattern could fit: it is allowed as a whole.
+    // `ListQueues` does not apply to a particular queue, so it needs a separate statement that is
+    // not restricted by the pattern.
     let (lists, others): (Vec<&str>, Vec<&str>) = actions
         .iter()
         .map(|GrantedAction(action)| action.as_str())
@@ -96,19 +92,19 @@ mod tests {
     }
 
     #[test]
-    fn what_is_refused_is_refused_with_what_would_be_right() {
+    fn invalid_grants_are_rejected_with_the_valid_choices() {
         assert_eq!(action("SendMessage").unwrap(), "sqs:SendMessage");
         assert_eq!(action("SQS:sendmessage").unwrap(), "sqs:SendMessage");
         assert_eq!(action("*").unwrap(), "sqs:*");
         assert_eq!(action("SendMessageBatch").unwrap(), "sqs:SendMessage");
-        for wrong in ["", "Send", "iam:CreateUser", "sqs:", "é"] {
-            let error = action(wrong).unwrap_err();
-            assert!(error.to_string().contains("ReceiveMessage"), "{wrong}");
+        for invalid in ["", "Send", "iam:CreateUser", "sqs:", "é"] {
+            let error = action(invalid).unwrap_err();
+            assert!(error.to_string().contains("ReceiveMessage"), "{invalid}");
         }
-        for right in ["orders", "orders-*", "*.fifo", "*", "a_?"] {
-            assert!(right.parse::<QueuePattern>().is_ok(), "{right}");
+        for valid in ["orders", "orders-*", "*.fifo", "*", "a_?"] {
+            assert!(valid.parse::<QueuePattern>().is_ok(), "{valid}");
         }
-        for wrong in [
+        for invalid in [
             "",
             ".fifo",
             "arn:aws:sqs:us-east-1:000000000000:orders",
@@ -116,13 +112,13 @@ mod tests {
             "${aws:username}",
             "a b",
         ] {
-            assert!(wrong.parse::<QueuePattern>().is_err(), "{wrong}");
+            assert!(invalid.parse::<QueuePattern>().is_err(), "{invalid}");
         }
     }
 
-    /// By the evaluate of requests.
+    /// Checks the policy with the same evaluator that authorizes real requests.
     #[test]
-    fn a_grant_is_for_these_queues_of_this_account_alone() {
+    fn a_grant_covers_only_matching_queues_in_the_account() {
         let actions = ["SendMessage", "ListQueues"].map(|name| name.parse().unwrap());
         let document = policy(&actions, &"orders-*".parse().unwrap(), "111122223333");
         let policy = Policy::parse(&document.to_string(), PolicyKind::Identity).unwrap();
@@ -137,7 +133,7 @@ mod tests {
             is_managed: false,
             policy: policy.into(),
         }];
-        let may = |action: &str, resource: &str| {
+        let is_allowed = |action: &str, resource: &str| {
             let request = Request {
                 principal: &ana,
                 action,
@@ -149,11 +145,14 @@ mod tests {
             evaluate(&request).is_allowed()
         };
         let queues = "arn:aws:sqs:eu-west-1:111122223333:";
-        assert!(may("sqs:SendMessage", &format!("{queues}orders-1")));
-        assert!(may("sqs:ListQueues", queues));
-        assert!(!may("sqs:SendMessage", &format!("{queues}bills")));
-        assert!(!may("sqs:DeleteMessage", &format!("{queues}orders-1")));
+        assert!(is_allowed("sqs:SendMessage", &format!("{queues}orders-1")));
+        assert!(is_allowed("sqs:ListQueues", queues));
+        assert!(!is_allowed("sqs:SendMessage", &format!("{queues}bills")));
+        assert!(!is_allowed(
+            "sqs:DeleteMessage",
+            &format!("{queues}orders-1")
+        ));
         let others = "arn:aws:sqs:eu-west-1:000000000000:orders-1";
-        assert!(!may("sqs:SendMessage", others));
+        assert!(!is_allowed("sqs:SendMessage", others));
     }
 }

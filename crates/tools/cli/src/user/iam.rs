@@ -1,7 +1,7 @@
-//! Calls of IAM: the Query protocol on the SQS port, signed, with answers in JSON.
+//! A minimal IAM client. It sends signed Query protocol requests to the SQS port and requests JSON
+//! responses.
 
 use std::str::FromStr;
-use std::time::Duration;
 
 use hyper::body::Bytes;
 use hyper::header::{ACCEPT, CONTENT_TYPE, HOST};
@@ -9,18 +9,17 @@ use hyper::{Method, Request};
 use serde_json::Value;
 use thiserror::Error;
 
-use crate::client::{AskError, escaped};
+use crate::client::{RequestError, TIMEOUT, percent_encode};
 use crate::credentials::{CredentialsError, Signer, endpoint_address};
-use crate::exchange::{Address, Trust, exchange};
+use crate::transport::{Address, TlsArguments, exchange};
 
-/// Longer than the node holds a request that it cannot decide.
-const TIMEOUT: Duration = Duration::from_secs(15);
 const VERSION: &str = "2010-05-08";
-/// Of one list. With the longest pages that is more than an account can have.
+/// Maximum number of pages to fetch for one list. At `PAGE_LENGTH` items per page, this exceeds
+/// what an account can contain.
 const PAGES_MAX: usize = 100;
 const PAGE_LENGTH: &str = "1000";
 
-/// Where SQS is served, and IAM with it.
+/// The address of a node's SQS port, which also serves IAM.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Endpoint(Address);
 
@@ -36,7 +35,7 @@ impl FromStr for Endpoint {
     type Err = EndpointError;
 
     fn from_str(text: &str) -> Result<Endpoint, EndpointError> {
-        // An empty variable counts as not given.
+        // Treat an empty environment variable as unset.
         let text = if text.is_empty() {
             Endpoint::DEFAULT
         } else {
@@ -55,24 +54,27 @@ pub(super) enum IamError {
     )]
     NotPrintedOrDeleted { id: String, error: std::io::Error },
     #[error(
-        "there is no access key to sign with: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or name a profile of \
-         ~/.aws/credentials by AWS_PROFILE; `squorum secure --prepare` makes the first keys of a cluster"
+        "no credentials found; set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or set \
+         AWS_PROFILE to a profile in ~/.aws/credentials; if the cluster has no access keys \
+         yet, run `squorum secure --prepare`"
     )]
-    NoKey,
+    NoCredentials,
     #[error(transparent)]
     Credentials(#[from] CredentialsError),
-    #[error("{address}: {error}")]
-    Unanswered { address: Address, error: AskError },
-    #[error("the answer is no use, perhaps because it does not come from an SQS port: {0}")]
-    Unusable(String),
-    /// In IAM's words.
+    #[error(transparent)]
+    Request(#[from] RequestError),
+    #[error("cannot format the output as JSON: {0}")]
+    Json(#[from] serde_json::Error),
+    #[error("invalid IAM response: {0}")]
+    InvalidResponse(String),
+    /// An error response from IAM.
     #[error("{message}")]
     Rejected { code: String, message: String },
     #[error(
-        "{0} has two access keys, and cannot have more: `squorum user list` shows when each was last used, and \
-         `squorum user remove-key ID` removes one"
+        "user {0} already has the maximum of two access keys; run `squorum user list` to \
+         see when each was last used, and delete one with `squorum user remove-key ID`"
     )]
-    TwoKeys(String),
+    KeyLimit(String),
 }
 
 impl IamError {
@@ -84,41 +86,42 @@ impl IamError {
 #[derive(Debug)]
 pub(super) struct Iam {
     address: Address,
-    trust: Trust,
+    tls: TlsArguments,
     signer: Signer,
 }
 
 impl Iam {
-    pub(super) fn new(Endpoint(address): Endpoint, trust: Trust) -> Result<Iam, IamError> {
-        let signer = Signer::load(&address, trust.file().as_deref())?.ok_or(IamError::NoKey)?;
+    pub(super) fn new(Endpoint(address): Endpoint, tls: TlsArguments) -> Result<Iam, IamError> {
+        let signer =
+            Signer::load(&address, tls.ca_file().as_deref())?.ok_or(IamError::NoCredentials)?;
         Ok(Iam {
             address,
-            trust,
+            tls,
             signer,
         })
     }
 
-    /// The result of an action; null if it has none.
+    /// Calls an IAM action and returns its result, or null if the action has no result.
     pub(super) fn call(
         &self,
         action: &str,
         parameters: &[(&str, &str)],
     ) -> Result<Value, IamError> {
         let request = self.request(action, parameters)?;
-        let answer = exchange(&self.address, &self.trust, request, TIMEOUT);
-        let answer = answer.map_err(|error| IamError::Unanswered {
-            address: self.address.clone(),
-            error,
-        })?;
-        let unusable = || {
-            let text = String::from_utf8_lossy(&answer.body);
-            IamError::Unusable(format!("{} {}", answer.status, text.trim()))
+        let response = exchange(&self.address, &self.tls, request, TIMEOUT)?;
+        let invalid = || {
+            let (status, text) = (response.status, response.text());
+            let reason = format!(
+                "HTTP status {status}: {}; check that --endpoint-url is the URL of an SQS port",
+                text.trim()
+            );
+            IamError::from(RequestError::InvalidResponse(self.address.clone(), reason))
         };
-        let mut value: Value = serde_json::from_slice(&answer.body).map_err(|_| unusable())?;
-        if answer.status == 200 {
-            let response = value.get_mut(format!("{action}Response"));
-            let response = response.ok_or_else(unusable)?;
-            return Ok(response[format!("{action}Result")].take());
+        let mut value: Value = serde_json::from_slice(&response.body).map_err(|_| invalid())?;
+        if response.status == 200 {
+            let envelope = value.get_mut(format!("{action}Response"));
+            let envelope = envelope.ok_or_else(invalid)?;
+            return Ok(envelope[format!("{action}Result")].take());
         }
         let error = &value["Error"];
         match (error["Code"].as_str(), error["Message"].as_str()) {
@@ -126,11 +129,12 @@ impl Iam {
                 code: code.to_owned(),
                 message: message.to_owned(),
             }),
-            _ => Err(unusable()),
+            _ => Err(invalid()),
         }
     }
 
-    /// All items of a list, which is called `name` in the answers.
+    /// Calls a paginated action and returns all items. `name` is the response field that contains
+    /// them.
     pub(super) fn list(
         &self,
         action: &str,
@@ -145,7 +149,9 @@ impl Iam {
             parameters.extend(marker.as_deref().map(|marker| ("Marker", marker)));
             let mut page = self.call(action, &parameters)?;
             let Value::Array(found) = page[name].take() else {
-                return Err(IamError::Unusable(format!("{action} gives no {name}")));
+                return Err(IamError::InvalidResponse(format!(
+                    "{action} did not return {name}"
+                )));
             };
             items.extend(found);
             marker = page["Marker"].as_str().map(str::to_owned);
@@ -153,7 +159,9 @@ impl Iam {
                 return Ok(items);
             }
         }
-        Err(IamError::Unusable(format!("{action} comes to no end")))
+        Err(IamError::InvalidResponse(format!(
+            "{action} returned more than {PAGES_MAX} pages"
+        )))
     }
 
     fn request(
@@ -163,7 +171,7 @@ impl Iam {
     ) -> Result<Request<Bytes>, IamError> {
         let mut form = format!("Action={action}&Version={VERSION}");
         for (name, value) in parameters {
-            form += &format!("&{name}={}", escaped(value));
+            form += &format!("&{name}={}", percent_encode(value));
         }
         let request = Request::builder()
             .method(Method::POST)
@@ -172,9 +180,11 @@ impl Iam {
             .header(ACCEPT, "application/json")
             .header(CONTENT_TYPE, "application/x-www-form-urlencoded")
             .body(Bytes::from(form));
-        let request = request.map_err(|error| IamError::Unanswered {
-            address: self.address.clone(),
-            error: AskError::Local(error.to_string()),
+        let request = request.map_err(|error| {
+            RequestError::Other(format!(
+                "cannot build the request to {}: {error}",
+                self.address
+            ))
         })?;
         let (mut head, body) = request.into_parts();
         self.signer.sign(&mut head, &body, "iam");
@@ -182,8 +192,8 @@ impl Iam {
     }
 }
 
-/// A text that every answer of this kind has.
+/// Returns a required string field of a response.
 pub(super) fn text(value: &Value, name: &str) -> Result<String, IamError> {
     let text = value[name].as_str().map(str::to_owned);
-    text.ok_or_else(|| IamError::Unusable(format!("it lacks {name}")))
+    text.ok_or_else(|| IamError::InvalidResponse(format!("the field {name} is missing")))
 }

@@ -1,26 +1,29 @@
+//! Disables, enables and deletes access keys.
+
 use super::iam::{Iam, IamError};
 
 pub(super) fn disable(iam: &Iam, id: &str) -> Result<String, IamError> {
     change(iam, "UpdateAccessKey", id, Some("Inactive"))?;
     Ok(format!(
-        "{id} is refused from now on. `squorum user enable-key {id}` takes it again."
+        "Disabled access key {id}. To undo this, run `squorum user enable-key {id}`."
     ))
 }
 
 pub(super) fn enable(iam: &Iam, id: &str) -> Result<String, IamError> {
     change(iam, "UpdateAccessKey", id, Some("Active"))?;
-    Ok(format!("{id} is taken again."))
+    Ok(format!("Enabled access key {id}."))
 }
 
 pub(super) fn remove(iam: &Iam, id: &str) -> Result<String, IamError> {
     change(iam, "DeleteAccessKey", id, None)?;
-    Ok(format!("{id} is removed."))
+    Ok(format!("Deleted access key {id}."))
 }
 
-/// IAM wants to know whose key it is, which the key's last use tells.
+/// Applies an action to an access key. IAM requires the name of the key's owner, so the name is
+/// first looked up with `GetAccessKeyLastUsed`.
 fn change(iam: &Iam, action: &str, id: &str, status: Option<&str>) -> Result<(), IamError> {
     let used = iam.call("GetAccessKeyLastUsed", &[("AccessKeyId", id)]);
-    // IAM also denies access to a key that does not exist.
+    // IAM reports a nonexistent key as an access denial, which would mislead the user.
     let used = used.map_err(|error| match error {
         IamError::Rejected { code, message } if message.ends_with(id) => IamError::Rejected {
             code,
@@ -29,7 +32,7 @@ fn change(iam: &Iam, action: &str, id: &str, status: Option<&str>) -> Result<(),
         error => error,
     })?;
     let mut parameters = vec![("AccessKeyId", id)];
-    // Without a name it is the root's.
+    // A key without a user name belongs to the account's root user.
     parameters.extend(used["UserName"].as_str().map(|name| ("UserName", name)));
     parameters.extend(status.map(|status| ("Status", status)));
     iam.call(action, &parameters).map(drop)

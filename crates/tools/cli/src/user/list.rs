@@ -1,69 +1,71 @@
+//! `squorum user list`: lists users with their access keys and policies.
+
 use serde::Serialize;
 use serde_json::Value;
 
 use super::iam::{Iam, IamError, text};
-use super::{Output, json};
+use crate::output::{Output, json_pretty};
 use crate::table;
 
 #[derive(Serialize)]
-struct ShownUser {
+struct UserSummary {
     name: String,
-    access_keys: Vec<ShownKey>,
-    /// Names of his own policies, ARNs of those that others can have, too.
+    access_keys: Vec<KeySummary>,
+    /// The names of the user's inline policies, followed by the ARNs of its managed policies.
     policies: Vec<String>,
 }
 
 #[derive(Serialize)]
-struct ShownKey {
+struct KeySummary {
     id: String,
     is_active: bool,
     created_at: String,
-    /// `None`: never.
+    /// The time of the key's last use, or `None` if it has never been used.
     last_used_at: Option<String>,
 }
 
 pub(super) fn list(iam: &Iam, output: Output) -> Result<String, IamError> {
     let mut users = Vec::new();
     for user in iam.list("ListUsers", &[], "Users")? {
-        match shown(iam, &text(&user, "UserName")?) {
+        match user_summary(iam, &text(&user, "UserName")?) {
             Ok(user) => users.push(user),
-            // Removed meanwhile.
+            // The user was deleted after the list was fetched.
             Err(error) if error.has_code("NoSuchEntity") => {}
             Err(error) => return Err(error),
         }
     }
     match output {
-        Output::Json => json(&users),
+        Output::Json => Ok(json_pretty(&users)?),
         Output::Text if users.is_empty() => {
-            Ok("There are no users yet: `squorum user add NAME` makes one.".to_owned())
+            Ok("There are no users. Create one with `squorum user add NAME`.".to_owned())
         }
         Output::Text => Ok(rows(&users)),
     }
 }
 
-fn shown(iam: &Iam, name: &str) -> Result<ShownUser, IamError> {
+fn user_summary(iam: &Iam, name: &str) -> Result<UserSummary, IamError> {
     let user = [("UserName", name)];
     let keys = iam.list("ListAccessKeys", &user, "AccessKeyMetadata")?;
-    let keys = keys.iter().map(|key| shown_key(iam, key));
+    let keys = keys.iter().map(|key| key_summary(iam, key));
     let access_keys = keys.collect::<Result<_, _>>()?;
-    let own = iam.list("ListUserPolicies", &user, "PolicyNames")?;
-    let own = own.iter().filter_map(Value::as_str).map(str::to_owned);
-    let mut policies: Vec<String> = own.collect();
+    let inline = iam.list("ListUserPolicies", &user, "PolicyNames")?;
+    let inline = inline.iter().filter_map(Value::as_str).map(str::to_owned);
+    let mut policies: Vec<String> = inline.collect();
     for policy in iam.list("ListAttachedUserPolicies", &user, "AttachedPolicies")? {
         policies.push(text(&policy, "PolicyArn")?);
     }
-    Ok(ShownUser {
+    Ok(UserSummary {
         name: name.to_owned(),
         access_keys,
         policies,
     })
 }
 
-fn shown_key(iam: &Iam, key: &Value) -> Result<ShownKey, IamError> {
+fn key_summary(iam: &Iam, key: &Value) -> Result<KeySummary, IamError> {
     let id = text(key, "AccessKeyId")?;
     let used = iam.call("GetAccessKeyLastUsed", &[("AccessKeyId", &id)])?;
     let last_used_at = used["AccessKeyLastUsed"]["LastUsedDate"].as_str();
-    Ok(ShownKey {
+    Ok(KeySummary {
         is_active: text(key, "Status")? == "Active",
         created_at: text(key, "CreateDate")?,
         last_used_at: last_used_at.map(str::to_owned),
@@ -71,9 +73,9 @@ fn shown_key(iam: &Iam, key: &Value) -> Result<ShownKey, IamError> {
     })
 }
 
-/// A line for each key, and one for each user without any.
-fn rows(users: &[ShownUser]) -> String {
-    let mut rows = table::plain(&["USER", "KEY", "STATE", "LAST USED", "POLICIES"]);
+/// Formats a table with one row per access key. A user without keys also gets a row.
+fn rows(users: &[UserSummary]) -> String {
+    let mut rows = table::plain(&["USER", "ACCESS KEY", "STATE", "LAST USED", "POLICIES"]);
     for user in users {
         let names = user.policies.iter();
         let names = names.map(|policy| policy.rsplit('/').next().unwrap_or(policy));

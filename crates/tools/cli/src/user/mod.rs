@@ -1,11 +1,11 @@
-//! `squorum user`: users and their access keys, by IAM's own protocol, which `aws iam` speaks, too.
+//! `squorum user`: manages users and access keys through the IAM API, as `aws iam` does.
 //!
 //! ```text
-//! add, list, remove, keys     one file a command, those of keys together
+//! add, list, remove, keys    the subcommands
 //!    │
-//! grant        what a new user may do, as a policy
-//! new_key      an access key, shown once
-//! iam          calls of IAM
+//! grant      builds the policy for a new user
+//! new_key    creates and prints an access key
+//! iam        the IAM client
 //! ```
 
 mod add;
@@ -18,42 +18,41 @@ mod remove;
 
 use std::process::ExitCode;
 
-use clap::{Args, Subcommand, ValueEnum};
-use serde::Serialize;
+use clap::{Args, Subcommand};
 
 use self::add::AddArguments;
 use self::iam::{Endpoint, Iam, IamError};
-use crate::exchange::Trust;
-use crate::say::tell;
+use crate::output::{OutputArguments, print_result};
+use crate::transport::{CONNECTION_HEADING, TlsArguments};
 
-const ROTATION: &str = "\
-To give a user another key while clients work:
-  1. squorum user new-key NAME      makes a second key; both are taken
-  2. give the new key to the clients
-  3. squorum user disable-key OLD   refuses the old one from then on
-  4. look: a client that was forgotten fails now, and `squorum user enable-key OLD` helps it at once
-  5. squorum user remove-key OLD";
+const AFTER_HELP: &str = "\
+These commands require an access key with IAM permissions, such as a root access key from `squorum secure`.
+The key is read from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or from the profile in ~/.aws/credentials
+that AWS_PROFILE selects.
+
+To rotate a user's access key without interrupting clients:
+  1. Run `squorum user new-key NAME` to create a second key. Both keys are valid.
+  2. Switch the clients to the new key.
+  3. Run `squorum user disable-key OLD_ID` to disable the old key.
+  4. Check your clients. If one still uses the old key, `squorum user enable-key OLD_ID` restores its access.
+  5. Run `squorum user remove-key OLD_ID` to delete the old key.";
 
 #[derive(Debug, Args)]
-#[command(
-    long_about = "Make users with access keys, change their keys, remove them.\n\n\
-    Needs an access key that may do so, such as a root key of `squorum secure`: from AWS_ACCESS_KEY_ID and \
-    AWS_SECRET_ACCESS_KEY, or from ~/.aws/credentials, where AWS_PROFILE names the profile.",
-    after_help = ROTATION
-)]
+#[command(after_help = AFTER_HELP)]
 pub struct UserArguments {
-    /// The SQS port of a node
+    /// URL of a node's SQS port
     #[arg(
         long,
         global = true,
         env = "AWS_ENDPOINT_URL",
         value_name = "URL",
-        default_value = Endpoint::DEFAULT
+        default_value = Endpoint::DEFAULT,
+help_heading = CONNECTION_HEADING
     )]
     endpoint_url: Endpoint,
 
     #[command(flatten)]
-    trust: Trust,
+    tls: TlsArguments,
 
     #[command(subcommand)]
     command: UserCommand,
@@ -61,65 +60,60 @@ pub struct UserArguments {
 
 #[derive(Debug, Subcommand)]
 enum UserCommand {
-    /// Make a user with an access key, which is shown once.
+    /// Create a user and print its first access key
     Add(AddArguments),
-    /// Show users with their keys, when each was last used (to within ten minutes), and their policies.
-    List {
-        /// How to show them
-        #[arg(short, long, value_enum, default_value = "text")]
-        output: Output,
-    },
-    /// Remove a user with his keys and policies: his clients are refused from then on.
-    Remove { name: String },
-    /// Make a second access key for a user, which is shown once. The first one stays.
-    NewKey {
+    /// List users with their access keys and policies
+    ///
+    /// The time at which each key was last used is accurate to within ten minutes.
+    List(OutputArguments),
+    /// Delete a user, including its access keys and inline policies
+    ///
+    /// Clients that use the user's access keys are denied immediately.
+    Remove {
+        /// Name of the user
         name: String,
-        /// How to show it
-        #[arg(short, long, value_enum, default_value = "text")]
-        output: Output,
     },
-    /// Refuse an access key from now on, until it is enabled again.
+    /// Create and print a second access key for a user
+    ///
+    /// The secret is shown only once. The user's existing key remains valid.
+    NewKey {
+        /// Name of the user
+        name: String,
+        #[command(flatten)]
+        format: OutputArguments,
+    },
+    /// Disable an access key
     DisableKey {
-        #[arg(value_name = "ID")]
+        /// Access key ID
         id: String,
     },
-    /// Take an access key again that was disabled.
+    /// Enable an access key that was disabled
     EnableKey {
-        #[arg(value_name = "ID")]
+        /// Access key ID
         id: String,
     },
-    /// Remove an access key for good.
+    /// Permanently delete an access key
     RemoveKey {
-        #[arg(value_name = "ID")]
+        /// Access key ID
         id: String,
     },
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-enum Output {
-    Text,
-    Json,
 }
 
 pub(crate) fn run(arguments: &UserArguments) -> ExitCode {
-    tell(answer(arguments))
+    print_result(execute(arguments))
 }
 
-fn answer(arguments: &UserArguments) -> Result<String, IamError> {
-    let iam = Iam::new(arguments.endpoint_url.clone(), arguments.trust.clone())?;
+fn execute(arguments: &UserArguments) -> Result<String, IamError> {
+    let iam = Iam::new(arguments.endpoint_url.clone(), arguments.tls.clone())?;
     match &arguments.command {
         UserCommand::Add(arguments) => add::add(&iam, arguments).map(|()| String::new()),
-        UserCommand::List { output } => list::list(&iam, *output),
+        UserCommand::List(format) => list::list(&iam, format.output),
         UserCommand::Remove { name } => remove::remove(&iam, name),
-        UserCommand::NewKey { name, output } => {
-            new_key::create(&iam, name, *output).map(|()| String::new())
+        UserCommand::NewKey { name, format } => {
+            new_key::create(&iam, name, format.output).map(|()| String::new())
         }
         UserCommand::DisableKey { id } => keys::disable(&iam, id),
         UserCommand::EnableKey { id } => keys::enable(&iam, id),
         UserCommand::RemoveKey { id } => keys::remove(&iam, id),
     }
-}
-
-fn json(value: &impl Serialize) -> Result<String, IamError> {
-    serde_json::to_string_pretty(value).map_err(|error| IamError::Unusable(error.to_string()))
 }

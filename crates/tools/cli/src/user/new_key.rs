@@ -1,11 +1,12 @@
+//! Creates an access key and prints its secret.
+
 use serde::Serialize;
 
 use super::iam::{Iam, IamError, text};
-use super::{Output, json};
 use crate::new_profile::{ProfileNames, comment, print, section};
-use crate::say::complain;
+use crate::output::{Output, complain, json_pretty};
 
-/// An access key that was just made: nobody can be told its secret again.
+/// A newly created access key. Its secret cannot be retrieved again.
 #[derive(Serialize)]
 struct NewKey {
     user: String,
@@ -13,10 +14,10 @@ struct NewKey {
     secret_access_key: String,
 }
 
-/// Creates an access key and prints it. If it cannot be printed, it is deleted again.
+/// Creates an access key and prints it. If printing fails, the key is deleted.
 pub(super) fn create(iam: &Iam, user: &str, output: Output) -> Result<(), IamError> {
-    let key = make(iam, user)?;
-    print(&key.shown(output)?).map_err(|error| {
+    let key = create_access_key(iam, user)?;
+    print(&key.format(output)?).map_err(|error| {
         let id = key.access_key_id;
         match iam.call(
             "DeleteAccessKey",
@@ -28,10 +29,10 @@ pub(super) fn create(iam: &Iam, user: &str, output: Output) -> Result<(), IamErr
     })
 }
 
-fn make(iam: &Iam, user: &str) -> Result<NewKey, IamError> {
+fn create_access_key(iam: &Iam, user: &str) -> Result<NewKey, IamError> {
     let created = iam.call("CreateAccessKey", &[("UserName", user)]);
     let created = created.map_err(|error| match error.has_code("LimitExceeded") {
-        true => IamError::TwoKeys(user.to_owned()),
+        true => IamError::KeyLimit(user.to_owned()),
         false => error,
     })?;
     let key = &created["AccessKey"];
@@ -43,21 +44,22 @@ fn make(iam: &Iam, user: &str) -> Result<NewKey, IamError> {
 }
 
 impl NewKey {
-    /// In the format of `~/.aws/credentials`, so that it can be appended there. What else is to be said goes to
-    /// standard error.
-    fn shown(&self, output: Output) -> Result<String, IamError> {
+    /// Formats the key for standard output. The text format can be appended to
+    /// `~/.aws/credentials`, so the accompanying note is printed to standard error.
+    fn format(&self, output: Output) -> Result<String, IamError> {
         if output == Output::Json {
-            return json(self);
+            return Ok(json_pretty(self)?);
         }
         let NewKey {
             user,
             access_key_id,
             secret_access_key,
         } = self;
-        let profile = ProfileNames::of_standard_output().reserve(user);
-        // A comment, in case standard error goes to the same file.
+        let profile = ProfileNames::from_standard_output().reserve(user);
+        // Format the note as a comment, in case standard error is redirected to the same file.
         let note = format!(
-            "The secret is shown only once. In ~/.aws/credentials, select it with AWS_PROFILE={profile}."
+            "The secret is shown only once. Add this profile to ~/.aws/credentials and \
+             select it with AWS_PROFILE={profile}."
         );
         complain(comment(&note).trim_end());
         Ok(section(&profile, access_key_id, secret_access_key))

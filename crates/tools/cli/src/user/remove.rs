@@ -1,9 +1,11 @@
+//! `squorum user remove`: deletes a user.
+
 use super::iam::{Iam, IamError, text};
 
-/// Removes a user with all that IAM wants to have gone before him.
+/// Deletes a user. IAM requires the user's access keys and policies to be removed first.
 pub(super) fn remove(iam: &Iam, name: &str) -> Result<String, IamError> {
     let user = ("UserName", name);
-    // Keys first: whoever has one is refused at once, even if the rest fails.
+    // Delete the keys first, so that the user loses access even if a later step fails.
     let keys = iam.list("ListAccessKeys", &[user], "AccessKeyMetadata")?;
     for key in &keys {
         let id = text(key, "AccessKeyId")?;
@@ -19,9 +21,9 @@ pub(super) fn remove(iam: &Iam, name: &str) -> Result<String, IamError> {
     }
     iam.call("DeleteUser", &[user])?;
     let keys = match keys.len() {
-        0 => "who had no access key".to_owned(),
-        1 => "with his access key".to_owned(),
-        count => format!("with his {count} access keys"),
+        0 => String::new(),
+        1 => " and its access key".to_owned(),
+        count => format!(" and its {count} access keys"),
     };
-    Ok(format!("{name} is removed, {keys}."))
+    Ok(format!("Deleted user {name}{keys}."))
 }

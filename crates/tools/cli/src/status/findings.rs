@@ -1,0 +1,43 @@
+//! Formats status findings so that each piece of advice is printed only once.
+
+use squorum_admin_api::status::{Finding, Severity};
+
+/// Formats the findings as paragraphs, each preceded by a blank line.
+///
+/// Findings with the same next step share a paragraph. The node sorts findings by severity, so the most
+/// severe paragraph comes first.
+pub(super) fn format(findings: &[Finding]) -> String {
+    let mut groups: Vec<Vec<&Finding>> = Vec::new();
+    for finding in findings {
+        let mut candidates = groups.iter_mut();
+        match candidates.find(|group| group[0].next_step == finding.next_step) {
+            Some(group) => group.push(finding),
+            None => groups.push(vec![finding]),
+        }
+    }
+    groups.iter().map(|group| paragraph(group)).collect()
+}
+
+fn paragraph(group: &[&Finding]) -> String {
+    let mut text = "\n".to_owned();
+    for findings in group.chunk_by(|a, b| a.why == b.why) {
+        for finding in findings {
+            let severity = match finding.severity {
+                Severity::Critical => "Critical",
+                Severity::Warning => "Warning",
+                Severity::Info => "Note",
+            };
+            text += &line(severity, &finding.what);
+        }
+        text += &line("  Details", &findings[0].why);
+    }
+    text + &line("  Next step", &group[0].next_step)
+}
+
+/// Returns a labeled line, or an empty string if `text` is empty.
+fn line(label: &str, text: &str) -> String {
+    match text.trim_end_matches('.') {
+        "" => String::new(),
+        text => format!("{label}: {text}.\n"),
+    }
+}
