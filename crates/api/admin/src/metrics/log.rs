@@ -2,36 +2,13 @@
 
 use std::fmt;
 
-use squorum_node::Observation;
+use squorum_node::{LogObservation, Observation};
 
 use super::encoder::MetricsEncoder;
 
 pub(super) fn write(encoder: &mut MetricsEncoder<'_>, node: &Observation) -> fmt::Result {
     let log = &node.log;
-    if let Some(space) = &log.space {
-        encoder.gauge(
-            "squorum_disk_free_bytes",
-            "Free space on the file system that contains the data directory",
-            space.free_bytes,
-        )?;
-        encoder.gauge(
-            "squorum_disk_size_bytes",
-            "Size of the file system that contains the data directory",
-            space.total_bytes,
-        )?;
-        encoder.gauge(
-            "squorum_disk_room_bytes",
-            "Disk space that is still usable for messages. Sends are rejected when it \
-             reaches 0",
-            log.usable_bytes,
-        )?;
-    }
-    encoder.gauge(
-        "squorum_disk_standby",
-        "1 if this node has stopped replicating messages because other files have filled \
-         its disk, otherwise 0",
-        u64::from(log.is_standby),
-    )?;
+    disk(encoder, log)?;
     encoder.gauge(
         "squorum_log_disk_bytes",
         "Disk space used by the write-ahead log",
@@ -83,6 +60,33 @@ pub(super) fn write(encoder: &mut MetricsEncoder<'_>, node: &Observation) -> fmt
         &node.checkpoints,
     )?;
     snapshots(encoder, node)
+}
+
+fn disk(encoder: &mut MetricsEncoder<'_>, log: &LogObservation) -> fmt::Result {
+    if let Some(space) = &log.space {
+        encoder.gauge(
+            "squorum_disk_free_bytes",
+            "Free space on the file system that contains the data directory",
+            space.free_bytes,
+        )?;
+        encoder.gauge(
+            "squorum_disk_size_bytes",
+            "Size of the file system that contains the data directory",
+            space.total_bytes,
+        )?;
+        encoder.gauge(
+            "squorum_disk_room_bytes",
+            "Disk space that is still usable for messages. Sends are rejected when it \
+             reaches 0",
+            log.usable_bytes,
+        )?;
+    }
+    encoder.gauge(
+        "squorum_disk_standby",
+        "1 if this node has stopped replicating messages because other files have filled \
+         its disk, otherwise 0",
+        u64::from(log.is_standby),
+    )
 }
 
 fn snapshots(encoder: &mut MetricsEncoder<'_>, node: &Observation) -> fmt::Result {

@@ -18,7 +18,7 @@ each node as a separate target. [`examples/monitoring`](../../examples/monitorin
 configuration, alert rules and a Grafana dashboard.
 
 Counters start at zero when the process starts. While a node is starting, it exports only the metrics in the
-first two sections.
+sections \"Process\" and \"TLS for clients\".
 ";
 
 /// The first metric, heading and introduction of each section. A section extends to the start of the
