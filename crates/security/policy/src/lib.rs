@@ -35,6 +35,7 @@ mod key;
 mod pattern;
 mod policy;
 mod principal;
+mod queue_permissions;
 mod request;
 mod values;
 
@@ -44,4 +45,5 @@ pub use self::error::PolicyError;
 pub use self::evaluate::{evaluate, evaluate_within};
 pub use self::policy::{Policy, PolicyKind};
 pub use self::principal::{AttachedPolicy, Identity, Principal};
+pub use self::queue_permissions::{QUEUE_PERMISSIONS, queue_permission};
 pub use self::request::{KeyValue, Keys, Request};

@@ -1,10 +1,6 @@
-//! `GET /queues` and `GET /queues/{account}/{name}`: queues at a glance, as JSON.
-//!
-//! | parameter | |
-//! |---|---|
-//! | `order` | `trouble` (default), `age`, `size`, `traffic` or `name` |
-//! | `limit` | queues of one answer, 20 if not given, 10,000 at most |
-//! | `account`, `region` | only queues of it |
+//! Handlers for `GET /queues` and `GET /queues/{account}/{name}`, which summarize queues.
+
+mod summary;
 
 use axum::Extension;
 use axum::extract::{Query, State};
@@ -12,13 +8,13 @@ use axum::http::StatusCode;
 use axum::response::Response;
 use clap::ValueEnum;
 use serde::Deserialize;
+use squorum_admin_api::queues::{LIMIT, LIMIT_DEFAULT, Order};
 use squorum_node::{QueueOverview, QueuesOverview};
 use squorum_store::Store;
 use squorum_types::service::Authorized;
 
 use super::Target;
 use super::response::{json, rejection};
-use crate::api::queues::{LIMIT, LIMIT_DEFAULT, Order, ShownQueue, ShownQueues};
 use crate::state::AdminState;
 
 #[derive(Debug, Deserialize)]
@@ -33,7 +29,7 @@ pub(crate) struct ListParameters {
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct ShowParameters {
-    /// The pipeline has already used it to find the queue.
+    /// Unused by the handler, because the pipeline has already looked up the queue in this region.
     #[serde(rename = "region")]
     _region: Option<String>,
 }
@@ -42,23 +38,27 @@ pub(crate) async fn list<S: Store>(
     State(state): State<AdminState<S>>,
     Query(parameters): Query<ListParameters>,
 ) -> Response {
-    let order = parameters.order.as_deref().unwrap_or("trouble");
+    let order = parameters.order.as_deref().unwrap_or("problem");
     let Ok(order) = Order::from_str(order, false) else {
-        let reason = "order is trouble, age, size, traffic or name";
+        let reason = "order must be problem, age, size, traffic or name";
         return rejection(StatusCode::BAD_REQUEST, reason);
     };
     let limit = parameters.limit.unwrap_or(LIMIT_DEFAULT);
     if !LIMIT.contains(&limit) {
-        return rejection(StatusCode::BAD_REQUEST, "limit is a number from 1 to 10000");
+        return rejection(
+            StatusCode::BAD_REQUEST,
+            "limit must be a number from 1 to 10000",
+        );
     }
-    let is = |wanted: &Option<String>, found: &str| wanted.as_ref().is_none_or(|it| it == found);
-    let is_wanted = |overview: &QueueOverview| {
+    let is =
+        |selected: &Option<String>, found: &str| selected.as_ref().is_none_or(|it| it == found);
+    let is_selected = |overview: &QueueOverview| {
         let queue = &overview.queue;
         is(&parameters.account, queue.account.as_str())
             && is(&parameters.region, queue.region.as_str())
     };
     match overview(&state).await {
-        Ok(overview) => json(&ShownQueues::new(overview, is_wanted, order, limit)),
+        Ok(overview) => json(&summary::to_list(overview, is_selected, order, limit)),
         Err(rejection) => rejection,
     }
 }
@@ -75,18 +75,18 @@ pub(crate) async fn show<S: Store>(
     let id = target.queue.as_ref().map(|queue| queue.id);
     let found = overview.queues.iter().find(|it| Some(it.queue.id) == id);
     match found {
-        Some(queue) => json(&ShownQueue::new(queue)),
+        Some(queue) => json(&summary::to_summary(queue)),
         None => rejection(StatusCode::NOT_FOUND, "the queue does not exist"),
     }
 }
 
 pub(crate) async fn overview<S: Store>(state: &AdminState<S>) -> Result<QueuesOverview, Response> {
     let Some(running) = state.running() else {
-        let reason = state.waits_for();
+        let reason = state.startup_status();
         return Err(rejection(StatusCode::SERVICE_UNAVAILABLE, &reason));
     };
     running.node.gateway().queues().await.map_err(|error| {
-        tracing::error!(%error, "queues cannot be shown");
+        tracing::error!(%error, "could not collect queue statistics");
         rejection(StatusCode::INTERNAL_SERVER_ERROR, &error.to_string())
     })
 }
