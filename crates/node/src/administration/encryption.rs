@@ -78,7 +78,11 @@ impl<S: Store> Node<S> {
     }
 
     fn unknown_key_findings(&self) -> impl Iterator<Item = Finding> {
-        let queues = self.gateway().encryptor.queues_with_unknown_keys().into_iter();
+        let queues = self
+            .gateway()
+            .encryptor
+            .queues_with_unknown_keys()
+            .into_iter();
         queues.map(|queue| {
             Finding::new(
                 FindingKind::KmsKeyUnknown,

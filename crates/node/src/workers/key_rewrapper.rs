@@ -150,8 +150,7 @@ impl<S: Store> KeyRewrapper<S> {
                 let mut change = ChangeIdentities::default();
                 for row in rows {
                     let plaintext = records.decrypt_row(&row.key, row.value.clone())?;
-                    let encrypted =
-                        records.encrypt_row(master_key, &row.key, &plaintext)?;
+                    let encrypted = records.encrypt_row(master_key, &row.key, &plaintext)?;
                     change.expected.push((row.key.clone(), row.revision));
                     change.puts.push((row.key.clone(), encrypted));
                 }

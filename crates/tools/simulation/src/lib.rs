@@ -26,8 +26,8 @@
 //!    to see the logs of the nodes.
 //! 2. Add the seed to `regressions` with a description of the bug.
 //!
-//! A passing simulation is meaningful only if it can detect bugs. To check this, `mutants/run`
-//! plants the bugs listed in `mutants/mutants.toml`. Each entry gives a fragment of the real code,
+//! A passing simulation is meaningful only if it can detect bugs. To check this, `scripts/planted_bugs`
+//! plants the bugs listed in `mutants.toml`. Each entry gives a fragment of the real code,
 //! its faulty replacement, and the rule that must be reported. To add a bug, add an entry to that
 //! file. If a bug goes undetected, then the workload, the fault injection or the oracle is too
 //! weak. Fix the simulation instead of removing the entry.

@@ -4,11 +4,10 @@
 use squorum_meta::{Command, MetaRejection, Outcome, read};
 use squorum_store::Store;
 use squorum_types::service::ServiceError;
-use squorum_types::{Feature, Attempt, Caller};
+use squorum_types::{Attempt, Caller, Feature};
 
 use super::MetaHandle;
 use crate::error::failed_read;
-
 
 impl<S: Store> MetaHandle<S> {
     /// Like [`MetaHandle::propose`], but for a command that a client requested. If the request is a
@@ -48,6 +47,8 @@ impl<S: Store> MetaHandle<S> {
 
     fn tracked_attempt(&self, caller: &Caller) -> Option<Attempt> {
         let level = *self.feature_level.borrow();
-        caller.attempt.filter(|_| Feature::RetryDetection.is_enabled_at(level))
+        caller
+            .attempt
+            .filter(|_| Feature::RetryDetection.is_enabled_at(level))
     }
 }

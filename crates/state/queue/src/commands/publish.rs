@@ -13,7 +13,6 @@ use super::rejected;
 use crate::publications;
 use crate::shard::Shard;
 
-
 /// Delivers publications to their recipients, either directly or through the outbox. The command is
 /// atomic, so it succeeds for all recipients or for none.
 pub(super) fn run<T: Txn>(
@@ -21,7 +20,9 @@ pub(super) fn run<T: Txn>(
     txn: &mut T,
     publish: &Publish,
 ) -> Result<Outcome, StoreError> {
-    if !Feature::Topics.is_enabled_at(shard.feature_level()) || !publish.publications.iter().all(is_valid_publication) {
+    if !Feature::Topics.is_enabled_at(shard.feature_level())
+        || !publish.publications.iter().all(is_valid_publication)
+    {
         return Ok(rejected(RejectionReason::Malformed));
     }
     let is_full =
