@@ -27,7 +27,7 @@ pub struct Ballast {
 }
 
 impl Ballast {
-    pub fn of(data_directory: &Path) -> Ballast {
+    pub fn in_directory(data_directory: &Path) -> Ballast {
         Ballast {
             directory: data_directory.join(DIRECTORY),
         }

@@ -128,7 +128,7 @@ impl<S: Store> ClusterKeys<S> {
         let number = Box::pin(current_deduplication_key(&*self.records)).await;
         number.map_err(|error| match error {
             ChangeError::Store(error) => service_error(error),
-            ChangeError::Conflict | ChangeError::NotYet => {
+            ChangeError::Conflict | ChangeError::FeatureNotEnabled => {
                 unavailable("the deduplication key has not been created yet")
             }
         })

@@ -33,7 +33,7 @@ const FLUCTUATION_BYTES_MAX: u64 = 64 * MIB;
 const OVERHEAD_SHARE: u64 = 10;
 
 /// Returns the usable space that must remain for a queue of `held_bytes` to accept more messages.
-pub(crate) fn room_to_leave(held_bytes: u64, space: Space) -> u64 {
+pub(crate) fn required_headroom(held_bytes: u64, space: Space) -> u64 {
     let fluctuation_bytes = FLUCTUATION_BYTES_MAX.min(space.total_bytes / FLUCTUATION_SHARE);
     held_bytes / QUEUE_SHARE + held_bytes.min(fluctuation_bytes)
 }
@@ -45,7 +45,7 @@ pub(crate) fn state_bytes_max(space: Space, reserve_bytes: u64) -> u64 {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Level {
+pub(crate) enum SpaceLevel {
     Plenty,
     /// Space is low. The node releases the space that it uses only for performance or for the
     /// benefit of lagging followers.
@@ -56,20 +56,20 @@ pub(crate) enum Level {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Budget {
-    pub(crate) level: Level,
+    pub(crate) level: SpaceLevel,
     /// Space available for new messages.
     pub(crate) usable_bytes: u64,
     /// Space reserved for all writes other than sends.
     pub(crate) reserve_bytes: u64,
     /// Space available for the output files of a compaction.
     pub(crate) rewrite_bytes: u64,
-    /// The sum of `rewrite_bytes` and the space reserved for the log.
+    /// The sum of `compaction_bytes` and the space reserved for the log.
     ///
     /// A compaction may use this much if deleted rows could not be reclaimed otherwise. This is
     /// safe because the log has a separate reserve and can wait for space.
     pub(crate) rewrite_bytes_max: u64,
     /// Whether there is enough space for the state store to run automatic compactions.
-    pub(crate) store_may_rewrite: bool,
+    pub(crate) allows_auto_compaction: bool,
 }
 
 impl Budget {
@@ -77,12 +77,12 @@ impl Budget {
         let log_bytes = (space.total_bytes / 16).clamp(4 * MIB, 64 * MIB);
         let rewrite_bytes_max = space.free_bytes.saturating_sub(needs.flush_bytes);
         let rewrite_bytes = rewrite_bytes_max.saturating_sub(log_bytes);
-        let usable_bytes = rewrite_bytes.saturating_sub(needs.rewrite_bytes);
-        let reserve_bytes = needs.flush_bytes + needs.rewrite_bytes + log_bytes;
+        let usable_bytes = rewrite_bytes.saturating_sub(needs.compaction_bytes);
+        let reserve_bytes = needs.flush_bytes + needs.compaction_bytes + log_bytes;
         let level = match usable_bytes {
-            0 => Level::Full,
-            usable if usable < reserve_bytes => Level::Tight,
-            _ => Level::Plenty,
+            0 => SpaceLevel::Full,
+            usable if usable < reserve_bytes => SpaceLevel::Tight,
+            _ => SpaceLevel::Plenty,
         };
         Budget {
             level,
@@ -92,7 +92,7 @@ impl Budget {
             rewrite_bytes_max,
             // Most compactions need only half of the worst-case space, and sends are rejected long
             // before the free space falls this low.
-            store_may_rewrite: rewrite_bytes >= needs.rewrite_bytes / 2,
+            allows_auto_compaction: rewrite_bytes >= needs.compaction_bytes / 2,
         }
     }
 
@@ -113,7 +113,7 @@ mod tests {
         };
         let needs = DiskNeeds {
             flush_bytes: 8 * MIB,
-            rewrite_bytes: 40 * MIB,
+            compaction_bytes: 40 * MIB,
         };
         Budget::new(space, needs)
     }
@@ -121,15 +121,15 @@ mod tests {
     #[test]
     fn sends_are_rejected_before_compactions_stop() {
         // The reserve is 80 MiB: 8 for a flush, 40 for a compaction and 32 for the log.
-        assert_eq!(budget(512, 512).level, Level::Plenty);
-        assert_eq!(budget(159, 512).level, Level::Tight);
+        assert_eq!(budget(512, 512).level, SpaceLevel::Plenty);
+        assert_eq!(budget(159, 512).level, SpaceLevel::Tight);
         assert_eq!(budget(159, 512).usable_bytes, 79 * MIB);
         let full = budget(80, 512);
-        assert_eq!((full.level, full.usable_bytes), (Level::Full, 0));
+        assert_eq!((full.level, full.usable_bytes), (SpaceLevel::Full, 0));
         assert_eq!(full.rewrite_bytes, 40 * MIB);
         assert_eq!(full.rewrite_bytes_max, 72 * MIB);
-        assert!(full.store_may_rewrite);
-        assert!(!budget(59, 512).store_may_rewrite);
+        assert!(full.allows_auto_compaction);
+        assert!(!budget(59, 512).allows_auto_compaction);
         assert_eq!(budget(0, 512).rewrite_bytes, 0);
     }
 

@@ -23,7 +23,7 @@ pub enum NodeError {
         "this node was removed from the cluster and cannot rejoin with its old ID; to \
          rejoin as a new node, empty its data directory and restart"
     )]
-    Expelled,
+    Removed,
     #[error("could not bootstrap the metadata group: {reason}")]
     MetaNotBootstrapped { reason: String },
 }

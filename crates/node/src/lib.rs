@@ -42,13 +42,13 @@ mod traffic;
 mod workers;
 
 pub use squorum_cluster::{
-    BootstrapError, ClusterHealth, ClusterStatus, Disk, DiskSpace, FileSystemDisk, Finding,
-    GroupStatus, MembershipStatus, NodeState, NodeStatus, OtherMembers, ReplicaStatus, Severity,
-    Straggler, WaitingNode,
+    AvailabilityProbe, BootstrapError, ClusterHealth, ClusterStatus, Disk, DiskSpace,
+    FileSystemDisk, Finding, GroupStatus, MembershipStatus, NodeState, NodeStatus, ReplicaStatus,
+    Severity, Straggler, WaitingNode,
 };
 pub use squorum_consensus::SnapshotCounts;
 pub use squorum_meta::QueueKey;
-pub use squorum_meta::command::ChangeIdentities;
+pub use squorum_meta::command::ChangeRecords;
 pub use squorum_proto::identity::EncryptionStart;
 pub use squorum_queue::Discards;
 
@@ -61,13 +61,15 @@ pub use self::encryption::KmsOptions;
 pub use self::error::NodeError;
 pub use self::health::Health;
 pub use self::metrics::{AdmissionObservation, CommandCounts};
-pub use self::node::{Expulsion, Node, NodeParts};
+pub use self::node::{Node, NodeParts, Removal};
 pub use self::observe::{
     EncryptionObservation, GroupObservation, LogObservation, MemberCounts, MessageTotals,
     NamedQueue, Observation, QueuesByName, ReplicaLag,
 };
-pub use self::operations::{Gateway, PartitionPlace, QueueMessages, QueueOverview, QueuesOverview};
+pub use self::operations::{
+    Gateway, PartitionPlacement, QueueMessages, QueueOverview, QueuesOverview,
+};
 pub use self::options::{BootstrapKeys, CheckpointOptions, NodeOptions};
 pub use self::quotas::{QuotaObservation, QuotaOptions};
-pub use self::records::{is_bootstrapped, speaks_only_tls};
+pub use self::records::{is_bootstrapped, requires_peer_tls};
 pub use self::traffic::{LastCall, QueueCounters, QueueCounts, QueueTraffic, RecentCalls};

@@ -7,7 +7,7 @@ use parking_lot::Mutex;
 use squorum_consensus::{Group, Leadership};
 use squorum_queue::Discards;
 use squorum_types::GroupId;
-use squorum_types::measure::{Counter, DurationHistogram, Level};
+use squorum_types::measure::{Counter, DurationHistogram, Gauge};
 use tokio::sync::watch;
 
 /// The counters and histograms that all components of a node share.
@@ -18,13 +18,13 @@ pub(crate) struct NodeMetrics {
     pub(crate) commands_applied: Counter,
     pub(crate) batches_resubmitted_not_leader: Counter,
     pub(crate) batches_resubmitted_unknown: Counter,
-    pub(crate) batches_given_up: Counter,
+    pub(crate) batches_abandoned: Counter,
     pub(crate) releases: Counter,
     pub(crate) sessions_reopened: Counter,
-    pub(crate) sends_refused: Counter,
-    pub(crate) sends_refused_by_disk: Counter,
-    pub(crate) receives_refused: Counter,
-    pub(crate) polls_waiting: Level,
+    pub(crate) sends_rejected: Counter,
+    pub(crate) sends_rejected_by_disk: Counter,
+    pub(crate) receives_rejected: Counter,
+    pub(crate) polls_waiting: Gauge,
     pub(crate) checkpoints: DurationHistogram,
     /// Numbers of discarded messages. Only the leader that proposed an entry counts its discards,
     /// so each message is counted once across the cluster.
@@ -52,7 +52,7 @@ impl NodeMetrics {
             commands_applied: self.commands_applied.get(),
             batches_resubmitted_not_leader: self.batches_resubmitted_not_leader.get(),
             batches_resubmitted_unknown: self.batches_resubmitted_unknown.get(),
-            batches_given_up: self.batches_given_up.get(),
+            batches_abandoned: self.batches_abandoned.get(),
             releases: self.releases.get(),
             sessions_reopened: self.sessions_reopened.get(),
         }
@@ -60,9 +60,9 @@ impl NodeMetrics {
 
     pub(crate) fn admission(&self) -> AdmissionObservation {
         AdmissionObservation {
-            sends_refused: self.sends_refused.get(),
-            sends_refused_by_disk: self.sends_refused_by_disk.get(),
-            receives_refused: self.receives_refused.get(),
+            sends_rejected: self.sends_rejected.get(),
+            sends_rejected_by_disk: self.sends_rejected_by_disk.get(),
+            receives_rejected: self.receives_rejected.get(),
             polls_waiting: self.polls_waiting.get(),
         }
     }
@@ -83,7 +83,7 @@ pub struct CommandCounts {
     pub batches_resubmitted_unknown: u64,
     /// Number of batches that were abandoned because they did not complete before the request
     /// deadline.
-    pub batches_given_up: u64,
+    pub batches_abandoned: u64,
     /// Number of receives that were undone because the client had disconnected.
     pub releases: u64,
     /// Number of sessions that were reopened because the shard no longer had a record of them.
@@ -92,10 +92,10 @@ pub struct CommandCounts {
 
 #[derive(Clone, Copy, Debug, Default)]
 pub struct AdmissionObservation {
-    pub sends_refused: u64,
+    pub sends_rejected: u64,
     /// Number of sends that were rejected because a member was low on disk space.
-    pub sends_refused_by_disk: u64,
-    pub receives_refused: u64,
+    pub sends_rejected_by_disk: u64,
+    pub receives_rejected: u64,
     /// Number of long polls that are currently waiting for messages.
     pub polls_waiting: u64,
 }

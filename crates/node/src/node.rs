@@ -4,12 +4,12 @@ use std::fmt;
 use std::sync::Arc;
 
 use futures::stream::BoxStream;
-use squorum_cluster::{Disk, Members};
+use squorum_cluster::{ClusterPeers, Disk};
 use squorum_consensus::{Group, RaftTransport};
 use squorum_identities::AccessState;
 use squorum_log::Log;
 use squorum_meta::MemberState;
-use squorum_peer::{BoxedIo, Dialer, Encryption};
+use squorum_peer::{BoxedIo, Dialer, PeerTls};
 use squorum_store::Store;
 use squorum_types::{Clock, Entropy, NodeId};
 use tokio::sync::watch;
@@ -17,7 +17,7 @@ use tokio::task::JoinSet;
 
 use crate::health::Health;
 use crate::operations::Gateway;
-use crate::workers::{SYNC_SLOW, hand_over_all};
+use crate::workers::{SYNC_SLOW, transfer_all_leaderships};
 
 /// The external dependencies of a node: storage, network, clock and randomness.
 pub struct NodeParts<S> {
@@ -37,11 +37,11 @@ pub struct NodeParts<S> {
 
 /// The circumstances in which a node was removed from its cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Expulsion {
+pub enum Removal {
     /// The node was removed while it was running.
-    Left,
+    WhileRunning,
     /// The node was removed while it was offline.
-    Ghost,
+    WhileOffline,
 }
 
 /// A handle to a running node. Cloning the handle is cheap.
@@ -50,13 +50,13 @@ pub struct Node<S> {
 }
 
 pub(crate) struct Inner<S> {
-    pub(crate) members: Members,
+    pub(crate) members: ClusterPeers,
     pub(crate) gateway: Arc<Gateway<S>>,
     pub(crate) log: Log,
     pub(crate) transport: Arc<RaftTransport>,
     /// The highest feature level that this binary supports.
     pub(crate) feature_level: u32,
-    pub(crate) encryption: Option<Encryption>,
+    pub(crate) peer_tls: Option<PeerTls>,
     pub(crate) stop: watch::Sender<bool>,
     pub(crate) tasks: tokio::sync::Mutex<JoinSet<()>>,
 }
@@ -82,7 +82,7 @@ impl<S: Store> Node<S> {
         if log.sync_in_progress.is_some_and(|time| time > SYNC_SLOW) {
             return Health::not_ready("the disk is not responding".to_owned());
         }
-        if log.no_room_for.is_some_and(|time| time > SYNC_SLOW) {
+        if log.out_of_space_for.is_some_and(|time| time > SYNC_SLOW) {
             return Health::not_ready(
                 "the disk is full and the write-ahead log is waiting for space".to_owned(),
             );
@@ -97,7 +97,7 @@ impl<S: Store> Node<S> {
             return Health::not_ready("the node is shutting down".to_owned());
         }
         let membership = members.membership.get();
-        let own = membership.member(members.own());
+        let own = membership.member(members.node_id());
         if own.is_some_and(|member| member.state == MemberState::Leaving) {
             return Health::not_ready("the node is leaving the cluster".to_owned());
         }
@@ -105,7 +105,7 @@ impl<S: Store> Node<S> {
             return Health::not_ready(conflict);
         }
         if members.view.is_cut_off() {
-            let rejection = members.starts.admissions.rejection();
+            let rejection = members.incarnations.admissions.rejection();
             let reason = rejection
                 .unwrap_or_else(|| "this node cannot reach a majority of the cluster".to_owned());
             return Health::not_ready(reason);
@@ -133,12 +133,12 @@ impl<S: Store> Node<S> {
 
     /// Waits until another member reports that this node has been removed from the cluster. The
     /// cluster ignores the node from then on.
-    pub async fn expelled(&self) -> Expulsion {
-        self.inner.members.view.expelled().await;
-        if self.inner.members.view.has_heard_any() {
-            Expulsion::Left
+    pub async fn removed(&self) -> Removal {
+        self.inner.members.view.wait_until_removed().await;
+        if self.inner.members.view.has_reached_any_peer() {
+            Removal::WhileRunning
         } else {
-            Expulsion::Ghost
+            Removal::WhileOffline
         }
     }
 
@@ -146,7 +146,7 @@ impl<S: Store> Node<S> {
     /// node is a voter in every group and `lost` is no longer a voter in any.
     pub async fn replaced(&self, lost: NodeId) {
         let mut membership = self.inner.members.membership.clone();
-        let node = self.inner.members.own();
+        let node = self.inner.members.node_id();
         loop {
             let now = membership.get();
             if now.is_removed(lost) && now.active().any(|active| active == node) {
@@ -160,10 +160,10 @@ impl<S: Store> Node<S> {
     /// The node continues to serve requests.
     ///
     /// Call this before [`shutdown`](Self::shutdown).
-    pub async fn hand_over(&self) {
+    pub async fn transfer_leadership(&self) {
         let gateway = &self.inner.gateway;
         gateway.dispatch.draining.send_replace(true);
-        hand_over_all(
+        transfer_all_leaderships(
             &gateway.groups.meta,
             &gateway.groups.shards,
             &gateway.cluster.view,

@@ -6,8 +6,8 @@ use bytes::Bytes;
 use squorum_cluster::ClusterRecord;
 use squorum_consensus::{ApplyOn, Timings};
 use squorum_encryption::MasterKeyRing;
-use squorum_meta::command::ChangeIdentities;
-use squorum_peer::{Encryption, Incarnation};
+use squorum_meta::command::ChangeRecords;
+use squorum_peer::{Incarnation, PeerTls};
 use squorum_queue::Limits;
 use squorum_types::{FEATURE_LEVEL, NodeId};
 
@@ -37,7 +37,7 @@ pub struct NodeOptions {
     pub replaces: Option<NodeId>,
     /// The incarnation of this process, derived from a counter in the data directory. Other members
     /// use it to distinguish the node from a clone. It is `None` if no counter is available.
-    pub start: Option<Incarnation>,
+    pub incarnation: Option<Incarnation>,
     /// Number of shards to create if this node bootstraps a cluster. The number cannot be changed
     /// afterwards.
     pub shard_count: u16,
@@ -74,13 +74,13 @@ pub struct NodeOptions {
     pub kms: Option<KmsOptions>,
     /// The TLS configuration for incoming and outgoing connections between nodes. If this is
     /// `None`, the connections are not encrypted.
-    pub peer_tls: Option<Encryption>,
+    pub peer_tls: Option<PeerTls>,
 }
 
 /// The root access keys of a new cluster. All seeds must be configured with the same keys.
 #[derive(Clone, Debug)]
 pub struct BootstrapKeys {
-    pub change: ChangeIdentities,
+    pub change: ChangeRecords,
     /// The SHA-256 digest of the keys. Seeds compare digests to verify that their keys match.
     pub digest: [u8; 32],
 }
@@ -120,7 +120,7 @@ impl NodeOptions {
             advertise: String::new(),
             peer_connections_max: squorum_peer::CONNECTIONS_MAX,
             replaces: None,
-            start: None,
+            incarnation: None,
             shard_count: 8,
             feature_level: FEATURE_LEVEL,
             cores: 64,

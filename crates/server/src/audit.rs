@@ -9,7 +9,7 @@ use crate::configuration::Configuration;
 /// Handling SIGHUP also stops that signal from terminating the process.
 pub(crate) fn open(configuration: &Configuration, node: NodeId) -> anyhow::Result<AuditLog> {
     let Some(file) = &configuration.audit_log else {
-        return Ok(AuditLog::off());
+        return Ok(AuditLog::disabled());
     };
     let label = NodeLabel {
         name: configuration.name.clone(),

@@ -57,7 +57,7 @@ impl Banner {
                 let status = format!("waiting: {reason}");
                 notify_systemd(&[NotifyState::Ready, NotifyState::Status(&status)]);
             }
-            if !state.is_opening() {
+            if !state.is_loading() {
                 waited += POLL_INTERVAL;
             }
             tokio::time::sleep(POLL_INTERVAL).await;

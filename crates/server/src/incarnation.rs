@@ -18,8 +18,8 @@ const NAME: &str = "starts";
 pub(crate) fn next_incarnation(directory: &Path, entropy: &dyn Entropy) -> Option<Incarnation> {
     let last = read(directory);
     let incarnation = Incarnation {
-        count: last.map_or_else(first_count, |last| last.count + 1),
-        number: entropy.next_u64(),
+        boot_count: last.map_or_else(first_count, |last| last.boot_count + 1),
+        nonce: entropy.next_u64(),
     };
     match write(directory, incarnation) {
         Ok(()) => Some(incarnation),
@@ -74,13 +74,15 @@ mod tests {
         let directory = tempfile::tempdir().unwrap();
         let count = || next_incarnation(directory.path(), &SystemEntropy).unwrap();
         let (first, second) = (count(), count());
-        assert_eq!(second.count, first.count + 1);
-        assert_ne!(second.number, first.number);
+        assert_eq!(second.boot_count, first.boot_count + 1);
+        assert_ne!(second.nonce, first.nonce);
         assert_eq!(read(directory.path()), Some(second));
         for corruption in ["", "what is this? It is longer than what was here before"] {
             fs::write(directory.path().join(NAME), corruption).unwrap();
             let (again, next) = (count(), count());
-            assert!(again.count >= first.count && next.count == again.count + 1);
+            assert!(
+                again.boot_count >= first.boot_count && next.boot_count == again.boot_count + 1
+            );
         }
         assert_eq!(
             next_incarnation(&directory.path().join("nowhere"), &SystemEntropy),

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use anyhow::Context;
 use futures::stream::{self, BoxStream, StreamExt};
-use squorum_peer::{BoxedIo, Dialer, Encryption, TcpDialer, accept, accept_encrypted};
+use squorum_peer::{BoxedIo, Dialer, PeerTls, TcpDialer, accept, accept_tls};
 use squorum_store::Store;
 use squorum_tls::NodeIdentity;
 
@@ -13,7 +13,7 @@ use crate::changed_files;
 use crate::configuration::Configuration;
 
 pub(crate) struct Links {
-    pub(crate) encryption: Option<Encryption>,
+    pub(crate) encryption: Option<PeerTls>,
     pub(crate) dialer: Arc<dyn Dialer>,
 }
 
@@ -27,14 +27,14 @@ impl Links {
                 dialer: Arc::new(TcpDialer),
             });
         };
-        let encryption = Encryption::new(NodeIdentity::open(directory)?);
+        let encryption = PeerTls::new(NodeIdentity::open(directory)?);
         let (reloaded, counted) = (encryption.clone(), encryption.clone());
         changed_files::watch(
             encryption.identity().files(),
-            move || reloaded.identity().read_again(),
+            move || reloaded.identity().reload(),
             |_| false,
             move |error| {
-                counted.identity().count_failed_read();
+                counted.identity().record_failed_reload();
                 tracing::error!(%error, "could not reload the cluster certificate; using the previous one and \
                      retrying");
             },
@@ -48,7 +48,7 @@ impl Links {
     /// Disables unencrypted connections if the cluster requires TLS between nodes. Fails if TLS is
     /// required and this node has no certificate.
     pub(crate) fn enforce_tls_requirement(&self, store: &impl Store) -> anyhow::Result<()> {
-        if squorum_node::speaks_only_tls(store)? {
+        if squorum_node::requires_peer_tls(store)? {
             let encryption = self.encryption.as_ref().context(
                 "--cluster-tls-directory is required because this cluster uses TLS for all \
                  connections between nodes",
@@ -73,9 +73,7 @@ impl Links {
             listener.with_context(|| format!("--cluster-listen: cannot listen on {address}"))?;
         let handshakes_max = configuration.open_files.peer_handshakes;
         Ok(match &self.encryption {
-            Some(encryption) => {
-                accept_encrypted(listener, encryption.clone(), handshakes_max).boxed()
-            }
+            Some(encryption) => accept_tls(listener, encryption.clone(), handshakes_max).boxed(),
             None => accept(listener).boxed(),
         })
     }

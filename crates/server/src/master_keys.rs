@@ -24,7 +24,7 @@ pub(crate) fn open(configuration: &Configuration) -> anyhow::Result<Option<Arc<M
     changed_files::watch(
         vec![path.clone()],
         move || {
-            reloaded_ring.read_again().inspect(|()| {
+            reloaded_ring.reload().inspect(|()| {
                 let keys = Vec::from_iter(reloaded_ring.keys().names()).join(", ");
                 tracing::info!(keys, "reloaded the master keys");
             })

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use anyhow::Context;
 use squorum_aws_client::{Section, parse_ini, process_credentials};
 use squorum_identities::{CredentialError, Identities, Profile, bootstrap_change, check_root_keys};
-use squorum_node::{BootstrapKeys, ChangeIdentities, Gateway};
+use squorum_node::{BootstrapKeys, ChangeRecords, Gateway};
 use squorum_store::Store;
 use squorum_types::{AccountId, Clock, Entropy};
 
@@ -65,8 +65,8 @@ impl RootKeys {
         let change = bootstrap_change(&self.keys, entropy, clock.now());
         let puts = change.puts.into_iter();
         BootstrapKeys {
-            digest: squorum_identities::digest_of(&self.keys),
-            change: ChangeIdentities {
+            digest: squorum_identities::root_keys_digest(&self.keys),
+            change: ChangeRecords {
                 expected: change.expected,
                 puts: puts.map(|(key, value)| (key, value.0)).collect(),
                 deletes: change.deletes,

@@ -211,7 +211,7 @@ async fn start(
         advertise: configuration.advertise,
         peer_connections_max: configuration.open_files.peer_connections,
         replaces: opened.replaces,
-        start: opened.start,
+        incarnation: opened.start,
         shard_count: configuration.shards,
         cores: u16::try_from(cores()).unwrap_or(u16::MAX),
         quotas: configuration.limits.quotas,

@@ -4,7 +4,7 @@
 use std::path::Path;
 
 use sd_notify::NotifyState;
-use squorum_node::{Expulsion, Node};
+use squorum_node::{Node, Removal};
 use tokio::runtime::Runtime;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::{oneshot, watch};
@@ -51,22 +51,22 @@ pub(crate) fn transfer_leadership_on_stop(
     raft: &Runtime,
 ) -> (
     impl Future<Output = ()> + use<>,
-    oneshot::Receiver<Option<Expulsion>>,
+    oneshot::Receiver<Option<Removal>>,
 ) {
     let (sender, expulsion) = oneshot::channel();
     let transfer = raft.spawn(async move {
         let expulsion = tokio::select! {
             () = stopped(stop) => None,
-            expulsion = node.expelled() => Some(expulsion),
+            expulsion = node.removed() => Some(expulsion),
         };
         let reason = match expulsion {
             None => "received a shutdown signal",
-            Some(Expulsion::Left) => "this node has left the cluster",
-            Some(Expulsion::Ghost) => "this node was removed from the cluster",
+            Some(Removal::WhileRunning) => "this node has left the cluster",
+            Some(Removal::WhileOffline) => "this node was removed from the cluster",
         };
         tracing::info!("stopping: {reason}");
         if expulsion.is_none() {
-            node.hand_over().await;
+            node.transfer_leadership().await;
         }
         expulsion
     });
@@ -77,19 +77,16 @@ pub(crate) fn transfer_leadership_on_stop(
 }
 
 /// Reports why the node stopped. Returns an error if the operator needs to take action.
-pub(crate) fn report_exit(
-    expulsion: Option<Expulsion>,
-    data_directory: &Path,
-) -> anyhow::Result<()> {
+pub(crate) fn report_exit(expulsion: Option<Removal>, data_directory: &Path) -> anyhow::Result<()> {
     match expulsion {
         None => Ok(()),
-        Some(Expulsion::Left) => {
+        Some(Removal::WhileRunning) => {
             output::print(
                 "This node has left the cluster. You can now delete its data directory.\n",
             );
             Ok(())
         }
-        Some(Expulsion::Ghost) => anyhow::bail!(
+        Some(Removal::WhileOffline) => anyhow::bail!(
             "this node was removed from the cluster while it was unreachable and cannot \
              rejoin with its old ID; to rejoin as a new node, empty {} and restart",
             data_directory.display()

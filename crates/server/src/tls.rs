@@ -19,10 +19,10 @@ pub(crate) fn open(
     let (reloaded, counted) = (Arc::clone(&certificate), Arc::clone(&certificate));
     changed_files::watch(
         vec![files.certificate.clone(), files.key.clone()],
-        move || reloaded.read_again(),
+        move || reloaded.reload(),
         |_| false,
         move |error| {
-            counted.count_failed_read();
+            counted.record_failed_reload();
             tracing::error!(%error, "could not reload the TLS certificate; serving the previous one and retrying");
         },
     )?;

@@ -7,7 +7,7 @@ use std::io::{Error, ErrorKind};
 /// Linux reports a pending network error on a new socket through `accept`. After such an error the
 /// listener can accept the next connection immediately. Any other error means that file descriptors
 /// or memory are exhausted.
-pub fn is_of_one_connection(error: &Error) -> bool {
+pub fn is_connection_error(error: &Error) -> bool {
     matches!(
         error.kind(),
         ErrorKind::ConnectionAborted

@@ -17,7 +17,7 @@ pub struct GroupId(pub u32);
 impl GroupId {
     pub const META: GroupId = GroupId(0);
 
-    pub const fn of_shard(shard: ShardId) -> GroupId {
+    pub const fn for_shard(shard: ShardId) -> GroupId {
         GroupId(shard.0 as u32 + 1)
     }
 
@@ -62,7 +62,7 @@ impl PartitionId {
 
     /// Returns the partition of a FIFO queue that stores the given message group. The mapping is
     /// part of the on-disk format and must never change.
-    pub fn of_group(queue: QueueId, partition_count: u16, group_id: &str) -> PartitionId {
+    pub fn for_message_group(queue: QueueId, partition_count: u16, group_id: &str) -> PartitionId {
         let index = match partition_count {
             0 | 1 => 0,
             count => {
@@ -93,7 +93,7 @@ impl MessageId {
     ///
     /// The ID is unique because positions are never reused and the arrival time distinguishes
     /// clusters. Replicas compute the ID independently, so this function must never change.
-    pub fn of_moved(partition: PartitionId, seq: u64, arrived_at_ms: u64) -> MessageId {
+    pub fn for_moved_message(partition: PartitionId, seq: u64, arrived_at_ms: u64) -> MessageId {
         use sha2::{Digest, Sha256};
         let digest = Sha256::new()
             .chain_update(partition.queue.0.to_be_bytes())

@@ -30,13 +30,13 @@ impl Counter {
 
 /// A count of operations or objects that currently exist.
 #[derive(Debug, Default)]
-pub struct Level(AtomicU64);
+pub struct Gauge(AtomicU64);
 
-impl Level {
+impl Gauge {
     /// Increments the gauge and returns a guard that decrements it when dropped.
-    pub fn enter(&self) -> Entered<'_> {
+    pub fn enter(&self) -> GaugeGuard<'_> {
         self.0.fetch_add(1, Ordering::Relaxed);
-        Entered(self)
+        GaugeGuard(self)
     }
 
     pub fn get(&self) -> u64 {
@@ -44,11 +44,11 @@ impl Level {
     }
 }
 
-/// A guard that decrements a [`Level`] when dropped.
+/// A guard that decrements a [`Gauge`] when dropped.
 #[derive(Debug)]
-pub struct Entered<'a>(&'a Level);
+pub struct GaugeGuard<'a>(&'a Gauge);
 
-impl Drop for Entered<'_> {
+impl Drop for GaugeGuard<'_> {
     fn drop(&mut self) {
         self.0.0.fetch_sub(1, Ordering::Relaxed);
     }

@@ -61,7 +61,7 @@ impl<S: Store> AdminHandler<S> {
             matched: self.router.find(&head.method, head.uri.path()),
             head,
             body: &body.bytes,
-            lacks_tls: connection.refuses(&origin),
+            lacks_tls: connection.violates_tls_requirement(&origin),
             name: format!("{} {}", head.method, head.uri.path()),
         };
         let Some(running) = self.state.running() else {
@@ -89,8 +89,8 @@ impl<S: Store> AdminHandler<S> {
 fn status_of(error: &RequestBodyError) -> StatusCode {
     match error {
         RequestBodyError::TooLarge(_) => StatusCode::PAYLOAD_TOO_LARGE,
-        RequestBodyError::Broken | RequestBodyError::Late => StatusCode::BAD_REQUEST,
-        RequestBodyError::NoShare => StatusCode::SERVICE_UNAVAILABLE,
+        RequestBodyError::Incomplete | RequestBodyError::TimedOut => StatusCode::BAD_REQUEST,
+        RequestBodyError::OutOfMemory => StatusCode::SERVICE_UNAVAILABLE,
         RequestBodyError::TooManyConnections(_) => StatusCode::TOO_MANY_REQUESTS,
     }
 }

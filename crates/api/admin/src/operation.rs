@@ -68,7 +68,7 @@ impl<S: Store> RouteCall<'_, S> {
                 self.handle(Authorized::new(Target::default())).await
             }
             Rule::Owner if !self.state.owner.is_present_in(&self.head.headers) => {
-                Reply::rejection(AccessError::NotTheOwner)
+                Reply::rejection(AccessError::OwnerRequired)
             }
             _ => Reply::text(
                 StatusCode::SERVICE_UNAVAILABLE,
@@ -219,7 +219,7 @@ impl<S: Store> Operation<Gateway<S>> for RouteCall<'_, S> {
         // Peeking must not let a caller bypass a `Deny` on `sqs:ReceiveMessage`.
         if let Rule::Messages(_) = self.matched.route.rule {
             access
-                .further
+                .additional
                 .push(("sqs:ReceiveMessage", Requirement::NotDenied));
         }
         Ok(access)

@@ -64,7 +64,7 @@ impl<S: Store> AdminState<S> {
 
     /// Returns `true` if the node is still loading its data from disk, as opposed to waiting for
     /// other nodes.
-    pub fn is_opening(&self) -> bool {
+    pub fn is_loading(&self) -> bool {
         self.running.borrow().is_none() && self.progress.borrow().is_none()
     }
 

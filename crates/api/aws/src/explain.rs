@@ -34,18 +34,18 @@ pub struct ExplainError {
 
 impl ExplainedAction {
     /// Parses the name of an SQS action. Case is ignored, and the `sqs:` prefix is optional.
-    pub fn of_queues(name: &str) -> Option<ExplainedAction> {
+    pub fn parse_sqs(name: &str) -> Option<ExplainedAction> {
         sqs::Action::named(name).map(|action| ExplainedAction(Service::Sqs(action)))
     }
 
     /// Parses the name of an SNS action. Case is ignored, and the `sns:` prefix is optional.
-    pub fn of_topics(name: &str) -> Option<ExplainedAction> {
+    pub fn parse_sns(name: &str) -> Option<ExplainedAction> {
         sns::Action::named(name).map(|action| ExplainedAction(Service::Sns(action)))
     }
 
     /// Returns `true` if the action applies to a specific queue or topic rather than to a whole
     /// account.
-    pub fn needs_name(self) -> bool {
+    pub fn needs_resource_name(self) -> bool {
         match self.0 {
             Service::Sqs(action) => action != sqs::Action::ListQueues,
             Service::Sns(action) => action.needs_topic(),

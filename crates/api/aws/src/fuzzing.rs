@@ -42,7 +42,7 @@ impl<S: Backend> FuzzHarness<S> {
         let runtime = tokio::runtime::Builder::new_current_thread()
             .enable_time()
             .build();
-        let pipeline = Arc::new(Pipeline::new(Arc::default(), AuditLog::off()));
+        let pipeline = Arc::new(Pipeline::new(Arc::default(), AuditLog::disabled()));
         let service = Arc::new(service);
         let harness = FuzzHarness {
             front_end: FrontEnd::new(Arc::clone(&service), pipeline, entropy, None),

@@ -21,13 +21,13 @@ use tokio::sync::watch;
 use tokio::time::timeout;
 
 use super::address_limit::Admission;
-use super::exchange::{Exchange, OnTaken, Outgoing};
+use super::exchange::{Exchange, OnSent, Outgoing};
 use super::guarded_stream::GuardedStream;
 use super::limits::{BUFFER_BYTES_MAX, SMALL_BYTES};
 use super::memory::Lease;
 use super::origin::{Origin, Source};
 use super::request_body::{self, RequestBody, RequestBodyError};
-use super::response_body::{NoRoom, ResponseBody};
+use super::response_body::{ResponseBody, ResponseMemoryExhausted};
 use super::shared::Shared;
 
 /// The maximum age of a connection when `connection_time_max` is `None`.
@@ -89,7 +89,7 @@ impl Connection {
 
     /// Returns `true` if the server requires TLS and the request arrived unencrypted. The handler
     /// must reject such a request.
-    pub fn refuses(&self, origin: &Origin) -> bool {
+    pub fn violates_tls_requirement(&self, origin: &Origin) -> bool {
         self.shared.ingress.requires_tls && !origin.is_secure
     }
 
@@ -125,11 +125,15 @@ impl Connection {
     /// `on_sent` runs once the whole body has been written to the socket. The callback is dropped
     /// without running if the connection closes first, or if there is not enough memory for the
     /// body.
-    pub fn body(&self, bytes: Bytes, on_sent: Option<OnTaken>) -> Result<ResponseBody, NoRoom> {
+    pub fn body(
+        &self,
+        bytes: Bytes,
+        on_sent: Option<OnSent>,
+    ) -> Result<ResponseBody, ResponseMemoryExhausted> {
         let (pool, mut lease) = (&self.shared.memory.responses, Lease::default());
         if bytes.len() > SMALL_BYTES && !pool.try_grow(&mut lease, bytes.len()) {
             self.shared.metrics.rejected_for_memory.increment();
-            return Err(NoRoom);
+            return Err(ResponseMemoryExhausted);
         }
         self.exchange.start_response();
         let outgoing = Outgoing { on_sent, lease };

@@ -55,12 +55,12 @@ pub(super) enum Phase {
 }
 
 /// A callback that runs once the whole response has been written to the socket.
-pub type OnTaken = Box<dyn FnOnce() + Send>;
+pub type OnSent = Box<dyn FnOnce() + Send>;
 
 /// The resources of a response that has not been completely sent yet.
 #[derive(Default)]
 pub(super) struct Outgoing {
-    pub(super) on_sent: Option<OnTaken>,
+    pub(super) on_sent: Option<OnSent>,
     /// The memory leased for the response body. Small responses have an empty lease.
     pub(super) lease: Lease,
 }

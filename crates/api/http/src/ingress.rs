@@ -23,7 +23,7 @@ pub struct Listener {
     pub network: Option<Arc<str>>,
     /// Whether every connection must begin with a PROXY protocol header (version 1 or 2).
     /// Connections without one are closed.
-    pub demands_proxy_header: bool,
+    pub requires_proxy_header: bool,
 }
 
 impl From<SocketAddr> for Listener {
@@ -32,7 +32,7 @@ impl From<SocketAddr> for Listener {
             address,
             name: None,
             network: None,
-            demands_proxy_header: false,
+            requires_proxy_header: false,
         }
     }
 }

@@ -48,12 +48,12 @@ mod stream;
 
 pub use self::address_limit::client_network;
 pub use self::connection::{Connection, Handler, Peers};
-pub use self::exchange::OnTaken;
+pub use self::exchange::OnSent;
 pub use self::ingress::{Ingress, Listener, is_endpoint_name};
 pub use self::limits::Limits;
 pub use self::metrics::LimitCounts;
 pub use self::origin::Origin;
 pub use self::request_body::{RequestBody, RequestBodyError};
-pub use self::response_body::{NoRoom, ResponseBody};
+pub use self::response_body::{ResponseBody, ResponseMemoryExhausted};
 pub use self::server::{Server, ServerHandle};
 pub use self::sockets::{BindError, listen};

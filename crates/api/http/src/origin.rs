@@ -59,7 +59,7 @@ impl Source {
         header_timeout: Duration,
     ) -> Result<Source, ProxyHeaderError> {
         let source = Source::plain(address, listener, ingress);
-        if !listener.demands_proxy_header {
+        if !listener.requires_proxy_header {
             return Ok(source);
         }
         if !ingress.accepts_proxy_headers_from(source.origin.address) {

@@ -25,17 +25,17 @@ pub struct RequestBody {
 pub enum RequestBodyError {
     /// The client disconnected or sent a malformed body.
     #[error("the request body is incomplete")]
-    Broken,
+    Incomplete,
     /// The body did not arrive in time. This is not necessarily the client's fault, because all
     /// deadlines also expire if the server process is suspended.
     #[error("timed out reading the request body")]
-    Late,
+    TimedOut,
     /// The body exceeds the size limit. The value is a lower bound on its size in bytes.
     #[error("the request body is too large (at least {0} bytes)")]
     TooLarge(usize),
     /// No buffer memory is currently available for the body.
     #[error("not enough memory is available for the request body")]
-    NoShare,
+    OutOfMemory,
     /// The client's address has more connections than the given limit.
     #[error("the client address has more than {0} open connections")]
     TooManyConnections(usize),
@@ -85,7 +85,7 @@ pub(super) async fn read(
             };
             if !pool.grow(&mut lease, capacity + unleased).await {
                 shared.metrics.rejected_for_memory.increment();
-                return Err(RequestBodyError::NoShare);
+                return Err(RequestBodyError::OutOfMemory);
             }
             if Some(bytes.len()) == declared {
                 // Usually the whole body arrives in one piece.
@@ -104,9 +104,9 @@ fn classify_error(error: &hyper::Error) -> RequestBodyError {
     let sources = std::iter::successors(error.source(), |&error| error.source());
     let mut kinds = sources.filter_map(|error| error.downcast_ref::<io::Error>());
     if kinds.any(|error| error.kind() == io::ErrorKind::TimedOut) {
-        RequestBodyError::Late
+        RequestBodyError::TimedOut
     } else {
-        RequestBodyError::Broken
+        RequestBodyError::Incomplete
     }
 }
 

@@ -23,7 +23,7 @@ pub struct ResponseBody {
 /// The error returned when unsent responses have used up the memory for large responses.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
 #[error("not enough memory is available for a large response")]
-pub struct NoRoom;
+pub struct ResponseMemoryExhausted;
 
 impl ResponseBody {
     pub(super) fn new(bytes: Bytes, outgoing: Outgoing, exchange: Arc<Exchange>) -> ResponseBody {

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::task::{Context, Poll};
 use std::time::Duration;
 
-use squorum_types::accept::is_of_one_connection;
+use squorum_types::accept::is_connection_error;
 use tokio::net::{TcpListener, TcpSocket, TcpStream};
 
 use super::ingress::Listener;
@@ -83,7 +83,7 @@ impl Sockets {
         loop {
             match std::future::poll_fn(|cx| self.poll_accept(cx)).await {
                 Ok(accepted) => return accepted,
-                Err(error) if is_of_one_connection(&error) => {}
+                Err(error) if is_connection_error(&error) => {}
                 Err(error) => {
                     tracing::warn!(%error, "cannot accept a connection");
                     tokio::time::sleep(ACCEPT_RETRY).await;

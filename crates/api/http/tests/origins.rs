@@ -57,7 +57,7 @@ impl Handler for Echo {
 async fn serve(trusted_proxies: &[&str], limits: Limits) -> [SocketAddr; 2] {
     let listener = |name: &str| Listener {
         name: Some(name.into()),
-        demands_proxy_header: name == "behind",
+        requires_proxy_header: name == "behind",
         ..SocketAddr::from(([127, 0, 0, 1], 0)).into()
     };
     let ingress = Ingress {

@@ -56,7 +56,10 @@ impl Handler for TlsReporter {
         let (head, body) = request.into_parts();
         connection.read_body(body).await.unwrap();
         let origin = connection.origin(&head.headers);
-        let mut text = match (connection.refuses(&origin), origin.is_secure) {
+        let mut text = match (
+            connection.violates_tls_requirement(&origin),
+            origin.is_secure,
+        ) {
             (true, false) => "refused",
             (false, true) => "encrypted",
             (false, false) => "plain",

@@ -107,10 +107,14 @@ impl AuditEvent {
         let owner = Principal::root(AccountId::DEFAULT);
         let requester = &self.requester;
         let identity = match requester.credential() {
-            _ if requester.method == Authentication::Owner => UserIdentity::of(&owner, None),
-            Some(it) => UserIdentity::of(&it.principal, Some(&it.access_key_id)),
-            None if requester.is_enforced() => UserIdentity::of(requester.principal(), None),
-            None => UserIdentity::unproven(claim.as_ref().map(|claim| &*claim.access_key_id)),
+            _ if requester.method == Authentication::Owner => {
+                UserIdentity::from_principal(&owner, None)
+            }
+            Some(it) => UserIdentity::from_principal(&it.principal, Some(&it.access_key_id)),
+            None if requester.is_enforced() => {
+                UserIdentity::from_principal(requester.principal(), None)
+            }
+            None => UserIdentity::unverified(claim.as_ref().map(|claim| &*claim.access_key_id)),
         };
         let error = self.outcome.as_ref().map_or(Some(ABANDONED), |outcome| {
             let (code, message) = outcome.as_ref()?;
@@ -138,7 +142,7 @@ impl AuditEvent {
             decided_by: self
                 .denial
                 .as_ref()
-                .and_then(|it| AuditedDecision::of(&it.decision)),
+                .and_then(|it| AuditedDecision::from_decision(&it.decision)),
             resources: &self.resources,
             account: owner_account.map_or(&self.account, |it| &it.account),
             is_read_only: self.category.is_read_only(),

@@ -106,7 +106,7 @@ impl Pipeline {
             }
             Err(CredentialError::Identity(error)) => return Err(error.into()),
         };
-        check(&claim, request, &credential)?.note_use(requester.now);
+        check(&claim, request, &credential)?.record_use(requester.now);
         let expires_at = credential.expires_at;
         if expires_at.is_some_and(|expires_at| expires_at <= requester.now) {
             return Err(AccessError::ExpiredToken);
@@ -123,7 +123,7 @@ impl Pipeline {
         error: &AccessError,
     ) {
         let claim = read_claim(request.head).ok().flatten();
-        self.denials.note(ObservedDenial {
+        self.denials.record(ObservedDenial {
             access_key_id: claim.map_or_else(String::new, |it| it.access_key_id.into_owned()),
             source_address: request.origin.address.to_string(),
             action: String::new(),

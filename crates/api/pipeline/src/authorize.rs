@@ -55,7 +55,7 @@ impl<'a> Evaluator<'a> {
         let budget = Budget::default();
         let check = |permission, needed| self.check(permission, needed, access, keys, &budget);
         let decision = check(permission, access.requirement).and_then(|decision| {
-            for (permission, requirement) in &access.further {
+            for (permission, requirement) in &access.additional {
                 check(permission, *requirement)?;
             }
             Ok(decision)

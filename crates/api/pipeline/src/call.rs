@@ -52,7 +52,7 @@ impl<'a, B: Identities> Call<'a, B> {
         action: Action<'_>,
     ) -> Self {
         let mut call = Call::unaudited(pipeline, backend, request, requester);
-        if pipeline.audit().is_on() {
+        if pipeline.audit().is_enabled() {
             let event = AuditEvent::new(call.requester.clone(), &call.caller, action);
             call.audit = Some(Box::new(Audit {
                 log: pipeline.audit(),
@@ -199,7 +199,7 @@ impl<'a, B: Identities> Call<'a, B> {
         if self.requester.signature_error.is_none() {
             let credential = self.requester.credential();
             let access_key_id = credential.map_or("anonymous", |it| &it.access_key_id);
-            self.pipeline.denials.note(ObservedDenial {
+            self.pipeline.denials.record(ObservedDenial {
                 access_key_id: access_key_id.to_owned(),
                 source_address: self.request.origin.address.to_string(),
                 action: denial.permission.clone(),
@@ -240,7 +240,7 @@ impl<'a, B: Identities> Call<'a, B> {
             .evaluate_service(service, now, permission, access)
         {
             Err(AccessError::Denied(denial)) if self.requester.state == AccessState::Prepared => {
-                self.pipeline.denials.note(ObservedDenial {
+                self.pipeline.denials.record(ObservedDenial {
                     access_key_id: service.arn(),
                     source_address: service.source_arn().unwrap_or_default().to_owned(),
                     action: permission.to_owned(),

@@ -31,13 +31,13 @@ pub enum AccessError {
         "Authentication is not set up on this cluster. Run `squorum secure --prepare` on \
          one of its nodes to create the root access keys."
     )]
-    ClusterIsOpen,
+    AuthenticationNotSetUp,
     /// The action requires the token in the node's data directory.
     #[error(
         "Only the owner of the node's data directory can perform this action. Run `squorum \
          secure` on the node, as a user who can read that directory."
     )]
-    NotTheOwner,
+    OwnerRequired,
     #[error(
         "The request comes from a web page of another origin. To allow that page, add its host \
          name to --allowed-hosts."
@@ -77,7 +77,7 @@ impl Denial {
         let action = sns.as_deref().unwrap_or(request.action);
         Denial {
             permission: request.action.to_owned(),
-            message: decision.rejection(&Request { action, ..*request }),
+            message: decision.denial_message(&Request { action, ..*request }),
             decision,
         }
     }
@@ -121,8 +121,8 @@ impl AccessError {
             AccessError::MissingToken => "MissingAuthenticationToken",
             AccessError::PlainHttp => "InvalidSecurity",
             AccessError::Denied(_)
-            | AccessError::ClusterIsOpen
-            | AccessError::NotTheOwner
+            | AccessError::AuthenticationNotSetUp
+            | AccessError::OwnerRequired
             | AccessError::CrossOrigin
             | AccessError::UnknownHost => "AccessDenied",
             AccessError::RateExceeded { .. } => "Throttling",

@@ -5,7 +5,7 @@ use std::num::NonZeroU32;
 use std::sync::Arc;
 use std::time::Duration;
 
-use squorum_audit::{AuditLog, Failures};
+use squorum_audit::{AuditLog, SignatureThrottle};
 use squorum_identities::{Credential, ObservedDenials};
 use tokio::time::Instant;
 
@@ -39,7 +39,7 @@ pub struct Pipeline {
     /// times do not reveal whether a key exists.
     pub(crate) decoy: Credential,
     audit: AuditLog,
-    failures: Failures,
+    failures: SignatureThrottle,
     started: Instant,
 }
 
@@ -51,9 +51,9 @@ impl Pipeline {
             rate_limiter: RateLimiter::default(),
             queue_policies: QueuePolicies::default(),
             denials,
-            decoy: Credential::of_nobody(),
+            decoy: Credential::dummy(),
             audit,
-            failures: Failures::default(),
+            failures: SignatureThrottle::default(),
             started: Instant::now(),
         }
     }
@@ -105,7 +105,7 @@ impl Pipeline {
     pub(crate) fn backoff(&self, address: IpAddr, error: &AccessError) -> Duration {
         let now_ms = u64::try_from(self.started.elapsed().as_millis()).unwrap_or(u64::MAX);
         match error.is_failed_authentication() {
-            true => self.failures.note(address, now_ms),
+            true => self.failures.record_failure(address, now_ms),
             false => Duration::ZERO,
         }
     }

@@ -43,7 +43,7 @@ impl Pipeline {
     ) -> Result<Resource<'a>, AccessError> {
         let mut resource = Resource::queue_name(&queue.account, &queue.region, queue.name.as_str());
         resource.policy = self.queue_policies.get(backend, queue, revision)?;
-        resource.tags = Some(Box::new(move || match backend.known_tags(queue) {
+        resource.tags = Some(Box::new(move || match backend.local_tags(queue) {
             Ok(tags) => Ok(tags.into_iter().collect()),
             Err(error) => {
                 tracing::error!(%error, queue = %queue.arn(), "could not read the queue's tags to evaluate a policy");

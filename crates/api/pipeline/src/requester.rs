@@ -72,14 +72,14 @@ impl Requester {
     /// Checks the requirements of an action that do not depend on a resource.
     pub(crate) fn admit(&mut self, action: Action<'_>) -> Result<(), AccessError> {
         if action.permission == Permission::Owner && self.method != Authentication::Owner {
-            return Err(AccessError::NotTheOwner);
+            return Err(AccessError::OwnerRequired);
         }
         let needs_credential = match (action.signature, self.state) {
             (Signature::Optional | Signature::Link, _)
             | (Signature::Required, AccessState::Open | AccessState::Prepared)
             | (Signature::RequiredOncePrepared, AccessState::Open) => false,
             (Signature::AlwaysRequired, AccessState::Open) => {
-                return Err(AccessError::ClusterIsOpen);
+                return Err(AccessError::AuthenticationNotSetUp);
             }
             _ => true,
         };

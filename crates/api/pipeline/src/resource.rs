@@ -71,7 +71,7 @@ pub struct AccessRequest<'a> {
     pub resource: Resource<'a>,
     pub requirement: Requirement,
     /// Additional permissions to check on the same resource.
-    pub further: Vec<(&'static str, Requirement)>,
+    pub additional: Vec<(&'static str, Requirement)>,
     /// The condition keys that come from the request's parameters.
     pub keys: ConditionKeys,
 }
@@ -81,7 +81,7 @@ impl<'a> From<Resource<'a>> for AccessRequest<'a> {
         AccessRequest {
             resource,
             requirement: Requirement::Allowed,
-            further: Vec::new(),
+            additional: Vec::new(),
             keys: ConditionKeys::default(),
         }
     }

@@ -1,7 +1,7 @@
 //! Status findings about encryption at rest and TLS.
 
 use squorum_cluster::{Finding, FindingKind};
-use squorum_peer::Encryption;
+use squorum_peer::PeerTls;
 use squorum_store::Store;
 
 use super::NodeKeys;
@@ -48,7 +48,7 @@ impl<S: Store> Node<S> {
         findings.extend(kms_findings::findings(&reports, &names, stage));
         findings.extend(self.unknown_key_findings());
         findings.extend(self.handshake_findings());
-        findings.extend(self.inner.encryption.as_ref().and_then(|encryption| {
+        findings.extend(self.inner.peer_tls.as_ref().and_then(|encryption| {
             let seconds_left = encryption.identity().seconds_left();
             certificate_finding("for peer connections", seconds_left)
         }));
@@ -62,7 +62,7 @@ impl<S: Store> Node<S> {
         };
         let master_key = &encryption.master_key;
         let nodes = self.node_keys(Some(&encryption)).into_iter();
-        let without_key = nodes.filter(|node| !node.can_open);
+        let without_key = nodes.filter(|node| !node.can_decrypt);
         let names = self.inner.members.names();
         let finding = |keys: NodeKeys| {
             let node = names.label(keys.node);
@@ -98,7 +98,7 @@ impl<S: Store> Node<S> {
 
     /// Returns a finding for each peer with which this node's last TLS handshake failed.
     fn handshake_findings(&self) -> Vec<Finding> {
-        let Some(encryption) = &self.inner.encryption else {
+        let Some(encryption) = &self.inner.peer_tls else {
             return Vec::new();
         };
         let finding = |(address, error)| {
@@ -125,17 +125,17 @@ impl<S: Store> Node<S> {
     }
 
     /// Returns the TLS state for peer connections, or `None` if this node has no peer certificate.
-    pub fn peer_tls(&self) -> Option<&Encryption> {
-        self.inner.encryption.as_ref()
+    pub fn peer_tls(&self) -> Option<&PeerTls> {
+        self.inner.peer_tls.as_ref()
     }
 
     /// Returns one sentence for each part of the cluster that authentication and policies do not
     /// protect.
-    pub(crate) fn open_sides(&self) -> Vec<&'static str> {
-        let encryption = self.inner.encryption.as_ref();
+    pub(crate) fn security_gaps(&self) -> Vec<&'static str> {
+        let encryption = self.inner.peer_tls.as_ref();
         let sides = [
             (
-                encryption.is_some_and(Encryption::is_required),
+                encryption.is_some_and(PeerTls::is_required),
                 "The peer port accepts unauthenticated connections.",
             ),
             (

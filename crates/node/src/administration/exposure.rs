@@ -79,7 +79,8 @@ impl<S: Store> Scan<'_, S> {
         for purpose in KeyPurpose::ALL {
             let ring = self.gateway.cluster_keys.key_ring(purpose)?.value;
             for key in cluster_keys::valid_keys(&ring, self.gateway.now()) {
-                let exposure = exposure::of_cluster_key(self.encryption.as_ref(), purpose, key);
+                let exposure =
+                    exposure::cluster_key_exposure(self.encryption.as_ref(), purpose, key);
                 let number = key.number;
                 self.add_secret(Secret::ClusterKey { purpose, number }, exposure);
             }
@@ -102,7 +103,8 @@ impl<S: Store> Scan<'_, S> {
         for key in keys {
             // A missing owner record means that the key was deleted during the scan.
             if let Some((revision, _)) = self.gateway.read(&RecordKey::access_key_owner(&key.id))? {
-                let exposure = exposure::of_access_key(self.encryption.as_ref(), &key, revision);
+                let exposure =
+                    exposure::access_key_exposure(self.encryption.as_ref(), &key, revision);
                 let (id, owner) = (key.id, owner.to_owned());
                 self.add_secret(Secret::AccessKey { id, owner }, exposure);
             }
@@ -158,7 +160,7 @@ fn for_each<S: Store, T: Message + Default>(
     let (mut start, end) = (all.as_bytes().to_vec(), all.end());
     loop {
         let page =
-            read::identities(&gateway.groups.store, &start..&end, PAGE_ROWS).map_err(read_error)?;
+            read::records(&gateway.groups.store, &start..&end, PAGE_ROWS).map_err(read_error)?;
         let Some(last) = page.last() else {
             return Ok(());
         };

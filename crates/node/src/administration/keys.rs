@@ -36,7 +36,7 @@ pub struct NodeKeys {
     pub master_keys: Vec<String>,
     /// Whether the member has the cluster's current master key and can therefore decrypt stored
     /// data.
-    pub can_open: bool,
+    pub can_decrypt: bool,
 }
 
 impl<S: Store> Node<S> {
@@ -66,7 +66,7 @@ impl<S: Store> Node<S> {
             Some(NodeKeys {
                 node: member.node,
                 name: report.name.clone(),
-                can_open: needed.is_none_or(|needed| report.master_keys.contains(needed)),
+                can_decrypt: needed.is_none_or(|needed| report.master_keys.contains(needed)),
                 master_keys: report.master_keys.clone(),
             })
         });

@@ -1,7 +1,7 @@
 //! Operator commands that add, replace, decommission and remove members.
 
 use futures::future::join_all;
-use squorum_cluster::{JoiningNode, SILENCE_MAX};
+use squorum_cluster::{JoiningNode, LIVENESS_TIMEOUT};
 use squorum_meta::command::{AdmitNode, AdmitRejection, RemoveRejection};
 use squorum_meta::{Command, MemberState, Outcome};
 use squorum_store::Store;
@@ -104,8 +104,8 @@ impl<S: Store> Node<S> {
     /// `wait_until_alive`, which also succeeds for a member that has just failed.
     async fn responds(&self, node: NodeId) -> bool {
         let (view, started) = (&self.inner.members.view, Instant::now());
-        while started.elapsed() < 2 * SILENCE_MAX {
-            tokio::time::sleep(SILENCE_MAX / 20).await;
+        while started.elapsed() < 2 * LIVENESS_TIMEOUT {
+            tokio::time::sleep(LIVENESS_TIMEOUT / 20).await;
             let waited = started.elapsed();
             if view.last_seen(node).is_some_and(|ago| ago < waited) {
                 return true;
@@ -125,7 +125,7 @@ impl<S: Store> Node<S> {
     async fn wait_until_alive(&self, node: NodeId) -> Result<(), AdministrationError> {
         let mut alive = self.inner.members.view.watch_alive();
         let alive = alive.wait_for(|alive| alive.contains(&node));
-        match tokio::time::timeout(2 * SILENCE_MAX, alive).await {
+        match tokio::time::timeout(2 * LIVENESS_TIMEOUT, alive).await {
             // `wait_for` cannot fail, because the view owns the sender and lives as long as the
             // node.
             Ok(_) => Ok(()),
@@ -136,8 +136,8 @@ impl<S: Store> Node<S> {
     /// Waits briefly for `node` to be unreachable, because a node that has just failed is
     /// considered alive until it times out.
     async fn wait_until_unreachable(&self, node: NodeId) -> Result<(), AdministrationError> {
-        let silent = self.inner.members.view.silent(node);
-        let silent = tokio::time::timeout(2 * SILENCE_MAX, silent).await;
+        let silent = self.inner.members.view.wait_until_unreachable(node);
+        let silent = tokio::time::timeout(2 * LIVENESS_TIMEOUT, silent).await;
         silent.map_err(|_| AdministrationError::IsAlive(node))
     }
 

@@ -1,6 +1,6 @@
 //! Finishes a rolling upgrade after all nodes run the new version.
 
-use squorum_cluster::{SILENCE_MAX, Straggler, straggler};
+use squorum_cluster::{LIVENESS_TIMEOUT, Straggler, straggler};
 use squorum_meta::{Command, FeatureLevel};
 use squorum_store::Store;
 use squorum_types::service::ServiceError;
@@ -33,7 +33,7 @@ impl<S: Store> Node<S> {
         let wanted = inner.feature_level;
         // Retry briefly, because a node that has just started may not have exchanged gossip with
         // the other members yet.
-        let deadline = Instant::now() + 2 * SILENCE_MAX;
+        let deadline = Instant::now() + 2 * LIVENESS_TIMEOUT;
         while reached() < wanted {
             let Some(straggler) = straggler(&inner.members.observed(), wanted) else {
                 let raise = Command::RaiseFeatureLevel(FeatureLevel::at(wanted));

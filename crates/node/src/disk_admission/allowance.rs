@@ -17,7 +17,7 @@ use squorum_log::Space;
 use squorum_types::service::ServiceError;
 use squorum_types::{NodeId, QueueId};
 
-use crate::disk_budget::room_to_leave;
+use crate::disk_budget::required_headroom;
 
 /// Number of disk space checks that it can take for an admitted message to be fully reflected in
 /// the free space. Each message is written twice, to the log and to the state store.
@@ -34,7 +34,7 @@ pub(crate) struct MemberDisk {
 impl MemberDisk {
     /// Returns `true` if this disk lacks the headroom that a queue of `held_bytes` requires.
     pub(super) fn lacks_headroom_for(&self, held_bytes: u64) -> bool {
-        self.usable_bytes < room_to_leave(held_bytes, self.space)
+        self.usable_bytes < required_headroom(held_bytes, self.space)
     }
 }
 

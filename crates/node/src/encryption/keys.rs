@@ -39,7 +39,7 @@ pub(crate) struct MessageKey {
 
 impl MessageKey {
     fn is_fresh(&self, age_max: Duration) -> bool {
-        self.created_at.elapsed() < age_max && !self.key.is_used_up()
+        self.created_at.elapsed() < age_max && !self.key.is_exhausted()
     }
 }
 
@@ -128,7 +128,7 @@ impl<S: Store> Encryptor<S> {
         });
         newest.await.map_err(|error| match error {
             ChangeError::Store(error) => error,
-            ChangeError::Conflict | ChangeError::NotYet => RecordError::Unavailable {
+            ChangeError::Conflict | ChangeError::FeatureNotEnabled => RecordError::Unavailable {
                 reason: "the account's encryption key has not been created yet",
             },
         })
@@ -158,7 +158,7 @@ impl<S: Store> Encryptor<S> {
             .get::<EncryptionRecord>(&RecordKey::encryption())?
             .is_none()
         {
-            return Err(ChangeError::NotYet);
+            return Err(ChangeError::FeatureNotEnabled);
         }
         let newest = self.newest_account_key(account).await?;
         let number = newest.number + 1;

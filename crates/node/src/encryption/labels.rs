@@ -31,7 +31,7 @@ impl Labels {
             (Some(id), _) => Some(MessageId(id.as_ref().try_into().ok()?)),
             (None, Some(addressee)) => {
                 let subscription = addressee.subscription.as_ref().try_into().ok()?;
-                Some(SubscriptionId(subscription).copy_of(stored))
+                Some(SubscriptionId(subscription).message_id_for(stored))
             }
             (None, None) => Some(stored),
         }
@@ -59,7 +59,7 @@ impl Labels {
         // Render the notification before changing the ID, because its signature covers the original
         // ID.
         if let Some(addressee) = &self.addressee {
-            envelope = notification::delivered(envelope, addressee, is_fifo_queue)?;
+            envelope = notification::delivered_envelope(envelope, addressee, is_fifo_queue)?;
         }
         for change in self.id_changes {
             match change.kind? {

@@ -74,7 +74,7 @@ impl<S> Encryptor<S> {
 
     /// Returns the KMS settings and the key ring that holds the unwrapped master keys, or `None` if
     /// no KMS is configured.
-    pub(crate) fn service_and_ring(&self) -> Option<(&KmsOptions, &MasterKeyRing)> {
+    pub(crate) fn kms_and_ring(&self) -> Option<(&KmsOptions, &MasterKeyRing)> {
         let ring = self.records.master_key_ring.as_deref();
         self.kms_options.as_ref().zip(ring)
     }

@@ -76,7 +76,7 @@ impl<S: Store> Encryptor<S> {
             let generate = || self.generate(key_id);
             Some(keys.by_key_id.get(key_id, age_max, generate).await?)
         };
-        if key.as_ref().is_some_and(|key| key.key.is_used_up()) {
+        if key.as_ref().is_some_and(|key| key.key.is_exhausted()) {
             keys.by_key_id.remove(key_id);
             keys.legacy.remove(key_id);
         }

@@ -27,7 +27,7 @@ impl<S: Store> Node<S> {
             .iter()
             .map(|shard| inner.group(&shard.group));
         Observation {
-            node: inner.members.own(),
+            node: inner.members.node_id(),
             name: inner.members.reporter.name.clone(),
             feature_level: *gateway.groups.meta.feature_level.borrow(),
             members: inner.count_members(),
@@ -72,7 +72,7 @@ impl<S: Store> Inner<S> {
         GroupObservation {
             name: group.id().to_string(),
             has_leader: leadership.leader.is_some(),
-            leads: leadership.leader == Some(group.node()),
+            is_leader: leadership.leader == Some(group.node()),
             term: leadership.term,
             applied_index: group.applied_index().unwrap_or(0),
             last_log_index: group.last_log_index().unwrap_or(0),

@@ -63,7 +63,7 @@ pub struct NamedQueue {
     /// The messages in those partitions of the queue that this node leads.
     pub messages: QueueMessages,
     /// Whether this queue is the dead-letter queue of another queue.
-    pub takes_dead_letters: bool,
+    pub is_dead_letter_queue: bool,
 }
 
 /// The number of active members, and the number that this node considers alive.
@@ -80,7 +80,7 @@ pub struct MemberCounts {
 pub struct GroupObservation {
     pub name: String,
     pub has_leader: bool,
-    pub leads: bool,
+    pub is_leader: bool,
     pub term: u64,
     pub applied_index: u64,
     pub last_log_index: u64,

@@ -26,7 +26,7 @@ impl<S: Store> Inner<S> {
         // member then selects the same queues, so their per-node values can be summed.
         for queue in top_queues(&self.gateway.queue_messages(|_| true)) {
             if let Ok(Some(info)) = self.gateway.groups.meta.live_queue(queue) {
-                named.insert(QueueKey::of(&info), queue);
+                named.insert(QueueKey::from_info(&info), queue);
             }
         }
         // Report queues that have their own counters even when they are empty. Otherwise their time
@@ -38,7 +38,7 @@ impl<S: Store> Inner<S> {
         }
         let queues = named.into_iter().map(|(key, queue)| NamedQueue {
             messages: led.get(&queue).copied().unwrap_or_default(),
-            takes_dead_letters: self.is_dead_letter_queue(&key),
+            is_dead_letter_queue: self.is_dead_letter_queue(&key),
             key,
         });
         QueuesByName {

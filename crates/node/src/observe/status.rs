@@ -18,7 +18,7 @@ impl<S: Store> Node<S> {
         if let Ok(access) = gateway.access_now()
             && status.health != ClusterHealth::NoQuorum
         {
-            let finding = access_finding(access.state, &self.open_sides());
+            let finding = access_finding(access.state, &self.security_gaps());
             finding.into_iter().for_each(|finding| status.add(finding));
         }
         let findings = self.encryption_findings().into_iter();

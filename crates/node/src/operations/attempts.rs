@@ -24,7 +24,7 @@ impl<S: Store> Gateway<S> {
         &self,
         caller: &Caller,
     ) -> Result<Option<Effect>, ServiceError> {
-        if !self.groups.meta.may_have_others(caller)? {
+        if !self.groups.meta.may_have_other_attempts(caller)? {
             return Ok(None);
         }
         let nothing = Command::DeleteQueue(DeleteQueue { queue: NO_QUEUE });

@@ -11,7 +11,7 @@ use squorum_types::service::{ChangeVisibilityEntry, MessageError, QueueInfo, Ser
 use super::delete::merge;
 use super::execute::entry_results;
 use crate::operations::Gateway;
-use crate::proposals::Terms;
+use crate::proposals::RequestOptions;
 
 impl<S: Store> Gateway<S> {
     pub(crate) async fn change_visibility(
@@ -43,7 +43,7 @@ impl<S: Store> Gateway<S> {
                     })
                 };
                 let outcome = self
-                    .execute(queue, partition, Terms::default(), build)
+                    .execute(queue, partition, RequestOptions::default(), build)
                     .await;
                 let expired = MessageError::MessageNotAvailable;
                 let result = entry_results(outcome, expired);

@@ -13,7 +13,7 @@ use squorum_types::{PartitionId, QueueId, ReceiptHandle};
 
 use super::execute::{entry_results, message_error};
 use crate::operations::Gateway;
-use crate::proposals::Terms;
+use crate::proposals::RequestOptions;
 
 type Results = Vec<Result<(), MessageError>>;
 
@@ -42,7 +42,7 @@ impl<S: Store> Gateway<S> {
                     })
                 };
                 let outcome = self
-                    .execute(queue, partition, Terms::default(), build)
+                    .execute(queue, partition, RequestOptions::default(), build)
                     .await;
                 let expired = MessageError::ReceiptHandleExpired;
                 let result = entry_results(outcome, expired);

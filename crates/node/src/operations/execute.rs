@@ -12,7 +12,7 @@ use squorum_types::service::{MessageError, QueueInfo, ServiceError};
 
 use crate::error::internal;
 use crate::operations::Gateway;
-use crate::proposals::{CommandResult, OperationError, ShardHandle, Terms, unexpected};
+use crate::proposals::{CommandResult, OperationError, RequestOptions, ShardHandle, unexpected};
 
 /// Maximum number of attempts for one operation. Each recoverable rejection is normally resolved
 /// within a few attempts.
@@ -31,7 +31,7 @@ impl<S: Store> Gateway<S> {
         &self,
         queue: &Arc<QueueInfo>,
         partition: PartitionId,
-        terms: Terms,
+        terms: RequestOptions,
         build: impl Fn(&QueueInfo) -> Operation + Send + Sync,
     ) -> Result<(CommandResult, Arc<QueueInfo>), OperationError> {
         let session = &self.shard_of(partition)?.session;

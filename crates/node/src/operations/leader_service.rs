@@ -19,7 +19,7 @@ use tonic::{Request, Response, Status};
 
 use super::denials;
 use super::peek::TOO_MANY_PEEKS;
-use super::{Gateway, Started};
+use super::{Gateway, WeakGateway};
 use crate::proposals::leader::convert::{self, not_leader_message};
 use crate::proposals::leader::peek;
 use crate::proposals::{MetaHandle, SubmitError};
@@ -31,7 +31,7 @@ const TIMEOUT: Duration = Duration::from_secs(2);
 /// The server for the `Gateway` service that is defined in `gateway.proto`. It runs on the peer
 /// port.
 pub(crate) struct LeaderService<S> {
-    pub(crate) started: Started<S>,
+    pub(crate) started: WeakGateway<S>,
     pub(crate) starting_meta: StartingMeta<S>,
 }
 
@@ -91,10 +91,10 @@ impl<S: Store> GatewayRpc for LeaderService<S> {
     }
 
     async fn peek(&self, request: Request<PeekRequest>) -> Result<Response<PeekResponse>, Status> {
-        let query = peek::question(&request.into_inner()).map_err(malformed)?;
+        let query = peek::decode_request(&request.into_inner()).map_err(malformed)?;
         let deadline = Instant::now() + TIMEOUT;
         let result = match self.gateway()?.peek_locally(query, deadline).await {
-            Ok(Some(peeked)) => peek_response::Result::Messages(peek::answer(peeked)),
+            Ok(Some(peeked)) => peek_response::Result::Messages(peek::encode_response(peeked)),
             Ok(None) => return Err(Status::resource_exhausted(TOO_MANY_PEEKS)),
             Err(leader) => peek_response::Result::NotLeader(not_leader_message(leader)),
         };
@@ -110,8 +110,8 @@ impl<S: Store> GatewayRpc for LeaderService<S> {
         let command = meta::Command::decode(request.into_inner().command);
         let command = command.map_err(|_| malformed("command"))?;
         let proposed = match self.starting_meta.get().and_then(Weak::upgrade) {
-            Some(meta) => meta.propose_here(command).await,
-            None => self.gateway()?.groups.meta.propose_here(command).await,
+            Some(meta) => meta.propose_locally(command).await,
+            None => self.gateway()?.groups.meta.propose_locally(command).await,
         };
         let result = match proposed {
             Ok(applied) => propose_meta_response::Result::LogIndex(applied.index),
@@ -140,7 +140,7 @@ impl<S: Store> GatewayRpc for LeaderService<S> {
             .gateway()?
             .groups
             .meta
-            .confirm_here(request, deadline)
+            .confirm_locally(request, deadline)
             .await
         {
             Ok(index) => confirm_meta_response::Result::LogIndex(index),
@@ -156,7 +156,7 @@ impl<S: Store> GatewayRpc for LeaderService<S> {
         _request: Request<ReadTrafficRequest>,
     ) -> Result<Response<ReadTrafficResponse>, Status> {
         let queues = self.gateway()?.activity.traffic.read().into_iter();
-        let queues = queues.map(|(queue, traffic)| traffic::message(queue, traffic));
+        let queues = queues.map(|(queue, traffic)| traffic::to_proto(queue, traffic));
         Ok(Response::new(ReadTrafficResponse {
             queues: queues.collect(),
         }))

@@ -10,7 +10,7 @@ use crate::routing;
 
 /// The location of one partition of a queue.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct PartitionPlace {
+pub struct PartitionPlacement {
     pub partition: u16,
     pub shard: ShardId,
     /// The leader of the shard according to the node that handled the request, if known.
@@ -24,7 +24,7 @@ impl<S: Store> Gateway<S> {
         account: AccountId,
         region: Region,
         name: QueueName,
-    ) -> Result<Vec<PartitionPlace>, ServiceError> {
+    ) -> Result<Vec<PartitionPlacement>, ServiceError> {
         let key = QueueKey {
             account,
             region,
@@ -34,7 +34,7 @@ impl<S: Store> Gateway<S> {
         let places = routing::partitions(&queue).map(|partition| {
             let shard = partition.shard(self.cluster.shard_count);
             let handle = self.groups.shards.get(usize::from(shard.0));
-            PartitionPlace {
+            PartitionPlacement {
                 partition: partition.index,
                 shard,
                 leader: handle

@@ -37,6 +37,6 @@ pub use self::gateway::Gateway;
 pub(crate) use self::gateway::{Activity, ClusterContext, Dispatch, LocalGroups};
 pub(crate) use self::leader_service::{LeaderService, StartingMeta};
 pub(crate) use self::limits::Limits;
-pub use self::locate::PartitionPlace;
+pub use self::locate::PartitionPlacement;
 pub use self::overview::{QueueMessages, QueueOverview, QueuesOverview};
-pub(crate) use self::started::Started;
+pub(crate) use self::started::WeakGateway;

@@ -30,7 +30,7 @@ pub struct QueuesOverview {
     pub queues: Vec<QueueOverview>,
     /// The members that did not respond. Requests that these members handled are missing from the
     /// traffic statistics.
-    pub silent: Vec<NodeId>,
+    pub unresponsive: Vec<NodeId>,
 }
 
 #[derive(Clone, Debug)]
@@ -40,7 +40,7 @@ pub struct QueueOverview {
     /// The combined traffic statistics of all members that responded.
     pub traffic: QueueTraffic,
     /// Whether this queue is the dead-letter queue of another queue.
-    pub takes_dead_letters: bool,
+    pub is_dead_letter_queue: bool,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -73,12 +73,12 @@ impl<S: Store> Gateway<S> {
         let queues = infos.into_iter().map(|queue| QueueOverview {
             messages: messages.remove(&queue.id).unwrap_or_default(),
             traffic: traffic.remove(&queue.id).unwrap_or_default(),
-            takes_dead_letters: targets.contains(&QueueKey::of(&queue)),
+            is_dead_letter_queue: targets.contains(&QueueKey::from_info(&queue)),
             queue,
         });
         Ok(QueuesOverview {
             queues: queues.collect(),
-            silent,
+            unresponsive: silent,
         })
     }
 }

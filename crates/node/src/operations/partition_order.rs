@@ -79,8 +79,9 @@ impl<S: Store> Gateway<S> {
     /// the previous one. If all partitions are busy, it rotates among the nearest ones.
     pub(super) fn partition_for_send(&self, queue: &QueueInfo) -> PartitionId {
         let has_capacity = |partition: &PartitionId| {
-            self.shard_of(*partition)
-                .is_ok_and(|shard| distance(shard) < Distance::Leaderless && shard.sends.has_room())
+            self.shard_of(*partition).is_ok_and(|shard| {
+                distance(shard) < Distance::Leaderless && shard.sends.has_capacity()
+            })
         };
         if let Some(partition) = routing::partitions(queue).find(has_capacity) {
             return partition;

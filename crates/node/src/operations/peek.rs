@@ -17,7 +17,7 @@ use super::send::sequence_number;
 use crate::encryption::{DecryptError, id_and_group};
 use crate::error::unavailable;
 use crate::operations::Gateway;
-use crate::proposals::{HOLD, PeekQuestion};
+use crate::proposals::{PROPOSAL_TIMEOUT, PeekQuery};
 use crate::routing;
 
 /// Maximum number of rows that one peek scans. The limit keeps the scan to a few milliseconds and,
@@ -70,7 +70,7 @@ impl<S: Store> Gateway<S> {
         let Some(partition) = partitions.next() else {
             return Ok(PeekPage::default());
         };
-        let query = PeekQuestion {
+        let query = PeekQuery {
             partition,
             state,
             from: position.place,
@@ -109,14 +109,14 @@ impl<S: Store> Gateway<S> {
             messages,
             unreadable,
             next,
-            looked_at: peeked.rows,
+            scanned: peeked.rows,
         })
     }
 }
 
 impl<S: Store> Gateway<S> {
-    async fn peek_partition(&self, query: PeekQuestion) -> Result<Peeked, ServiceError> {
-        let deadline = Instant::now() + HOLD;
+    async fn peek_partition(&self, query: PeekQuery) -> Result<Peeked, ServiceError> {
+        let deadline = Instant::now() + PROPOSAL_TIMEOUT;
         let local = || self.peek_locally(query, deadline);
         let remote = async |leader| {
             let peeked = self.cluster.leaders.peek(leader, query, deadline).await;
@@ -132,7 +132,7 @@ impl<S: Store> Gateway<S> {
     /// this node is not the leader. The error contains the current leader, if known.
     pub(crate) async fn peek_locally(
         &self,
-        query: PeekQuestion,
+        query: PeekQuery,
         deadline: Instant,
     ) -> Result<Option<Peeked>, Option<NodeId>> {
         let partition = query.partition;
@@ -153,7 +153,7 @@ impl<S: Store> Gateway<S> {
         // Use a blocking thread, because a large disk read on a runtime thread would delay
         // heartbeats.
         let read = tokio::task::spawn_blocking(move || {
-            let PeekQuestion { state, from, .. } = query;
+            let PeekQuery { state, from, .. } = query;
             peek(&store.snapshot(), id, partition, state, from, bounds)
         });
         match read.await {

@@ -21,7 +21,7 @@ use super::send::reported_id;
 use crate::encryption::MessageKey;
 use crate::error::unavailable;
 use crate::operations::Gateway;
-use crate::proposals::{Terms, unexpected};
+use crate::proposals::{RequestOptions, unexpected};
 use crate::quotas::Reservation;
 use crate::routing;
 
@@ -65,7 +65,7 @@ impl<S: Store> Gateway<S> {
         }
         let bytes = command.encoded_len();
         check_size(bytes)?;
-        let terms = Terms {
+        let terms = RequestOptions {
             admission: Some(self.admit_to_memory(command.publications.len(), bytes)?),
             fresh: None,
         };
@@ -83,7 +83,7 @@ impl<S: Store> Gateway<S> {
         if !self.disks.standby.is_on() {
             let _ = timeout(
                 ARRIVAL_TIMEOUT,
-                topic_shard.arrivals.of(&published.transfers),
+                topic_shard.arrivals.wait_for(&published.transfers),
             )
             .await;
         }
@@ -134,7 +134,7 @@ impl<S: Store> Gateway<S> {
         topic_shard: usize,
         reservations: &mut Vec<Reservation>,
     ) -> Result<Vec<proto::FanOutBatch>, ServiceError> {
-        let envelope = notification::stored(publication);
+        let envelope = notification::stored_envelope(publication);
         let bytes = envelope.body.len() + envelope.attributes.len();
         let mut by_key: Vec<(Option<Arc<MessageKey>>, Vec<_>)> = Vec::new();
         for recipient in &publication.recipients {
@@ -186,7 +186,7 @@ impl<S: Store> Gateway<S> {
         } = publication;
         let (queue, shard_count) = (&recipient.queue, self.cluster.shard_count);
         let partition = if queue.attributes.is_fifo() {
-            PartitionId::of_group(queue.id, queue.partition_count, group_id)
+            PartitionId::for_message_group(queue.id, queue.partition_count, group_id)
         } else {
             // The n partitions of a queue are placed on consecutive shards. Prefer a shard whose
             // distance from the topic's shard is a multiple of n. Different queues then tend to
@@ -212,7 +212,7 @@ impl<S: Store> Gateway<S> {
             shard: partition.shard(shard_count).0.into(),
             subscription: Bytes::copy_from_slice(&recipient.subscription.0),
             is_raw: recipient.is_raw,
-            id: Bytes::copy_from_slice(&recipient.subscription.copy_of(*id).0),
+            id: Bytes::copy_from_slice(&recipient.subscription.message_id_for(*id).0),
             deduplication_hash: hash,
         })
     }

@@ -111,7 +111,7 @@ impl<S: Store> Queues for Gateway<S> {
         self.list_queue_tags(queue).await
     }
 
-    fn known_tags(&self, queue: &QueueInfo) -> Result<QueueTags, ServiceError> {
+    fn local_tags(&self, queue: &QueueInfo) -> Result<QueueTags, ServiceError> {
         Ok(self.groups.meta.tags(queue.id)?.unwrap_or_default())
     }
 

@@ -26,7 +26,7 @@ use tokio::time::Instant;
 
 use crate::error::unexpected_outcome;
 use crate::operations::Gateway;
-use crate::proposals::HOLD;
+use crate::proposals::PROPOSAL_TIMEOUT;
 use crate::routing;
 
 /// Maximum number of dead-letter source queues that one request reconfigures concurrently.
@@ -41,7 +41,7 @@ impl<S: Store> Gateway<S> {
         let CreateQueue {
             name,
             attributes,
-            given,
+            specified: given,
             tags,
         } = request;
         let policy = attributes.redrive_policy.clone();
@@ -120,7 +120,7 @@ impl<S: Store> Gateway<S> {
         page: &Page,
     ) -> Result<QueueList, ServiceError> {
         self.groups.meta.confirm().await?;
-        let key = QueueKey::of(queue);
+        let key = QueueKey::from_info(queue);
         self.groups.meta.list_dead_letter_sources(&key, page)
     }
 
@@ -193,7 +193,7 @@ impl<S: Store> Gateway<S> {
         let sources = self
             .groups
             .meta
-            .list_dead_letter_sources(&QueueKey::of(queue), &page)?;
+            .list_dead_letter_sources(&QueueKey::from_info(queue), &page)?;
         for sources in sources.queues.chunks(CONCURRENT_SOURCES_MAX) {
             let configured = sources
                 .iter()
@@ -235,7 +235,7 @@ impl<S: Store> Gateway<S> {
         self.groups.meta.confirm().await?;
         let current = self.groups.meta.queue(queue.id)?;
         let queue = current.ok_or(ServiceError::QueueDoesNotExist)?;
-        let deadline = Instant::now() + HOLD;
+        let deadline = Instant::now() + PROPOSAL_TIMEOUT;
         let counts = routing::partitions(&queue).map(|partition| self.count(partition, deadline));
         let mut counters = QueueCounters::default();
         for counts in try_join_all(counts).await? {

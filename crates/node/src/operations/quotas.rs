@@ -9,7 +9,7 @@ use tokio::time::timeout;
 
 use crate::error::failed_read;
 use crate::operations::Gateway;
-use crate::proposals::HOLD;
+use crate::proposals::PROPOSAL_TIMEOUT;
 
 impl<S: Store> Quotas for Gateway<S> {
     async fn admit_creation(
@@ -36,7 +36,11 @@ impl<S: Store> Gateway<S> {
         if self.exists(caller, resource)? {
             return Ok(CreationPermit::default());
         }
-        let guard = timeout(HOLD, self.quotas.lock_creations(&caller.account)).await;
+        let guard = timeout(
+            PROPOSAL_TIMEOUT,
+            self.quotas.lock_creations(&caller.account),
+        )
+        .await;
         let guard = guard.map_err(|_| ServiceError::Throttled)?;
         if self.exists(caller, resource)? {
             return Ok(CreationPermit::default());
@@ -57,7 +61,7 @@ impl<S: Store> Gateway<S> {
                 Ok(self.groups.meta.find_locally(&key)?.is_some())
             }
             NewResource::Topic { arn } => {
-                let row = read::identity(&self.groups.store, records::topic(arn).as_bytes());
+                let row = read::record(&self.groups.store, records::topic(arn).as_bytes());
                 Ok(row.map_err(failed_read)?.is_some())
             }
         }

@@ -7,11 +7,11 @@ use super::Gateway;
 ///
 /// The gateway is available from the end of startup until the node is dropped. Cloning the
 /// reference is cheap.
-pub(crate) struct Started<S> {
+pub(crate) struct WeakGateway<S> {
     gateway: Arc<OnceLock<Weak<Gateway<S>>>>,
 }
 
-impl<S> Started<S> {
+impl<S> WeakGateway<S> {
     /// Stores the reference to the gateway. Panics if called more than once.
     pub(crate) fn set(&self, gateway: &Arc<Gateway<S>>) {
         let is_first = self.gateway.set(Arc::downgrade(gateway)).is_ok();
@@ -23,23 +23,23 @@ impl<S> Started<S> {
     }
 }
 
-impl<S> Clone for Started<S> {
+impl<S> Clone for WeakGateway<S> {
     fn clone(&self) -> Self {
-        Started {
+        WeakGateway {
             gateway: Arc::clone(&self.gateway),
         }
     }
 }
 
-impl<S> Default for Started<S> {
+impl<S> Default for WeakGateway<S> {
     fn default() -> Self {
-        Started {
+        WeakGateway {
             gateway: Arc::default(),
         }
     }
 }
 
-impl<S> fmt::Debug for Started<S> {
+impl<S> fmt::Debug for WeakGateway<S> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Started")
             .field("has_started", &self.gateway.get().is_some())

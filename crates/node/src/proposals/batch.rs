@@ -15,10 +15,10 @@ pub(crate) enum CommandResponse {
     Applied(CommandResult),
     /// The receive was applied, but its messages did not fit in the response. The gateway can fetch
     /// them by resubmitting the command with the same sequence number.
-    LeftOut,
+    Omitted,
     /// The leader did not propose this new receive, because the partition has no messages
     /// available.
-    NothingThere {
+    NoMessages {
         /// A log index at which the partition had no messages available. A replica that has applied
         /// the log up to this index will see the same state.
         log_index: u64,
@@ -27,7 +27,7 @@ pub(crate) enum CommandResponse {
 
 impl CommandResponse {
     pub(crate) fn is_applied(&self) -> bool {
-        matches!(self, CommandResponse::Applied(_) | CommandResponse::LeftOut)
+        matches!(self, CommandResponse::Applied(_) | CommandResponse::Omitted)
     }
 }
 

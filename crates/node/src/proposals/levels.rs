@@ -12,7 +12,7 @@ pub(crate) fn feature_levels<S>(
     let meta = *meta.feature_level.borrow();
     let shards = shards.iter().map(|shard| *shard.feature_level.borrow());
     FeatureLevels {
-        known,
+        supported: known,
         meta,
         lowest: shards.fold(meta, u32::min),
     }

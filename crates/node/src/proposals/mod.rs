@@ -25,14 +25,14 @@ mod work;
 use std::time::Duration;
 
 pub(crate) use self::batch::SubmitError;
-pub(crate) use self::leader::{LeaderClient, PeekQuestion};
+pub(crate) use self::leader::{LeaderClient, PeekQuery};
 pub(crate) use self::levels::feature_levels;
 pub(crate) use self::meta::MetaHandle;
 pub(crate) use self::outcome::{CommandResult, OperationError, unexpected};
-pub(crate) use self::request::{Admission, Terms};
+pub(crate) use self::request::{Admission, RequestOptions};
 pub(crate) use self::session::SessionHandle;
 pub(crate) use self::shard::ShardHandle;
 pub(crate) use self::work::WorkDriver;
 
 /// Maximum time that an operation is retried while no leader is available.
-pub(crate) const HOLD: Duration = Duration::from_secs(5);
+pub(crate) const PROPOSAL_TIMEOUT: Duration = Duration::from_secs(5);

@@ -40,7 +40,7 @@ pub(crate) enum OperationError {
     /// The leader did not propose a new receive, because the partition had no messages available at
     /// `log_index`.
     #[error("the partition has no messages available")]
-    NothingThere { log_index: u64 },
+    NoMessages { log_index: u64 },
     /// The operation failed, but it may have been applied already or may still be applied later.
     #[error(transparent)]
     Failed(#[from] ServiceError),
@@ -51,7 +51,7 @@ impl From<OperationError> for ServiceError {
     fn from(error: OperationError) -> ServiceError {
         let rejection = match error {
             OperationError::Rejected(rejection) => rejection,
-            OperationError::NothingThere { .. } => return internal(&error.to_string()),
+            OperationError::NoMessages { .. } => return internal(&error.to_string()),
             OperationError::Failed(error) => return error,
         };
         match rejection {

@@ -22,7 +22,7 @@ pub(crate) struct PendingSend<'a> {
 }
 
 impl PendingSends {
-    pub(crate) fn has_room(&self) -> bool {
+    pub(crate) fn has_capacity(&self) -> bool {
         self.0.load(Ordering::Relaxed) < FULL_BYTES
     }
 
@@ -51,9 +51,9 @@ mod tests {
         let sends = PendingSends::default();
         let small = sends.enter(1, 1000);
         let large = sends.enter(1, FULL_BYTES);
-        assert!(!sends.has_room());
+        assert!(!sends.has_capacity());
         drop(large);
-        assert!(sends.has_room());
+        assert!(sends.has_capacity());
         drop(small);
         assert_eq!(sends.0.load(Ordering::Relaxed), 0);
     }

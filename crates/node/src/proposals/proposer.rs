@@ -76,7 +76,7 @@ impl ProposerHandle {
             if let CommandResponse::Applied(applied) = response
                 && let Kind::Published(published) = &mut applied.kind
             {
-                self.arrivals.of(&published.transfers).await;
+                self.arrivals.wait_for(&published.transfers).await;
                 published.transfers.clear();
             }
         }
@@ -148,7 +148,7 @@ impl Proposer {
 
     pub(crate) async fn run(mut self, mut shutdown: watch::Receiver<bool>) {
         tokio::select! {
-            () = self.log_clock.known() => {}
+            () = self.log_clock.wait_until_known() => {}
             () = stopped(&mut shutdown) => return,
         }
         let mut pending = FuturesUnordered::new();
@@ -249,12 +249,12 @@ impl Proposer {
             let Some(Ok(partition)) = partition else {
                 continue;
             };
-            match self.readiness.claim(partition, now) {
+            match self.readiness.try_acquire(partition, now) {
                 Some(permit) => permits.push(permit),
                 None => {
                     let log_index = self.group.last_log_index().unwrap_or(0);
                     if let Some(response) = responses.get_mut(fresh.position as usize) {
-                        *response = Some(CommandResponse::NothingThere { log_index });
+                        *response = Some(CommandResponse::NoMessages { log_index });
                     }
                 }
             }
@@ -311,12 +311,12 @@ fn applied(outcome: CommandOutcome) -> CommandResponse {
     let CommandOutcome {
         outcome,
         messages,
-        left_out,
+        messages_omitted: left_out,
         moved,
         ..
     } = outcome;
     if left_out {
-        return CommandResponse::LeftOut;
+        return CommandResponse::Omitted;
     }
     CommandResponse::Applied(CommandResult {
         kind: outcome

@@ -17,12 +17,12 @@ use super::outcome::{CommandResult, OperationError};
 pub(crate) struct Request {
     pub(crate) operation: Operation,
     pub(crate) reply: oneshot::Sender<Reply>,
-    pub(crate) terms: Terms,
+    pub(crate) terms: RequestOptions,
 }
 
 /// Data that accompanies an operation but is not written to the log.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Terms {
+pub(crate) struct RequestOptions {
     /// The operation's share of the gateway's capacity. The permit is held for as long as the
     /// request exists, even if the caller has stopped waiting.
     #[expect(dead_code, reason = "held only to keep its permits")]

@@ -81,12 +81,12 @@ impl Route {
                 batch.fresh_receives.clear();
             }
             if self.view.is_cut_off() {
-                self.metrics.batches_given_up.increment();
+                self.metrics.batches_abandoned.increment();
                 return Err(RouteError::CutOff);
             }
             if Instant::now() + RETRY_PAUSE >= deadline {
                 tracing::warn!(group = %self.group.id(), %error, "could not submit commands to the shard leader before the timeout");
-                self.metrics.batches_given_up.increment();
+                self.metrics.batches_abandoned.increment();
                 return Err(RouteError::NoLeader);
             }
             tracing::debug!(group = %self.group.id(), %error, "resubmitting commands");

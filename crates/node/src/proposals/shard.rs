@@ -66,7 +66,7 @@ impl ShardHandle {
         .metered(&parts.store, &parts.quotas)?;
         let (transfers, feature_level) = (state.watch_transfers(), state.watch_feature_level());
         let arrivals = state.arrivals();
-        let group = parts.start_group(GroupId::of_shard(id), state).await?;
+        let group = parts.start_group(GroupId::for_shard(id), state).await?;
         let (run, proposer) = Proposer::new(
             group.clone(),
             readiness.clone(),

@@ -34,7 +34,7 @@ impl<V: View> Inventory<'_, V> {
             return read::count_queues(self.meta, self.account, Some(region), count_max);
         }
         let prefix = records::topic(&TopicArn::prefix(region, self.account));
-        read::count_identities(self.meta, prefix.as_bytes()..&prefix.end(), count_max)
+        read::count_records(self.meta, prefix.as_bytes()..&prefix.end(), count_max)
     }
 
     pub(super) fn has_too_many_custom_regions(&self) -> Result<bool, StoreError> {
@@ -57,7 +57,7 @@ impl<V: View> Inventory<'_, V> {
         let all = RecordKey::all_of(RecordKind::Topic);
         let (mut start, end) = (all.as_bytes().clone(), all.end());
         let mut regions = Vec::new();
-        while let Some(row) = read::identities(self.meta, &start..&end, 1)?.pop() {
+        while let Some(row) = read::records(self.meta, &start..&end, 1)?.pop() {
             let arn = str::from_utf8(&row.key[all.as_bytes().len()..]).ok();
             let region = arn.and_then(TopicArn::parse).map(|arn| arn.region);
             let region = region

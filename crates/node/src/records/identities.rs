@@ -18,7 +18,10 @@ impl<S: Store> Identities for RecordStore<S> {
             });
         }
         let age = age_max(self.access_now()?.state);
-        self.meta.knows_all_but(age).await.map_err(record_error)?;
+        self.meta
+            .wait_until_fresh(age)
+            .await
+            .map_err(record_error)?;
         // Read the state again, because it may have changed during the wait.
         self.access_now()
     }

@@ -10,7 +10,7 @@ use bytes::Bytes;
 use squorum_cluster::{ClusterView, MembershipWatch};
 use squorum_encryption::MasterKeyRing;
 use squorum_identities::AccessState;
-use squorum_meta::command::{ChangeIdentities, IdentitiesOutcome};
+use squorum_meta::command::{ChangeRecords, RecordsOutcome};
 use squorum_meta::{Command, Outcome, read};
 use squorum_proto::identity;
 use squorum_records::{Change, ChangeError, RecordError, RecordKey, Records};
@@ -52,7 +52,7 @@ pub(crate) struct RecordStore<S> {
 
 impl<S: Store> Records for RecordStore<S> {
     fn read(&self, key: &RecordKey) -> Result<Option<(u64, Bytes)>, RecordError> {
-        let row = read::identity(&self.store, key.as_bytes()).map_err(read_error)?;
+        let row = read::record(&self.store, key.as_bytes()).map_err(read_error)?;
         let decrypt = |(revision, value)| {
             let value = self.decrypt_row(key.as_bytes(), value)?;
             Ok((revision, value))
@@ -68,7 +68,7 @@ impl<S: Store> Records for RecordStore<S> {
     ) -> Result<Vec<(u64, Bytes)>, RecordError> {
         let start = after.map_or_else(|| prefix.as_bytes().clone(), RecordKey::next);
         let end = prefix.end();
-        let rows = read::identities(&self.store, &start..&end, count_max).map_err(read_error)?;
+        let rows = read::records(&self.store, &start..&end, count_max).map_err(read_error)?;
         let decrypted = rows.into_iter().map(|row| {
             let value = self.decrypt_row(&row.key, row.value)?;
             Ok((row.revision, value))
@@ -77,14 +77,14 @@ impl<S: Store> Records for RecordStore<S> {
     }
 
     async fn commit(&self, change: Change) -> Result<(), ChangeError> {
-        if change.is_about_topics() {
+        if change.affects_only_topics() {
             return match Feature::Topics.is_enabled_at(self.feature_level()) {
                 true => self.change_records(change).await,
-                false => Err(ChangeError::NotYet),
+                false => Err(ChangeError::FeatureNotEnabled),
             };
         }
         if !self.stores_records() {
-            return Err(ChangeError::NotYet);
+            return Err(ChangeError::FeatureNotEnabled);
         }
         // While authentication is disabled, members tolerate older metadata. A change to the
         // authentication state therefore has to wait longer for a lagging member.
@@ -117,9 +117,9 @@ pub fn is_bootstrapped(store: &impl Store) -> Result<bool, StoreError> {
 }
 
 /// Returns `true` if the local state store records that the cluster requires TLS between nodes.
-pub fn speaks_only_tls(store: &impl Store) -> Result<bool, StoreError> {
+pub fn requires_peer_tls(store: &impl Store) -> Result<bool, StoreError> {
     let record = RecordKey::peer_encryption();
-    Ok(read::identity(store, record.as_bytes())?.is_some())
+    Ok(read::record(store, record.as_bytes())?.is_some())
 }
 
 impl<S: Store> RecordStore<S> {
@@ -130,20 +130,22 @@ impl<S: Store> RecordStore<S> {
 
     /// Proposes a change and waits until the local replica has applied it.
     async fn change_records(&self, change: Change) -> Result<(), ChangeError> {
-        let command = Command::ChangeIdentities(Box::new(self.to_stored(change)?));
+        let command = Command::ChangeRecords(Box::new(self.to_stored(change)?));
         match self.meta.propose(&command).await.map_err(record_error)? {
-            Outcome::Identities(IdentitiesOutcome::Changed { .. }) => Ok(()),
-            Outcome::Identities(IdentitiesOutcome::Stale) => Err(ChangeError::Conflict),
-            Outcome::Identities(IdentitiesOutcome::NotYet) => Err(ChangeError::NotYet),
+            Outcome::Records(RecordsOutcome::Changed { .. }) => Ok(()),
+            Outcome::Records(RecordsOutcome::Stale) => Err(ChangeError::Conflict),
+            Outcome::Records(RecordsOutcome::FeatureNotEnabled) => {
+                Err(ChangeError::FeatureNotEnabled)
+            }
             other => Err(record_error(unexpected_outcome(&other)).into()),
         }
     }
 
     /// Converts a change into its stored form. Secrets are encrypted if the cluster has a master
     /// key.
-    fn to_stored(&self, change: Change) -> Result<ChangeIdentities, RecordError> {
+    fn to_stored(&self, change: Change) -> Result<ChangeRecords, RecordError> {
         let puts = change.puts.into_iter();
-        let mut stored = ChangeIdentities {
+        let mut stored = ChangeRecords {
             expected: change.expected,
             puts: puts.map(|(key, value)| (key, value.0)).collect(),
             deletes: change.deletes,

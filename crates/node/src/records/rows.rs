@@ -80,7 +80,7 @@ impl<S: Store> RecordStore<S> {
             let all = RecordKey::all_of(kind);
             let (mut start, end) = (all.as_bytes().to_vec(), all.end());
             loop {
-                let page = read::identities(&self.store, &start..&end, PAGE_ROWS);
+                let page = read::records(&self.store, &start..&end, PAGE_ROWS);
                 let page = page.map_err(read_error)?;
                 let Some(last) = page.last() else { break };
                 start = [&last.key[..], &[0]].concat();

@@ -26,7 +26,7 @@ impl Arrivals {
 
     /// Waits until all of the given transfers have arrived. This may never happen, so callers need
     /// a timeout.
-    pub(crate) async fn of(&self, transfers: &[TransferReference]) {
+    pub(crate) async fn wait_for(&self, transfers: &[TransferReference]) {
         let have_arrived = |below: &BTreeMap<u32, u64>| {
             transfers
                 .iter()
@@ -50,7 +50,7 @@ mod tests {
             target_shard,
             number: 7,
         });
-        let have_arrived = || arrivals.of(&transfers).now_or_never().is_some();
+        let have_arrived = || arrivals.wait_for(&transfers).now_or_never().is_some();
         arrivals.record(ShardId(1), 8);
         assert!(!have_arrived());
         arrivals.record(ShardId(2), 7);

@@ -53,7 +53,7 @@ impl Directory {
         inner.queues.insert(key, Arc::clone(info));
     }
 
-    pub(crate) fn forget(&self, key: &QueueKey) {
+    pub(crate) fn invalidate(&self, key: &QueueKey) {
         let mut inner = self.inner.lock();
         inner.changes += 1;
         inner.queues.remove(key);

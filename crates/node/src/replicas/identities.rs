@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use parking_lot::Mutex;
-use squorum_identities::{AccessState, Credential, KeyUsed};
+use squorum_identities::{AccessState, Credential, LastUse};
 
 /// Maximum number of cached credentials. Each one includes the policies of its principal.
 const CACHED_MAX: usize = 4096;
@@ -33,7 +33,7 @@ struct Entries {
     credentials: HashMap<String, Cached>,
     access: Option<AccessState>,
     /// The last uses of keys that have been evicted since the previous call to `take_uses`.
-    uses: BTreeMap<String, KeyUsed>,
+    uses: BTreeMap<String, LastUse>,
 }
 
 #[derive(Debug)]
@@ -62,7 +62,7 @@ impl IdentityCache {
             return;
         }
         if entries.credentials.len() >= CACHED_MAX {
-            entries.forget();
+            entries.invalidate();
         }
         let cached = Cached {
             token: token.to_owned(),
@@ -86,15 +86,15 @@ impl IdentityCache {
     }
 
     /// Invalidates the cache because the identities have changed to `revision`.
-    pub(crate) fn forget(&self, revision: u64) {
+    pub(crate) fn invalidate(&self, revision: u64) {
         let mut entries = self.shared.entries.lock();
         self.shared.revision.store(revision, Ordering::Release);
         entries.access = None;
-        entries.forget();
+        entries.invalidate();
     }
 
     /// Returns the last use of each access key that has been used since the previous call.
-    pub(crate) fn take_uses(&self) -> BTreeMap<String, KeyUsed> {
+    pub(crate) fn take_uses(&self) -> BTreeMap<String, LastUse> {
         let mut entries = self.shared.entries.lock();
         entries.record_uses();
         mem::take(&mut entries.uses)
@@ -102,7 +102,7 @@ impl IdentityCache {
 }
 
 impl Entries {
-    fn forget(&mut self) {
+    fn invalidate(&mut self) {
         self.record_uses();
         self.credentials.clear();
     }
@@ -130,9 +130,9 @@ mod tests {
     #[test]
     fn values_read_before_an_invalidation_are_not_cached() {
         let cache = IdentityCache::default();
-        let placeholder = Arc::new(Credential::of_nobody());
+        let placeholder = Arc::new(Credential::dummy());
         let read_at = cache.revision();
-        cache.forget(7);
+        cache.invalidate(7);
         cache.insert("", &placeholder, read_at);
         cache.set_access(AccessState::Open, read_at);
         assert!(cache.credential("", "").is_none() && cache.access().is_none());
@@ -144,11 +144,11 @@ mod tests {
     #[test]
     fn key_uses_survive_invalidation() {
         let cache = IdentityCache::default();
-        let placeholder = Arc::new(Credential::of_nobody());
+        let placeholder = Arc::new(Credential::dummy());
         cache.insert("", &placeholder, 0);
         let key = placeholder.signing_key("20260102", "us-east-1", "sqs");
-        key.note_use(squorum_types::Timestamp(5));
-        cache.forget(1);
+        key.record_use(squorum_types::Timestamp(5));
+        cache.invalidate(1);
         assert_eq!(cache.take_uses().len(), 1);
         assert_eq!(cache.take_uses().len(), 0);
     }

@@ -66,7 +66,7 @@ impl MetaState {
     ) -> Result<MetaState, MetaError> {
         let meta = Meta::open(store)?;
         membership.publish(read::membership(store)?);
-        identities.forget(read::identity_revision(store)?);
+        identities.invalidate(read::record_revision(store)?);
         Ok(MetaState {
             feature_level: watch::Sender::new(feature_level(&meta)),
             meta,
@@ -127,7 +127,7 @@ impl<S: Store> ReplicatedState<S> for MetaState {
             new_work,
             moves_changed,
             members_changed,
-            identities_changed,
+            records_changed,
             ..
         } = self.meta.apply(txn, &entry).map_err(to_store_error)?;
         self.changed.extend(changed_queues);
@@ -136,8 +136,8 @@ impl<S: Store> ReplicatedState<S> for MetaState {
         if members_changed {
             self.new_membership = Some(read::membership(txn)?);
         }
-        if identities_changed {
-            self.new_identities = Some(read::identity_revision(txn)?);
+        if records_changed {
+            self.new_identities = Some(read::record_revision(txn)?);
         }
         let outcome = outcomes.pop().filter(|_| outcomes.is_empty());
         let outcome = outcome.ok_or_else(|| {
@@ -152,7 +152,7 @@ impl<S: Store> ReplicatedState<S> for MetaState {
 
     fn committed(&mut self, _index: u64) {
         for change in self.changed.drain(..) {
-            self.directory.forget(&change.key);
+            self.directory.invalidate(&change.key);
         }
         if std::mem::take(&mut self.has_new_work) {
             self.notifiers.work.notify_one();
@@ -164,7 +164,7 @@ impl<S: Store> ReplicatedState<S> for MetaState {
             self.membership.publish(membership);
         }
         if let Some(revision) = self.new_identities.take() {
-            self.identities.forget(revision);
+            self.identities.invalidate(revision);
         }
         self.publish_feature_level();
         self.recent.publish(self.applied.drain(..));
@@ -175,7 +175,7 @@ impl<S: Store> ReplicatedState<S> for MetaState {
         self.publish_feature_level();
         self.membership.publish(read::membership(store)?);
         self.directory.clear();
-        self.identities.forget(read::identity_revision(store)?);
+        self.identities.invalidate(read::record_revision(store)?);
         self.recent.clear();
         self.notifiers.work.notify_one();
         self.notifiers.moves.notify_one();

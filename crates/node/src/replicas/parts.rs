@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use squorum_cluster::{ClusterView, MembersClock, MembershipSender};
+use squorum_cluster::{ClusterClock, ClusterView, MembershipSender};
 use squorum_consensus::{
     ApplyOn, EntryLog, FatalHook, Group, GroupOptions, RaftTransport, ReplicatedState, StartError,
     Timings,
@@ -23,7 +23,7 @@ pub(crate) struct GroupParts<S> {
     pub(crate) timings: Timings,
     pub(crate) apply_on: ApplyOn,
     pub(crate) log_bytes_kept: u64,
-    pub(crate) clocks: MembersClock,
+    pub(crate) clocks: ClusterClock,
     pub(crate) entropy: Arc<dyn Entropy>,
     pub(crate) on_fatal: FatalHook,
     pub(crate) transport: Arc<RaftTransport>,

@@ -145,7 +145,11 @@ impl ReadinessIndex {
     /// Tries to acquire a permit without waiting. Succeeds if the partition has deliverable
     /// messages that are not covered by other permits, or if messages are due by `now`. Queued
     /// waiters have priority.
-    pub(crate) fn claim(&self, partition: PartitionId, now: Timestamp) -> Option<ReceivePermit> {
+    pub(crate) fn try_acquire(
+        &self,
+        partition: PartitionId,
+        now: Timestamp,
+    ) -> Option<ReceivePermit> {
         let mut inner = self.shared.inner.lock();
         let slot = inner.partitions.get_mut(&partition)?;
         let due = slot.status.next_due.is_some_and(|due| due <= now);
@@ -173,7 +177,7 @@ impl ReadinessIndex {
     }
 
     /// Removes the waiters on a partition whose receivers have been dropped.
-    pub(crate) fn forget_waiters(&self, partition: PartitionId) {
+    pub(crate) fn remove_closed_waiters(&self, partition: PartitionId) {
         let mut inner = self.shared.inner.lock();
         if let Some(slot) = inner.partitions.get_mut(&partition) {
             slot.waiters.retain(|waiter| !waiter.is_closed());
@@ -379,9 +383,9 @@ mod tests {
         let readiness = ReadinessIndex::default();
         let mut first = waiter(&readiness);
         visible(&readiness, 1);
-        assert!(readiness.claim(PARTITION, Timestamp(0)).is_none());
+        assert!(readiness.try_acquire(PARTITION, Timestamp(0)).is_none());
         drop(first.try_recv().unwrap());
-        assert!(readiness.claim(PARTITION, Timestamp(0)).is_some());
+        assert!(readiness.try_acquire(PARTITION, Timestamp(0)).is_some());
     }
 
     #[test]
@@ -465,7 +469,7 @@ mod tests {
     fn idle_partitions_are_removed() {
         let readiness = ReadinessIndex::default();
         drop(waiter(&readiness));
-        readiness.forget_waiters(PARTITION);
+        readiness.remove_closed_waiters(PARTITION);
         visible(&readiness, 1);
         visible(&readiness, 0);
         assert!(readiness.shared.inner.lock().partitions.is_empty());

@@ -57,7 +57,7 @@ impl ShardState {
         let shard = Shard::open(store, id, limits.clone())?;
         publish_stored(store, id, &shard, &readiness)?;
         Ok(ShardState {
-            transfers: watch::Sender::new(shard.transfers_waiting()),
+            transfers: watch::Sender::new(shard.pending_transfers()),
             arrivals: Arrivals::default(),
             feature_level: watch::Sender::new(shard.feature_level()),
             id,
@@ -105,7 +105,7 @@ impl ShardState {
             stamp,
             Feature::MonotonicLogClock.is_enabled_at(self.shard.feature_level()),
         );
-        let (waiting, level) = (self.shard.transfers_waiting(), self.shard.feature_level());
+        let (waiting, level) = (self.shard.pending_transfers(), self.shard.feature_level());
         self.transfers
             .send_if_modified(|known| std::mem::replace(known, waiting) != waiting);
         for (target, below) in self.shard.transfers_settled() {

@@ -2,8 +2,8 @@ use std::sync::Arc;
 
 use futures::future::join;
 use squorum_cluster::{
-    Bootstrap, ClusterRecord, ClusterView, Gossip, MembersClock, MembershipKeeper,
-    MembershipSender, NotesKeeper, SeedWatch,
+    Bootstrap, ClusterClock, ClusterRecord, ClusterView, Gossip, MembershipSender,
+    MembershipUpdater, NotesWriter, SeedWatch,
 };
 use squorum_store::Store;
 use tokio::sync::watch;
@@ -15,7 +15,7 @@ use crate::error::NodeError;
 pub(super) struct Joined {
     pub(super) record: ClusterRecord,
     pub(super) view: ClusterView,
-    pub(super) clocks: MembersClock,
+    pub(super) clocks: ClusterClock,
     pub(super) membership: MembershipSender,
     pub(super) seeds: SeedWatch,
 }
@@ -39,7 +39,7 @@ impl<S: Store> Starting<S> {
         let record = bootstrap.run().await?;
         let view = ClusterView::new(self.options.node, &record.membership());
         let membership = MembershipSender::new(record.membership());
-        let membership_keeper = MembershipKeeper {
+        let membership_keeper = MembershipUpdater {
             membership: membership.watch(),
             peers: self.peers.clone(),
             view: view.clone(),
@@ -47,21 +47,21 @@ impl<S: Store> Starting<S> {
             store: self.store.clone(),
             apply_on: self.options.apply_on,
         };
-        membership_keeper.enter(&record.membership());
+        membership_keeper.apply(&record.membership());
         self.tasks
             .spawn(membership_keeper.run(self.shutdown.clone()));
-        let clocks = MembersClock::new(Arc::clone(&self.clock), view.clone());
+        let clocks = ClusterClock::new(Arc::clone(&self.clock), view.clone());
         let gossip = Gossip {
             peers: self.peers.clone(),
             view: view.clone(),
             clocks: clocks.clone(),
             reporter: self.reporter.clone(),
-            starts: self.starts.clone(),
+            incarnations: self.incarnations.clone(),
             seeds: self.seeds.clone(),
         };
         self.tasks.spawn(gossip.run(self.shutdown.clone()));
-        let notes = NotesKeeper {
-            starts: self.starts.clone(),
+        let notes = NotesWriter {
+            incarnations: self.incarnations.clone(),
             store: self.store.clone(),
             apply_on: self.options.apply_on,
         };
@@ -77,7 +77,8 @@ impl<S: Store> Starting<S> {
         // Poll the seeds once before startup completes, so that a node that belongs to the wrong
         // cluster never reports that it is ready.
         join(
-            self.starts.settle(&others.collect(), &progress),
+            self.incarnations
+                .wait_for_admission(&others.collect(), &progress),
             seeds.poll(),
         )
         .await;

@@ -19,7 +19,7 @@ use crate::error::{NodeError, unexpected_outcome};
 use crate::options::NodeOptions;
 use crate::proposals::{LeaderClient, MetaHandle, ShardHandle};
 use crate::replicas::GroupParts;
-use crate::workers::{Ticker, make_room};
+use crate::workers::{Ticker, free_space_before_start};
 
 /// Delay between attempts to bootstrap the metadata group, which requires a quorum.
 const RETRY_PAUSE: Duration = Duration::from_millis(100);
@@ -48,7 +48,7 @@ pub(super) async fn start_groups<S: Store>(
     shutdown: &watch::Receiver<bool>,
     tasks: &mut JoinSet<()>,
 ) -> Result<Groups<S>, NodeError> {
-    make_room(parts, record)?;
+    free_space_before_start(parts, record)?;
     let meta = MetaHandle::start(parts, &leaders).await?;
     let bootstraps = is_bootstrap_node(record, parts.node);
     if bootstraps {
@@ -94,7 +94,8 @@ pub(super) async fn record_started<S: Store>(log: Log, introducer: Introducer, s
         let has_all_groups = record.groups().all(|group| known.contains(&group));
         // The groups' entries must be durable before the cluster record claims that they exist.
         if has_all_groups && is_synced(&log).await {
-            if let Err(error) = introducer.amend(&store, |record| record.at(Stage::Started)) {
+            if let Err(error) = introducer.update_record(&store, |record| record.at(Stage::Started))
+            {
                 // Logging is sufficient here, because a state store failure stops the node.
                 tracing::warn!(%error, "could not record that the node has started");
             }
@@ -152,7 +153,7 @@ pub(super) async fn bootstrap_meta<S: Store>(
         settings: ClusterSettings::default(),
         feature_level: FeatureLevel::at(record.feature_level),
         members: record.members.clone(),
-        identities: None,
+        records: None,
     };
     loop {
         if let Some(cluster) = meta.cluster()?.filter(|_| membership.get().version > 0) {
@@ -167,7 +168,7 @@ pub(super) async fn bootstrap_meta<S: Store>(
             let Ok(records) = Box::pin(initial_records.build()).await else {
                 continue;
             };
-            command.identities = records.map(Box::new);
+            command.records = records.map(Box::new);
         }
         match meta.propose(&Command::Bootstrap(command.clone())).await {
             Ok(Outcome::Bootstrap(BootstrapOutcome::Bootstrapped(_))) => {}

@@ -10,7 +10,7 @@ use std::time::Duration;
 use squorum_cluster::{ClusterRecord, ClusterView};
 use squorum_encryption::{MasterKeyRing, MasterKeys};
 use squorum_identities::cluster_keys::{KeyPurpose, new_encrypted_ring};
-use squorum_meta::command::{ChangeIdentities, IDENTITY_ROWS_MAX};
+use squorum_meta::command::{ChangeRecords, RECORDS_PER_CHANGE_MAX};
 use squorum_proto::identity::{EncryptionRecord, EncryptionStart, ServiceKeys};
 use squorum_records::{Change, Record, RecordKey};
 use squorum_types::{Clock, Entropy, Feature};
@@ -43,7 +43,7 @@ pub(super) struct InitialRecords<'a> {
 pub(super) struct NotYet;
 
 impl InitialRecords<'_> {
-    pub(super) async fn build(&self) -> Result<Option<ChangeIdentities>, NotYet> {
+    pub(super) async fn build(&self) -> Result<Option<ChangeRecords>, NotYet> {
         let root_keys = self.options.bootstrap_keys.as_ref();
         let root_keys = root_keys.map(|keys| keys.change.clone());
         let built = match &self.options.master_keys {
@@ -84,9 +84,9 @@ impl InitialRecords<'_> {
 
     async fn build_encrypted(
         &self,
-        root_keys: Option<ChangeIdentities>,
+        root_keys: Option<ChangeRecords>,
         ring: &MasterKeyRing,
-    ) -> Result<ChangeIdentities, String> {
+    ) -> Result<ChangeRecords, String> {
         let (keys, change) = self.master_key(ring).await?;
         let mut encryption = EncryptionRecord {
             master_key: keys.newest().to_owned(),
@@ -107,7 +107,8 @@ impl InitialRecords<'_> {
         // A very large credentials file leaves no space in the command for the key rings. In that
         // case the deduplication key is created later, and `squorum keys` reports the
         // receipt-handle key as exposed.
-        let free_rows = IDENTITY_ROWS_MAX.saturating_sub(records.puts.len() + change.puts.len());
+        let free_rows =
+            RECORDS_PER_CHANGE_MAX.saturating_sub(records.puts.len() + change.puts.len());
         let added = change
             .puts
             .into_iter()
@@ -121,7 +122,7 @@ impl InitialRecords<'_> {
                 *value = encrypted.map_err(|error| error.to_string())?;
             }
         }
-        if records.puts.len() > IDENTITY_ROWS_MAX {
+        if records.puts.len() > RECORDS_PER_CHANGE_MAX {
             return Err(
                 "--root-credentials-file contains too many accounts; remove one".to_owned(),
             );

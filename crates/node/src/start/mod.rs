@@ -13,7 +13,7 @@ mod workers;
 
 use std::sync::Arc;
 
-use squorum_cluster::{Incarnations, Introducer, Members, Reporter, Seeds, stopped};
+use squorum_cluster::{ClusterPeers, Incarnations, Introducer, Reporter, Seeds, stopped};
 use squorum_consensus::{FatalHook, RaftTransport};
 use squorum_log::Log;
 use squorum_meta::Cluster;
@@ -30,12 +30,12 @@ use self::initial_records::InitialRecords;
 use self::workers::Workers;
 use crate::error::NodeError;
 use crate::node::{Inner, Node, NodeParts};
-use crate::operations::{Started, StartingMeta};
+use crate::operations::{StartingMeta, WeakGateway};
 use crate::options::NodeOptions;
 use crate::proposals::LeaderClient;
 use crate::quotas::AccountQuotas;
 use crate::replicas::GroupParts;
-use crate::workers::found_shards;
+use crate::workers::bootstrap_shard_levels;
 
 impl<S: Store> Node<S> {
     /// Starts a node on the current Tokio runtime.
@@ -72,14 +72,14 @@ impl<S: Store> Node<S> {
                 bootstrap_meta(&groups.meta, record, &membership, &initial_records).await?;
             progress.send_replace(None);
             if is_bootstrap_node(record, parts.node) {
-                found_shards(&groups.shards, record.feature_level).await;
+                bootstrap_shard_levels(&groups.shards, record.feature_level).await;
             }
             Ok::<_, NodeError>(cluster)
         };
         let cluster = tokio::select! {
             biased;
             cluster = bootstrapped => cluster?,
-            () = joined.view.expelled() => return Err(NodeError::Expelled),
+            () = joined.view.wait_until_removed() => return Err(NodeError::Removed),
         };
         Ok(starting.finish(joined, parts, groups, cluster))
     }
@@ -96,10 +96,10 @@ struct Starting<S> {
     seeds: Seeds,
     introducer: Introducer,
     reporter: Reporter,
-    starts: Incarnations,
+    incarnations: Incarnations,
     peers: Peers,
     transport: Arc<RaftTransport>,
-    started: Started<S>,
+    started: WeakGateway<S>,
     starting_meta: StartingMeta<S>,
     tasks: JoinSet<()>,
     stop: watch::Sender<bool>,
@@ -157,12 +157,12 @@ impl<S: Store> Starting<S> {
         cluster: Cluster,
     ) -> Node<S> {
         let options = self.options;
-        let members = Members {
+        let members = ClusterPeers {
             seeds: joined.seeds,
             record: joined.record,
             membership: joined.membership.watch(),
             introducer: self.introducer,
-            starts: self.starts,
+            incarnations: self.incarnations,
             peers: self.peers,
             view: parts.view.clone(),
             reporter: self.reporter,
@@ -185,7 +185,7 @@ impl<S: Store> Starting<S> {
             log: self.log,
             transport: parts.transport,
             feature_level: options.feature_level,
-            encryption: options.peer_tls,
+            peer_tls: options.peer_tls,
             stop: self.stop,
             tasks: tokio::sync::Mutex::new(self.tasks),
         });

@@ -9,22 +9,22 @@ use squorum_cluster::{
 use squorum_consensus::Group;
 use squorum_encryption::MasterKeyRing;
 use squorum_log::LogId;
-use squorum_peer::Encryption;
+use squorum_peer::PeerTls;
 use squorum_proto::cluster::{EncryptionReport, SpaceReport};
 use squorum_store::Store;
 use squorum_types::{GroupId, NodeId};
 
-use crate::operations::Started;
+use crate::operations::WeakGateway;
 use crate::replicas::Digests;
-use crate::workers::reaches_all;
+use crate::workers::uses_tls_with_all_members;
 
 pub(super) struct Reports<S> {
-    pub(super) started: Started<S>,
+    pub(super) started: WeakGateway<S>,
     pub(super) disk: Arc<dyn Disk>,
     pub(super) introducer: Introducer,
-    pub(super) starts: Incarnations,
+    pub(super) incarnations: Incarnations,
     pub(super) master_keys: Option<Arc<MasterKeyRing>>,
-    pub(super) peer_tls: Option<Encryption>,
+    pub(super) peer_tls: Option<PeerTls>,
 }
 
 impl<S: Store> ReportSource for Reports<S> {
@@ -67,7 +67,7 @@ impl<S: Store> ReportSource for Reports<S> {
         gateway.map_or(0, |gateway| gateway.groups.meta.stored_level.get())
     }
 
-    fn hears(&self) -> BTreeSet<NodeId> {
+    fn reachable_members(&self) -> BTreeSet<NodeId> {
         let gateway = self.started.get();
         gateway
             .map(|gateway| gateway.cluster.view.alive())
@@ -82,7 +82,7 @@ impl<S: Store> ReportSource for Reports<S> {
     }
 
     fn rejected(&self) -> Vec<RejectedPeer> {
-        self.starts.claims.rejected()
+        self.incarnations.claims.rejected()
     }
 
     fn master_keys(&self) -> Vec<String> {
@@ -105,10 +105,10 @@ impl<S: Store> ReportSource for Reports<S> {
         self.started.get()?.disks.standby.report()
     }
 
-    fn encrypts(&self) -> bool {
+    fn uses_peer_tls(&self) -> bool {
         let peer_tls = self.peer_tls.as_ref().zip(self.started.get());
         peer_tls.is_some_and(|(peer_tls, gateway)| {
-            reaches_all(peer_tls, &gateway.cluster.membership, &gateway.cluster.view)
+            uses_tls_with_all_members(peer_tls, &gateway.cluster.membership, &gateway.cluster.view)
         })
     }
 }

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use squorum_cluster::{
-    Gossip, Incarnations, Introducer, Introduction, Reporter, Seeds, remembered_record, stopped,
+    Gossip, Incarnations, Introducer, Introduction, Reporter, Seeds, load_verified_record, stopped,
 };
 use squorum_consensus::RaftTransport;
 use squorum_peer::{MESSAGE_BYTES_MAX, Peers, Services};
@@ -16,9 +16,9 @@ use super::Starting;
 use super::reports::Reports;
 use crate::error::NodeError;
 use crate::node::NodeParts;
-use crate::operations::{LeaderService, Started, StartingMeta};
+use crate::operations::{LeaderService, StartingMeta, WeakGateway};
 use crate::options::NodeOptions;
-use crate::workers::DiskKeeper;
+use crate::workers::DiskManager;
 
 impl<S: Store> Starting<S> {
     /// Starts serving RPCs from other nodes.
@@ -27,7 +27,7 @@ impl<S: Store> Starting<S> {
         parts: NodeParts<S>,
     ) -> Result<Starting<S>, NodeError> {
         let node = options.node;
-        let record = remembered_record(&parts.store, node, &parts.log.groups())?;
+        let record = load_verified_record(&parts.store, node, &parts.log.groups())?;
         let seeds = Seeds::new(&options.seeds);
         let address = Some(options.advertise.clone()).filter(|_| !options.seeds.is_empty());
         let introducer = Introducer::new(Introduction {
@@ -44,12 +44,12 @@ impl<S: Store> Starting<S> {
         let (stop, shutdown) = watch::channel(false);
         let mut tasks = JoinSet::new();
         let peers = Peers::new(node, options.feature_level, parts.dialer);
-        if let Some(start) = options.start {
-            peers.set_start(start);
+        if let Some(start) = options.incarnation {
+            peers.set_incarnation(start);
         }
-        let starts = Incarnations::open(&parts.store, &parts.log, &peers, options.apply_on)?;
+        let incarnations = Incarnations::open(&parts.store, &parts.log, &peers, options.apply_on)?;
         let transport = RaftTransport::new(peers.clone(), options.snapshot_bytes_per_second);
-        let (started, starting_meta) = (Started::default(), StartingMeta::default());
+        let (started, starting_meta) = (WeakGateway::default(), StartingMeta::default());
         let reporter = Reporter {
             node,
             name: options.name.clone(),
@@ -60,17 +60,17 @@ impl<S: Store> Starting<S> {
                 started: started.clone(),
                 disk: parts.disk,
                 introducer: introducer.clone(),
-                starts: starts.clone(),
+                incarnations: incarnations.clone(),
                 master_keys: options.master_keys.clone(),
                 peer_tls: options.peer_tls.clone(),
             }),
         };
-        let gossip = Gossip::service(peers.clone(), reporter.clone(), starts.clone());
+        let gossip = Gossip::service(peers.clone(), reporter.clone(), incarnations.clone());
         let services = Services::new()
             .with_connections_max(options.peer_connections_max)
             .for_anyone(introducer.service())
             .for_members(transport.service())
-            .for_any_start(gossip)
+            .for_any_incarnation(gossip)
             .for_members(leader_service(&started, &starting_meta));
         let signal = shutdown_signal(&shutdown);
         let served = squorum_peer::serve(peers.clone(), parts.incoming, services, signal);
@@ -85,7 +85,7 @@ impl<S: Store> Starting<S> {
             seeds,
             introducer,
             reporter,
-            starts,
+            incarnations,
             peers,
             transport,
             started,
@@ -100,7 +100,7 @@ impl<S: Store> Starting<S> {
         let Some(data_directory) = self.options.data_directory.clone() else {
             return;
         };
-        let keeper = DiskKeeper {
+        let keeper = DiskManager {
             data_directory,
             log: self.log.clone(),
             store: self.store.clone(),
@@ -118,7 +118,7 @@ fn shutdown_signal(shutdown: &watch::Receiver<bool>) -> impl Future<Output = ()>
 }
 
 fn leader_service<S: Store>(
-    started: &Started<S>,
+    started: &WeakGateway<S>,
     starting_meta: &StartingMeta<S>,
 ) -> GatewayServer<LeaderService<S>> {
     let service = LeaderService {

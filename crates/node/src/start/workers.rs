@@ -1,18 +1,19 @@
 use std::sync::Arc;
 
-use squorum_cluster::{Balancer, Members};
+use squorum_cluster::{Balancer, ClusterPeers};
 use squorum_log::Log;
 use squorum_store::Store;
 use squorum_types::ShardId;
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 
-use crate::operations::{Gateway, Started};
+use crate::operations::{Gateway, WeakGateway};
 use crate::options::NodeOptions;
 use crate::replicas::GroupParts;
 use crate::workers::{
-    Checkpointer, Confirmer, Controller, Encrypter, KeyRewrapper, KeyUses, LevelKeeper,
-    MembershipWorker, Mover, NodeLeaderships, OutboxRelay, PrincipalSweeper, ServiceKeys, Watchdog,
+    Checkpointer, Confirmer, Controller, KeyRewrapper, KeyUseRecorder, KmsKeyManager,
+    LevelUpgrader, MembershipWorker, Mover, NodeLeaderships, OutboxRelay, PrincipalSweeper,
+    TlsEnforcer, Watchdog,
 };
 
 /// Spawns the background workers after the Raft groups have started.
@@ -20,9 +21,9 @@ pub(super) struct Workers<'a, S> {
     pub(super) parts: &'a GroupParts<S>,
     pub(super) options: &'a NodeOptions,
     pub(super) log: &'a Log,
-    pub(super) members: &'a Members,
+    pub(super) members: &'a ClusterPeers,
     pub(super) gateway: &'a Gateway<S>,
-    pub(super) started: Started<S>,
+    pub(super) started: WeakGateway<S>,
     pub(super) on_fatal: Arc<dyn Fn(String) + Send + Sync>,
 }
 
@@ -49,12 +50,12 @@ impl<S: Store> Workers<'_, S> {
             reporter: self.members.reporter.clone(),
         };
         tasks.spawn(worker.run(shutdown.clone()));
-        let levels = LevelKeeper {
+        let levels = LevelUpgrader {
             meta: meta.clone(),
             shards: Arc::clone(shards),
             members: self.members.clone(),
             store: self.parts.store.clone(),
-            known: self.options.feature_level,
+            supported: self.options.feature_level,
             apply_on: self.parts.apply_on,
         };
         tasks.spawn(levels.run(shutdown.clone()));
@@ -108,7 +109,7 @@ impl<S: Store> Workers<'_, S> {
         let meta = &self.gateway.groups.meta;
         let confirmer = Confirmer { meta: meta.clone() };
         tasks.spawn(confirmer.run(shutdown.clone()));
-        let key_uses = KeyUses {
+        let key_uses = KeyUseRecorder {
             meta: meta.clone(),
             store: self.parts.store.clone(),
         };
@@ -126,9 +127,9 @@ impl<S: Store> Workers<'_, S> {
         };
         tasks.spawn(key_rewrapper.run(shutdown.clone()));
         let gateway = self.started.clone();
-        tasks.spawn(ServiceKeys { gateway }.run(shutdown.clone()));
+        tasks.spawn(KmsKeyManager { gateway }.run(shutdown.clone()));
         if let Some(peer_tls) = &self.options.peer_tls {
-            let encrypter = Encrypter {
+            let encrypter = TlsEnforcer {
                 encryption: peer_tls.clone(),
                 records: Arc::clone(&self.gateway.records),
                 membership: self.members.membership.clone(),

@@ -22,7 +22,7 @@ use tokio::time::Instant;
 use self::counters::Counters;
 pub use self::counters::{QueueCounters, QueueCounts};
 use self::sliding_window::SlidingWindow;
-pub(crate) use self::wire::{message, of_message};
+pub(crate) use self::wire::{from_proto, to_proto};
 
 /// Maximum number of queues for which statistics are kept. The least recently used queues are
 /// evicted first.
@@ -177,7 +177,7 @@ impl Traffic {
             evict(&mut queues, &mut counters);
         }
         let activity = queues.entry(queue.id).or_insert_with(|| {
-            let key = QueueKey::of(queue);
+            let key = QueueKey::from_info(queue);
             counters.register(&key);
             Arc::new(Mutex::new(QueueActivity::new(key)))
         });

@@ -56,7 +56,7 @@ async fn merging_keeps_the_most_recent_caller() {
     tokio::time::advance(Duration::from_secs(2)).await;
     let (_, mut traffic) = local.read().pop().unwrap();
     let (id, reported) = remote.read().pop().unwrap();
-    let (id, reported) = of_message(message(id, reported));
+    let (id, reported) = from_proto(to_proto(id, reported));
     assert_eq!(id, jobs.id);
     traffic.add(reported);
     assert_eq!(traffic.sent.messages_last_minute, 4);

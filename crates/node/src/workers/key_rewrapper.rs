@@ -3,7 +3,7 @@ use std::time::Duration;
 
 use squorum_cluster::{ClusterView, MembershipWatch, stopped};
 use squorum_identities::exposure::with_master_key;
-use squorum_meta::command::{ChangeIdentities, IDENTITY_ROWS_MAX, IdentitiesOutcome};
+use squorum_meta::command::{ChangeRecords, RECORDS_PER_CHANGE_MAX, RecordsOutcome};
 use squorum_meta::{Command, Outcome, read};
 use squorum_proto::identity::EncryptionRecord;
 use squorum_records::{Change, RecordError, RecordKey, RecordKind, Records};
@@ -134,7 +134,7 @@ impl<S: Store> KeyRewrapper<S> {
         let all = RecordKey::all_of(kind);
         let (mut start, end) = (all.as_bytes().clone(), all.end());
         loop {
-            let rows = read::identities(&records.store, &start..&end, ROWS_MAX);
+            let rows = read::records(&records.store, &start..&end, ROWS_MAX);
             let rows = rows.map_err(|error| RecordError::Internal {
                 reason: error.to_string(),
             })?;
@@ -146,17 +146,17 @@ impl<S: Store> KeyRewrapper<S> {
             let stale: Vec<_> = stale
                 .filter(|row| encrypted_by(&row.value) != Some(master_key))
                 .collect();
-            for rows in stale.chunks(IDENTITY_ROWS_MAX) {
-                let mut change = ChangeIdentities::default();
+            for rows in stale.chunks(RECORDS_PER_CHANGE_MAX) {
+                let mut change = ChangeRecords::default();
                 for row in rows {
                     let plaintext = records.decrypt_row(&row.key, row.value.clone())?;
                     let encrypted = records.encrypt_row(master_key, &row.key, &plaintext)?;
                     change.expected.push((row.key.clone(), row.revision));
                     change.puts.push((row.key.clone(), encrypted));
                 }
-                let command = Command::ChangeIdentities(Box::new(change));
+                let command = Command::ChangeRecords(Box::new(change));
                 match records.meta.propose(&command).await {
-                    Ok(Outcome::Identities(IdentitiesOutcome::Changed { .. })) => {}
+                    Ok(Outcome::Records(RecordsOutcome::Changed { .. })) => {}
                     // A record changed concurrently. The next round starts again from the
                     // beginning.
                     Ok(_) => return Err(CONCURRENT_CHANGE),

@@ -2,8 +2,8 @@ use std::time::Duration;
 
 use prost::Message;
 use squorum_cluster::stopped;
-use squorum_identities::KeyUsed;
-use squorum_meta::command::{ChangeIdentities, IDENTITY_ROWS_MAX};
+use squorum_identities::LastUse;
+use squorum_meta::command::{ChangeRecords, RECORDS_PER_CHANGE_MAX};
 use squorum_meta::{Command, read};
 use squorum_proto::identity::KeyUse;
 use squorum_records::RecordKey;
@@ -20,12 +20,12 @@ const AGE_MAX_MS: u64 = 10 * 60 * 1000;
 
 /// Records when access keys were last used on this node, so that operators can find keys that are
 /// safe to delete.
-pub(crate) struct KeyUses<S> {
+pub(crate) struct KeyUseRecorder<S> {
     pub(crate) meta: MetaHandle<S>,
     pub(crate) store: S,
 }
 
-impl<S: Store> KeyUses<S> {
+impl<S: Store> KeyUseRecorder<S> {
     pub(crate) async fn run(self, mut shutdown: watch::Receiver<bool>) {
         let write = async {
             let mut ticks = interval(INTERVAL);
@@ -56,27 +56,27 @@ impl<S: Store> KeyUses<S> {
                 puts.push((key.as_bytes().clone(), row.encode_to_vec().into()));
             }
         }
-        for puts in puts.chunks(IDENTITY_ROWS_MAX) {
-            let change = ChangeIdentities {
+        for puts in puts.chunks(RECORDS_PER_CHANGE_MAX) {
+            let change = ChangeRecords {
                 puts: puts.to_vec(),
-                ..ChangeIdentities::default()
+                ..ChangeRecords::default()
             };
             // Ignore failures, because the next use of the key triggers another update.
             let _ = self
                 .meta
-                .propose(&Command::ChangeIdentities(Box::new(change)))
+                .propose(&Command::ChangeRecords(Box::new(change)))
                 .await;
         }
         Ok(())
     }
 
-    fn needs_update(&self, id: &str, used: &KeyUsed) -> Result<bool, StoreError> {
+    fn needs_update(&self, id: &str, used: &LastUse) -> Result<bool, StoreError> {
         let owner = RecordKey::access_key_owner(id);
-        if read::identity(&self.store, owner.as_bytes())?.is_none() {
+        if read::record(&self.store, owner.as_bytes())?.is_none() {
             // The key has been deleted along with its usage record, which must not be recreated.
             return Ok(false);
         }
-        let row = read::identity(&self.store, RecordKey::key_use(id).as_bytes())?;
+        let row = read::record(&self.store, RecordKey::key_use(id).as_bytes())?;
         let stored = row.and_then(|(_, value)| KeyUse::decode(value).ok());
         Ok(stored.is_none_or(|stored| {
             stored.at_ms + AGE_MAX_MS < used.at.0

@@ -20,7 +20,7 @@ const TIMEOUT: Duration = Duration::from_secs(3);
 const PAUSE: Duration = Duration::from_millis(20);
 
 /// Transfers the leadership of every group that this node leads to another member.
-pub(crate) async fn hand_over_all<S: Store>(
+pub(crate) async fn transfer_all_leaderships<S: Store>(
     meta: &MetaHandle<S>,
     shards: &[ShardHandle],
     view: &ClusterView,
@@ -41,7 +41,7 @@ async fn transfer_group<O: Send + 'static>(group: &Group<O>, view: &ClusterView)
             return;
         };
         match group.transfer_leadership(successor).await {
-            Ok(()) | Err(TransferError::Elsewhere(_)) => {
+            Ok(()) | Err(TransferError::OtherNodeElected(_)) => {
                 tracing::info!(group = %group.id(), %successor, "transferred leadership");
                 return;
             }

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use squorum_cluster::stopped;
-use squorum_meta::command::{ChangeIdentities, IDENTITY_ROWS_MAX};
+use squorum_meta::command::{ChangeRecords, RECORDS_PER_CHANGE_MAX};
 use squorum_meta::{Command, Outcome, QueueKey, read};
 use squorum_records::{RecordKey, RecordKind};
 use squorum_store::Store;
@@ -59,7 +59,7 @@ impl<S: Store> PrincipalSweeper<S> {
     async fn round(&self, start: Option<Bytes>) -> Result<Option<Bytes>, ServiceError> {
         let all = RecordKey::all_of(RecordKind::QueuePrincipals);
         let start = start.unwrap_or_else(|| all.as_bytes().clone());
-        let rows = read::identities(&self.store, &start..&all.end(), RECORDS_MAX);
+        let rows = read::records(&self.store, &start..&all.end(), RECORDS_MAX);
         let rows = rows.map_err(failed_read)?;
         let mut unused = Vec::new();
         for row in &rows {
@@ -67,13 +67,13 @@ impl<S: Store> PrincipalSweeper<S> {
                 unused.push((row.key.clone(), row.revision));
             }
         }
-        for unused in unused.chunks(IDENTITY_ROWS_MAX) {
-            let change = ChangeIdentities {
+        for unused in unused.chunks(RECORDS_PER_CHANGE_MAX) {
+            let change = ChangeRecords {
                 expected: unused.to_vec(),
                 puts: Vec::new(),
                 deletes: unused.iter().map(|(key, _)| key.clone()).collect(),
             };
-            let command = Command::ChangeIdentities(Box::new(change));
+            let command = Command::ChangeRecords(Box::new(change));
             let outcome = self.meta.propose(&command).await?;
             if !matches!(outcome, Outcome::Rejected(_)) {
                 let count = unused.len();

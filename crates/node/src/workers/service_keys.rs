@@ -18,7 +18,7 @@ use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 
 use crate::encryption::KmsOptions;
-use crate::operations::{Gateway, Started};
+use crate::operations::{Gateway, WeakGateway};
 use crate::routing;
 
 const INTERVAL: Duration = Duration::from_secs(1);
@@ -28,8 +28,8 @@ const CHECK_INTERVAL: Duration = Duration::from_secs(30);
 const RETRY_TIMEOUT: Duration = Duration::from_secs(1);
 const KEYS_MAX: usize = 64;
 
-pub(crate) struct ServiceKeys<S> {
-    pub(crate) gateway: Started<S>,
+pub(crate) struct KmsKeyManager<S> {
+    pub(crate) gateway: WeakGateway<S>,
 }
 
 #[derive(Default)]
@@ -43,7 +43,7 @@ fn is_due(checked_at: Option<Instant>) -> bool {
     checked_at.is_none_or(|at| at.elapsed() >= CHECK_INTERVAL)
 }
 
-impl<S: Store> ServiceKeys<S> {
+impl<S: Store> KmsKeyManager<S> {
     pub(crate) async fn run(self, mut shutdown: watch::Receiver<bool>) {
         let maintain = async {
             let mut schedule = Schedule::default();
@@ -66,7 +66,7 @@ impl<S: Store> ServiceKeys<S> {
 }
 
 async fn round<S: Store>(gateway: &Gateway<S>, schedule: &mut Schedule) {
-    if let Some((service, ring)) = gateway.encryptor.service_and_ring() {
+    if let Some((service, ring)) = gateway.encryptor.kms_and_ring() {
         let keys = MasterKeys {
             gateway,
             service,

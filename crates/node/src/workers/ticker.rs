@@ -58,12 +58,12 @@ impl Ticker {
             // The group has stopped, which means that the node is shutting down.
             return std::future::pending().await;
         }
-        self.log_clock.known().await;
+        self.log_clock.wait_until_known().await;
         jumps.mark_unchanged();
         let now = self.log_clock.now();
         let (due, next) = self.readiness.due(now, PARTITIONS_MAX);
         let sweep = self.readiness.has_background_work();
-        if due.is_empty() && !sweep && !self.log_clock.has_news() {
+        if due.is_empty() && !sweep && !self.log_clock.has_unlogged_step() {
             let sleep = next.map_or(SLEEP_MAX, |next| Duration::from_millis(next.ms_since(now)));
             tokio::select! {
                 () = tokio::time::sleep(sleep.min(SLEEP_MAX)) => {}

@@ -2,7 +2,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use squorum_cluster::{ClusterView, MembershipWatch, stopped};
-use squorum_peer::Encryption;
+use squorum_peer::PeerTls;
 use squorum_proto::identity::PeerEncryption;
 use squorum_records::{Change, Record, RecordError, RecordKey, Records};
 use squorum_store::Store;
@@ -17,14 +17,14 @@ const INTERVAL: Duration = Duration::from_secs(1);
 const STABLE_PERIOD: Duration = Duration::from_secs(10);
 
 /// Disables plaintext connections between nodes once every member uses TLS.
-pub(crate) struct Encrypter<S> {
-    pub(crate) encryption: Encryption,
+pub(crate) struct TlsEnforcer<S> {
+    pub(crate) encryption: PeerTls,
     pub(crate) records: Arc<RecordStore<S>>,
     pub(crate) membership: MembershipWatch,
     pub(crate) view: ClusterView,
 }
 
-impl<S: Store> Encrypter<S> {
+impl<S: Store> TlsEnforcer<S> {
     /// Runs until shutdown or until plaintext connections have been disabled.
     pub(crate) async fn run(self, mut shutdown: watch::Receiver<bool>) {
         let mut stable_since = None;
@@ -77,15 +77,18 @@ impl<S: Store> Encrypter<S> {
         !is_alone
             && nodes.peek().is_some()
             && nodes.all(|node| match node == own {
-                true => reaches_all(&self.encryption, &self.membership, &self.view),
-                false => self.view.report(node).is_some_and(|report| report.encrypts),
+                true => uses_tls_with_all_members(&self.encryption, &self.membership, &self.view),
+                false => self
+                    .view
+                    .report(node)
+                    .is_some_and(|report| report.uses_peer_tls),
             })
     }
 }
 
 /// Returns `true` if the most recent connection to every other member used TLS.
-pub(crate) fn reaches_all(
-    encryption: &Encryption,
+pub(crate) fn uses_tls_with_all_members(
+    encryption: &PeerTls,
     membership: &MembershipWatch,
     view: &ClusterView,
 ) -> bool {
@@ -96,6 +99,6 @@ pub(crate) fn reaches_all(
         // changes its address.
         let report = view.report(member.node);
         let reported = report.as_ref().and_then(|report| report.address.as_ref());
-        encryption.has_reached(reported.unwrap_or(&member.address))
+        encryption.last_connection_used_tls(reported.unwrap_or(&member.address))
     })
 }

@@ -15,7 +15,7 @@ use squorum_types::measure::DurationCounts;
 use tokio::sync::watch;
 use tokio::time::Instant;
 
-use super::leadership_transfer::hand_over_all;
+use super::leadership_transfer::transfer_all_leaderships;
 use crate::disk_admission::DiskAdmission;
 use crate::proposals::{MetaHandle, ShardHandle};
 
@@ -57,7 +57,10 @@ impl<S: Store> Watchdog<S> {
                 pauses.exclude_pauses(health.sync_in_progress, sleep_started.elapsed());
             // The disk is full rather than broken, so the log waits for space indefinitely.
             // Transfer leadership, because other nodes may have space.
-            if health.no_room_for.is_some_and(|time| time > SYNC_SLOW_MIN) {
+            if health
+                .out_of_space_for
+                .is_some_and(|time| time > SYNC_SLOW_MIN)
+            {
                 self.transfer_leaderships(&mut shutdown).await;
                 continue;
             }
@@ -87,7 +90,7 @@ impl<S: Store> Watchdog<S> {
         }
         tracing::warn!("the disk is full or unresponsive; transferring leadership to other nodes");
         tokio::select! {
-            () = hand_over_all(&self.meta, &self.shards, &self.view) => {}
+            () = transfer_all_leaderships(&self.meta, &self.shards, &self.view) => {}
             () = stopped(shutdown) => {}
         }
     }

@@ -321,7 +321,7 @@ impl Client {
         let request = CreateQueue {
             name,
             attributes,
-            given,
+            specified: given,
             tags: QueueTags::new(),
         };
         self.0

@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
-use squorum_node::{AdministrationError, ClusterStatus, Expulsion, MembershipStatus};
+use squorum_node::{AdministrationError, ClusterStatus, MembershipStatus, Removal};
 use squorum_types::NodeId;
 use squorum_types::service::QueueInfo;
 
@@ -56,7 +56,7 @@ fn wait_for_members(cluster: &Cluster, observer: usize, nodes: &[NodeId]) -> Clu
         let active = members.filter(|node| node.membership == MembershipStatus::Active);
         let active: BTreeSet<_> = active.map(|node| node.id.clone()).collect();
         let voters_are_expected = status.groups.iter().all(|group| {
-            let voters = group.replicas.iter().filter(|replica| replica.votes);
+            let voters = group.replicas.iter().filter(|replica| replica.is_voter);
             voters.map(|r| r.node.clone()).collect::<BTreeSet<_>>() == expected
         });
         if active == expected && status.nodes.len() == nodes.len() && voters_are_expected {
@@ -137,7 +137,7 @@ fn a_node_joins_and_another_is_drained() {
     let leaving = cluster.node(0);
     block_on(cluster.node(1).drain_node(cluster.id(0))).unwrap();
     wait_for_members(&cluster, NODES, &all[1..]);
-    assert_eq!(block_on(leaving.expelled()), Expulsion::Left);
+    assert_eq!(block_on(leaving.removed()), Removal::WhileRunning);
     let sent = load.end();
     let bodies = block_on(Client(cluster.node(NODES)).drain(&queue, sent.len()));
     assert_eq!(bodies, sent);
@@ -162,7 +162,7 @@ fn a_removed_node_is_rejected_when_it_restarts() {
     }
     cluster.restart(0);
     let removed = cluster.node(0);
-    assert_eq!(block_on(removed.expelled()), Expulsion::Ghost);
+    assert_eq!(block_on(removed.removed()), Removal::WhileOffline);
     assert!(!removed.health().ready);
     wait_for_members(&cluster, 1, &rest);
 }

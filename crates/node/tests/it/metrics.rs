@@ -64,7 +64,7 @@ fn node_metrics_add_up_to_cluster_totals() {
         (0..nodes[0].groups.len()).all(|group| {
             let of_group = nodes.iter().map(|node| &node.groups[group]);
             let replicas = of_group.clone().flat_map(|group| &group.replicas);
-            of_group.clone().filter(|group| group.leads).count() == 1
+            of_group.clone().filter(|group| group.is_leader).count() == 1
                 && of_group.clone().all(|group| group.leader_changes > 0)
                 && replicas.clone().count() == NODES - 1
                 && replicas.clone().all(|replica| replica.entries == 0)
@@ -107,7 +107,7 @@ fn long_polls_are_counted_only_while_they_wait() {
 fn surviving_nodes_report_a_failure() {
     let mut cluster = Cluster::start();
     let before = observe_all(&cluster);
-    let leads = |node: &Observation| node.groups.iter().filter(|group| group.leads).count();
+    let leads = |node: &Observation| node.groups.iter().filter(|group| group.is_leader).count();
     let victim = (0..NODES)
         .max_by_key(|index| leads(&before[*index]))
         .unwrap();
@@ -117,7 +117,7 @@ fn surviving_nodes_report_a_failure() {
     let is_seen = |index: usize| {
         let now = cluster.node(index).observe();
         let changed = now.groups.iter().zip(&before[victim].groups);
-        let mut changed = changed.filter(|(_, group)| group.leads);
+        let mut changed = changed.filter(|(_, group)| group.is_leader);
         let past = &before[index].groups;
         now.members.alive == NODES - 1
             && changed.all(|(group, _)| {

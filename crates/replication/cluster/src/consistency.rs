@@ -13,7 +13,7 @@ use super::{ClusterRecord, Stage, read_record, write_record};
 ///
 /// Single nodes that were created before cluster records existed do not have one. For such a node,
 /// this function creates the record.
-pub fn remembered_record<S: Store>(
+pub fn load_verified_record<S: Store>(
     store: &S,
     node: NodeId,
     known_groups: &[GroupId],
@@ -78,7 +78,7 @@ fn check(
 impl ClusterRecord {
     /// Returns all groups of the cluster, starting with the metadata group.
     pub fn groups(&self) -> impl Iterator<Item = GroupId> + use<> {
-        let shards = (0..self.shard_count).map(|shard| GroupId::of_shard(ShardId(shard)));
+        let shards = (0..self.shard_count).map(|shard| GroupId::for_shard(ShardId(shard)));
         std::iter::once(GroupId::META).chain(shards)
     }
 }
@@ -113,7 +113,7 @@ mod tests {
     #[test]
     fn record_and_log_must_belong_together() {
         let load = |store: &MemoryStore, groups: &[GroupId]| {
-            remembered_record(store, NodeId(1), groups).map(|record| record.is_some())
+            load_verified_record(store, NodeId(1), groups).map(|record| record.is_some())
         };
         assert_eq!(load(&MemoryStore::new(), &[]), Ok(false));
         assert_eq!(
@@ -142,7 +142,7 @@ mod tests {
             cluster: ClusterId([1; 16]),
             node: NodeId(3),
         };
-        let result = remembered_record(&store_with(Stage::Started), NodeId(3), &GROUPS);
+        let result = load_verified_record(&store_with(Stage::Started), NodeId(3), &GROUPS);
         assert_eq!(result, Err(error));
     }
 }

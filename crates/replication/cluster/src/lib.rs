@@ -37,17 +37,17 @@ mod view;
 
 pub use self::balancer::{Balancer, Leaderships, LedGroup};
 pub use self::bootstrap::{Bootstrap, Introducer, Introduction};
-pub use self::clocks::MembersClock;
-pub use self::consistency::remembered_record;
+pub use self::clocks::ClusterClock;
+pub use self::consistency::load_verified_record;
 pub use self::disk::{Disk, DiskSpace, FileSystemDisk};
 pub use self::error::BootstrapError;
 pub use self::gossip::Gossip;
-pub use self::incarnations::{Incarnations, NotesKeeper, RejectedPeer};
+pub use self::incarnations::{Incarnations, NotesWriter, RejectedPeer};
 pub use self::joining_nodes::JoiningNode;
 pub use self::log_clock::{LogClock, Stamp};
-pub use self::members::Members;
-pub use self::membership::{MembershipKeeper, MembershipSender, MembershipWatch};
-pub use self::other_members::OtherMembers;
+pub use self::members::ClusterPeers;
+pub use self::membership::{MembershipSender, MembershipUpdater, MembershipWatch};
+pub use self::other_members::AvailabilityProbe;
 pub use self::record::{ClusterRecord, Stage, read_record, write_record};
 pub use self::report::{DigestAt, GroupReport, NodeReport, ReportSource, Reporter};
 pub use self::seed_watch::{Seed, SeedState, SeedWatch};
@@ -59,4 +59,4 @@ pub use self::status::{
     WaitingNode, cluster_status,
 };
 pub use self::stragglers::{Straggler, all_have_stored, straggler};
-pub use self::view::{ClusterView, ObservedMember, SILENCE_MAX};
+pub use self::view::{ClusterView, LIVENESS_TIMEOUT, ObservedMember};

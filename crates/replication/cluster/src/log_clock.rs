@@ -12,7 +12,7 @@ use parking_lot::Mutex;
 use squorum_types::Timestamp;
 use tokio::sync::watch;
 
-use crate::MembersClock;
+use crate::ClusterClock;
 
 /// Largest difference from the wall clock that is treated as drift or measurement error and
 /// corrected gradually. This also bounds the error that such corrections introduce into any
@@ -25,7 +25,7 @@ const SLEW_MS_PER_SECOND: u64 = 100;
 /// This node's log clock for one Raft group. Cheap to clone.
 #[derive(Clone, Debug)]
 pub struct LogClock {
-    members: MembersClock,
+    members: ClusterClock,
     // This lock is held only briefly and never across an await point.
     state: Arc<Mutex<State>>,
 }
@@ -58,7 +58,7 @@ struct State {
 
 impl LogClock {
     /// Creates the clock for a group that has not applied any entries.
-    pub fn new(members: MembersClock) -> LogClock {
+    pub fn new(members: ClusterClock) -> LogClock {
         let state = State {
             steady_ms: members.steady_ms(),
             ..State::default()
@@ -71,11 +71,11 @@ impl LogClock {
 
     /// Waits until the current time is known. Nothing may be proposed before then, because the
     /// entry would get a timestamp that is too old.
-    pub async fn known(&self) {
+    pub async fn wait_until_known(&self) {
         // Adopt the time immediately. If a member is added a moment later, there may again be too
         // few clock readings.
         while !self.advance().is_running {
-            self.members.known().await;
+            self.members.wait_until_known().await;
         }
     }
 
@@ -99,7 +99,7 @@ impl LogClock {
     /// Returns `true` if the wall clock has stepped and no entry has recorded the new offset yet.
     /// If the cluster stopped in this state, it would mistake the step for elapsed time when it
     /// restarts.
-    pub fn has_news(&self) -> bool {
+    pub fn has_unlogged_step(&self) -> bool {
         let state = self.advance();
         state.ahead_to_log() != state.logged_ahead_ms
     }

@@ -12,20 +12,20 @@ use crate::{
 /// This node's view of the cluster's members. Cloning is cheap, except that the addresses are
 /// copied.
 #[derive(Clone, Debug)]
-pub struct Members {
+pub struct ClusterPeers {
     pub record: ClusterRecord,
     pub membership: MembershipWatch,
     pub seeds: SeedWatch,
     pub introducer: Introducer,
-    pub starts: Incarnations,
+    pub incarnations: Incarnations,
     pub peers: squorum_peer::Peers,
     pub view: ClusterView,
     pub reporter: Reporter,
 }
 
-impl Members {
+impl ClusterPeers {
     /// Returns the ID of this node.
-    pub fn own(&self) -> NodeId {
+    pub fn node_id(&self) -> NodeId {
         self.view.node()
     }
 
@@ -67,13 +67,13 @@ impl Members {
         // Prefer the current address, because the record contains the address from the node's first
         // start.
         let own = self.reporter.address.clone();
-        let addresses = others.chain(own.map(|address| (self.own(), address)));
+        let addresses = others.chain(own.map(|address| (self.node_id(), address)));
         let members = self.observed();
         function(&StatusInput {
             record: &self.record,
             membership: &membership,
             waiting: &self.waiting(),
-            this_node: self.own(),
+            this_node: self.node_id(),
             other_seeds: &self.seeds.seeds(),
             members: &members,
             names: &NodeNames::new(&members, &membership),

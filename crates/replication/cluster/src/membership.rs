@@ -63,7 +63,7 @@ impl MembershipWatch {
 /// The task that applies membership changes to the address book, the cluster view and the cluster
 /// record.
 #[derive(Debug)]
-pub struct MembershipKeeper<S> {
+pub struct MembershipUpdater<S> {
     pub membership: MembershipWatch,
     pub peers: Peers,
     pub view: ClusterView,
@@ -72,7 +72,7 @@ pub struct MembershipKeeper<S> {
     pub apply_on: ApplyOn,
 }
 
-impl<S: Store> MembershipKeeper<S> {
+impl<S: Store> MembershipUpdater<S> {
     /// Runs until `shutdown` is signaled.
     pub async fn run(mut self, mut shutdown: watch::Receiver<bool>) {
         loop {
@@ -81,14 +81,14 @@ impl<S: Store> MembershipKeeper<S> {
                 () = stopped(&mut shutdown) => return,
             }
             let membership = self.membership.get();
-            self.enter(&membership);
+            self.apply(&membership);
             self.persist(&membership).await;
         }
     }
 
     /// Applies `membership` in memory. New members become reachable immediately, and requests from
     /// removed members are rejected.
-    pub fn enter(&self, membership: &ClusterMembership) {
+    pub fn apply(&self, membership: &ClusterMembership) {
         for node in &membership.removed {
             self.peers.mark_removed(*node);
         }
@@ -110,7 +110,8 @@ impl<S: Store> MembershipKeeper<S> {
     async fn persist(&self, membership: &ClusterMembership) {
         let (introducer, store) = (self.introducer.clone(), self.store.clone());
         let membership = membership.clone();
-        let write = move || introducer.amend(&store, |record| record.with_membership(&membership));
+        let write =
+            move || introducer.update_record(&store, |record| record.with_membership(&membership));
         let written = self.apply_on.run(write);
         if let Err(error) = written.await {
             // Logging is sufficient, because a store failure stops the node through a separate

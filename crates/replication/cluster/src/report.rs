@@ -39,7 +39,7 @@ pub struct NodeReport {
     pub stored_feature_level: u32,
     /// The members that have recently responded to the node, including the node itself. Empty if
     /// unknown.
-    pub hears: BTreeSet<NodeId>,
+    pub reachable_members: BTreeSet<NodeId>,
     /// The error that prevents the node from writing to its state store, if any.
     pub state_failure: Option<String>,
     /// Processes that claim to be members and that the node has rejected.
@@ -47,7 +47,7 @@ pub struct NodeReport {
     /// The names of the master keys available to the node.
     pub master_keys: Vec<String>,
     /// Whether the node uses TLS for its connections to all other members.
-    pub encrypts: bool,
+    pub uses_peer_tls: bool,
     pub encryption: proto::EncryptionReport,
     /// The node's disk space state. `None` if the node cannot measure its data directory or runs an
     /// older version.
@@ -107,7 +107,7 @@ pub trait ReportSource: Send + Sync + 'static {
 
     /// Returns the members that have recently responded, including this node. The set is empty if
     /// unknown.
-    fn hears(&self) -> BTreeSet<NodeId>;
+    fn reachable_members(&self) -> BTreeSet<NodeId>;
 
     /// Returns the error that prevents the node from writing to its state store, if any.
     fn state_failure(&self) -> Option<String>;
@@ -123,7 +123,7 @@ pub trait ReportSource: Send + Sync + 'static {
     fn master_keys(&self) -> Vec<String>;
 
     /// Returns `true` if this node uses TLS for its connections to all other members.
-    fn encrypts(&self) -> bool;
+    fn uses_peer_tls(&self) -> bool;
 
     /// Returns the state of encryption at rest.
     fn encryption(&self) -> proto::EncryptionReport;
@@ -157,11 +157,11 @@ impl Reporter {
             has_started: self.source.has_started(),
             feature_level: self.feature_level,
             stored_feature_level: self.source.stored_feature_level(),
-            hears: self.source.hears(),
+            reachable_members: self.source.reachable_members(),
             state_failure: self.source.state_failure(),
             rejected: self.source.rejected(),
             master_keys: self.source.master_keys(),
-            encrypts: self.source.encrypts(),
+            uses_peer_tls: self.source.uses_peer_tls(),
             encryption: self.source.encryption(),
             space: self.source.space(),
         }
@@ -191,11 +191,15 @@ impl From<NodeReport> for proto::NodeReport {
             has_started: report.has_started,
             feature_level: report.feature_level,
             stored_feature_level: report.stored_feature_level,
-            reachable_members: report.hears.into_iter().map(|node| node.0).collect(),
+            reachable_members: report
+                .reachable_members
+                .into_iter()
+                .map(|node| node.0)
+                .collect(),
             state_failure: report.state_failure.unwrap_or_default(),
             rejected: report.rejected.into_iter().map(Into::into).collect(),
             master_keys: report.master_keys,
-            uses_peer_tls: report.encrypts,
+            uses_peer_tls: report.uses_peer_tls,
             encryption: Some(report.encryption),
             space: report.space,
         }
@@ -221,11 +225,11 @@ impl From<proto::NodeReport> for NodeReport {
             // Version 0.1.0 does not report its feature level, which is 1.
             feature_level: report.feature_level.max(1),
             stored_feature_level: report.stored_feature_level,
-            hears: report.reachable_members.into_iter().map(NodeId).collect(),
+            reachable_members: report.reachable_members.into_iter().map(NodeId).collect(),
             state_failure: Some(report.state_failure).filter(|reason| !reason.is_empty()),
             rejected: report.rejected.into_iter().map(Into::into).collect(),
             master_keys: report.master_keys,
-            encrypts: report.uses_peer_tls,
+            uses_peer_tls: report.uses_peer_tls,
             encryption: report.encryption.unwrap_or_default(),
             space: report.space,
         }

@@ -18,7 +18,7 @@ pub enum Straggler {
         "node {0} is unreachable, so its version is unknown; start it with the new \
          version, or remove it with `squorum node remove {0}`"
     )]
-    Silent(NodeId),
+    Unreachable(NodeId),
 }
 
 /// Returns the first member that prevents raising the feature level to `level`. Members that run an
@@ -31,7 +31,7 @@ pub fn straggler(members: &[ObservedMember], level: u32) -> Option<Straggler> {
         (known < level).then_some(Straggler::Older { node, known })
     });
     let silent = members.iter().filter(|member| !member.is_alive);
-    let silent = silent.map(|member| Straggler::Silent(member.node));
+    let silent = silent.map(|member| Straggler::Unreachable(member.node));
     older.chain(silent).next()
 }
 

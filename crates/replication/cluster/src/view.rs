@@ -19,7 +19,7 @@ use tokio::time::{Instant, sleep_until};
 use super::report::NodeReport;
 
 /// Time without a response after which a member is considered unreachable.
-pub const SILENCE_MAX: Duration = Duration::from_secs(1);
+pub const LIVENESS_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// This node's view of which members are alive. Cheap to clone.
 #[derive(Clone, Debug)]
@@ -136,14 +136,14 @@ impl ClusterView {
     }
 
     /// Waits until another member reports that this node was removed from the cluster.
-    pub async fn expelled(&self) {
+    pub async fn wait_until_removed(&self) {
         let mut removed = self.inner.is_removed.subscribe();
         // This cannot fail, because `self` owns the sender.
         let _ = removed.wait_for(|removed| *removed).await;
     }
 
     /// Returns `true` if any other member has ever responded.
-    pub fn has_heard_any(&self) -> bool {
+    pub fn has_reached_any_peer(&self) -> bool {
         let members = self.inner.members.lock();
         members
             .others
@@ -174,14 +174,14 @@ impl ClusterView {
 
     pub fn is_alive(&self, node: NodeId) -> bool {
         self.last_seen(node)
-            .is_some_and(|silence| silence < SILENCE_MAX)
+            .is_some_and(|silence| silence < LIVENESS_TIMEOUT)
     }
 
-    /// Waits until `node` has not responded for [`SILENCE_MAX`]. For a member that has never
+    /// Waits until `node` has not responded for [`LIVENESS_TIMEOUT`]. For a member that has never
     /// responded, the time is measured from when it was added to the view.
     ///
     /// Never completes if `node` is this node, and completes immediately if `node` is not a member.
-    pub async fn silent(&self, node: NodeId) {
+    pub async fn wait_until_unreachable(&self, node: NodeId) {
         if node == self.inner.node {
             return std::future::pending().await;
         }
@@ -194,7 +194,7 @@ impl ClusterView {
     fn unreachable_at(&self, node: NodeId) -> Option<Instant> {
         let members = self.inner.members.lock();
         let other = members.others.get(&node)?;
-        Some(other.last_seen_at.unwrap_or(other.known_since) + SILENCE_MAX)
+        Some(other.last_seen_at.unwrap_or(other.known_since) + LIVENESS_TIMEOUT)
     }
 
     /// Returns the largest number of entries by which `node` trails another member in any group,
@@ -225,7 +225,7 @@ impl ClusterView {
     }
 
     /// Returns `true` if this node has not been in contact with a majority of the active members,
-    /// counting itself, for [`SILENCE_MAX`].
+    /// counting itself, for [`LIVENESS_TIMEOUT`].
     ///
     /// A node that has just started gets the same amount of time to reach its peers. The only
     /// member of a cluster is never cut off, and a node that has been removed always is.
@@ -261,7 +261,7 @@ impl ClusterView {
             .collect();
         seen.sort_unstable_by(|a, b| b.cmp(a));
         let last_needed = seen.get(needed.checked_sub(1)?)?;
-        Some(*last_needed + SILENCE_MAX)
+        Some(*last_needed + LIVENESS_TIMEOUT)
     }
 
     /// Returns the members that are alive, including this node.
@@ -343,7 +343,7 @@ impl Observation {
 
     fn is_alive(&self, now: Instant) -> bool {
         self.last_seen_at
-            .is_some_and(|at| now.saturating_duration_since(at) < SILENCE_MAX)
+            .is_some_and(|at| now.saturating_duration_since(at) < LIVENESS_TIMEOUT)
     }
 
     fn observed(&self, node: NodeId, is_active: bool, now: Instant) -> ObservedMember {
@@ -388,12 +388,12 @@ mod tests {
             has_started: true,
             feature_level: 2,
             stored_feature_level: 2,
-            hears: BTreeSet::new(),
+            reachable_members: BTreeSet::new(),
             usable_bytes: None,
             state_failure: None,
             rejected: Vec::new(),
             master_keys: Vec::new(),
-            encrypts: false,
+            uses_peer_tls: false,
             encryption: Default::default(),
             space: None,
         }
@@ -457,7 +457,7 @@ mod tests {
         let view = view(1, &[1, 2, 3]);
         let elapsed_ms = async |node| {
             let before = Instant::now();
-            view.silent(NodeId(node)).await;
+            view.wait_until_unreachable(NodeId(node)).await;
             before.elapsed().as_millis()
         };
         advance(400).await;
@@ -472,7 +472,10 @@ mod tests {
         let (unreachable_after, ()) = tokio::join!(elapsed_ms(3), responses);
         assert_eq!(unreachable_after, 1_700);
         assert_eq!(elapsed_ms(9).await, 0);
-        let never = tokio::time::timeout(Duration::from_secs(3600), view.silent(NodeId(1)));
+        let never = tokio::time::timeout(
+            Duration::from_secs(3600),
+            view.wait_until_unreachable(NodeId(1)),
+        );
         assert!(never.await.is_err());
     }
 
@@ -486,7 +489,7 @@ mod tests {
         view.publish_alive();
         assert_eq!(alive.borrow_and_update().len(), 1);
         let member = &view.observed(report(1))[1];
-        assert_eq!(member.last_seen, Some(SILENCE_MAX));
+        assert_eq!(member.last_seen, Some(LIVENESS_TIMEOUT));
         assert!(!member.is_alive && member.report.is_some());
         respond(&view, 2);
         assert!(alive.has_changed().unwrap_or(false));

@@ -129,7 +129,7 @@ pub enum TransferError {
 
     /// The transfer started, but a node other than the target was elected.
     #[error("node {} was elected instead", .0.0)]
-    Elsewhere(NodeId),
+    OtherNodeElected(NodeId),
 
     /// The transfer started, but no leader was elected in time. The group will hold a normal
     /// election.

@@ -29,8 +29,8 @@ pub enum CallError {
 
     /// The response has the expected node ID but comes from an incarnation that has not been
     /// admitted.
-    #[error("{}", ConnectError::OtherStart)]
-    OtherStart,
+    #[error("{}", ConnectError::UnadmittedIncarnation)]
+    UnadmittedIncarnation,
 
     #[error("unreachable: {reason}")]
     Unreachable {
@@ -49,12 +49,12 @@ impl CallError {
     }
 
     /// Returns `true` if the connection is broken or unresponsive and must be replaced.
-    pub fn is_of_connection(&self) -> bool {
+    pub fn is_connection_failure(&self) -> bool {
         match self {
             CallError::Rejected { .. }
             | CallError::Removed { .. }
             | CallError::UnknownSender { .. }
-            | CallError::OtherStart => false,
+            | CallError::UnadmittedIncarnation => false,
             CallError::Unreachable {
                 may_have_been_processed,
                 ..
@@ -71,7 +71,7 @@ impl CallError {
         match self {
             CallError::Rejected { code, .. } => *code == Code::OutOfRange,
             CallError::Removed { .. } => false,
-            CallError::UnknownSender { .. } | CallError::OtherStart => true,
+            CallError::UnknownSender { .. } | CallError::UnadmittedIncarnation => true,
             CallError::Unreachable {
                 may_have_been_processed,
                 ..
@@ -97,8 +97,8 @@ impl From<Status> for CallError {
         };
         let connect = std::iter::successors(Some(source), |&error| error.source())
             .find_map(|error| error.downcast_ref::<ConnectError>());
-        if let Some(ConnectError::OtherStart) = connect {
-            return CallError::OtherStart;
+        if let Some(ConnectError::UnadmittedIncarnation) = connect {
+            return CallError::UnadmittedIncarnation;
         }
         CallError::Unreachable {
             reason: connect.map_or_else(|| status.message().to_owned(), ToString::to_string),
@@ -125,7 +125,7 @@ pub async fn call<T>(
         Ok(response) => return Ok(response.into_inner()),
         Err(status) => CallError::from(status),
     };
-    if error.is_of_connection() {
+    if error.is_connection_failure() {
         connection.failed(generation);
     }
     Err(error)

@@ -103,7 +103,7 @@ impl Service<Request<Body>> for Connection {
             if identity.accepts(target, response_headers::incarnation(response.headers())) {
                 Ok(response)
             } else {
-                Err(ConnectError::OtherStart)
+                Err(ConnectError::UnadmittedIncarnation)
             }
         };
         verified.boxed()

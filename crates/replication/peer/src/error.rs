@@ -37,12 +37,15 @@ pub enum ConnectError {
         "the response came from an unverified process, which may be a restarted member or a \
          copy of one"
     )]
-    OtherStart,
+    UnadmittedIncarnation,
 }
 
 impl ConnectError {
     /// Returns `true` if the peer may have executed the request.
     pub fn may_have_been_processed(&self) -> bool {
-        matches!(self, ConnectError::Broken(_) | ConnectError::OtherStart)
+        matches!(
+            self,
+            ConnectError::Broken(_) | ConnectError::UnadmittedIncarnation
+        )
     }
 }

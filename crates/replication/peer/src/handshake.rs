@@ -165,8 +165,8 @@ mod tests {
         };
         let with_incarnation = Handshake {
             incarnation: Some(Incarnation {
-                count: 5,
-                number: u64::MAX,
+                boot_count: 5,
+                nonce: u64::MAX,
             }),
             ..non_member
         };

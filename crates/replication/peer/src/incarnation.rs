@@ -7,16 +7,16 @@ use std::str::FromStr;
 pub struct Incarnation {
     /// The boot counter, which is higher than that of every earlier run from the same data
     /// directory.
-    pub count: u64,
+    pub boot_count: u64,
     /// A random value that is unique to this run.
-    pub number: u64,
+    pub nonce: u64,
 }
 
 /// Formats the incarnation with a fixed length, so that the file that stores it can be overwritten
 /// even when the disk is full.
 impl fmt::Display for Incarnation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{:016x};{:016x}", self.count, self.number)
+        write!(f, "{:016x};{:016x}", self.boot_count, self.nonce)
     }
 }
 
@@ -28,8 +28,8 @@ impl FromStr for Incarnation {
         let mut fields = text.split(';');
         let mut field = || u64::from_str_radix(fields.next().ok_or(())?, 16).map_err(drop);
         Ok(Incarnation {
-            count: field()?,
-            number: field()?,
+            boot_count: field()?,
+            nonce: field()?,
         })
     }
 }

@@ -141,7 +141,7 @@ impl Peers {
     /// # Panics
     ///
     /// Panics if called more than once.
-    pub fn set_start(&self, incarnation: Incarnation) {
+    pub fn set_incarnation(&self, incarnation: Incarnation) {
         let is_first = self.inner.identity.incarnation.set(incarnation).is_ok();
         assert!(is_first, "the incarnation is set only once per process");
     }
@@ -171,7 +171,7 @@ impl Peers {
 
     /// Stops accepting messages without an incarnation from members that have an admitted
     /// incarnation.
-    pub fn expect_starts(&self) {
+    pub fn require_incarnations(&self) {
         let requires_incarnation = &self.inner.identity.requires_incarnation;
         requires_incarnation.store(true, Ordering::Relaxed);
     }

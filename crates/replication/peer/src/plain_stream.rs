@@ -5,16 +5,16 @@ use std::task::{Context, Poll};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::TcpStream;
 
-use crate::Encryption;
+use crate::PeerTls;
 
 /// A plaintext connection whose reads and writes fail once the cluster requires TLS.
 pub(crate) struct PlainStream {
     stream: TcpStream,
-    tls: Encryption,
+    tls: PeerTls,
 }
 
 impl PlainStream {
-    pub(crate) fn new(stream: TcpStream, tls: Encryption) -> io::Result<PlainStream> {
+    pub(crate) fn new(stream: TcpStream, tls: PeerTls) -> io::Result<PlainStream> {
         let mut plain = PlainStream { stream, tls };
         plain.allowed()?;
         Ok(plain)

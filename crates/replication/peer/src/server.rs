@@ -16,7 +16,7 @@ use hyper::body::Incoming;
 use hyper::server::conn::http2::Builder;
 use hyper_util::rt::{TokioIo, TokioTimer};
 use hyper_util::service::TowerToHyperService;
-use squorum_types::accept::is_of_one_connection;
+use squorum_types::accept::is_connection_error;
 use tokio::net::TcpListener;
 use tokio::runtime::Handle;
 use tokio::sync::watch;
@@ -86,7 +86,7 @@ pub async fn serve(
                         serve_connection(io, service, shutdown_watch.clone(), peers.runtime().clone());
                     eviction.push(connections.spawn_on(connection, peers.runtime()), is_member);
                 }
-                Some(Err(error)) if is_of_one_connection(&error) => {
+                Some(Err(error)) if is_connection_error(&error) => {
                     tracing::debug!(%error, "peer connection closed before it was accepted");
                 }
                 Some(Err(error)) => {

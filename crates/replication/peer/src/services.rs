@@ -16,7 +16,7 @@ pub const CONNECTIONS_MAX: usize = 1024;
 pub struct Services {
     routes: Routes,
     for_anyone: Arc<Vec<&'static str>>,
-    for_any_start: Arc<Vec<&'static str>>,
+    for_any_incarnation: Arc<Vec<&'static str>>,
     connections_max: Option<usize>,
 }
 
@@ -65,13 +65,13 @@ impl Services {
 
     /// Adds a service that members may call before their incarnation has been admitted.
     #[must_use]
-    pub fn for_any_start<S>(mut self, service: S) -> Services
+    pub fn for_any_incarnation<S>(mut self, service: S) -> Services
     where
         S: Service<Request<Body>, Response = Response<Body>, Error = Infallible>,
         S: NamedService + Clone + Send + Sync + 'static,
         S::Future: Send + 'static,
     {
-        Arc::make_mut(&mut self.for_any_start).push(S::NAME);
+        Arc::make_mut(&mut self.for_any_incarnation).push(S::NAME);
         self.for_members(service)
     }
 
@@ -82,7 +82,7 @@ impl Services {
 
     /// Returns `true` if `path` belongs to a service that accepts any incarnation of a member.
     pub(crate) fn is_for_any_incarnation(&self, path: &str) -> bool {
-        service_of(path).is_some_and(|name| self.for_any_start.contains(&name))
+        service_of(path).is_some_and(|name| self.for_any_incarnation.contains(&name))
     }
 
     pub(crate) fn routes(self) -> Routes {

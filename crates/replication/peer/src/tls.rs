@@ -17,7 +17,7 @@ use futures::future::BoxFuture;
 use futures::stream::{self, Stream};
 use parking_lot::Mutex;
 use squorum_tls::NodeIdentity;
-use squorum_types::accept::is_of_one_connection;
+use squorum_types::accept::is_connection_error;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::task::JoinSet;
 use tokio::time::timeout;
@@ -39,7 +39,7 @@ const ANY_HOST: &str = "node.squorum";
 
 /// This node's TLS configuration and state for connections to its peers. Cheap to clone.
 #[derive(Clone)]
-pub struct Encryption(Arc<Shared>);
+pub struct PeerTls(Arc<Shared>);
 
 struct Shared {
     identity: NodeIdentity,
@@ -50,9 +50,9 @@ struct Shared {
     handshake_results: Mutex<BTreeMap<String, Option<String>>>,
 }
 
-impl Encryption {
-    pub fn new(identity: NodeIdentity) -> Encryption {
-        Encryption(Arc::new(Shared {
+impl PeerTls {
+    pub fn new(identity: NodeIdentity) -> PeerTls {
+        PeerTls(Arc::new(Shared {
             identity,
             is_required: AtomicBool::new(false),
             handshake_results: Mutex::default(),
@@ -78,7 +78,7 @@ impl Encryption {
     }
 
     /// Returns `true` if the last connection to `address` used TLS.
-    pub fn has_reached(&self, address: &str) -> bool {
+    pub fn last_connection_used_tls(&self, address: &str) -> bool {
         self.0
             .handshake_results
             .lock()
@@ -172,7 +172,7 @@ async fn dial(address: &str) -> io::Result<TcpStream> {
     Ok(stream)
 }
 
-impl Dialer for Encryption {
+impl Dialer for PeerTls {
     fn dial(&self, address: &str) -> BoxFuture<'static, io::Result<BoxedIo>> {
         let (tls, address) = (self.clone(), address.to_owned());
         async move { tls.connect(&address).await }.boxed()
@@ -184,9 +184,9 @@ impl Dialer for Encryption {
 ///
 /// At most `handshakes_max` handshakes run concurrently. When the limit is reached, the oldest
 /// handshake is aborted so that a new connection can be accepted.
-pub fn accept_encrypted(
+pub fn accept_tls(
     listener: TcpListener,
-    tls: Encryption,
+    tls: PeerTls,
     handshakes_max: usize,
 ) -> impl Stream<Item = io::Result<BoxedIo>> + Send {
     let acceptor = Acceptor {
@@ -203,7 +203,7 @@ pub fn accept_encrypted(
 
 struct Acceptor {
     listener: TcpListener,
-    tls: Encryption,
+    tls: PeerTls,
     handshakes: JoinSet<Option<BoxedIo>>,
     handshakes_max: usize,
     eviction: EvictionQueue,
@@ -223,7 +223,7 @@ impl Acceptor {
                 () = self.eviction.evict_oldest(), if is_full => {}
                 accepted = self.listener.accept(), if !is_full => match accepted {
                     Ok((stream, address)) => self.start_handshake(stream, address),
-                    Err(error) if is_of_one_connection(&error) => {}
+                    Err(error) if is_connection_error(&error) => {}
                     Err(error) => return Err(error),
                 },
             }
@@ -242,7 +242,7 @@ impl Acceptor {
     }
 }
 
-impl fmt::Debug for Encryption {
+impl fmt::Debug for PeerTls {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("PeerTls")
             .field("is_required", &self.is_required())

@@ -72,7 +72,7 @@ pub struct AuditedDecision<'a> {
 impl<'a> AuditedDecision<'a> {
     /// Extracts the deciding policy from a decision. Returns `None` if the request was allowed
     /// without any policy, as the root user's requests are.
-    pub fn of(decision: &'a PolicyDecision) -> Option<AuditedDecision<'a>> {
+    pub fn from_decision(decision: &'a PolicyDecision) -> Option<AuditedDecision<'a>> {
         let reason = match decision {
             PolicyDecision::Allowed(reason) => reason.as_ref()?,
             PolicyDecision::Denied(reason) => reason,

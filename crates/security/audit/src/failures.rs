@@ -13,14 +13,14 @@ use self::table::Table;
 /// Requests with a valid signature are never delayed, even if they come from a throttled address,
 /// because many clients may share one load balancer.
 #[derive(Debug, Default)]
-pub struct Failures(Mutex<Table>);
+pub struct SignatureThrottle(Mutex<Table>);
 
-impl Failures {
+impl SignatureThrottle {
     /// Records a signature failure and returns how long to delay the error response. The delay is
     /// often zero. The caller should drop the request body before it waits.
     ///
     /// `now_ms` must come from a monotonic clock.
-    pub fn note(&self, address: IpAddr, now_ms: u64) -> Duration {
+    pub fn record_failure(&self, address: IpAddr, now_ms: u64) -> Duration {
         self.0.lock().record_failure(address, now_ms)
     }
 }

@@ -29,7 +29,7 @@ mod write_buffer;
 mod writer;
 
 pub use self::event::{AuditedDecision, Event, EventError, Resource};
-pub use self::failures::Failures;
+pub use self::failures::SignatureThrottle;
 pub use self::log::{AuditLog, NodeLabel};
 pub use self::parameters::HIDDEN;
 pub use self::user_identity::UserIdentity;

@@ -33,7 +33,7 @@ struct Inner {
 }
 
 impl AuditLog {
-    pub fn off() -> AuditLog {
+    pub fn disabled() -> AuditLog {
         AuditLog::default()
     }
 
@@ -61,7 +61,7 @@ impl AuditLog {
     }
 
     /// Returns `true` if audit logging is enabled. Callers can use this to skip building events.
-    pub fn is_on(&self) -> bool {
+    pub fn is_enabled(&self) -> bool {
         self.0.is_some()
     }
 

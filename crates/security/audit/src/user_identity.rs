@@ -62,7 +62,10 @@ struct SessionAttributes {
 impl<'a> UserIdentity<'a> {
     /// Returns the identity of an authenticated principal, or of the anonymous principal if the
     /// request was unsigned.
-    pub fn of(principal: &'a Principal, access_key_id: Option<&'a str>) -> UserIdentity<'a> {
+    pub fn from_principal(
+        principal: &'a Principal,
+        access_key_id: Option<&'a str>,
+    ) -> UserIdentity<'a> {
         let known = UserIdentity {
             principal_id: Some(principal.unique_id().into()),
             arn: Some(principal.arn().into()),
@@ -96,7 +99,7 @@ impl<'a> UserIdentity<'a> {
 
     /// Returns the identity of a caller whose signature was invalid or was not checked. Only the
     /// access key ID from the request is recorded.
-    pub fn unproven(access_key_id: Option<&'a str>) -> UserIdentity<'a> {
+    pub fn unverified(access_key_id: Option<&'a str>) -> UserIdentity<'a> {
         let logged = access_key_id.map(|id| match id.len() <= ACCESS_KEY_ID_BYTES_MAX {
             true => id,
             false => HIDDEN,
@@ -180,12 +183,12 @@ mod tests {
         let secret = "wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY";
         for (identity, expected) in [
             (
-                UserIdentity::of(&user, Some("AKIAEXAMPLE")),
+                UserIdentity::from_principal(&user, Some("AKIAEXAMPLE")),
                 json!({"type": "IAMUser", "principalId": "AIDAEXAMPLE", "accountId": account, "userName": "alice",
                     "arn": "arn:aws:iam::123456789012:user/team/alice", "accessKeyId": "AKIAEXAMPLE"}),
             ),
             (
-                UserIdentity::of(&session, Some("ASIAEXAMPLE")),
+                UserIdentity::from_principal(&session, Some("ASIAEXAMPLE")),
                 json!({"type": "AssumedRole", "principalId": "AROAEXAMPLE:build", "accountId": account,
                     "arn": "arn:aws:sts::123456789012:assumed-role/reader/build", "accessKeyId": "ASIAEXAMPLE",
                     "sessionContext": {
@@ -194,24 +197,24 @@ mod tests {
                         "attributes": {"creationDate": "2026-01-02T03:04:05Z", "mfaAuthenticated": "false"}}}),
             ),
             (
-                UserIdentity::of(&root, Some("AKIAEXAMPLE")),
+                UserIdentity::from_principal(&root, Some("AKIAEXAMPLE")),
                 json!({"type": "Root", "principalId": account, "accountId": account,
                     "arn": "arn:aws:iam::123456789012:root", "accessKeyId": "AKIAEXAMPLE"}),
             ),
             (
-                UserIdentity::of(&anonymous, None),
+                UserIdentity::from_principal(&anonymous, None),
                 json!({"type": "AWSAccount", "principalId": "", "accountId": "ANONYMOUS_PRINCIPAL"}),
             ),
             (
-                UserIdentity::of(&topic, None),
+                UserIdentity::from_principal(&topic, None),
                 json!({"type": "AWSService", "invokedBy": "sns.amazonaws.com"}),
             ),
             (
-                UserIdentity::unproven(Some("AKIAEXAMPLE")),
+                UserIdentity::unverified(Some("AKIAEXAMPLE")),
                 json!({"type": "Unknown", "accessKeyId": "AKIAEXAMPLE"}),
             ),
             (
-                UserIdentity::unproven(Some(secret)),
+                UserIdentity::unverified(Some(secret)),
                 json!({"type": "Unknown", "accessKeyId": HIDDEN}),
             ),
         ] {

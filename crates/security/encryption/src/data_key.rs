@@ -23,7 +23,7 @@ pub struct DataKey {
 
 impl DataKey {
     /// Returns `true` if the key has reached its usage limit and must be replaced.
-    pub fn is_used_up(&self) -> bool {
+    pub fn is_exhausted(&self) -> bool {
         self.count.load(Ordering::Relaxed) >= COUNT_MAX
     }
 

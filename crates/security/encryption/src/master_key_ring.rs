@@ -41,7 +41,7 @@ impl MasterKeyRing {
 
     /// Reloads the key file. If the file is invalid or lacks a key that is still needed, returns an
     /// error and keeps the previous keys.
-    pub fn read_again(&self) -> Result<(), MasterKeyError> {
+    pub fn reload(&self) -> Result<(), MasterKeyError> {
         if let Some(file) = &self.file {
             let added = self.added.lock();
             let keys = MasterKeys::read(file)?;

@@ -7,7 +7,7 @@ use squorum_types::{AccountId, Entropy};
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum AccessKeyKind {
     /// A long-term access key, with the prefix `AKIA`.
-    Lasting,
+    LongTerm,
     /// A temporary access key, with the prefix `ASIA`.
     Session,
 }
@@ -24,7 +24,7 @@ pub fn new_access_key_id(
     // The layout is a leading 1 bit, the 40-bit account number and 39 random bits.
     let bits = (1 << 79) | (account << 39) | random;
     let prefix = match kind {
-        AccessKeyKind::Lasting => "AKIA",
+        AccessKeyKind::LongTerm => "AKIA",
         AccessKeyKind::Session => "ASIA",
     };
     prefix.to_owned() + &base32(bits, 16)
@@ -62,7 +62,7 @@ mod tests {
     fn access_key_ids_encode_the_account() {
         // On AWS, the access key ID AKIARZPUZDIKNGW42DFU belongs to account 123456789012.
         let account = AccountId::parse("123456789012").unwrap();
-        let id = new_access_key_id(AccessKeyKind::Lasting, &account, &Counting::default());
+        let id = new_access_key_id(AccessKeyKind::LongTerm, &account, &Counting::default());
         assert_eq!(id.len(), 20);
         assert_eq!(&id[..12], "AKIARZPUZDIK");
         let secret = new_secret(&Counting::default());

@@ -36,7 +36,7 @@ pub struct ScopedKey {
 
 /// The time, service and region of an access key's most recent use.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct KeyUsed {
+pub struct LastUse {
     pub at: Timestamp,
     pub service: String,
     pub region: String,
@@ -62,7 +62,7 @@ impl Credential {
 
     /// Returns a dummy credential for verifying requests with an unknown access key ID. Verifying
     /// these requests anyway prevents the response time from revealing whether the key exists.
-    pub fn of_nobody() -> Credential {
+    pub fn dummy() -> Credential {
         let account = AccountId::default();
         let principal = Principal::anonymous();
         Credential::new(String::new(), String::new(), account, principal, None)
@@ -99,12 +99,12 @@ impl Credential {
     }
 
     /// Returns the most recent use of the access key on this node.
-    pub fn last_use(&self) -> Option<KeyUsed> {
+    pub fn last_use(&self) -> Option<LastUse> {
         let cached = self.signing_keys.lock();
         let used = |key: &ScopedKey| key.used_at_ms.load(Ordering::Relaxed);
         let last = cached.iter().max_by_key(|key| used(key))?;
         let at = Timestamp(used(last));
-        (at.0 > 0).then(|| KeyUsed {
+        (at.0 > 0).then(|| LastUse {
             at,
             service: last.service.clone(),
             region: last.region.clone(),
@@ -120,7 +120,7 @@ pub fn is_same_secret(one: &str, other: &str) -> bool {
 
 impl ScopedKey {
     /// Records that a signature was successfully verified with this key.
-    pub fn note_use(&self, now: Timestamp) {
+    pub fn record_use(&self, now: Timestamp) {
         self.used_at_ms.store(now.0, Ordering::Relaxed);
     }
 }

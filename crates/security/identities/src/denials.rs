@@ -36,7 +36,7 @@ pub struct ObservedDenials {
 }
 
 impl ObservedDenials {
-    pub fn note(&self, mut denial: ObservedDenial) {
+    pub fn record(&self, mut denial: ObservedDenial) {
         for text in [
             &mut denial.access_key_id,
             &mut denial.resource,
@@ -83,7 +83,7 @@ mod tests {
     fn only_the_most_recent_denials_are_kept() {
         let denials = ObservedDenials::default();
         for number in 0..=ENTRIES_MAX as u64 {
-            denials.note(ObservedDenial {
+            denials.record(ObservedDenial {
                 access_key_id: number.to_string(),
                 source_address: String::new(),
                 action: String::new(),

@@ -68,7 +68,7 @@ fn unflagged_secret_exposure(encryption: Option<&Record<EncryptionRecord>>) -> O
 }
 
 /// Returns the exposure of a cluster key, or `None` if the key has always been encrypted.
-pub fn of_cluster_key(
+pub fn cluster_key_exposure(
     encryption: Option<&Record<EncryptionRecord>>,
     purpose: KeyPurpose,
     key: &ClusterKey,
@@ -86,7 +86,7 @@ pub fn of_cluster_key(
 ///
 /// `owner_revision` is the revision of the key's `AccessKeyOwner` record. That record is written
 /// when the key is created and when its user is renamed.
-pub fn of_access_key(
+pub fn access_key_exposure(
     encryption: Option<&Record<EncryptionRecord>>,
     key: &AccessKey,
     owner_revision: u64,
@@ -126,8 +126,9 @@ mod tests {
             with_master_key(Some(&second), "three", Timestamp(300), 6),
         );
         for encryption in [&first, &second, &third] {
-            let exposure =
-                |at_ms, revision| of_access_key(Some(encryption), &created_at(at_ms), revision);
+            let exposure = |at_ms, revision| {
+                access_key_exposure(Some(encryption), &created_at(at_ms), revision)
+            };
             assert_eq!(exposure(101, 11), None);
             assert_eq!(exposure(101, 9), Some(Exposure::Possible));
             assert_eq!(exposure(99, 11), Some(Exposure::Possible));
@@ -140,10 +141,10 @@ mod tests {
         let encryption = stored(20, with_master_key(Some(&first), "two", Timestamp(200), 6));
         let mut key = created_at(300);
         assert_eq!(
-            of_access_key(Some(&encryption), &key, 30),
+            access_key_exposure(Some(&encryption), &key, 30),
             Some(Exposure::Certain)
         );
         (key.is_always_encrypted, key.created_at_ms) = (true, 0);
-        assert_eq!(of_access_key(Some(&encryption), &key, 30), None);
+        assert_eq!(access_key_exposure(Some(&encryption), &key, 30), None);
     }
 }

@@ -36,12 +36,13 @@ mod testing;
 pub use self::access_key::{AccessKeyKind, new_access_key_id, new_secret, new_unique_id};
 pub use self::arn::{policy_arn, role_arn, user_arn};
 pub use self::aws_managed::{AWS_MANAGED, AwsManaged};
-pub use self::credential::{Credential, KeyUsed, ScopedKey, is_same_secret};
+pub use self::credential::{Credential, LastUse, ScopedKey, is_same_secret};
 pub use self::credentials_file::{CredentialsFileError, Profile, check_root_keys};
 pub use self::denials::{ObservedDenial, ObservedDenials};
 pub use self::resolve::{CredentialError, policy_key, resolve, role_principal, user_principal};
 pub use self::service::{Access, AccessState, Identities};
-pub use self::session::{SessionCredentials, encrypt_token, verify_token};
+pub use self::session::{SessionCredentials, sign_token, verify_token};
 pub use self::setup::{
-    RootKey, SecuringError, bootstrap_change, close, digest_of, new_root_key, prepare,
+    AuthSetupError, RootKey, bootstrap_change, enable_authentication, new_root_key, prepare,
+    root_keys_digest,
 };

@@ -32,7 +32,7 @@ impl std::fmt::Debug for SessionCredentials {
 }
 
 /// Encodes and signs a session token, and derives the session's secret access key.
-pub fn encrypt_token(session_key: &[u8], token: &SessionToken) -> SessionCredentials {
+pub fn sign_token(session_key: &[u8], token: &SessionToken) -> SessionCredentials {
     let content = token.encode_to_vec();
     let tag = mac(session_key, b"token", &content);
     SessionCredentials {
@@ -90,7 +90,7 @@ mod tests {
             role: "reader".to_owned(),
             ..SessionToken::default()
         };
-        let session = encrypt_token(&[1; 32], &token);
+        let session = sign_token(&[1; 32], &token);
         let (verified, secret) = verify_token(&[1; 32], &session.token).unwrap();
         assert!(verified == token && secret == session.secret && secret.len() == 40);
         assert!(verify_token(&[2; 32], &session.token).is_none());

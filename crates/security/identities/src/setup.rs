@@ -25,7 +25,7 @@ pub struct RootKey {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
-pub enum SecuringError {
+pub enum AuthSetupError {
     #[error(
         "the cluster has no root access keys yet; run `squorum secure --prepare` to create them"
     )]
@@ -34,9 +34,9 @@ pub enum SecuringError {
     Change(#[from] ChangeError),
 }
 
-impl From<RecordError> for SecuringError {
-    fn from(error: RecordError) -> SecuringError {
-        SecuringError::Change(error.into())
+impl From<RecordError> for AuthSetupError {
+    fn from(error: RecordError) -> AuthSetupError {
+        AuthSetupError::Change(error.into())
     }
 }
 
@@ -45,7 +45,7 @@ impl From<RecordError> for SecuringError {
 pub async fn prepare(
     identities: &impl Records,
     accounts: BTreeSet<AccountId>,
-) -> Result<Vec<RootKey>, SecuringError> {
+) -> Result<Vec<RootKey>, AuthSetupError> {
     let access = identities.get::<Access>(&RecordKey::access())?;
     if access.is_some_and(|access| access.value.state() != AccessState::Open) {
         return Ok(Vec::new());
@@ -74,11 +74,11 @@ pub async fn prepare(
 }
 
 /// Enables authentication, so that every subsequent request is authenticated and authorized.
-pub async fn close(identities: &impl Records) -> Result<(), SecuringError> {
+pub async fn enable_authentication(identities: &impl Records) -> Result<(), AuthSetupError> {
     let enabled = identities.update(|| {
         let access = identities.get::<Access>(&RecordKey::access())?;
         let access = access.filter(|access| access.value.state() != AccessState::Open);
-        let mut access = access.ok_or(SecuringError::NotPrepared)?;
+        let mut access = access.ok_or(AuthSetupError::NotPrepared)?;
         if access.value.state() == AccessState::Closed {
             return Ok((Change::default(), ()));
         }
@@ -94,13 +94,13 @@ pub async fn close(identities: &impl Records) -> Result<(), SecuringError> {
 pub async fn new_root_key(
     identities: &impl Records,
     account: AccountId,
-) -> Result<RootKey, SecuringError> {
+) -> Result<RootKey, AuthSetupError> {
     let stored = identities.update(|| {
         // Generate a new key on every attempt, because a rejected attempt may have written its
         // secret to the log in plaintext.
         let entropy = identities.entropy();
         let key = RootKey {
-            access_key_id: new_access_key_id(AccessKeyKind::Lasting, &account, entropy),
+            access_key_id: new_access_key_id(AccessKeyKind::LongTerm, &account, entropy),
             secret: new_secret(entropy),
             account: account.clone(),
         };
@@ -133,7 +133,7 @@ fn with_root_key(identities: &impl Records, key: &RootKey) -> Result<Change, Rec
 
 /// Returns a digest of the root access keys. Seeds compare digests to check that they would
 /// bootstrap the cluster with the same keys.
-pub fn digest_of(keys: &[(AccountId, Profile)]) -> [u8; 32] {
+pub fn root_keys_digest(keys: &[(AccountId, Profile)]) -> [u8; 32] {
     let lines = keys.iter().map(|(account, profile)| {
         let (id, secret) = (&profile.access_key_id, &profile.secret);
         format!("{account}\0{id}\0{secret}\n")
@@ -220,7 +220,10 @@ mod tests {
     #[tokio::test]
     async fn root_keys_must_exist_before_authentication_is_enabled() {
         let identities = InMemory::default();
-        assert_eq!(close(&identities).await, Err(SecuringError::NotPrepared));
+        assert_eq!(
+            enable_authentication(&identities).await,
+            Err(AuthSetupError::NotPrepared)
+        );
         let other = AccountId::parse("111122223333").unwrap();
         let accounts = BTreeSet::from([other.clone(), AccountId::default()]);
         let keys = prepare(&identities, accounts).await.unwrap();
@@ -230,8 +233,8 @@ mod tests {
             let found = identities.credential(&key.access_key_id, None).unwrap();
             assert_eq!(found.account, key.account);
         }
-        close(&identities).await.unwrap();
-        close(&identities).await.unwrap();
+        enable_authentication(&identities).await.unwrap();
+        enable_authentication(&identities).await.unwrap();
         let access: Record<Access> = identities.get(&RecordKey::access()).unwrap().unwrap();
         assert_eq!(access.value.state(), AccessState::Closed);
 

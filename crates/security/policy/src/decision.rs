@@ -62,7 +62,7 @@ impl PolicyDecision {
 
     /// Returns the access denied message in the wording that AWS uses, or an empty string if the
     /// request is allowed.
-    pub fn rejection(&self, request: &Request<'_>) -> String {
+    pub fn denial_message(&self, request: &Request<'_>) -> String {
         if self.is_allowed() {
             return String::new();
         }

@@ -40,8 +40,8 @@ pub fn policy(input: &[u8]) -> bool {
     if let Ok(resource) = &resource {
         assert_eq!(decisions(Some(resource), None), stored_decisions, "{text}");
         assert_eq!(
-            resource.lets_strangers_in(),
-            stored.lets_strangers_in(),
+            resource.public_statements(),
+            stored.public_statements(),
             "{text}"
         );
         assert_eq!(resource.principals(), stored.principals(), "{text}");

@@ -33,7 +33,7 @@ pub struct NodeIdentity {
     directory: PathBuf,
     // The lock is held only to clone or replace the value.
     configurations: RwLock<Configurations>,
-    failed_reads: AtomicU64,
+    failed_reloads: AtomicU64,
 }
 
 #[derive(Clone, Debug)]
@@ -49,7 +49,7 @@ impl NodeIdentity {
         Ok(NodeIdentity {
             configurations: RwLock::new(read(directory)?),
             directory: directory.to_owned(),
-            failed_reads: AtomicU64::new(0),
+            failed_reloads: AtomicU64::new(0),
         })
     }
 
@@ -79,16 +79,16 @@ impl NodeIdentity {
     }
 
     /// Returns the number of times that reloading the files has failed.
-    pub fn failed_reads(&self) -> u64 {
-        self.failed_reads.load(Ordering::Relaxed)
+    pub fn failed_reloads(&self) -> u64 {
+        self.failed_reloads.load(Ordering::Relaxed)
     }
 
-    pub fn count_failed_read(&self) {
-        self.failed_reads.fetch_add(1, Ordering::Relaxed);
+    pub fn record_failed_reload(&self) {
+        self.failed_reloads.fetch_add(1, Ordering::Relaxed);
     }
 
     /// Reloads the files. On failure, the previous certificates stay in use.
-    pub fn read_again(&self) -> Result<(), CertificateError> {
+    pub fn reload(&self) -> Result<(), CertificateError> {
         let configurations = read(&self.directory)?;
         *self.configurations.write() = configurations;
         Ok(())

@@ -16,7 +16,7 @@ pub struct ServedCertificate {
     files: PairFiles,
     // The lock is held only to clone or replace the value.
     pair: RwLock<Pair>,
-    failed_reads: AtomicU64,
+    failed_reloads: AtomicU64,
 }
 
 impl ServedCertificate {
@@ -25,7 +25,7 @@ impl ServedCertificate {
         Ok(Arc::new(ServedCertificate {
             files,
             pair: RwLock::new(pair),
-            failed_reads: AtomicU64::new(0),
+            failed_reloads: AtomicU64::new(0),
         }))
     }
 
@@ -39,16 +39,16 @@ impl ServedCertificate {
     }
 
     /// Returns the number of times that reloading the files has failed.
-    pub fn failed_reads(&self) -> u64 {
-        self.failed_reads.load(Ordering::Relaxed)
+    pub fn failed_reloads(&self) -> u64 {
+        self.failed_reloads.load(Ordering::Relaxed)
     }
 
-    pub fn count_failed_read(&self) {
-        self.failed_reads.fetch_add(1, Ordering::Relaxed);
+    pub fn record_failed_reload(&self) {
+        self.failed_reloads.fetch_add(1, Ordering::Relaxed);
     }
 
     /// Reloads the files. On failure, the previous certificate stays in use.
-    pub fn read_again(&self) -> Result<(), CertificateError> {
+    pub fn reload(&self) -> Result<(), CertificateError> {
         let pair = self.files.read(OffsetDateTime::now_utc())?;
         let expires_at = pair.expires_at;
         *self.pair.write() = pair;

@@ -82,11 +82,11 @@ async fn a_failed_reload_keeps_the_previous_certificate() {
 
     issue("new.internal");
     std::fs::write(&files.key, old_key).unwrap();
-    assert!(certificate.read_again().is_err());
+    assert!(certificate.reload().is_err());
     assert!(handshake(&certificate, &ca, "old.internal").await.is_ok());
 
     issue("new.internal");
-    certificate.read_again().unwrap();
+    certificate.reload().unwrap();
     assert!(handshake(&certificate, &ca, "new.internal").await.is_ok());
     assert!(handshake(&certificate, &ca, "old.internal").await.is_err());
 }

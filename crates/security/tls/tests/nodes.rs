@@ -76,7 +76,7 @@ async fn reloading_rejects_a_certificate_from_another_ca() {
     for file in ["node1/node.pem", "node1/node-key.pem"] {
         fs::copy(other.path().join(file), own.path().join(file)).unwrap();
     }
-    assert!(one.read_again().is_err());
+    assert!(one.reload().is_err());
     assert_eq!(handshake(&one, two.client()).await.unwrap(), "hello");
 }
 

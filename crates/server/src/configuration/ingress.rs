@@ -23,7 +23,7 @@ impl ServeArguments {
             let mut is_known = false;
             for listener in &mut listeners {
                 let is_match = listener.name.as_deref() == Some(name);
-                listener.demands_proxy_header |= is_match;
+                listener.requires_proxy_header |= is_match;
                 is_known |= is_match;
             }
             anyhow::ensure!(
@@ -124,7 +124,7 @@ pub(super) fn formatted(ingress: &Ingress) -> [String; 4] {
     });
     let networks = ingress.networks.iter();
     let networks = networks.map(|(name, network)| format!("{name}={network}"));
-    let proxied = listeners.filter(|listener| listener.demands_proxy_header);
+    let proxied = listeners.filter(|listener| listener.requires_proxy_header);
     // Deduplicate the names, because several addresses can share an endpoint name.
     let proxied: BTreeSet<_> = proxied
         .filter_map(|listener| listener.name.as_ref().map(ToString::to_string))

@@ -117,7 +117,7 @@ fn endpoints_have_names_networks_and_proxies() {
                 listener.address.port(),
                 name,
                 network,
-                listener.demands_proxy_header,
+                listener.requires_proxy_header,
             )
         });
         let expected = [

@@ -1,66 +1,63 @@
-//! Names that parts of Squorum had in `SQUORUM_LOG`: they still work.
+//! Aliases that keep the `SQUORUM_LOG` targets of released versions working.
 
-/// The names that modules had in released versions, and their current names.
-const FORMER: [(&str, &str); 21] = [
+/// The paths that crates and modules had in released versions, and their current paths.
+#[rustfmt::skip]
+const ALIASES: &[(&str, &str)] = &[
     ("squorum::admin_answer", "squorum_admin::routes"),
     ("squorum::admin_peek", "squorum_admin::routes::messages"),
     ("squorum::admin_server", "squorum_http"),
+    ("squorum::damage", "squorum::corruption"),
+    ("squorum::ending", "squorum::shutdown"),
+    ("squorum::greeting", "squorum::banner"),
+    ("squorum::opening", "squorum::storage"),
+    ("squorum::start_count", "squorum::incarnation"),
     ("squorum_aws::access", "squorum_pipeline"),
     ("squorum_aws::front_end", "squorum_pipeline::call"),
     ("squorum_aws::server", "squorum_http"),
+    ("squorum_cluster::founding", "squorum_cluster::bootstrap"),
+    ("squorum_cluster::roster", "squorum_cluster::membership"),
+    ("squorum_cluster::starts", "squorum_cluster::incarnations"),
+    ("squorum_iam", "squorum_policy"),
+    ("squorum_kms", "squorum_aws_client::kms"),
+    ("squorum_log::writer::room", "squorum_log::writer::space"),
+    ("squorum_node::checkpointer", "squorum_node::workers::checkpointer"),
     ("squorum_node::cluster", "squorum_cluster"),
-    (
-        "squorum_node::checkpointer",
-        "squorum_node::workers::checkpointer",
-    ),
-    (
-        "squorum_node::controller",
-        "squorum_node::workers::controller",
-    ),
-    (
-        "squorum_node::gateway::client",
-        "squorum_node::proposals::leader",
-    ),
-    (
-        "squorum_node::hand_over",
-        "squorum_node::workers::hand_over",
-    ),
-    (
-        "squorum_node::membership",
-        "squorum_node::workers::membership",
-    ),
+    ("squorum_node::controller", "squorum_node::workers::controller"),
+    ("squorum_node::gateway::client", "squorum_node::proposals::leader"),
+    ("squorum_node::groups", "squorum_node::replicas"),
+    ("squorum_node::hand_over", "squorum_node::workers::leadership_transfer"),
+    ("squorum_node::membership", "squorum_node::workers::membership"),
     ("squorum_node::meta", "squorum_node::proposals::meta"),
     ("squorum_node::mover", "squorum_node::workers::mover"),
-    ("squorum_node::pump", "squorum_node::workers::pump"),
+    ("squorum_node::operations::sealing", "squorum_node::encryption"),
+    ("squorum_node::proposals::meta::near_misses", "squorum_node::proposals::meta::region_mismatches"),
+    ("squorum_node::proposals::session::answers", "squorum_node::proposals::session::responses"),
+    ("squorum_node::pump", "squorum_node::workers::outbox_relay"),
     ("squorum_node::service", "squorum_node::operations"),
-    (
-        "squorum_node::shard::proposer",
-        "squorum_node::proposals::proposer",
-    ),
-    (
-        "squorum_node::shard::route",
-        "squorum_node::proposals::route",
-    ),
-    (
-        "squorum_node::shard::session",
-        "squorum_node::proposals::session",
-    ),
-    (
-        "squorum_node::shard::ticker",
-        "squorum_node::workers::ticker",
-    ),
+    ("squorum_node::shard::proposer", "squorum_node::proposals::proposer"),
+    ("squorum_node::shard::route", "squorum_node::proposals::route"),
+    ("squorum_node::shard::session", "squorum_node::proposals::session"),
+    ("squorum_node::shard::ticker", "squorum_node::workers::ticker"),
     ("squorum_node::watchdog", "squorum_node::workers::watchdog"),
+    ("squorum_node::workers::encrypter", "squorum_node::workers::tls_enforcer"),
+    ("squorum_node::workers::feature_levels::keeper", "squorum_node::workers::feature_levels::upgrader"),
+    ("squorum_node::workers::hand_over", "squorum_node::workers::leadership_transfer"),
+    ("squorum_node::workers::pump", "squorum_node::workers::outbox_relay"),
+    ("squorum_node::workers::resealer", "squorum_node::workers::key_rewrapper"),
+    ("squorum_peer::encryption", "squorum_peer::tls"),
+    ("squorum_sealing", "squorum_encryption"),
+    ("squorum_secret_file", "squorum_encryption::secret_file"),
 ];
 
-/// The present names that a directive for `target` has to name as well.
+/// Returns the additional targets that a directive for `target` must apply to.
 pub(super) fn new_names(target: &str) -> impl Iterator<Item = String> {
-    FORMER.into_iter().filter_map(move |(former, name)| {
+    ALIASES.iter().filter_map(move |&(former, name)| {
         let renamed = match target.strip_prefix(former) {
             Some(rest) if rest.is_empty() || rest.starts_with("::") => format!("{name}{rest}"),
             _ if former.starts_with(target) => name.to_owned(),
             _ => return None,
         };
-        // A directive is for all that begins with what it names.
+        // A directive already applies to every path that starts with its target.
         (!renamed.starts_with(target)).then_some(renamed)
     })
 }
@@ -69,19 +66,24 @@ pub(super) fn new_names(target: &str) -> impl Iterator<Item = String> {
 mod tests {
     use super::*;
 
-    fn of(target: &str) -> Vec<String> {
-        new_names(target).collect()
-    }
-
     #[test]
-    fn former_names_lead_to_the_new_ones() {
-        assert_eq!(of("squorum_node"), ["squorum_cluster"]);
+    fn released_targets_map_to_current_ones() {
+        let names = |target| new_names(target).collect::<Vec<_>>();
+        assert_eq!(names("squorum_node"), ["squorum_cluster"]);
         assert_eq!(
-            of("squorum_node::cluster::gossip"),
+            names("squorum_node::cluster::gossip"),
             ["squorum_cluster::gossip"]
         );
-        assert_eq!(of("squorum_node::pump"), ["squorum_node::workers::pump"]);
-        assert_eq!(of("squorum_log"), [""; 0]);
-        assert_eq!(of("squorum"), [""; 0]);
+        assert_eq!(
+            names("squorum_node::pump"),
+            ["squorum_node::workers::outbox_relay"]
+        );
+        assert_eq!(names("squorum_kms"), ["squorum_aws_client::kms"]);
+        assert_eq!(
+            names("squorum_kms::cache"),
+            ["squorum_aws_client::kms::cache"]
+        );
+        assert_eq!(names("squorum_log"), [""; 0]);
+        assert_eq!(names("squorum"), [""; 0]);
     }
 }

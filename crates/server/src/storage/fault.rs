@@ -40,7 +40,7 @@ impl Fault {
     pub(super) fn classify(error: &anyhow::Error) -> Option<Fault> {
         let log = error.downcast_ref::<OpenError>();
         let store = error.downcast_ref::<StoreError>();
-        if log.is_some_and(OpenError::is_amnesia)
+        if log.is_some_and(OpenError::is_data_loss)
             || matches!(store, Some(StoreError::Corruption(_)))
         {
             return Some(Fault::Corrupt);

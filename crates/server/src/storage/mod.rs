@@ -12,7 +12,7 @@ mod recent_writes;
 use std::sync::Arc;
 use std::time::Duration;
 
-use squorum_node::{Ballast, OtherMembers};
+use squorum_node::{AvailabilityProbe, Ballast};
 use squorum_peer::Dialer;
 use squorum_types::Entropy;
 use tokio::sync::watch;
@@ -53,9 +53,10 @@ pub(crate) async fn open(
         ) {
             (Recovery::Exit, _) | (Recovery::CheckPeers, None) => return Err(error),
             (Recovery::Retry, _) => Err("retrying because the error may be temporary".to_owned()),
-            (Recovery::CheckPeers, Some(others)) => {
-                others.serve_without_it().await.map_err(waiting_message)
-            }
+            (Recovery::CheckPeers, Some(others)) => others
+                .check_available_without_node()
+                .await
+                .map_err(waiting_message),
         };
         let was_allowed = std::mem::replace(&mut may_quarantine, peer_check.is_ok());
         if may_quarantine && !was_allowed {
@@ -78,7 +79,7 @@ async fn make_space(
     error: &anyhow::Error,
     progress: &watch::Sender<Option<String>>,
 ) {
-    if Ballast::of(&configuration.data_dir).release(1) > 0 {
+    if Ballast::in_directory(&configuration.data_dir).release(1) > 0 {
         return;
     }
     let reason =
@@ -91,14 +92,19 @@ async fn make_space(
 
 /// Returns a client for the other members, or `None` if there are no other seeds or the node ID
 /// cannot be read.
-fn others(configuration: &Configuration, dialer: &Arc<dyn Dialer>) -> Option<OtherMembers> {
+fn others(configuration: &Configuration, dialer: &Arc<dyn Dialer>) -> Option<AvailabilityProbe> {
     if !configuration.has_other_seeds() {
         return None;
     }
     let directory = DataDirectory::open(&configuration.data_dir).ok()?;
     let node = directory.stored_node_id().ok()??;
     let (seeds, address) = (&configuration.seeds, configuration.advertise.clone());
-    Some(OtherMembers::new(node, address, seeds, Arc::clone(dialer)))
+    Some(AvailabilityProbe::new(
+        node,
+        address,
+        seeds,
+        Arc::clone(dialer),
+    ))
 }
 
 /// Returns a message that explains why the node is waiting and what the operator can do.

@@ -79,7 +79,7 @@ impl<'v, V: View> Context<'v, V> {
     pub(crate) fn mark_changed(&mut self, record: &QueueRecord) {
         self.applied.changed_queues.push(QueueChange {
             id: record.info.id,
-            key: QueueKey::of(&record.info),
+            key: QueueKey::from_info(&record.info),
         });
     }
 

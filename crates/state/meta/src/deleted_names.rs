@@ -22,7 +22,7 @@ pub(crate) fn retain<V: View>(
     context: &mut Context<'_, V>,
     record: &QueueRecord,
 ) -> Result<(), StoreError> {
-    let key = QueueKey::of(&record.info);
+    let key = QueueKey::from_info(&record.info);
     if let Some(before) = rows::get_deleted_name(&context.txn, &key)? {
         context.txn.delete(keys::deleted_time(before.at, &key));
     }

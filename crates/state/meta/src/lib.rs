@@ -38,7 +38,7 @@ mod request_id;
 mod rows;
 mod work;
 
-pub use calls::{ATTEMPT_MEMORY_MS, ATTEMPTS_MAX, CALL_MEMORY_MS, CALLS_MAX};
+pub use calls::{ATTEMPT_RETENTION_MS, ATTEMPTS_MAX, CALL_RETENTION_MS, CALLS_MAX};
 pub use cluster::{Cluster, ClusterId, ClusterSettings};
 pub use command::Command;
 pub use error::MetaError;

@@ -2,7 +2,7 @@ use squorum_types::QueueId;
 
 use crate::command::{
     AdmitRejection, BootstrapOutcome, CancelMoveOutcome, CreateQueueOutcome, DeleteQueueOutcome,
-    IdentitiesOutcome, PermissionOutcome, PurgeOutcome, RaiseFeatureLevelOutcome, RemoveRejection,
+    PermissionOutcome, PurgeOutcome, RaiseFeatureLevelOutcome, RecordsOutcome, RemoveRejection,
     SetAttributesOutcome, StartMoveOutcome, TagsOutcome, WorkDoneOutcome,
 };
 use crate::{QueueKey, WorkKind};
@@ -22,7 +22,7 @@ pub struct MetaApplyResult {
     pub members_changed: bool,
     /// Whether any record changed. Cached users, roles, access keys and policies must then be
     /// reloaded.
-    pub identities_changed: bool,
+    pub records_changed: bool,
     /// The queue, kind and number of each finished work item. A finished item also completes all
     /// lower-numbered items of the same queue and kind.
     pub ended_work: Vec<(QueueId, WorkKind, u64)>,
@@ -59,7 +59,7 @@ pub enum Outcome {
     RemoveNode(Result<(), RemoveRejection>),
     Permission(PermissionOutcome),
     Tags(TagsOutcome),
-    Identities(IdentitiesOutcome),
+    Records(RecordsOutcome),
 }
 
 /// An error in the proposal itself. The rejected command has no effect.

@@ -33,7 +33,7 @@ impl From<&QueueKey> for QueueArn {
 }
 
 impl QueueKey {
-    pub fn of(info: &QueueInfo) -> QueueKey {
+    pub fn from_info(info: &QueueInfo) -> QueueKey {
         QueueKey {
             account: info.account.clone(),
             region: info.region.clone(),

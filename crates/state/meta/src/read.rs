@@ -66,7 +66,7 @@ pub(crate) fn redrive_target<V: View>(
 }
 
 /// Returns up to `count_max` regions in which the account has a queue called `name`.
-pub fn regions_of<V: View>(
+pub fn regions_with_queue<V: View>(
     view: &V,
     account: &AccountId,
     name: &QueueName,
@@ -125,7 +125,7 @@ pub fn count_queues<V: View>(
 }
 
 /// Counts the records in a key range, stopping at `count_max`.
-pub fn count_identities<V: View>(
+pub fn count_records<V: View>(
     view: &V,
     range: Range<&[u8]>,
     count_max: usize,
@@ -211,7 +211,10 @@ fn list<V: View>(
     // The loop terminates because the cursor reads a fixed version of the view.
     while cursor.advance()? {
         if queues.len() == count_max {
-            return Ok(QueueList { queues, more: true });
+            return Ok(QueueList {
+                queues,
+                has_more: true,
+            });
         }
         let value = cursor.value_bytes().unwrap_or_default();
         let name: proto::NameRow = rows::decode(value)?;
@@ -221,7 +224,7 @@ fn list<V: View>(
     }
     Ok(QueueList {
         queues,
-        more: false,
+        has_more: false,
     })
 }
 
@@ -253,13 +256,13 @@ impl fmt::Debug for RecordRow {
 }
 
 /// Returns the revision and the value of the record with the given key.
-pub fn identity<V: View>(view: &V, key: &[u8]) -> Result<Option<(u64, Bytes)>, StoreError> {
+pub fn record<V: View>(view: &V, key: &[u8]) -> Result<Option<(u64, Bytes)>, StoreError> {
     let row: Option<proto::RecordRow> = rows::get(view, &keys::record(key))?;
     Ok(row.map(|row| (row.revision, row.value)))
 }
 
 /// Returns up to `count_max` records in a key range, in key order.
-pub fn identities<V: View>(
+pub fn records<V: View>(
     view: &V,
     range: Range<&[u8]>,
     count_max: usize,
@@ -280,7 +283,7 @@ pub fn identities<V: View>(
 }
 
 /// Returns the revision of the latest change to any record, or 0 if there has been no change.
-pub fn identity_revision<V: View>(view: &V) -> Result<u64, StoreError> {
+pub fn record_revision<V: View>(view: &V) -> Result<u64, StoreError> {
     rows::get_record_revision(view)
 }
 
@@ -305,7 +308,7 @@ pub fn work<V: View>(
 }
 
 /// Returns the pending work item of the given kind for a queue, if any.
-pub fn work_of<V: View>(
+pub fn work_item<V: View>(
     view: &V,
     queue: QueueId,
     kind: WorkKind,
@@ -314,7 +317,7 @@ pub fn work_of<V: View>(
 }
 
 /// Returns `true` if any attempt of the same client call is stored.
-pub fn knows_attempts<V: View>(view: &V, attempt: Attempt) -> Result<bool, StoreError> {
+pub fn has_attempts<V: View>(view: &V, attempt: Attempt) -> Result<bool, StoreError> {
     let row = view.get(&keys::attempt(RequestId(attempt.call)))?;
     Ok(row.is_some())
 }

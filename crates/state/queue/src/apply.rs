@@ -28,7 +28,7 @@ pub struct ShardApplyResult {
     pub background_work: bool,
     /// Number of transfers in the outbox. The leader's outbox relay delivers them to their target
     /// shards.
-    pub transfers_waiting: u64,
+    pub pending_transfers: u64,
     pub discards: Discards,
 }
 
@@ -44,7 +44,7 @@ pub struct CommandOutcome {
     pub messages: Vec<StoredMessage>,
     /// Whether the messages were omitted because earlier commands in the batch reached the response
     /// size limit. The gateway can fetch them by retrying the command.
-    pub left_out: bool,
+    pub messages_omitted: bool,
     /// Whether the command moved messages to other shards. Always `false` for a retried command.
     pub moved: bool,
 }
@@ -81,7 +81,7 @@ impl Shard {
             outcomes,
             statuses,
             background_work: self.has_background_work(),
-            transfers_waiting: self.transfers_waiting(),
+            pending_transfers: self.pending_transfers(),
             discards: std::mem::take(&mut self.discards),
         })
     }
@@ -121,7 +121,7 @@ impl Shard {
             outcomes.push(CommandOutcome {
                 session: batch.session,
                 number: command.number,
-                left_out: wants_bodies && !has_capacity && returns_messages(&outcome),
+                messages_omitted: wants_bodies && !has_capacity && returns_messages(&outcome),
                 moved: self.moved_bytes > moved_bytes,
                 outcome,
                 messages: messages.collect(),

@@ -120,7 +120,7 @@ const ORDINARY_PRIORITY: u8 = 0;
 
 /// Returns the key range of a shard's state, excluding the rows owned by the consensus layer.
 pub fn shard_range(shard: ShardId) -> Range<Bytes> {
-    let group = GroupId::of_shard(shard).0;
+    let group = GroupId::for_shard(shard).0;
     let start = [&group.to_be_bytes()[..], &[1]].concat();
     start.into()..Bytes::copy_from_slice(&(group + 1).to_be_bytes())
 }
@@ -145,7 +145,7 @@ pub(crate) struct ShardKeys {
 impl ShardKeys {
     pub(crate) fn new(shard: ShardId) -> ShardKeys {
         ShardKeys {
-            group: GroupId::of_shard(shard).0,
+            group: GroupId::for_shard(shard).0,
         }
     }
 

@@ -54,7 +54,7 @@ pub use apply::{CommandOutcome, ShardApplyResult};
 pub use discards::Discards;
 pub use envelopes::scan_envelopes;
 pub use keys::{messages_range, shard_range};
-pub use limits::{ANSWER_BYTES, Limits};
+pub use limits::{Limits, RESPONSE_BYTES};
 pub use outbox::{read_outbox, read_outbox_targets, targets_of};
 pub use partition::{PartitionStatus, read_scheduled_message_statuses, read_status, read_statuses};
 pub use peek::{PeekBounds, Peeked, PeekedRow, peek};

@@ -1,7 +1,7 @@
 use squorum_types::limits::{IN_FLIGHT_MAX, NOISY_IN_FLIGHT_MIN};
 
 /// The default value of [`Limits::response_bytes`].
-pub const ANSWER_BYTES: usize = 4 << 20;
+pub const RESPONSE_BYTES: usize = 4 << 20;
 
 /// Resource limits for a shard.
 ///
@@ -54,7 +54,7 @@ impl Default for Limits {
             window_entries: 512,
             window_entries_total: 32 * 1024,
             cached_partitions: 1024,
-            response_bytes: ANSWER_BYTES,
+            response_bytes: RESPONSE_BYTES,
             session_window: 8192,
             sessions_max: 256,
             session_ttl_ms: 60 * 60 * 1000,

@@ -127,7 +127,7 @@ impl Shard {
     }
 
     /// Returns the number of transfers in the outbox.
-    pub fn transfers_waiting(&self) -> u64 {
+    pub fn pending_transfers(&self) -> u64 {
         self.outbox.len()
     }
 

@@ -28,15 +28,15 @@ impl<T> Record<T> {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Change {
     pub expected: Vec<(Bytes, u64)>,
-    pub puts: Vec<(Bytes, Hidden)>,
+    pub puts: Vec<(Bytes, Redacted)>,
     pub deletes: Vec<Bytes>,
 }
 
 /// An encoded value. It may contain secrets, so `Debug` does not print it.
 #[derive(Clone, PartialEq, Eq)]
-pub struct Hidden(pub Bytes);
+pub struct Redacted(pub Bytes);
 
-impl fmt::Debug for Hidden {
+impl fmt::Debug for Redacted {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("..")
     }
@@ -58,7 +58,7 @@ impl Change {
 
     /// Writes a record unconditionally.
     pub fn overwrite(mut self, key: &RecordKey, value: &impl Message) -> Change {
-        let value = Hidden(value.encode_to_vec().into());
+        let value = Redacted(value.encode_to_vec().into());
         self.puts.push((key.as_bytes().clone(), value));
         self
     }
@@ -80,8 +80,8 @@ impl Change {
     }
 
     /// Returns `true` if the change writes and deletes only topic-related records.
-    pub fn is_about_topics(&self) -> bool {
-        let kinds = RecordKind::OF_TOPICS.map(|kind| kind as u8);
+    pub fn affects_only_topics(&self) -> bool {
+        let kinds = RecordKind::TOPIC_KINDS.map(|kind| kind as u8);
         let mut keys = self.puts.iter().map(|(key, _)| key).chain(&self.deletes);
         keys.all(|key| key.first().is_some_and(|kind| kinds.contains(kind)))
     }

@@ -41,7 +41,7 @@ impl RecordKind {
     ];
 
     /// The record kinds that are related to topics.
-    pub(crate) const OF_TOPICS: [RecordKind; 4] = [
+    pub(crate) const TOPIC_KINDS: [RecordKind; 4] = [
         RecordKind::Topic,
         RecordKind::Subscription,
         RecordKind::OwnedSubscription,

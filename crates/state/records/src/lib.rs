@@ -13,6 +13,6 @@ mod key;
 mod store;
 pub mod testing;
 
-pub use self::change::{Change, Hidden, Record};
+pub use self::change::{Change, Record, Redacted};
 pub use self::key::{RecordKey, RecordKind};
 pub use self::store::{ChangeError, RecordError, Records};

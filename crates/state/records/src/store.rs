@@ -34,7 +34,7 @@ pub enum ChangeError {
         "this operation requires a feature that the cluster has not enabled yet; upgrade \
          all nodes, then run `squorum upgrade finish`"
     )]
-    NotYet,
+    FeatureNotEnabled,
     #[error(transparent)]
     Store(#[from] RecordError),
 }

@@ -63,7 +63,7 @@ pub struct SubscriptionId(pub [u8; 16]);
 impl SubscriptionId {
     /// Returns the message ID of this subscription's copy of a publication. The derivation is part
     /// of the on-disk format and must never change.
-    pub fn copy_of(self, publication: MessageId) -> MessageId {
+    pub fn message_id_for(self, publication: MessageId) -> MessageId {
         MessageId::from_random(std::array::from_fn(|at| self.0[at] ^ publication.0[at]))
     }
 

@@ -30,7 +30,7 @@ pub fn sequence_number(seq: u64) -> Option<u128> {
 }
 
 /// Builds the envelope that is stored in every recipient queue.
-pub fn stored(publication: &Publication) -> MessageEnvelope {
+pub fn stored_envelope(publication: &Publication) -> MessageEnvelope {
     MessageEnvelope {
         id: publication.id,
         body: publication.notification.encode_to_vec().into(),
@@ -47,7 +47,7 @@ pub fn stored(publication: &Publication) -> MessageEnvelope {
 
 /// Converts a stored envelope to the message that a recipient's consumers receive. Returns `None`
 /// if the stored data is corrupt.
-pub fn delivered(
+pub fn delivered_envelope(
     mut envelope: MessageEnvelope,
     addressee: &Addressee,
     is_fifo_queue: bool,
@@ -65,7 +65,7 @@ pub fn delivered(
         envelope.group_id.clear();
         envelope.deduplication_id.clear();
     }
-    envelope.id = subscription.copy_of(envelope.id);
+    envelope.id = subscription.message_id_for(envelope.id);
     Some(envelope)
 }
 

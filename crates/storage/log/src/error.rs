@@ -82,7 +82,7 @@ pub enum OpenError {
 
 impl OpenError {
     /// Returns `true` if synced data has been lost, or if such a loss cannot be ruled out.
-    pub fn is_amnesia(&self) -> bool {
+    pub fn is_data_loss(&self) -> bool {
         matches!(
             self,
             OpenError::BehindMarker { .. } | OpenError::Corrupt { .. } | OpenError::Marker { .. }

@@ -11,7 +11,7 @@ pub struct Health {
     pub sync_in_progress: Option<Duration>,
     /// Time that the writer has spent waiting for free disk space. While it waits, no data is lost
     /// and no operation is acknowledged.
-    pub no_room_for: Option<Duration>,
+    pub out_of_space_for: Option<Duration>,
     /// Disk space used by segments that have not been freed, in bytes. The checkpointer reduces it
     /// by flushing the state store and then purging every group.
     pub retained_bytes: u64,

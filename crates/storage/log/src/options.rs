@@ -19,7 +19,7 @@ pub struct Options {
     pub spare_segments: usize,
     /// Whether to preallocate the next segment file on a background thread. Simulations must leave
     /// this disabled.
-    pub fills_ahead: bool,
+    pub preallocate_in_background: bool,
     /// Size of the in-memory cache of recent entries, in bytes, shared by all groups. Unsynced
     /// entries stay in memory even if they exceed this limit.
     pub tail_bytes: usize,
@@ -52,7 +52,7 @@ impl Default for Options {
         Options {
             segment_bytes: 64 << 20,
             spare_segments: 4,
-            fills_ahead: false,
+            preallocate_in_background: false,
             tail_bytes: 64 << 20,
             queue_bytes: 64 << 20,
             batch_bytes: 8 << 20,
@@ -69,7 +69,7 @@ impl fmt::Debug for Options {
         f.debug_struct("Options")
             .field("segment_bytes", &self.segment_bytes)
             .field("spare_segments", &self.spare_segments)
-            .field("fills_ahead", &self.fills_ahead)
+            .field("fills_ahead", &self.preallocate_in_background)
             .field("tail_bytes", &self.tail_bytes)
             .field("queue_bytes", &self.queue_bytes)
             .field("batch_bytes", &self.batch_bytes)

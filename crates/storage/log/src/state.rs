@@ -115,7 +115,7 @@ impl State {
     pub(crate) fn health(&self) -> Health {
         Health {
             sync_in_progress: self.io_started.map(|started| started.elapsed()),
-            no_room_for: self.out_of_space_since.map(|since| since.elapsed()),
+            out_of_space_for: self.out_of_space_since.map(|since| since.elapsed()),
             retained_bytes: self.metrics.retained_bytes,
             segments: self.metrics.segments,
             flushes: self.metrics.flushes,

@@ -15,7 +15,7 @@ use crate::reclaim::{Table, choose};
 pub(crate) fn max_needs(options: &Options) -> DiskNeeds {
     DiskNeeds {
         flush_bytes: options.memtable_bytes as u64,
-        rewrite_bytes: options.compaction_bytes(),
+        compaction_bytes: options.compaction_bytes(),
     }
 }
 
@@ -31,14 +31,14 @@ pub(crate) fn needs(db: &DB, max_needs: DiskNeeds) -> DiskNeeds {
         _ => table_bytes(db.path()).saturating_sub(live_bytes),
     };
     let rewrite_bytes = max_needs
-        .rewrite_bytes
+        .compaction_bytes
         .min(live_bytes + max_needs.flush_bytes);
     // A large batch can push a memtable past its configured size, and retrying a failed flush
     // writes all memtables.
     let memtable_bytes = number("rocksdb.cur-size-all-mem-tables");
     DiskNeeds {
         flush_bytes: max_needs.flush_bytes.max(memtable_bytes),
-        rewrite_bytes: rewrite_bytes.saturating_sub(allocated_bytes),
+        compaction_bytes: rewrite_bytes.saturating_sub(allocated_bytes),
     }
 }
 

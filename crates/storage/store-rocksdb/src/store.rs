@@ -231,7 +231,7 @@ impl Store for RocksStore {
         disk::reclaim(&self.db, bytes_max)
     }
 
-    fn allow_rewrites(&self, allowed: bool) -> Result<(), StoreError> {
+    fn allow_compactions(&self, allowed: bool) -> Result<(), StoreError> {
         disk::allow_compactions(&self.db, allowed)
     }
 

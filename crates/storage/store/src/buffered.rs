@@ -186,10 +186,11 @@ impl<S: Store> View for Buffered<S> {
     type Cursor<'a> = BufferedCursor<S::Cursor<'a>>;
 
     fn get(&self, key: &[u8]) -> Result<Option<Bytes>, StoreError> {
-        self.glance(key).map_or_else(|| self.base().get(key), Ok)
+        self.get_buffered(key)
+            .map_or_else(|| self.base().get(key), Ok)
     }
 
-    fn glance(&self, key: &[u8]) -> Option<Option<Bytes>> {
+    fn get_buffered(&self, key: &[u8]) -> Option<Option<Bytes>> {
         self.0.parts[part_of(key)].lock().get(key)
     }
 
@@ -271,7 +272,7 @@ impl<S: Store> Store for Buffered<S> {
         self.base().reclaim(bytes_max)
     }
 
-    fn allow_rewrites(&self, allowed: bool) -> Result<(), StoreError> {
-        self.base().allow_rewrites(allowed)
+    fn allow_compactions(&self, allowed: bool) -> Result<(), StoreError> {
+        self.base().allow_compactions(allowed)
     }
 }

@@ -6,5 +6,5 @@ pub struct DiskNeeds {
     pub flush_bytes: u64,
     /// Temporary space that a compaction needs before it can delete its input files. Without it,
     /// the space used by deleted rows can never be reclaimed.
-    pub rewrite_bytes: u64,
+    pub compaction_bytes: u64,
 }

@@ -129,7 +129,7 @@ pub trait Store: View + Clone + Send + Sync + 'static {
     }
 
     /// Enables or disables automatic compactions, which temporarily need additional disk space.
-    fn allow_rewrites(&self, _allowed: bool) -> Result<(), StoreError> {
+    fn allow_compactions(&self, _allowed: bool) -> Result<(), StoreError> {
         Ok(())
     }
 }

@@ -106,9 +106,9 @@ impl<V: View> View for Overlay<'_, V> {
         }
     }
 
-    fn glance(&self, key: &[u8]) -> Option<Option<Bytes>> {
+    fn get_buffered(&self, key: &[u8]) -> Option<Option<Bytes>> {
         let pending = self.pending.get(key);
-        pending.or_else(|| self.base.glance(key))
+        pending.or_else(|| self.base.get_buffered(key))
     }
 
     fn scan(&self, range: Range<&[u8]>) -> Result<Self::Cursor<'_>, StoreError> {

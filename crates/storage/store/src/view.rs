@@ -26,7 +26,7 @@ pub trait View {
 
     /// Looks up a row in the in-memory write buffers only. Returns `Some(None)` if the row is known
     /// not to exist, and `None` if a full [`get`](Self::get) is required.
-    fn glance(&self, _key: &[u8]) -> Option<Option<Bytes>> {
+    fn get_buffered(&self, _key: &[u8]) -> Option<Option<Bytes>> {
         None
     }
 

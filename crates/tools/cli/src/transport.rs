@@ -130,9 +130,11 @@ pub(crate) fn exchange(
         }),
         Ok(Ok(Err(error))) => Err(match error {
             ExchangeError::Connect(error) => RequestError::Connect(address, error),
-            ExchangeError::Encrypt(error) => RequestError::Tls(address, error),
-            ExchangeError::Broken(error) => RequestError::ConnectionLost(address, error),
-            ExchangeError::Unusable(reason) => RequestError::InvalidResponse(address, reason),
+            ExchangeError::Tls(error) => RequestError::Tls(address, error),
+            ExchangeError::ConnectionLost(error) => RequestError::ConnectionLost(address, error),
+            ExchangeError::InvalidResponse(reason) => {
+                RequestError::InvalidResponse(address, reason)
+            }
         }),
         Ok(Err(_elapsed)) => Err(RequestError::TimedOut(address, timeout)),
         Err(error) => Err(RequestError::Connect(address, error)),

@@ -140,7 +140,7 @@ pub trait Queues: Send + Sync + 'static {
 
     /// Returns the queue's tags from the local replica, without waiting. Used to evaluate policy
     /// conditions that refer to tags.
-    fn known_tags(&self, queue: &QueueInfo) -> Result<QueueTags, ServiceError>;
+    fn local_tags(&self, queue: &QueueInfo) -> Result<QueueTags, ServiceError>;
 
     /// Adds a statement to the queue's policy.
     fn add_permission(

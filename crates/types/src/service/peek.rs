@@ -77,5 +77,5 @@ pub struct PeekPage {
     /// The position at which the next page starts, or `None` if this is the last page.
     pub next: Option<PeekPosition>,
     /// Number of messages that were scanned, including those in other states.
-    pub looked_at: usize,
+    pub scanned: usize,
 }

@@ -20,7 +20,7 @@ pub struct CreateQueue {
     pub attributes: QueueAttributes,
     /// The attributes that the client specified. If the queue already exists, only these attributes
     /// are compared.
-    pub given: AttributeChanges,
+    pub specified: AttributeChanges,
     /// The tags of the new queue. If the queue already exists, they are compared with its tags.
     pub tags: QueueTags,
 }
@@ -43,7 +43,7 @@ pub struct Page {
 pub struct QueueList {
     pub queues: Vec<Arc<QueueInfo>>,
     /// Whether more queues follow the last one in `queues`.
-    pub more: bool,
+    pub has_more: bool,
 }
 
 /// A message to send. The front end has validated it against the queue's attributes, and the node

@@ -74,7 +74,7 @@ pub(super) fn write(encoder: &mut MetricsEncoder<'_>, queues: &QueuesByName) -> 
     )?;
     let dead_letter_queues = named.iter();
     let dead_letter_queues =
-        dead_letter_queues.map(|queue| (labels(&queue.key), u64::from(queue.takes_dead_letters)));
+        dead_letter_queues.map(|queue| (labels(&queue.key), u64::from(queue.is_dead_letter_queue)));
     encoder.gauges(
         "squorum_queue_takes_dead_letters",
         "1 if another queue uses this queue as its dead-letter queue, otherwise 0",

@@ -17,7 +17,7 @@ impl CertificateMetrics {
         let expires_at = certificate.expires_at().unix_timestamp();
         CertificateMetrics {
             expires_at_seconds: u64::try_from(expires_at).unwrap_or_default(),
-            failed_reads: certificate.failed_reads(),
+            failed_reads: certificate.failed_reloads(),
         }
     }
 
@@ -25,7 +25,7 @@ impl CertificateMetrics {
         let expires_at = identity.expires_at().unix_timestamp();
         CertificateMetrics {
             expires_at_seconds: u64::try_from(expires_at).unwrap_or_default(),
-            failed_reads: identity.failed_reads(),
+            failed_reads: identity.failed_reloads(),
         }
     }
 }

@@ -17,7 +17,7 @@ pub(super) fn write(encoder: &mut MetricsEncoder<'_>, node: &Observation) -> fmt
     encoder.gauges(
         "squorum_group_leads",
         "1 if this node is the leader of the Raft group, otherwise 0",
-        per_group(groups, |group| group.leads.into()),
+        per_group(groups, |group| group.is_leader.into()),
     )?;
     encoder.counters(
         "squorum_group_leader_changes",

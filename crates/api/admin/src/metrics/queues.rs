@@ -26,14 +26,14 @@ pub(super) fn write(encoder: &mut MetricsEncoder<'_>, node: &Observation) -> fmt
         "squorum_admission_refusals",
         "Number of requests throttled because this node had too many pending operations",
         [
-            ([("operation", "send")], admission.sends_refused),
-            ([("operation", "receive")], admission.receives_refused),
+            ([("operation", "send")], admission.sends_rejected),
+            ([("operation", "receive")], admission.receives_rejected),
         ],
     )?;
     encoder.counter(
         "squorum_disk_refusals",
         "Number of sends that this node rejected because a member's disk was nearly full",
-        admission.sends_refused_by_disk,
+        admission.sends_rejected_by_disk,
     )?;
     encoder.gauge(
         "squorum_polls_waiting",
@@ -111,7 +111,7 @@ fn commands(encoder: &mut MetricsEncoder<'_>, commands: &CommandCounts) -> fmt::
     encoder.counter(
         "squorum_batches_given_up",
         "Number of command batches that timed out before a leader accepted them",
-        commands.batches_given_up,
+        commands.batches_abandoned,
     )?;
     encoder.counter(
         "squorum_releases",

@@ -138,7 +138,7 @@ fn labels<'a>(series: impl Iterator<Item = &'a str>) -> String {
 fn the_metrics_reference_is_current() {
     let no_queues = QueuesOverview {
         queues: Vec::new(),
-        silent: Vec::new(),
+        unresponsive: Vec::new(),
     };
     let scrape = text(complete_scrape(), Format::Text).unwrap()
         + &cloud_watch_text(no_queues, Format::Text).unwrap();

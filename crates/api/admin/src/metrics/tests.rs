@@ -21,7 +21,7 @@ fn observation() -> Observation {
     let group = |name: &str, leads| GroupObservation {
         name: name.to_owned(),
         has_leader: true,
-        leads,
+        is_leader: leads,
         term: 3,
         applied_index: 90,
         last_log_index: 100,
@@ -54,7 +54,7 @@ fn observation() -> Observation {
         checkpoints: histogram.read(),
         commands: CommandCounts::default(),
         admission: AdmissionObservation {
-            receives_refused: 5,
+            receives_rejected: 5,
             ..AdmissionObservation::default()
         },
         messages: MessageTotals {
@@ -93,7 +93,7 @@ fn queues() -> QueuesByName {
         queues: vec![NamedQueue {
             key: jobs,
             messages,
-            takes_dead_letters: false,
+            is_dead_letter_queue: false,
         }],
     }
 }

@@ -9,7 +9,9 @@ use axum::response::Response;
 use squorum_admin_api::access::{
     AccessReport, AccessStep, Authentication, DeniedRequest, QueueStatement, RootKey, RootKeys,
 };
-use squorum_identities::{AccessState, Identities, SecuringError, close, new_root_key, prepare};
+use squorum_identities::{
+    AccessState, AuthSetupError, Identities, enable_authentication, new_root_key, prepare,
+};
 use squorum_node::{Gateway, QueuesOverview};
 use squorum_policy::Policy;
 use squorum_records::{ChangeError, RecordError};
@@ -39,14 +41,14 @@ pub(crate) async fn change<S: Store>(
         }
         Err(AccessChangeError::Securing(error)) => {
             let status = match &error {
-                SecuringError::NotPrepared
-                | SecuringError::Change(ChangeError::NotYet | ChangeError::Conflict) => {
+                AuthSetupError::NotPrepared
+                | AuthSetupError::Change(ChangeError::FeatureNotEnabled | ChangeError::Conflict) => {
                     StatusCode::CONFLICT
                 }
-                SecuringError::Change(ChangeError::Store(RecordError::Unavailable { .. })) => {
+                AuthSetupError::Change(ChangeError::Store(RecordError::Unavailable { .. })) => {
                     StatusCode::SERVICE_UNAVAILABLE
                 }
-                SecuringError::Change(ChangeError::Store(RecordError::Internal { .. })) => {
+                AuthSetupError::Change(ChangeError::Store(RecordError::Internal { .. })) => {
                     StatusCode::INTERNAL_SERVER_ERROR
                 }
             };
@@ -57,10 +59,10 @@ pub(crate) async fn change<S: Store>(
 
 enum AccessChangeError {
     Account,
-    Securing(SecuringError),
+    Securing(AuthSetupError),
 }
 
-impl<E: Into<SecuringError>> From<E> for AccessChangeError {
+impl<E: Into<AuthSetupError>> From<E> for AccessChangeError {
     fn from(error: E) -> AccessChangeError {
         AccessChangeError::Securing(error.into())
     }
@@ -77,11 +79,11 @@ async fn apply_step<S: Store>(
             let accounts = accounts(gateway).await?;
             Ok(prepare(gateway, accounts).await?)
         }
-        AccessStep::Enable => Ok(close(gateway).await.map(|()| Vec::new())?),
+        AccessStep::Enable => Ok(enable_authentication(gateway).await.map(|()| Vec::new())?),
         AccessStep::NewRootKey { account } => {
             let account = AccountId::parse(&account).ok_or(AccessChangeError::Account)?;
             if gateway.access().await?.state == AccessState::Open {
-                return Err(SecuringError::NotPrepared.into());
+                return Err(AuthSetupError::NotPrepared.into());
             }
             Ok(vec![new_root_key(gateway, account).await?])
         }
@@ -144,8 +146,8 @@ pub(crate) async fn report<S: Store>(State(state): State<AdminState<S>>) -> Resp
     json(&AccessReport {
         authentication: authentication(access.state),
         denials: denials.collect(),
-        public_policies: statements(&overview, Policy::lets_strangers_in),
-        conditional_policies: statements(&overview, Policy::lets_strangers_in_on_condition),
+        public_policies: statements(&overview, Policy::public_statements),
+        conditional_policies: statements(&overview, Policy::conditionally_public_statements),
         public_topic_policies: topics.public_policies,
         denied_subscriptions: topics.denied_subscriptions,
         unreachable_nodes: unreachable.iter().map(ToString::to_string).collect(),

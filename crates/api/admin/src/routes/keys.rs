@@ -72,7 +72,7 @@ async fn rotate_account_key<S: Store>(node: &Node<S>, account: &str) -> Response
     };
     match node.rotate_account_key(&account).await {
         Ok(account_key) => json(&KeyRotated { account_key }),
-        Err(ChangeError::NotYet) => {
+        Err(ChangeError::FeatureNotEnabled) => {
             let reason = "encryption at rest is not enabled yet; it is enabled a few seconds after all \
                  nodes have the same --master-key-file";
             rejection(StatusCode::CONFLICT, reason)
@@ -83,7 +83,7 @@ async fn rotate_account_key<S: Store>(node: &Node<S>, account: &str) -> Response
 
 pub(super) fn change_error_response(error: &ChangeError) -> Response {
     let status = match error {
-        ChangeError::Conflict | ChangeError::NotYet => StatusCode::CONFLICT,
+        ChangeError::Conflict | ChangeError::FeatureNotEnabled => StatusCode::CONFLICT,
         ChangeError::Store(RecordError::Unavailable { .. }) => StatusCode::SERVICE_UNAVAILABLE,
         ChangeError::Store(RecordError::Internal { .. }) => StatusCode::INTERNAL_SERVER_ERROR,
     };
@@ -101,7 +101,7 @@ fn to_report(overview: KeyOverview, needed: NeededKmsKeys) -> KeyReport {
         node: keys.node.to_string(),
         name: keys.name,
         master_keys: keys.master_keys,
-        can_decrypt: keys.can_open,
+        can_decrypt: keys.can_decrypt,
     };
     let account_keys = overview.account_keys.into_iter();
     let secrets = overview.secrets.into_iter();

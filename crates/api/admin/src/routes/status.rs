@@ -6,7 +6,7 @@ use axum::http::StatusCode;
 use axum::response::Response;
 use serde::Deserialize;
 use squorum_admin_api::{PartitionLocation, QueueLocation};
-use squorum_node::{ClusterStatus, PartitionPlace, certificate_finding};
+use squorum_node::{ClusterStatus, PartitionPlacement, certificate_finding};
 use squorum_store::Store;
 use squorum_types::service::ServiceError;
 use squorum_types::{AccountId, QueueName, Region};
@@ -75,7 +75,7 @@ impl QueueQuery {
     }
 }
 
-fn location(place: &PartitionPlace) -> PartitionLocation {
+fn location(place: &PartitionPlacement) -> PartitionLocation {
     PartitionLocation {
         partition: place.partition,
         shard: place.shard.0,

@@ -56,7 +56,7 @@ pub(super) async fn examine<S: Store>(
             .attributes
             .get("Policy")
             .map(|text| Policy::parse_stored(text));
-        for statement in policy.iter().flat_map(Policy::lets_strangers_in) {
+        for statement in policy.iter().flat_map(Policy::public_statements) {
             let topic = topic.arn.clone();
             findings
                 .public_policies

@@ -1,6 +1,6 @@
 #![allow(clippy::expect_used, reason = "only used in tests")]
 
-use squorum_identities::{close, prepare};
+use squorum_identities::{enable_authentication, prepare};
 use squorum_sigv4::{Credentials, sign};
 
 use super::FuzzHarness;
@@ -30,7 +30,9 @@ impl<S: Backend> FuzzHarness<S> {
     async fn run_iam_requests(&self, input: &[u8]) {
         let keys = prepare(&*self.service, Default::default()).await;
         let key = keys.expect("failed to create the root keys").remove(0);
-        close(&*self.service).await.expect("authentication");
+        enable_authentication(&*self.service)
+            .await
+            .expect("authentication");
         let root = credentials(&key.access_key_id, &key.secret);
         let mut ana = None;
         let setup = SETUP.iter().map(|form| form.as_bytes());

@@ -80,7 +80,7 @@ fn check_filter_policy(text: &str, bodies: &[&[u8]]) {
         .ok()
         .flatten()
         .expect("the compact policy should parse");
-    for body in bodies.iter().map(|body| Filterable::of_body(body)) {
-        assert_eq!(policy.takes(&body), stored.takes(&body));
+    for body in bodies.iter().map(|body| Filterable::from_body(body)) {
+        assert_eq!(policy.matches(&body), stored.matches(&body));
     }
 }

@@ -99,7 +99,7 @@ pub(super) async fn create(
         }
         let entropy = context.identities.entropy();
         let access_key = AccessKey {
-            id: new_access_key_id(AccessKeyKind::Lasting, context.account(), entropy),
+            id: new_access_key_id(AccessKeyKind::LongTerm, context.account(), entropy),
             secret: new_secret(entropy),
             is_active: true,
             is_always_encrypted: is_always_encrypted(context.identities)?,

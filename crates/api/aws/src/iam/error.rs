@@ -197,7 +197,7 @@ impl From<ChangeError> for IamError {
     fn from(error: ChangeError) -> IamError {
         match error {
             ChangeError::Conflict => IamError::ConcurrentModification,
-            ChangeError::NotYet => IamError::UpgradeIncomplete(error),
+            ChangeError::FeatureNotEnabled => IamError::UpgradeIncomplete(error),
             ChangeError::Store(error) => error.into(),
         }
     }

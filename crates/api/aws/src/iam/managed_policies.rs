@@ -38,7 +38,7 @@ impl<I: Records> Context<'_, I> {
     pub(crate) fn check_referable(&self, arn: &str) -> Result<(), IamError> {
         match AwsManaged::find(arn) {
             Some(policy) if policy.feature_level > self.identities.feature_level() => {
-                Err(ChangeError::NotYet.into())
+                Err(ChangeError::FeatureNotEnabled.into())
             }
             _ => Ok(()),
         }

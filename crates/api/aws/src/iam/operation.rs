@@ -103,7 +103,7 @@ impl<I: Identities> squorum_pipeline::Operation<I> for Operation {
         let mut access = subject.describe(&call.caller, request);
         if let (Some(tagging), Some(_)) = (self.action.tagging(), request.get("Tags")) {
             access
-                .further
+                .additional
                 .push((tagging.permission(), Requirement::Allowed));
         }
         Ok(access)

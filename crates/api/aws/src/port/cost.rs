@@ -175,7 +175,7 @@ impl Queues for InstantBackend {
         Err(NOT_MEASURED)
     }
 
-    fn known_tags(&self, _: &QueueInfo) -> Result<QueueTags, ServiceError> {
+    fn local_tags(&self, _: &QueueInfo) -> Result<QueueTags, ServiceError> {
         Ok(QueueTags::new())
     }
 
@@ -323,7 +323,7 @@ fn service() -> InstantBackend {
 #[tokio::test]
 #[ignore = "benchmark"]
 async fn per_message() {
-    let pipeline = Arc::new(Pipeline::new(Arc::default(), AuditLog::off()));
+    let pipeline = Arc::new(Pipeline::new(Arc::default(), AuditLog::disabled()));
     let front_end = FrontEnd::new(
         Arc::new(service()),
         pipeline,

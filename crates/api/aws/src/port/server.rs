@@ -182,7 +182,7 @@ impl<S: Backend> SqsHandler<S> {
                 let origin = connection.origin(&head.headers);
                 let connection_info = ConnectionInfo {
                     local: connection.peers().local,
-                    lacks_tls: connection.refuses(&origin),
+                    lacks_tls: connection.violates_tls_requirement(&origin),
                 };
                 let request = squorum_pipeline::Request {
                     id: request_id,
@@ -212,10 +212,10 @@ impl<S: Backend> SqsHandler<S> {
 fn body_of(
     response: &mut protocol::Response,
     connection: &Connection,
-) -> Result<ResponseBody, squorum_http::NoRoom> {
+) -> Result<ResponseBody, squorum_http::ResponseMemoryExhausted> {
     let delivery = response.delivery.take();
     let confirm =
-        delivery.map(|delivery| -> squorum_http::OnTaken { Box::new(move || delivery.confirm()) });
+        delivery.map(|delivery| -> squorum_http::OnSent { Box::new(move || delivery.confirm()) });
     connection.body(std::mem::take(&mut response.body), confirm)
 }
 
@@ -253,11 +253,11 @@ fn http_response(
 /// with a different error depending on the action.
 fn body_error(head: &Parts, error: RequestBodyError) -> ApiError {
     match error {
-        RequestBodyError::Broken => ApiError::Serialization {
+        RequestBodyError::Incomplete => ApiError::Serialization {
             message: "Request body is incomplete".to_owned(),
         },
-        RequestBodyError::Late => ApiError::Unavailable,
-        RequestBodyError::NoShare => ApiError::NoMemoryForRequest,
+        RequestBodyError::TimedOut => ApiError::Unavailable,
+        RequestBodyError::OutOfMemory => ApiError::NoMemoryForRequest,
         RequestBodyError::TooManyConnections(limit) => ApiError::TooManyConnections { limit },
         RequestBodyError::TooLarge(bytes) => match action_of(head) {
             Ok(Action::SendMessage) => ApiError::MessageTooLong {

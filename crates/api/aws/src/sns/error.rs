@@ -192,7 +192,7 @@ impl From<ChangeError> for SnsError {
     fn from(error: ChangeError) -> SnsError {
         match error {
             ChangeError::Conflict => throttled(),
-            ChangeError::NotYet => SnsError::UpgradeIncomplete,
+            ChangeError::FeatureNotEnabled => SnsError::UpgradeIncomplete,
             ChangeError::Store(error) => error.into(),
         }
     }

@@ -116,11 +116,11 @@ impl ParsedMessage {
         let Some(filter) = &subscriber.filter else {
             return true;
         };
-        let of_attributes = || Filterable::of_attributes(&message.attributes);
-        filter.takes(match subscriber.filters_body {
+        let of_attributes = || Filterable::from_attributes(&message.attributes);
+        filter.matches(match subscriber.filters_body {
             true => self
                 .body
-                .get_or_insert_with(|| Filterable::of_body(&message.message)),
+                .get_or_insert_with(|| Filterable::from_body(&message.message)),
             false => self.attributes.get_or_insert_with(of_attributes),
         })
     }

@@ -142,7 +142,7 @@ impl Target {
         if self.action == Action::CreateTopic && self.has_tags {
             let tagging = Action::TagResource.qualified();
             access
-                .further
+                .additional
                 .push((tagging, Requirement::AllowedByIdentity));
         }
         access

@@ -119,7 +119,7 @@ impl<S: Backend> Context<'_, S> {
                 }
             }
             after = listed.queues.last().map(|last| last.name.clone());
-            if !listed.more || after.is_none() {
+            if !listed.has_more || after.is_none() {
                 break;
             }
             tokio::task::yield_now().await;
@@ -151,7 +151,7 @@ impl<S: Backend> Context<'_, S> {
         if !self.call.requester().is_enforced() {
             return Ok(());
         }
-        let stored = queue.map(|queue| self.service.known_tags(queue));
+        let stored = queue.map(|queue| self.service.local_tags(queue));
         let stored = stored.transpose()?.unwrap_or_default();
         let keys = tags.keys().chain(stored.keys());
         let keys: Vec<_> = keys.map(|key| (key, key.to_lowercase())).collect();

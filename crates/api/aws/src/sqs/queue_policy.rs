@@ -104,7 +104,7 @@ impl From<BindError> for ApiError {
 impl From<ChangeError> for ApiError {
     fn from(error: ChangeError) -> ApiError {
         match error {
-            ChangeError::Conflict | ChangeError::NotYet => ApiError::Throttled,
+            ChangeError::Conflict | ChangeError::FeatureNotEnabled => ApiError::Throttled,
             ChangeError::Store(error) => AccessError::from(error).into(),
         }
     }

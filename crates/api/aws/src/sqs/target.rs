@@ -100,7 +100,7 @@ impl Target {
         let further = further
             .iter()
             .map(|it| (it.permission(), Requirement::Allowed));
-        access.further.extend(further);
+        access.additional.extend(further);
         Ok(access)
     }
 

@@ -108,7 +108,7 @@ impl AssumedRole {
         if !self.tags.is_empty()
             && !Feature::SessionTags.is_enabled_at(context.identities.feature_level())
         {
-            return Err(ChangeError::NotYet.into());
+            return Err(ChangeError::FeatureNotEnabled.into());
         }
         let entity = role.entity.clone().unwrap_or_default();
         let seconds = request.seconds(context, role)?;

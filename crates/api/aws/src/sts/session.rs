@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 use squorum_identities::cluster_keys::{self, KeyPurpose};
-use squorum_identities::{AccessKeyKind, encrypt_token, new_access_key_id};
+use squorum_identities::{AccessKeyKind, new_access_key_id, sign_token};
 use squorum_proto::identity::{Access, SessionToken};
 use squorum_records::{RecordKey, Records};
 use squorum_types::AccountId;
@@ -31,7 +31,7 @@ pub(super) fn start(
         expires_at_ms: now_ms + 1000 * u64::from(seconds),
         ..token
     };
-    let session = encrypt_token(&key.secret, &token);
+    let session = sign_token(&key.secret, &token);
     Ok(json!({
         "AccessKeyId": session.access_key_id,
         "SecretAccessKey": session.secret,

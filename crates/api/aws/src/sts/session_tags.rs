@@ -113,14 +113,14 @@ impl SessionTags {
     pub(super) fn describe(&self, access: &mut AccessRequest<'_>) {
         if !self.tags.is_empty() {
             access
-                .further
+                .additional
                 .push(("sts:TagSession", Requirement::Allowed));
         }
         let transitive = self.transitive_keys.iter().map(String::as_str);
         access.keys.add_set("sts:transitivetagkeys", transitive);
         if let Some(identity) = &self.source_identity {
             access
-                .further
+                .additional
                 .push(("sts:SetSourceIdentity", Requirement::Allowed));
             access.keys.add("sts:sourceidentity", identity);
         }

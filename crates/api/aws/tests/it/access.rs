@@ -5,7 +5,7 @@ use std::sync::atomic::Ordering;
 
 use http::Request;
 use serde_json::{Value, json};
-use squorum_identities::{Identities, close, new_root_key, prepare};
+use squorum_identities::{Identities, enable_authentication, new_root_key, prepare};
 use squorum_sigv4::{Credentials, sign};
 use squorum_types::AccountId;
 use squorum_types::service::ServiceError;
@@ -28,7 +28,7 @@ impl AuthenticatedServer {
         let identities = &*running.fake;
         running.fake.identities.now.store(NOW_MS, Ordering::Relaxed);
         let mut keys = prepare(identities, Default::default()).await.unwrap();
-        close(identities).await.unwrap();
+        enable_authentication(identities).await.unwrap();
         let key = keys.remove(0);
         let root = Credentials {
             access_key_id: key.access_key_id,

@@ -41,7 +41,7 @@ impl TestServer {
     async fn serve(limits: Limits, fake: Fake) -> TestServer {
         let fake = Arc::new(fake);
         let (pipeline, entropy) = (
-            Arc::new(Pipeline::new(Arc::default(), AuditLog::off())),
+            Arc::new(Pipeline::new(Arc::default(), AuditLog::disabled())),
             Arc::new(CounterEntropy::default()),
         );
         let address = SocketAddr::from((LOCALHOST, 0));

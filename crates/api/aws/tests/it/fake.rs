@@ -113,7 +113,10 @@ impl State {
             .collect();
         let more = queues.len() > page.count_max;
         queues.truncate(page.count_max);
-        QueueList { queues, more }
+        QueueList {
+            queues,
+            has_more: more,
+        }
     }
 
     fn queue(&mut self, info: &QueueInfo) -> Result<&mut Queue, ServiceError> {
@@ -327,7 +330,7 @@ impl Queues for Fake {
         Ok(self.begin(caller)?.queue(queue)?.tags.clone())
     }
 
-    fn known_tags(&self, queue: &QueueInfo) -> Result<QueueTags, ServiceError> {
+    fn local_tags(&self, queue: &QueueInfo) -> Result<QueueTags, ServiceError> {
         let mut state = self.state();
         match state.tags_failure.take() {
             Some(failure) => Err(failure),

@@ -16,7 +16,7 @@ async fn serve() {
     let address: SocketAddr = listen.parse().unwrap();
     let fake = Arc::new(Fake::default());
     let (pipeline, entropy) = (
-        Arc::new(Pipeline::new(Arc::default(), AuditLog::off())),
+        Arc::new(Pipeline::new(Arc::default(), AuditLog::disabled())),
         Arc::new(CounterEntropy::default()),
     );
     let server = Server::bind(address, LIMITS, None, fake, pipeline, entropy)

@@ -22,7 +22,7 @@ use tokio::time::Instant;
 
 use super::ReceiveParams;
 use crate::operations::Gateway;
-use crate::proposals::Terms;
+use crate::proposals::RequestOptions;
 
 const DEFER_MS: u64 = 2_000;
 const KMS_WAIT: Duration = Duration::from_secs(1);
@@ -78,7 +78,7 @@ impl<S: Store> Gateway<S> {
                 attempt_hash: attempt_hash.clone(),
             })
         };
-        self.execute(queue, partition, Terms::default(), build)
+        self.execute(queue, partition, RequestOptions::default(), build)
             .await?;
         Ok(())
     }

@@ -60,7 +60,7 @@ impl<S: Store> Gateway<S> {
     ) -> Result<Delivery, ServiceError> {
         let semaphore = Arc::clone(&self.limits.receives);
         let _permit = semaphore.try_acquire_owned().map_err(|_| {
-            self.activity.metrics.receives_refused.increment();
+            self.activity.metrics.receives_rejected.increment();
             ServiceError::Throttled
         })?;
         if self.encryptor.missing_master_key().is_some() {

@@ -14,7 +14,7 @@ use tokio::time::Instant;
 
 use super::ReceiveParams;
 use crate::operations::Gateway;
-use crate::proposals::{CommandResult, OperationError, ShardHandle, Terms};
+use crate::proposals::{CommandResult, OperationError, RequestOptions, ShardHandle};
 use crate::replicas::ReceivePermit;
 
 /// Maximum time to wait for the local replica to catch up after an empty receive. If the replica
@@ -95,7 +95,10 @@ impl<S: Store> Gateway<S> {
         params: &ReceiveParams,
     ) -> Result<Option<Delivery>, ServiceError> {
         let shard = self.shard_of(partition)?;
-        match shard.readiness.claim(partition, shard.log_clock.now()) {
+        match shard
+            .readiness
+            .try_acquire(partition, shard.log_clock.now())
+        {
             Some(permit) => self.receive_with_permit(queue, permit, params).await,
             None => Ok(None),
         }
@@ -131,13 +134,13 @@ impl<S: Store> Gateway<S> {
         params: &ReceiveParams,
     ) -> Result<Option<Delivery>, ServiceError> {
         let build = |queue: &QueueInfo| operation(queue, partition, params, false);
-        let terms = Terms {
+        let terms = RequestOptions {
             admission: None,
             fresh: Some(partition),
         };
         match self.execute(queue, partition, terms, build).await {
             Ok((applied, _)) => self.finish_receive(queue, partition, params, applied).await,
-            Err(OperationError::NothingThere { log_index }) => {
+            Err(OperationError::NoMessages { log_index }) => {
                 if !self.disks.standby.is_on() {
                     await_applied(self.shard_of(partition)?, log_index).await;
                 }
@@ -156,7 +159,7 @@ impl<S: Store> Gateway<S> {
     ) -> Result<Option<Delivery>, ServiceError> {
         let build = |queue: &QueueInfo| operation(queue, partition, params, replay_only);
         let (applied, _) = self
-            .execute(queue, partition, Terms::default(), build)
+            .execute(queue, partition, RequestOptions::default(), build)
             .await?;
         self.finish_receive(queue, partition, params, applied).await
     }

@@ -6,7 +6,7 @@ use std::time::Duration;
 use squorum_cluster::stopped;
 use squorum_store::Store;
 use squorum_types::PartitionId;
-use squorum_types::measure::Entered;
+use squorum_types::measure::GaugeGuard;
 use squorum_types::service::{Delivery, QueueInfo, ServiceError};
 use tokio::sync::mpsc;
 use tokio::time::Instant;
@@ -99,7 +99,7 @@ impl<S: Store> Gateway<S> {
 struct Registration<'a> {
     permits: mpsc::Receiver<ReceivePermit>,
     parked: Vec<(&'a ReadinessIndex, PartitionId)>,
-    _counted: Entered<'a>,
+    _counted: GaugeGuard<'a>,
 }
 
 impl<'a> Registration<'a> {
@@ -135,7 +135,7 @@ impl Drop for Registration<'_> {
             drop(permit);
         }
         for (readiness, partition) in &self.parked {
-            readiness.forget_waiters(*partition);
+            readiness.remove_closed_waiters(*partition);
         }
     }
 }

@@ -19,7 +19,7 @@ use super::execute::message_error;
 use crate::encryption::MessageKey;
 use crate::error::internal;
 use crate::operations::Gateway;
-use crate::proposals::{Admission, Terms, unexpected};
+use crate::proposals::{Admission, RequestOptions, unexpected};
 
 /// The lowest FIFO sequence number. It is chosen so that sequence numbers have 20 digits and fall
 /// in the same range as those from SQS.
@@ -62,7 +62,7 @@ impl<S: Store> Gateway<S> {
                 Some(ServiceError::QueueDoesNotExist) if attempt == 0 => {
                     // The local replica may not contain the new queue yet.
                     Box::pin(self.groups.meta.confirm()).await?;
-                    let found = self.groups.meta.find(&QueueKey::of(&queue)).await?;
+                    let found = self.groups.meta.find(&QueueKey::from_info(&queue)).await?;
                     if found.id == queue.id
                         || found.attributes.is_fifo() != queue.attributes.is_fifo()
                     {
@@ -82,7 +82,7 @@ impl<S: Store> Gateway<S> {
 
     pub(super) fn admit_to_disks(&self, queue: QueueId, bytes: usize) -> Result<(), ServiceError> {
         let admitted = self.disks.admit(queue, bytes as u64);
-        admitted.inspect_err(|_| self.activity.metrics.sends_refused_by_disk.increment())
+        admitted.inspect_err(|_| self.activity.metrics.sends_rejected_by_disk.increment())
     }
 
     pub(super) fn admit_to_memory(
@@ -96,7 +96,7 @@ impl<S: Store> Gateway<S> {
             .try_acquire_many_owned(kibibytes)
             .map(Arc::new)
             .map_err(|_| {
-                self.activity.metrics.sends_refused.increment();
+                self.activity.metrics.sends_rejected.increment();
                 ServiceError::Throttled
             })
     }
@@ -140,8 +140,11 @@ impl<S: Store> Gateway<S> {
         let mut by_partition: BTreeMap<PartitionId, Vec<&Prepared>> = BTreeMap::new();
         if fifo {
             for message in prepared {
-                let partition =
-                    PartitionId::of_group(queue.id, queue.partition_count, message.group_id());
+                let partition = PartitionId::for_message_group(
+                    queue.id,
+                    queue.partition_count,
+                    message.group_id(),
+                );
                 by_partition.entry(partition).or_default().push(message);
             }
         } else if !prepared.is_empty() {
@@ -200,7 +203,7 @@ impl<S: Store> Gateway<S> {
                     .collect(),
             })
         };
-        let terms = Terms {
+        let terms = RequestOptions {
             admission: Some(Arc::clone(admission)),
             fresh: None,
         };

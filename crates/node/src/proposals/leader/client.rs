@@ -10,15 +10,15 @@ use squorum_proto::gateway::{
     ReadRefusalsRequest, ReadTrafficRequest, SubmitRequest, confirm_meta_response, count_response,
     peek_response, propose_meta_response,
 };
-use squorum_queue::{ANSWER_BYTES, Peeked};
+use squorum_queue::{Peeked, RESPONSE_BYTES};
 use squorum_types::limits::{self, RECEIVE_MESSAGES};
 use squorum_types::{NodeId, PartitionId, QueueId, ShardId};
 use tokio::time::Instant;
 use tonic::{Response, Status};
 
 use super::convert::{decode_responses, not_leader};
-use super::peek::{self, PeekQuestion};
-use crate::proposals::HOLD;
+use super::peek::{self, PeekQuery};
+use crate::proposals::PROPOSAL_TIMEOUT;
 use crate::proposals::batch::{Batch, SubmitError, SubmittedBatch};
 use crate::traffic::{self, QueueTraffic};
 
@@ -29,7 +29,7 @@ type Client = GatewayClient<Connection>;
 /// limit, and the outcomes.
 const _: () = {
     let receive_bytes = *RECEIVE_MESSAGES.end() as usize * limits::MESSAGE_BYTES_MAX;
-    assert!(ANSWER_BYTES + receive_bytes + (1 << 20) <= MESSAGE_BYTES_MAX);
+    assert!(RESPONSE_BYTES + receive_bytes + (1 << 20) <= MESSAGE_BYTES_MAX);
 };
 
 /// Minimum timeout for an RPC, even if the deadline is closer.
@@ -68,7 +68,9 @@ impl LeaderClient {
         };
         let rpc = |mut client: Client| async move { client.submit(request).await };
         // The wait is best effort, so the caller continues even if the RPC fails.
-        let _ = self.send_rpc(leader, Instant::now() + HOLD, rpc).await;
+        let _ = self
+            .send_rpc(leader, Instant::now() + PROPOSAL_TIMEOUT, rpc)
+            .await;
     }
 
     pub(crate) async fn count(
@@ -91,14 +93,14 @@ impl LeaderClient {
     pub(crate) async fn peek(
         &self,
         leader: NodeId,
-        query: PeekQuestion,
+        query: PeekQuery,
         deadline: Instant,
     ) -> Result<Peeked, SubmitError> {
         let request = PeekRequest::from(query);
         let rpc = |mut client: Client| async move { client.peek(request).await };
         match self.send_rpc(leader, deadline, rpc).await?.result {
             Some(peek_response::Result::Messages(response)) => {
-                peek::peeked(response).ok_or(SubmitError::OutcomeUnknown)
+                peek::decode_response(response).ok_or(SubmitError::OutcomeUnknown)
             }
             Some(peek_response::Result::NotLeader(hint)) => Err(not_leader(&hint)),
             None => Err(SubmitError::OutcomeUnknown),
@@ -153,7 +155,7 @@ impl LeaderClient {
         Ok(response
             .queues
             .into_iter()
-            .map(traffic::of_message)
+            .map(traffic::from_proto)
             .collect())
     }
 

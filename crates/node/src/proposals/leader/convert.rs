@@ -55,15 +55,15 @@ fn command_outcome(response: CommandResponse) -> proto::CommandOutcome {
             messages: messages.into_iter().map(message_of).collect(),
             moved,
         },
-        CommandResponse::NothingThere { log_index } => proto::CommandOutcome {
-            result: Some(command_outcome::Result::NothingThere(proto::NothingThere {
+        CommandResponse::NoMessages { log_index } => proto::CommandOutcome {
+            result: Some(command_outcome::Result::NoMessages(proto::NoMessages {
                 log_index,
             })),
             messages: Vec::new(),
             moved: false,
         },
-        CommandResponse::LeftOut => proto::CommandOutcome {
-            result: Some(command_outcome::Result::LeftOut(proto::LeftOut {})),
+        CommandResponse::Omitted => proto::CommandOutcome {
+            result: Some(command_outcome::Result::Omitted(proto::Omitted {})),
             messages: Vec::new(),
             moved: false,
         },
@@ -94,10 +94,10 @@ fn submitted(outcome: proto::CommandOutcome) -> Option<CommandResponse> {
             moved: outcome.moved,
             receive: None,
         }),
-        command_outcome::Result::NothingThere(nothing) => CommandResponse::NothingThere {
+        command_outcome::Result::NoMessages(nothing) => CommandResponse::NoMessages {
             log_index: nothing.log_index,
         },
-        command_outcome::Result::LeftOut(_) => CommandResponse::LeftOut,
+        command_outcome::Result::Omitted(_) => CommandResponse::Omitted,
     })
 }
 

@@ -10,4 +10,4 @@ pub(crate) mod convert;
 pub(crate) mod peek;
 
 pub(crate) use self::client::LeaderClient;
-pub(crate) use self::peek::PeekQuestion;
+pub(crate) use self::peek::PeekQuery;

@@ -9,7 +9,7 @@ use super::convert::{message_of, stored_message};
 
 /// The parameters of a peek at one partition.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct PeekQuestion {
+pub(crate) struct PeekQuery {
     pub(crate) partition: PartitionId,
     pub(crate) state: MessageState,
     pub(crate) from: Option<PeekPlace>,
@@ -17,8 +17,8 @@ pub(crate) struct PeekQuestion {
     pub(crate) count_max: usize,
 }
 
-impl From<PeekQuestion> for proto::PeekRequest {
-    fn from(query: PeekQuestion) -> proto::PeekRequest {
+impl From<PeekQuery> for proto::PeekRequest {
+    fn from(query: PeekQuery) -> proto::PeekRequest {
         let state = match query.state {
             MessageState::Visible => proto::MessageState::Visible,
             MessageState::InFlight => proto::MessageState::InFlight,
@@ -34,7 +34,7 @@ impl From<PeekQuestion> for proto::PeekRequest {
 }
 
 /// Decodes a peek request. On failure, returns the name of the invalid field.
-pub(crate) fn question(request: &proto::PeekRequest) -> Result<PeekQuestion, &'static str> {
+pub(crate) fn decode_request(request: &proto::PeekRequest) -> Result<PeekQuery, &'static str> {
     let partition = request.partition.as_ref().ok_or("partition")?;
     let state = match request.state() {
         proto::MessageState::Visible => MessageState::Visible,
@@ -42,7 +42,7 @@ pub(crate) fn question(request: &proto::PeekRequest) -> Result<PeekQuestion, &'s
         proto::MessageState::Delayed => MessageState::Delayed,
         proto::MessageState::Unspecified => return Err("state"),
     };
-    Ok(PeekQuestion {
+    Ok(PeekQuery {
         partition: PartitionId::try_from(partition).map_err(|_| "partition")?,
         state,
         from: request.from.map(place).transpose()?,
@@ -50,7 +50,7 @@ pub(crate) fn question(request: &proto::PeekRequest) -> Result<PeekQuestion, &'s
     })
 }
 
-pub(crate) fn answer(peeked: Peeked) -> proto::PeekedMessages {
+pub(crate) fn encode_response(peeked: Peeked) -> proto::PeekedMessages {
     let messages = peeked.messages.into_iter().map(|row| proto::PeekedMessage {
         message: Some(message_of(row.message)),
         receive_count: row.receive_count,
@@ -66,7 +66,7 @@ pub(crate) fn answer(peeked: Peeked) -> proto::PeekedMessages {
 }
 
 /// Decodes a peek response. Returns `None` if the response is malformed.
-pub(crate) fn peeked(response: proto::PeekedMessages) -> Option<Peeked> {
+pub(crate) fn decode_response(response: proto::PeekedMessages) -> Option<Peeked> {
     let messages = response.messages.into_iter().map(|peeked| {
         Some(PeekedRow {
             place: place(peeked.place?).ok()?,

@@ -19,8 +19,8 @@ impl<S: Store> MetaHandle<S> {
     ) -> Result<Outcome, ServiceError> {
         let call = self.new_call();
         let command = match self.tracked_attempt(caller) {
-            Some(attempt) => command.of_attempt(call, attempt),
-            None => command.of_call(call),
+            Some(attempt) => command.encode_with_attempt(call, attempt),
+            None => command.encode_with_call(call),
         };
         match self.propose_repeatedly(&command).await? {
             Outcome::Rejected(rejection @ MetaRejection::LateAttempt) => {
@@ -36,10 +36,10 @@ impl<S: Store> MetaHandle<S> {
     ///
     /// A retry always has a predecessor. A first attempt has other attempts only if it was delayed
     /// or its ID was reused, and in both cases the local replica has a record of them.
-    pub(crate) fn may_have_others(&self, caller: &Caller) -> Result<bool, ServiceError> {
+    pub(crate) fn may_have_other_attempts(&self, caller: &Caller) -> Result<bool, ServiceError> {
         match self.tracked_attempt(caller) {
             Some(attempt) if attempt.number == 1 => {
-                read::knows_attempts(&self.store, attempt).map_err(failed_read)
+                read::has_attempts(&self.store, attempt).map_err(failed_read)
             }
             attempt => Ok(attempt.is_some()),
         }

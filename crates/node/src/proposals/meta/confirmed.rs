@@ -13,7 +13,7 @@ use tokio::time::{Instant, timeout_at};
 
 use super::MetaHandle;
 use crate::error::unavailable;
-use crate::proposals::{HOLD, SubmitError};
+use crate::proposals::{PROPOSAL_TIMEOUT, SubmitError};
 
 /// The times of the most recent confirmations. Cheap to clone.
 #[derive(Clone, Debug, Default)]
@@ -42,7 +42,10 @@ impl<S: Store> MetaHandle<S> {
     /// call.
     pub(crate) async fn confirm(&self) -> Result<(), ServiceError> {
         let begun = Instant::now();
-        let (request, deadline) = (ConfirmMetaRequest { by_lease: false }, begun + HOLD);
+        let (request, deadline) = (
+            ConfirmMetaRequest { by_lease: false },
+            begun + PROPOSAL_TIMEOUT,
+        );
         // Box the future so that this rare path does not increase the size of every request future.
         Box::pin(self.retry_until(deadline, || self.confirm_once(request, deadline))).await?;
         self.confirmed.record(begun);
@@ -53,7 +56,10 @@ impl<S: Store> MetaHandle<S> {
     /// the leader's lease, and all callers that arrive during one confirmation share the next one.
     pub(crate) async fn catch_up(&self) -> Result<(), ServiceError> {
         let requested_at = Instant::now();
-        let (request, deadline) = (ConfirmMetaRequest { by_lease: true }, requested_at + HOLD);
+        let (request, deadline) = (
+            ConfirmMetaRequest { by_lease: true },
+            requested_at + PROPOSAL_TIMEOUT,
+        );
         let confirm = async {
             let mut last = self.confirmed.last_catch_up.lock().await;
             if *last <= Some(requested_at) {
@@ -75,7 +81,7 @@ impl<S: Store> MetaHandle<S> {
     ) -> Result<(), SubmitError> {
         let leader = self.leader(deadline).await?;
         if leader == self.group.node() {
-            let confirmed = self.confirm_here(request, deadline).await;
+            let confirmed = self.confirm_locally(request, deadline).await;
             return confirmed
                 .map(|_| ())
                 .map_err(|leader| SubmitError::NotLeader { leader });
@@ -86,7 +92,7 @@ impl<S: Store> MetaHandle<S> {
 
     /// Confirms that this node is the leader and returns its applied index. Otherwise, returns the
     /// current leader, if known, as the error.
-    pub(crate) async fn confirm_here(
+    pub(crate) async fn confirm_locally(
         &self,
         request: ConfirmMetaRequest,
         deadline: Instant,
@@ -109,13 +115,13 @@ impl<S: Store> MetaHandle<S> {
 
     /// Waits until the local replica has applied every write that was acknowledged more than `age`
     /// ago. Returns immediately unless the replica is lagging.
-    pub(crate) async fn knows_all_but(&self, age: Duration) -> Result<(), ServiceError> {
+    pub(crate) async fn wait_until_fresh(&self, age: Duration) -> Result<(), ServiceError> {
         let is_known = |confirmed: &Option<Instant>| confirmed.is_some_and(|at| at.elapsed() < age);
         if is_known(&self.confirmed.at.borrow()) {
             return Ok(());
         }
         let mut confirmed = self.confirmed.at.subscribe();
-        let deadline = Instant::now() + HOLD;
+        let deadline = Instant::now() + PROPOSAL_TIMEOUT;
         tokio::select! {
             known = timeout_at(deadline, confirmed.wait_for(is_known)) => match known {
                 Ok(Ok(_)) => Ok(()),

@@ -12,7 +12,7 @@ use prost::Message;
 use squorum_cluster::{ClusterView, LogClock};
 use squorum_consensus::Group;
 use squorum_meta::{
-    CALL_MEMORY_MS, Cluster, Command, Outcome, QueueKey, RequestId, WorkItem, WorkKind, read,
+    CALL_RETENTION_MS, Cluster, Command, Outcome, QueueKey, RequestId, WorkItem, WorkKind, read,
 };
 use squorum_proto::meta::Entry;
 use squorum_proto::queue::command::Operation;
@@ -24,7 +24,7 @@ use tokio::time::Instant;
 
 use self::confirmed::Confirmations;
 use self::region_mismatches::RegionMismatchLog;
-use super::HOLD;
+use super::PROPOSAL_TIMEOUT;
 use super::batch::SubmitError;
 use super::proposer::submit_error;
 use crate::error::{NodeError, failed_read, unavailable};
@@ -39,7 +39,7 @@ use crate::routing;
 const RETRY_PAUSE: Duration = Duration::from_millis(20);
 
 // The metadata group must still remember the first proposal when the last retry arrives.
-const _: () = assert!(2 * HOLD.as_millis() <= CALL_MEMORY_MS as u128);
+const _: () = assert!(2 * PROPOSAL_TIMEOUT.as_millis() <= CALL_RETENTION_MS as u128);
 
 /// A handle for reading from and proposing to the metadata group. Cheap to clone.
 #[derive(Clone)]
@@ -106,7 +106,7 @@ impl<S: Store> MetaHandle<S> {
     /// returns the original outcome for duplicates. When this method succeeds, the local replica
     /// has applied the command.
     pub(crate) async fn propose(&self, command: &Command) -> Result<Outcome, ServiceError> {
-        self.propose_repeatedly(&command.of_call(self.new_call()))
+        self.propose_repeatedly(&command.encode_with_call(self.new_call()))
             .await
     }
 
@@ -120,7 +120,7 @@ impl<S: Store> MetaHandle<S> {
         &self,
         command: &squorum_proto::meta::Command,
     ) -> Result<Outcome, ServiceError> {
-        let deadline = Instant::now() + HOLD;
+        let deadline = Instant::now() + PROPOSAL_TIMEOUT;
         // Box the future so that this rare path does not increase the size of every request future.
         Box::pin(self.retry_until(deadline, || self.propose_once(command, deadline))).await
     }
@@ -132,7 +132,7 @@ impl<S: Store> MetaHandle<S> {
     ) -> Result<Outcome, SubmitError> {
         let leader = self.leader(deadline).await?;
         if leader == self.group.node() {
-            return Ok(self.propose_here(command.clone()).await?.outcome);
+            return Ok(self.propose_locally(command.clone()).await?.outcome);
         }
         let encoded = Bytes::from(command.encode_to_vec());
         let index = self.leaders.propose_meta(leader, encoded, deadline).await?;
@@ -143,11 +143,11 @@ impl<S: Store> MetaHandle<S> {
     }
 
     /// Proposes a command on this node. Fails if this node is not the leader.
-    pub(crate) async fn propose_here(
+    pub(crate) async fn propose_locally(
         &self,
         command: squorum_proto::meta::Command,
     ) -> Result<AppliedCommand, SubmitError> {
-        self.log_clock.known().await;
+        self.log_clock.wait_until_known().await;
         let stamp = self.log_clock.stamp();
         let entry = Entry {
             now_ms: stamp.now.0,
@@ -291,7 +291,7 @@ impl<S: Store> MetaHandle<S> {
         queue: QueueId,
         kind: WorkKind,
     ) -> Result<Option<WorkItem>, ServiceError> {
-        read::work_of(&self.store, queue, kind).map_err(failed_read)
+        read::work_item(&self.store, queue, kind).map_err(failed_read)
     }
 
     pub(crate) fn work(

@@ -26,7 +26,7 @@ impl RegionMismatchLog {
         if logged_at.is_some_and(|at| at.elapsed() < PAUSE) {
             return;
         }
-        let regions = read::regions_of(store, &missing.account, &missing.name, REGIONS_MAX);
+        let regions = read::regions_with_queue(store, &missing.account, &missing.name, REGIONS_MAX);
         let regions = regions.unwrap_or_default();
         if regions.is_empty() {
             return;

@@ -30,7 +30,7 @@ use self::responses::SubmittedBatch;
 use super::batch::Batch;
 use super::linger::Linger;
 use super::numbers::SequenceNumbers;
-use super::request::{PendingRelease, Reply, Request, Terms};
+use super::request::{PendingRelease, Reply, Request, RequestOptions};
 use super::route::Route;
 use crate::error::unavailable;
 
@@ -55,10 +55,11 @@ impl SessionHandle {
     /// Dropping the future does not cancel the operation. If the operation is a receive, it is
     /// undone afterwards.
     pub(crate) async fn propose(&self, operation: Operation) -> Reply {
-        self.propose_with(operation, Terms::default()).await
+        self.propose_with(operation, RequestOptions::default())
+            .await
     }
 
-    pub(crate) async fn propose_with(&self, operation: Operation, terms: Terms) -> Reply {
+    pub(crate) async fn propose_with(&self, operation: Operation, terms: RequestOptions) -> Reply {
         let (reply, response) = oneshot::channel();
         let queue = self.requests.for_operation(&operation);
         let request = Request {

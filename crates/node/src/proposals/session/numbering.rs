@@ -13,10 +13,10 @@ use tokio::time::Instant;
 
 use super::GatewaySession;
 use super::request_queues::RequestClass;
-use crate::proposals::HOLD;
+use crate::proposals::PROPOSAL_TIMEOUT;
 use crate::proposals::entry::{ENTRY_BYTES_MAX, ENTRY_COMMANDS_MAX};
 use crate::proposals::numbers::{OpenNumber, SequenceNumbers};
-use crate::proposals::request::{PendingRelease, Reply, Request, Terms};
+use crate::proposals::request::{PendingRelease, Reply, Request, RequestOptions};
 
 /// A command that has been assigned a sequence number.
 pub(super) struct NumberedCommand {
@@ -25,7 +25,7 @@ pub(super) struct NumberedCommand {
     pub(super) command: Bytes,
     pub(super) is_receive: bool,
     pub(super) reply: Option<oneshot::Sender<Reply>>,
-    pub(super) terms: Terms,
+    pub(super) terms: RequestOptions,
     /// For a release, keeps the sequence number of the receive open until the release completes.
     pub(super) _released: Option<PendingRelease>,
 }
@@ -91,7 +91,7 @@ impl GatewaySession {
             class,
             commands,
             numbers: Arc::clone(&self.numbers),
-            deadline: Instant::now() + HOLD,
+            deadline: Instant::now() + PROPOSAL_TIMEOUT,
             may_be_renumbered: true,
         }
     }
@@ -115,7 +115,7 @@ impl GatewaySession {
             command: command.encode_to_vec().into(),
             is_receive,
             reply: None,
-            terms: Terms::default(),
+            terms: RequestOptions::default(),
             _released: None,
         }
     }

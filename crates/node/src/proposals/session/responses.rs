@@ -10,7 +10,7 @@ use tokio::time::Instant;
 use super::GatewaySession;
 use super::numbering::{NumberedBatch, NumberedCommand, session_id};
 use crate::error::unavailable;
-use crate::proposals::HOLD;
+use crate::proposals::PROPOSAL_TIMEOUT;
 use crate::proposals::batch::CommandResponse;
 use crate::proposals::numbers::{Acknowledgement, OpenNumber, SequenceNumbers};
 use crate::proposals::outcome::OperationError;
@@ -80,7 +80,7 @@ impl GatewaySession {
         let may_retry = is_only_attempt && numbered.may_be_renumbered;
         let (mut again, mut omitted) = (Vec::new(), Vec::new());
         for (command, response) in numbered.commands.into_iter().zip(responses) {
-            if matches!(response, CommandResponse::LeftOut) {
+            if matches!(response, CommandResponse::Omitted) {
                 omitted.extend(self.prepare_resubmission(command));
             } else if !is_session_expired(&response) {
                 self.reply_to_caller(command, response);
@@ -96,7 +96,7 @@ impl GatewaySession {
             class,
             commands: omitted,
             numbers: numbered.numbers,
-            deadline: Instant::now() + HOLD,
+            deadline: Instant::now() + PROPOSAL_TIMEOUT,
             may_be_renumbered: false,
         });
         let again = (!again.is_empty()).then(|| self.renumber(class, again, numbered.deadline));
@@ -153,11 +153,11 @@ impl GatewaySession {
     fn reply_to_caller(&self, command: NumberedCommand, response: CommandResponse) {
         let Some(reply) = command.reply else { return };
         let response = match response {
-            CommandResponse::NothingThere { log_index } => {
-                Err(OperationError::NothingThere { log_index })
+            CommandResponse::NoMessages { log_index } => {
+                Err(OperationError::NoMessages { log_index })
             }
             // Omitted receives are resubmitted instead of reaching this function.
-            CommandResponse::LeftOut => return,
+            CommandResponse::Omitted => return,
             CommandResponse::Applied(mut applied) => {
                 applied.receive = command
                     .is_receive

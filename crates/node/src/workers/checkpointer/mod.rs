@@ -31,9 +31,9 @@ use tokio::sync::watch;
 use tokio::time::Instant;
 
 use self::history::CheckpointHistory;
-pub(crate) use self::start::make_room;
+pub(crate) use self::start::free_space_before_start;
 use crate::disk_admission::DiskAdmission;
-use crate::disk_budget::{Budget, Level};
+use crate::disk_budget::{Budget, SpaceLevel};
 use crate::metrics::NodeMetrics;
 use crate::options::CheckpointOptions;
 use crate::proposals::{MetaHandle, ShardHandle};
@@ -75,7 +75,7 @@ impl<S: Store> Checkpointer<S> {
             tokio::time::sleep(POLL_INTERVAL).await;
             let health = self.log.health();
             let grown = health.written_bytes - written_at_last;
-            let is_low_on_space = lacks_space || self.level() > Level::Plenty;
+            let is_low_on_space = lacks_space || self.level() > SpaceLevel::Plenty;
             let interval = match is_low_on_space {
                 true => self.options.interval.min(EARLY_INTERVAL),
                 false => self.options.interval,
@@ -147,18 +147,18 @@ impl<S: Store> Checkpointer<S> {
             let Some(budget) = self.budget() else {
                 continue;
             };
-            if Some(budget.store_may_rewrite) != may_rewrite {
-                match self.store.allow_rewrites(budget.store_may_rewrite) {
-                    Ok(()) => may_rewrite = Some(budget.store_may_rewrite),
+            if Some(budget.allows_auto_compaction) != may_rewrite {
+                match self.store.allow_compactions(budget.allows_auto_compaction) {
+                    Ok(()) => may_rewrite = Some(budget.allows_auto_compaction),
                     Err(error) => tracing::debug!(%error, "could not pause or resume compactions"),
                 }
             }
-            if budget.level == Level::Plenty {
+            if budget.level == SpaceLevel::Plenty {
                 continue;
             }
             let store = self.store.clone();
             let reclaim = move || -> Result<bool, StoreError> {
-                let is_full = budget.level == Level::Full;
+                let is_full = budget.level == SpaceLevel::Full;
                 Ok(store.reclaim(budget.rewrite_bytes)?
                     || (is_full && store.reclaim(budget.rewrite_bytes_max)?))
             };
@@ -172,13 +172,14 @@ impl<S: Store> Checkpointer<S> {
         let space = self.log.space()?;
         let mut budget = Budget::new(space, self.store.disk_needs());
         if self.disks.should_shrink() {
-            budget.level = budget.level.max(Level::Tight);
+            budget.level = budget.level.max(SpaceLevel::Tight);
         }
         Some(budget)
     }
 
-    fn level(&self) -> Level {
-        self.budget().map_or(Level::Plenty, |budget| budget.level)
+    fn level(&self) -> SpaceLevel {
+        self.budget()
+            .map_or(SpaceLevel::Plenty, |budget| budget.level)
     }
 }
 
@@ -194,13 +195,17 @@ fn giving_up<O: Send + 'static>(
     is_low_on_space: bool,
 ) -> CheckpointMark {
     if !is_low_on_space {
-        return mark.giving_up(purge_index);
+        return mark.allow_purge_up_to(purge_index);
     }
     let others = group.replication().into_iter();
-    let others = others.filter(|other| other.heard_ago.is_some_and(|ago| ago < UNREACHABLE_AFTER));
+    let others = others.filter(|other| {
+        other
+            .last_ack_age
+            .is_some_and(|ago| ago < UNREACHABLE_AFTER)
+    });
     let others = others.map(|other| other.matched_index);
     let early = others.chain([mark.index()]).min().flatten();
-    mark.giving_up(purge_index.max(early))
+    mark.allow_purge_up_to(purge_index.max(early))
 }
 
 async fn finish<O: Send + 'static>(

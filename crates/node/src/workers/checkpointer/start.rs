@@ -3,13 +3,13 @@ use squorum_consensus::{StartError, purge_stored};
 use squorum_log::Space;
 use squorum_store::Store;
 
-use crate::disk_budget::{Budget, Level};
+use crate::disk_budget::{Budget, SpaceLevel};
 use crate::replicas::GroupParts;
 
 /// If disk space is low, purges the log entries that the state store already contains.
 ///
 /// Call this before the groups start, because replaying the rest of the log needs disk space.
-pub(crate) fn make_room<S: Store>(
+pub(crate) fn free_space_before_start<S: Store>(
     parts: &GroupParts<S>,
     record: &ClusterRecord,
 ) -> Result<(), StartError> {
@@ -21,7 +21,7 @@ pub(crate) fn make_room<S: Store>(
         };
         Budget::new(space, parts.store.disk_needs())
     });
-    if budget.is_none_or(|budget| budget.level == Level::Plenty) {
+    if budget.is_none_or(|budget| budget.level == SpaceLevel::Plenty) {
         return Ok(());
     }
     tracing::warn!(
@@ -29,7 +29,7 @@ pub(crate) fn make_room<S: Store>(
     );
     // Compactions would compete with log replay for disk space. The checkpointer enables them again
     // later.
-    if let Err(error) = parts.store.allow_rewrites(false) {
+    if let Err(error) = parts.store.allow_compactions(false) {
         tracing::debug!(%error, "could not pause compactions");
     }
     for group in record.groups() {

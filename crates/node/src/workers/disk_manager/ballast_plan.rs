@@ -8,7 +8,7 @@ use std::time::Duration;
 use squorum_log::Space;
 use squorum_store::DiskNeeds;
 
-use crate::disk_budget::{Budget, room_to_leave};
+use crate::disk_budget::{Budget, required_headroom};
 
 const MIB: u64 = 1 << 20;
 const BALLAST_BYTES_MIN: u64 = 32 * MIB;
@@ -65,7 +65,7 @@ pub(super) fn next_step(disk: &Disk) -> Step {
     let missing_bytes = wanted_bytes.saturating_sub(disk.ballast_bytes);
     // Growing the ballast must not cause sends to be rejected.
     let growable_bytes =
-        (budget.usable_bytes).saturating_sub(2 * room_to_leave(disk.data_bytes, space));
+        (budget.usable_bytes).saturating_sub(2 * required_headroom(disk.data_bytes, space));
     match missing_bytes.min(growable_bytes) {
         bytes if bytes >= file_bytes => Step::Grow(bytes),
         _ => Step::Keep,
@@ -85,7 +85,7 @@ mod tests {
             previous_free_bytes: free_mib * MIB,
             needs: DiskNeeds {
                 flush_bytes: 8 * MIB,
-                rewrite_bytes: 32 * MIB,
+                compaction_bytes: 32 * MIB,
             },
             data_bytes: 100 * MIB,
             ballast_bytes: ballast_mib * MIB,

@@ -22,7 +22,7 @@ use self::ballast_plan::{Disk, Step};
 use self::standby_plan::{OwnDisk, Peer, Situation, should_stand_by};
 use crate::ballast::{Ballast, allocated_bytes};
 use crate::disk_budget::{Budget, state_bytes_max};
-use crate::operations::{Gateway, Started};
+use crate::operations::{Gateway, WeakGateway};
 
 const INTERVAL: Duration = Duration::from_millis(250);
 /// Delay before retrying after the ballast could not be grown, for example on a file system without
@@ -31,13 +31,13 @@ const GROW_PAUSE: Duration = Duration::from_secs(60);
 
 /// The worker that manages the ballast and standby mode. It starts before the Raft groups, because
 /// starting them may require releasing the ballast.
-pub(crate) struct DiskKeeper<S> {
+pub(crate) struct DiskManager<S> {
     pub(crate) data_directory: PathBuf,
     pub(crate) log: Log,
     pub(crate) store: S,
     pub(crate) transport: Arc<RaftTransport>,
     pub(crate) introducer: Introducer,
-    pub(crate) gateway: Started<S>,
+    pub(crate) gateway: WeakGateway<S>,
 }
 
 #[derive(Default)]
@@ -49,7 +49,7 @@ struct History {
     grow_failed_at: Option<Instant>,
 }
 
-impl<S: Store> DiskKeeper<S> {
+impl<S: Store> DiskManager<S> {
     pub(crate) async fn run(self, mut shutdown: watch::Receiver<bool>) {
         let keep = async {
             let mut history = History::default();
@@ -69,7 +69,10 @@ impl<S: Store> DiskKeeper<S> {
     }
 
     async fn update_ballast(&self, space: Space, needs: DiskNeeds, history: &mut History) {
-        let (ballast, health) = (Ballast::of(&self.data_directory), self.log.health());
+        let (ballast, health) = (
+            Ballast::in_directory(&self.data_directory),
+            self.log.health(),
+        );
         let disk = Disk {
             space,
             previous_free_bytes: (history.free_bytes.replace(space.free_bytes)).unwrap_or(u64::MAX),
@@ -77,7 +80,7 @@ impl<S: Store> DiskKeeper<S> {
             data_bytes: self.store.stored_bytes() + health.retained_bytes,
             ballast_bytes: *history.ballast_bytes.get_or_insert_with(|| ballast.bytes()),
             since_release: history.released_at.map_or(Duration::MAX, |at| at.elapsed()),
-            is_log_stalled: health.no_room_for.is_some(),
+            is_log_stalled: health.out_of_space_for.is_some(),
         };
         let may_grow = (history.grow_failed_at).is_none_or(|at| at.elapsed() >= GROW_PAUSE);
         match ballast_plan::next_step(&disk) {
@@ -139,7 +142,7 @@ impl<S: Store> DiskKeeper<S> {
         self.transport.pause_shards(is_standby);
         gateway.disks.standby.set(SpaceReport {
             is_standby,
-            is_at_risk: is_starved_by_other_files || self.log.health().no_room_for.is_some(),
+            is_at_risk: is_starved_by_other_files || self.log.health().out_of_space_for.is_some(),
             state_bytes: own.state_bytes,
             state_bytes_max: state_bytes_max(space, budget.reserve_bytes),
         });

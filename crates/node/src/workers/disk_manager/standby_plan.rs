@@ -6,7 +6,7 @@
 
 use squorum_log::Space;
 
-use crate::disk_budget::room_to_leave;
+use crate::disk_budget::required_headroom;
 
 /// Unrelated files are ignored unless they exceed the size of the disk divided by this value. The
 /// margin is needed because file system overhead and reserved blocks look like unrelated files.
@@ -51,7 +51,7 @@ impl OwnDisk {
     }
 
     fn usable_bytes_needed(&self, state_bytes: u64) -> u64 {
-        room_to_leave(state_bytes, self.space).max(USABLE_BYTES_MIN)
+        required_headroom(state_bytes, self.space).max(USABLE_BYTES_MIN)
     }
 }
 

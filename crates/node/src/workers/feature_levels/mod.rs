@@ -16,5 +16,5 @@
 mod shards;
 mod upgrader;
 
-pub(crate) use self::shards::found_shards;
-pub(crate) use self::upgrader::LevelKeeper;
+pub(crate) use self::shards::bootstrap_shard_levels;
+pub(crate) use self::upgrader::LevelUpgrader;

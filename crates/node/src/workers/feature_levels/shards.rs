@@ -14,7 +14,7 @@ const RETRY_PAUSE: Duration = Duration::from_millis(100);
 ///
 /// Every bootstrapping node proposes the level. This is safe because no older binary has ever been
 /// part of the cluster.
-pub(crate) async fn found_shards(shards: &[ShardHandle], level: u32) {
+pub(crate) async fn bootstrap_shard_levels(shards: &[ShardHandle], level: u32) {
     let bootstrapped = shards.iter().map(async |shard| {
         let mut reached = shard.feature_level.clone();
         let propose = async {

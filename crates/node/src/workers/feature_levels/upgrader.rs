@@ -2,7 +2,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::join_all;
-use squorum_cluster::{Members, ObservedMember, all_have_stored, stopped, straggler};
+use squorum_cluster::{ClusterPeers, ObservedMember, all_have_stored, stopped, straggler};
 use squorum_consensus::ApplyOn;
 use squorum_meta::{Command, FeatureLevel};
 use squorum_store::Store;
@@ -21,17 +21,17 @@ const INTERVAL: Duration = Duration::from_millis(250);
 const STABLE_PERIOD: Duration = Duration::from_secs(3_600);
 
 /// Raises the feature levels of the metadata group and the shards when it is safe to do so.
-pub(crate) struct LevelKeeper<S> {
+pub(crate) struct LevelUpgrader<S> {
     pub(crate) meta: MetaHandle<S>,
     pub(crate) shards: Arc<[ShardHandle]>,
-    pub(crate) members: Members,
+    pub(crate) members: ClusterPeers,
     pub(crate) store: S,
     /// The highest feature level that this binary supports.
-    pub(crate) known: u32,
+    pub(crate) supported: u32,
     pub(crate) apply_on: ApplyOn,
 }
 
-impl<S: Store> LevelKeeper<S> {
+impl<S: Store> LevelUpgrader<S> {
     /// Runs until shutdown or until every local replica has reached the highest supported level.
     pub(crate) async fn run(self, mut shutdown: watch::Receiver<bool>) {
         let mut stable_since = None;
@@ -52,7 +52,7 @@ impl<S: Store> LevelKeeper<S> {
     async fn round(&self, stable_since: &mut Option<Instant>) -> bool {
         let level = *self.meta.feature_level.borrow();
         if Feature::Incarnations.is_enabled_at(level) {
-            self.members.peers.expect_starts();
+            self.members.peers.require_incarnations();
         }
         let stored = &self.meta.stored_level;
         stored.store(level, &self.store, self.apply_on).await;
@@ -60,7 +60,7 @@ impl<S: Store> LevelKeeper<S> {
         let lagging: Vec<_> = lagging
             .filter(|shard| *shard.feature_level.borrow() < level)
             .collect();
-        if lagging.is_empty() && level >= self.known {
+        if lagging.is_empty() && level >= self.supported {
             return stored.get() >= level;
         }
         let members = self.members.observed();
@@ -68,7 +68,7 @@ impl<S: Store> LevelKeeper<S> {
             let led = lagging.iter().filter(|s| s.group.can_serve_locally());
             join_all(led.map(|shard| raise(shard, level))).await;
         }
-        if level < self.known {
+        if level < self.supported {
             self.raise_meta(&members, stable_since).await;
         }
         false
@@ -76,10 +76,10 @@ impl<S: Store> LevelKeeper<S> {
 
     async fn raise_meta(&self, members: &[ObservedMember], stable_since: &mut Option<Instant>) {
         let is_healthy = || {
-            let levels = feature_levels(self.known, &self.meta, &self.shards);
+            let levels = feature_levels(self.supported, &self.meta, &self.shards);
             self.members.is_stable(levels)
         };
-        if straggler(members, self.known).is_some() || !is_healthy() {
+        if straggler(members, self.supported).is_some() || !is_healthy() {
             *stable_since = None;
             return;
         }
@@ -87,7 +87,7 @@ impl<S: Store> LevelKeeper<S> {
         if since.elapsed() < STABLE_PERIOD || !self.meta.group.can_serve_locally() {
             return;
         }
-        let level = self.known;
+        let level = self.supported;
         tracing::info!(
             level,
             "all nodes are running the new version; raising the feature level"

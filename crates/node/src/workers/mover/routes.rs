@@ -28,7 +28,7 @@ impl<S: Store> TaskStep<'_, S> {
             after: None,
             count_max: LIST_QUEUES_MAX,
         };
-        let key = QueueKey::of(self.info);
+        let key = QueueKey::from_info(self.info);
         let sources = self.meta.list_dead_letter_sources(&key, &page)?.queues;
         let mut routes: Vec<_> = sources
             .iter()

@@ -24,7 +24,7 @@ use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 
 use self::steadiness::Steadiness;
-use super::{ClusterView, MembersClock, MembershipWatch};
+use super::{ClusterClock, ClusterView, MembershipWatch};
 use crate::stopped;
 
 const INTERVAL: Duration = Duration::from_millis(500);
@@ -55,7 +55,7 @@ pub struct LedGroup {
 pub struct Balancer<L> {
     pub membership: MembershipWatch,
     pub view: ClusterView,
-    pub clocks: MembersClock,
+    pub clocks: ClusterClock,
     pub leaderships: L,
 }
 
@@ -71,7 +71,7 @@ impl<L: Leaderships> Balancer<L> {
     /// Returns the members that are eligible to lead groups.
     fn members(&self) -> Vec<NodeId> {
         let members = plan::leaders(&self.membership.get());
-        let wrong = self.clocks.wrong();
+        let wrong = self.clocks.skewed_members();
         let is_standby = |node: NodeId| self.view.report(node).is_some_and(|it| it.is_standby());
         let eligible = members.iter();
         let eligible = eligible.filter(|member| !wrong.contains(member) && !is_standby(**member));

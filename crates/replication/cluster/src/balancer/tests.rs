@@ -83,7 +83,7 @@ fn start_with_clocks(groups: &Groups, ahead_ms: [u64; 3]) -> (ClusterView, watch
         created_at: Instant::now(),
         ahead_ms,
     };
-    let clocks = MembersClock::new(Arc::new(clock(ahead_ms[0])), view.clone());
+    let clocks = ClusterClock::new(Arc::new(clock(ahead_ms[0])), view.clone());
     for (node, ahead_ms) in (1..).zip(ahead_ms).skip(1) {
         clocks.record_response(NodeId(node), &(0..0), clock(ahead_ms).now());
     }
@@ -132,12 +132,12 @@ async fn advance_with_reports(view: &ClusterView, nodes: &[(u64, u64)], millisec
                 has_started: true,
                 feature_level: 2,
                 stored_feature_level: 2,
-                hears: [NodeId(*node)].into(),
+                reachable_members: [NodeId(*node)].into(),
                 usable_bytes: None,
                 state_failure: None,
                 rejected: Vec::new(),
                 master_keys: Vec::new(),
-                encrypts: false,
+                uses_peer_tls: false,
                 encryption: Default::default(),
                 space: None,
             };

@@ -61,7 +61,7 @@ impl Introducer {
 
     /// Applies `change` to the cluster record, then persists and publishes the result. Blocks until
     /// the store is flushed.
-    pub fn amend<S: Store>(
+    pub fn update_record<S: Store>(
         &self,
         store: &S,
         change: impl FnOnce(&ClusterRecord) -> ClusterRecord,

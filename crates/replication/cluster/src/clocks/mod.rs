@@ -22,7 +22,7 @@ use tokio::sync::watch;
 use tokio::time::sleep;
 
 use self::jumps::Jumps;
-use super::view::{ClusterView, SILENCE_MAX};
+use super::view::{ClusterView, LIVENESS_TIMEOUT};
 
 /// Largest offset from the median that is attributed to measurement error. A clock with a larger
 /// offset is considered wrong.
@@ -33,7 +33,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
 /// A clock that combines the wall clocks of all members. Cheap to clone.
 #[derive(Clone)]
-pub struct MembersClock {
+pub struct ClusterClock {
     inner: Arc<Inner>,
 }
 
@@ -55,9 +55,9 @@ struct Reading {
     uncertainty_ms: u64,
 }
 
-impl MembersClock {
-    pub fn new(clock: Arc<dyn Clock>, view: ClusterView) -> MembersClock {
-        MembersClock {
+impl ClusterClock {
+    pub fn new(clock: Arc<dyn Clock>, view: ClusterView) -> ClusterClock {
+        ClusterClock {
             inner: Arc::new(Inner {
                 created_at_ms: clock.monotonic_ms(),
                 sleep: SleepWatch::new(Arc::clone(&clock)),
@@ -106,7 +106,7 @@ impl MembersClock {
         let steady_ms = self.steady_ms();
         let (clocks, members) = self.clocks(steady_ms);
         let has_waited =
-            u128::from(steady_ms - self.inner.created_at_ms) >= SILENCE_MAX.as_millis();
+            u128::from(steady_ms - self.inner.created_at_ms) >= LIVENESS_TIMEOUT.as_millis();
         let are_enough = clocks.len() == members || (has_waited && clocks.len() > members / 2);
         are_enough.then(|| {
             let own = self.own(steady_ms);
@@ -120,7 +120,7 @@ impl MembersClock {
     }
 
     /// Waits until enough members have reported their clocks to determine the time.
-    pub async fn known(&self) {
+    pub async fn wait_until_known(&self) {
         while self.wall(Timestamp(0)).is_none() {
             sleep(POLL_INTERVAL).await;
         }
@@ -129,7 +129,7 @@ impl MembersClock {
     /// Returns the members whose clocks differ from the median by more than measurement error can
     /// explain. The set is empty with fewer than three clocks, because the wrong clock cannot be
     /// identified.
-    pub(super) fn wrong(&self) -> BTreeSet<NodeId> {
+    pub(super) fn skewed_members(&self) -> BTreeSet<NodeId> {
         let (clocks, _) = self.clocks(self.steady_ms());
         if clocks.len() < 3 {
             return BTreeSet::new();
@@ -209,7 +209,7 @@ fn signed(milliseconds: u64) -> i64 {
     i64::try_from(milliseconds).unwrap_or(i64::MAX)
 }
 
-impl fmt::Debug for MembersClock {
+impl fmt::Debug for ClusterClock {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_tuple("MembersClock")
             .field(&*self.inner.others.lock())

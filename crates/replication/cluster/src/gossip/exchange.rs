@@ -72,7 +72,9 @@ impl Gossip {
             Err(_) => (None, Admission::Unreachable),
         };
         let announcement = announcement.map(|announcement| announcement.incarnation);
-        self.starts.admissions.record(node, announcement, admission);
+        self.incarnations
+            .admissions
+            .record(node, announcement, admission);
         reply
     }
 
@@ -84,15 +86,15 @@ impl Gossip {
         connection: &Connection,
         announcement: Option<Announcement>,
     ) -> Result<(), GossipError> {
-        if self.starts.is_verified(node, announcement) {
+        if self.incarnations.is_verified(node, announcement) {
             return Ok(());
         }
         let recent = self.reporter.source.acknowledged_by(node);
-        let acknowledged = self.starts.acknowledged(node, recent);
+        let acknowledged = self.incarnations.acknowledged(node, recent);
         let request = self.request(self.reporter.report(), acknowledged);
         let reply = request_gossip(node, connection, request, IDENTITY_CHECK_TIMEOUT).await?;
         let announcement = reply.announcement.ok_or(GossipError::Malformed)?;
-        self.starts
+        self.incarnations
             .check_peer(node, announcement, reply.missing_entry)?;
         if announcement.is_participating {
             Ok(())
@@ -108,7 +110,7 @@ impl Gossip {
     ) -> proto::GossipRequest {
         proto::GossipRequest {
             report: Some(report.into()),
-            incarnation: self.starts.announcement().map(Into::into),
+            incarnation: self.incarnations.announcement().map(Into::into),
             acknowledged,
         }
     }

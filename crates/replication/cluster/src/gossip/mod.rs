@@ -25,7 +25,7 @@ pub(crate) use self::exchange::{GossipError, request_report};
 use self::search::Search;
 use self::service::GossipService;
 use super::Seeds;
-use super::clocks::MembersClock;
+use super::clocks::ClusterClock;
 use super::incarnations::{Admission, Incarnations};
 use super::report::Reporter;
 use super::view::{ClockOffset, ClusterView};
@@ -40,9 +40,9 @@ const PENDING_RETRY_DELAY: Duration = Duration::from_millis(50);
 pub struct Gossip {
     pub peers: Peers,
     pub view: ClusterView,
-    pub clocks: MembersClock,
+    pub clocks: ClusterClock,
     pub reporter: Reporter,
-    pub starts: Incarnations,
+    pub incarnations: Incarnations,
     /// Addresses to try when a member no longer responds at its known address.
     pub seeds: Seeds,
 }
@@ -53,12 +53,12 @@ impl Gossip {
     pub fn service(
         peers: Peers,
         reporter: Reporter,
-        starts: Incarnations,
+        incarnations: Incarnations,
     ) -> MembersServer<impl proto::members_server::Members> {
         let service = GossipService {
             peers,
             reporter,
-            starts,
+            incarnations,
         };
         MembersServer::new(service).max_decoding_message_size(MESSAGE_BYTES_MAX)
     }
@@ -159,14 +159,14 @@ impl Gossip {
     /// side.
     async fn identity_check_pending(&self, node: NodeId) {
         let own = async {
-            match self.starts.admissions.is_pending(node) {
+            match self.incarnations.admissions.is_pending(node) {
                 true => sleep(PENDING_RETRY_DELAY).await,
                 false => std::future::pending().await,
             }
         };
         tokio::select! {
             () = own => {}
-            () = self.starts.claims.notified() => {}
+            () = self.incarnations.claims.notified() => {}
         }
     }
 
@@ -186,7 +186,7 @@ impl Gossip {
     ) -> Result<Option<String>, GossipError> {
         let connection = connection.to_any_incarnation();
         let report = self.reporter.report();
-        self.starts.record_own_report(&report);
+        self.incarnations.record_own_report(&report);
         let (sent_at, requested_at) = (Instant::now(), report.wall_clock);
         let requested_ms = self.clocks.steady_ms();
         let reply = self.exchange(node, &connection, report).await?;
@@ -195,7 +195,7 @@ impl Gossip {
         self.verify_identity(node, &connection, reply.announcement)
             .await?;
         if let Some(announcement) = reply.announcement {
-            let claims = &self.starts.claims;
+            let claims = &self.incarnations.claims;
             claims.record_running(node, announcement.incarnation, address, sent_at);
         }
         if reply.admission != Admission::Admitted {
@@ -203,7 +203,7 @@ impl Gossip {
         }
         let report = reply.report;
         let address = report.address.clone();
-        self.starts.record_report(&report);
+        self.incarnations.record_report(&report);
         self.clocks
             .record_response(node, &polled, report.wall_clock);
         self.view.record_response(node, sent_at, report, offset);

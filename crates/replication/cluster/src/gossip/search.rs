@@ -27,7 +27,7 @@ impl Search {
         }
         self.last = Some(Instant::now());
         let old_address = gossip.peers.address(node);
-        let mut candidates = gossip.starts.claims.addresses(node);
+        let mut candidates = gossip.incarnations.claims.addresses(node);
         candidates.extend(self.next_seed(gossip.seeds.addresses()));
         for candidate in candidates {
             if old_address.as_ref() == Some(&candidate) {

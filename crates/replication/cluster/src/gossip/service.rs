@@ -16,7 +16,7 @@ const ADDRESS_BYTES_MAX: usize = 259;
 pub(super) struct GossipService {
     pub(super) peers: Peers,
     pub(super) reporter: Reporter,
-    pub(super) starts: Incarnations,
+    pub(super) incarnations: Incarnations,
 }
 
 #[tonic::async_trait]
@@ -38,7 +38,7 @@ impl Members for GossipService {
         }
         let (node, announcement) = (NodeId(report.node), request.incarnation.map(Into::into));
         let admission = self
-            .starts
+            .incarnations
             .admit_caller(node, announcement, &report.address);
         if self.peers.accepts(
             node,
@@ -46,10 +46,10 @@ impl Members for GossipService {
         ) {
             self.learn_address(node, report.address);
         }
-        let missing_entry = self.starts.missing_entry(request.acknowledged).await;
+        let missing_entry = self.incarnations.missing_entry(request.acknowledged).await;
         Ok(Response::new(proto::GossipResponse {
             report: Some(self.reporter.report().into()),
-            incarnation: self.starts.announcement().map(Into::into),
+            incarnation: self.incarnations.announcement().map(Into::into),
             missing_entry,
             is_pending: admission == Admission::Pending,
             rejection: match admission {

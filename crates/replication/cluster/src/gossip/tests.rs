@@ -14,7 +14,7 @@ use super::*;
 use crate::incarnations::DiskState;
 use crate::testing::{Network, ServerHandle, TestClock};
 use crate::{
-    ClusterRecord, DigestAt, DiskSpace, GroupReport, Introducer, Introduction, OtherMembers,
+    AvailabilityProbe, ClusterRecord, DigestAt, DiskSpace, GroupReport, Introducer, Introduction,
     RejectedPeer, ReportSource, Stage,
 };
 
@@ -42,7 +42,7 @@ impl ReportSource for Source {
         vec!["one/00ff00ff".to_owned()]
     }
 
-    fn encrypts(&self) -> bool {
+    fn uses_peer_tls(&self) -> bool {
         true
     }
 
@@ -95,7 +95,7 @@ impl ReportSource for Source {
         1
     }
 
-    fn hears(&self) -> BTreeSet<NodeId> {
+    fn reachable_members(&self) -> BTreeSet<NodeId> {
         NODES.into()
     }
 }
@@ -104,7 +104,7 @@ struct Node {
     view: ClusterView,
     reporter: Reporter,
     peers: Peers,
-    starts: Incarnations,
+    incarnations: Incarnations,
     gossip: JoinHandle<()>,
     stop: watch::Sender<bool>,
     _server: ServerHandle,
@@ -141,7 +141,7 @@ fn start_with_disk(
     disk_state: DiskState,
 ) -> Node {
     let peers = network.peers(node);
-    let starts = Incarnations::after(disk_state, &peers);
+    let incarnations = Incarnations::after(disk_state, &peers);
     peers.set_cluster([1; 16]);
     for other in NODES.into_iter().filter(|other| *other != node) {
         peers.set_address(other, address(other));
@@ -171,10 +171,10 @@ fn start_with_disk(
         root_keys_digest: bytes::Bytes::new(),
     });
     let services = Services::new()
-        .for_any_start(Gossip::service(
+        .for_any_incarnation(Gossip::service(
             peers.clone(),
             reporter.clone(),
-            starts.clone(),
+            incarnations.clone(),
         ))
         .for_anyone(introducer.service());
     let server = network.serve(&peers, at, services);
@@ -182,9 +182,9 @@ fn start_with_disk(
     let gossip = Gossip {
         peers: peers.clone(),
         view: view.clone(),
-        clocks: MembersClock::new(clock, view.clone()),
+        clocks: ClusterClock::new(clock, view.clone()),
         reporter: reporter.clone(),
-        starts: starts.clone(),
+        incarnations: incarnations.clone(),
         seeds: Seeds::new(NODES.map(address).iter().chain([&"new:1".to_owned()])),
     };
     let (stop, stopped) = watch::channel(false);
@@ -192,7 +192,7 @@ fn start_with_disk(
         view,
         reporter,
         peers,
-        starts,
+        incarnations,
         gossip: tokio::spawn(gossip.run(stopped)),
         stop,
         _server: server,
@@ -222,7 +222,10 @@ async fn members_receive_each_others_reports() {
     assert_eq!(second.usable_bytes, Some(1));
     assert_eq!(second.version, env!("CARGO_PKG_VERSION"));
     assert_eq!((second.feature_level, second.stored_feature_level), (2, 1));
-    assert_eq!(second.hears, Source(NodeId(2)).hears());
+    assert_eq!(
+        second.reachable_members,
+        Source(NodeId(2)).reachable_members()
+    );
     for (observed, offset_ms) in observed[1..].iter().zip([10_000, 20_000]) {
         let offset = observed.clock_offset.unwrap();
         let error_ms = (offset.offset_ms - offset_ms).unsigned_abs();
@@ -304,8 +307,8 @@ async fn a_stopped_node_can_check_whether_the_cluster_is_available() {
     let network = Network::default();
     let request_gossip = async || {
         let (node, seeds) = (NodeId(1), NODES.map(address));
-        let others = OtherMembers::new(node, address(node), &seeds, network.dialer(node));
-        others.serve_without_it().await
+        let others = AvailabilityProbe::new(node, address(node), &seeds, network.dialer(node));
+        others.check_available_without_node().await
     };
     let start = |node| start(&network, node, &address(node), false);
     let _second = start(NodeId(2));

@@ -86,7 +86,7 @@ impl Admissions {
     ///
     /// Without this wait, copies of several members could find each other and form a second
     /// cluster.
-    pub async fn settle(
+    pub async fn wait_for_admission(
         &self,
         others: &BTreeSet<NodeId>,
         progress: &watch::Sender<Option<String>>,
@@ -174,7 +174,12 @@ mod tests {
     #[test]
     fn only_the_rejecting_process_can_withdraw_a_rejection() {
         let admissions = Admissions::default();
-        let incarnation = |number| Some(Incarnation { count: 1, number });
+        let incarnation = |number| {
+            Some(Incarnation {
+                boot_count: 1,
+                nonce: number,
+            })
+        };
         let record = |incarnation, admission| {
             admissions.record(NodeId(2), incarnation, admission);
             admissions.decisions.borrow()[&NodeId(2)].1.clone()

@@ -14,8 +14,8 @@ impl From<proto::Incarnation> for Announcement {
     fn from(incarnation: proto::Incarnation) -> Announcement {
         Announcement {
             incarnation: Incarnation {
-                count: incarnation.boot_count,
-                number: incarnation.nonce,
+                boot_count: incarnation.boot_count,
+                nonce: incarnation.nonce,
             },
             is_participating: incarnation.is_participating,
         }
@@ -25,8 +25,8 @@ impl From<proto::Incarnation> for Announcement {
 impl From<Announcement> for proto::Incarnation {
     fn from(announcement: Announcement) -> proto::Incarnation {
         proto::Incarnation {
-            boot_count: announcement.incarnation.count,
-            nonce: announcement.incarnation.number,
+            boot_count: announcement.incarnation.boot_count,
+            nonce: announcement.incarnation.nonce,
             is_participating: announcement.is_participating,
         }
     }

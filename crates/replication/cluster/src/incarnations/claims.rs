@@ -59,13 +59,13 @@ impl Claims {
         let now = Instant::now();
         let mut claims = self.claims.lock();
         claims.retain(|_, claim| now.saturating_duration_since(claim.last_seen_at) < CLAIM_EXPIRY);
-        let key = (node, announcement.incarnation.number);
+        let key = (node, announcement.incarnation.nonce);
         if claims.len() >= COUNT_MAX && !claims.contains_key(&key) {
             return Admission::Pending;
         }
         let claim = claims.entry(key).or_insert_with(|| IdentityClaim {
             address: String::new(),
-            count: announcement.incarnation.count,
+            count: announcement.incarnation.boot_count,
             since: now,
             last_seen_at: now,
             superseded_at: None,
@@ -114,7 +114,7 @@ impl Claims {
         incarnation: Incarnation,
         result: &Result<(), IdentityConflict>,
     ) {
-        if let Some(claim) = self.claims.lock().get_mut(&(node, incarnation.number)) {
+        if let Some(claim) = self.claims.lock().get_mut(&(node, incarnation.nonce)) {
             claim.decide(node, result.clone());
         }
     }
@@ -135,9 +135,8 @@ impl Claims {
     ) {
         let mut claims = self.claims.lock();
         for ((claimed_node, number), claim) in claims.iter_mut() {
-            if *claimed_node == node && *number != incarnation.number && claim.since < requested_at
-            {
-                if claim.count < incarnation.count && !claim.outlives_successor() {
+            if *claimed_node == node && *number != incarnation.nonce && claim.since < requested_at {
+                if claim.count < incarnation.boot_count && !claim.outlives_successor() {
                     continue;
                 }
                 let address = address.to_owned();
@@ -224,8 +223,8 @@ mod tests {
     async fn the_previous_process_is_a_copy_only_if_it_is_still_running() {
         let (claims, node) = (Claims::default(), NodeId(3));
         let incarnation = |count| Incarnation {
-            count,
-            number: count,
+            boot_count: count,
+            nonce: count,
         };
         let previous = Announcement {
             incarnation: incarnation(5),

@@ -51,7 +51,7 @@ pub(crate) use self::claims::Claims;
 pub use self::claims::RejectedPeer;
 use self::members::PeerIncarnations;
 use self::notes::{Notes, read_notes};
-pub use self::notes_writer::NotesKeeper;
+pub use self::notes_writer::NotesWriter;
 use self::own_log::OwnLog;
 pub(crate) use self::rejection::IdentityConflict;
 use self::rejection::verify;
@@ -100,13 +100,13 @@ impl Incarnations {
 
     /// Waits until this node may participate in the cluster. Returns immediately if the node has no
     /// incarnation.
-    pub async fn settle(
+    pub async fn wait_for_admission(
         &self,
         others: &BTreeSet<NodeId>,
         progress: &watch::Sender<Option<String>>,
     ) {
         if self.peers.incarnation().is_some() {
-            self.admissions.settle(others, progress).await;
+            self.admissions.wait_for_admission(others, progress).await;
             self.claims.wake();
         }
     }

@@ -51,8 +51,8 @@ pub(super) fn read_notes<V: View>(store: &V) -> Result<Notes, StoreError> {
 pub(super) fn write_notes<S: Store>(store: &S, notes: &Notes) -> Result<(), StoreError> {
     let members = notes.iter().map(|(node, note)| proto::MemberNote {
         node: node.0,
-        boot_count: note.incarnation.count,
-        nonce: note.incarnation.number,
+        boot_count: note.incarnation.boot_count,
+        nonce: note.incarnation.nonce,
         acknowledged: encode_entries(&note.acknowledged),
     });
     let notes = proto::MemberNotes {
@@ -70,8 +70,8 @@ impl From<proto::MemberNote> for Note {
     fn from(note: proto::MemberNote) -> Note {
         Note {
             incarnation: Incarnation {
-                count: note.boot_count,
-                number: note.nonce,
+                boot_count: note.boot_count,
+                nonce: note.nonce,
             },
             acknowledged: decode_entries(&note.acknowledged).collect(),
         }
@@ -107,8 +107,8 @@ mod tests {
     fn golden() {
         let note = Note {
             incarnation: Incarnation {
-                count: 3,
-                number: 5,
+                boot_count: 3,
+                nonce: 5,
             },
             acknowledged: BTreeMap::from([(GroupId(1), LogId::new(2, 9))]),
         };

@@ -15,24 +15,24 @@ const INTERVAL: Duration = Duration::from_secs(1);
 /// admitted incarnation is flushed immediately. Other changes become durable at the next
 /// checkpoint.
 #[derive(Debug)]
-pub struct NotesKeeper<S> {
-    pub starts: Incarnations,
+pub struct NotesWriter<S> {
+    pub incarnations: Incarnations,
     pub store: S,
     pub apply_on: ApplyOn,
 }
 
-impl<S: Store> NotesKeeper<S> {
+impl<S: Store> NotesWriter<S> {
     /// Runs until `shutdown` is signaled.
     pub async fn run(self, mut shutdown: watch::Receiver<bool>) {
-        let mut admissions = self.starts.members.watch_admissions();
-        let mut written = self.starts.notes();
+        let mut admissions = self.incarnations.members.watch_admissions();
+        let mut written = self.incarnations.notes();
         loop {
             let has_admitted = tokio::select! {
                 _ = admissions.changed() => true,
                 () = tokio::time::sleep(INTERVAL) => false,
                 () = stopped(&mut shutdown) => return,
             };
-            let notes = self.starts.notes();
+            let notes = self.incarnations.notes();
             if notes == written {
                 continue;
             }

@@ -31,7 +31,7 @@ pub(super) fn verify(
     if claimed == known {
         return Ok(());
     }
-    if claimed.count <= known.count {
+    if claimed.boot_count <= known.boot_count {
         return Err(IdentityConflict::Outdated);
     }
     // A copy's first incarnation has the same boot counter as the member's next one, so only the
@@ -48,7 +48,10 @@ mod tests {
 
     #[test]
     fn only_a_later_incarnation_with_a_complete_log_is_accepted() {
-        let incarnation = |count, number| Incarnation { count, number };
+        let incarnation = |count, number| Incarnation {
+            boot_count: count,
+            nonce: number,
+        };
         let known = incarnation(8, 1);
         let missing_entry = Some((GroupId(1), 7));
         assert_eq!(verify(known, known, missing_entry), Ok(()));

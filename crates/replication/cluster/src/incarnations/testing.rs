@@ -25,7 +25,7 @@ pub struct DiskState {
 impl Incarnations {
     pub fn after(disk_state: DiskState, peers: &Peers) -> Incarnations {
         if let Some(incarnation) = disk_state.incarnation {
-            peers.set_start(incarnation);
+            peers.set_incarnation(incarnation);
         }
         let ends = (0..GROUPS).map(|group| (GroupId(group), disk_state.log_end));
         let ends = ends.collect();

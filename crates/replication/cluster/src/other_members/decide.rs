@@ -89,9 +89,9 @@ fn reachable(
 ) -> BTreeSet<NodeId> {
     let responded = replies.iter();
     let responded = responded.filter(|(_, reply)| matches!(reply, MemberReply::Report(_)));
-    let mut reachable = match report.hears.is_empty() {
+    let mut reachable = match report.reachable_members.is_empty() {
         true => responded.map(|(member, _)| member.node).collect(),
-        false => report.hears.clone(),
+        false => report.reachable_members.clone(),
     };
     reachable.remove(&node);
     reachable
@@ -167,12 +167,12 @@ mod tests {
             has_started: true,
             feature_level: 2,
             stored_feature_level: 2,
-            hears: reachable.into_iter().collect(),
+            reachable_members: reachable.into_iter().collect(),
             usable_bytes: None,
             state_failure: None,
             rejected: Vec::new(),
             master_keys: Vec::new(),
-            encrypts: false,
+            uses_peer_tls: false,
             encryption: Default::default(),
             space: None,
         }))
@@ -223,7 +223,7 @@ mod tests {
     fn a_first_release_member_is_assumed_to_reach_all_responders() {
         let older = |node| match report(node, &[2, 3]) {
             MemberReply::Report(report) => MemberReply::Report(Box::new(NodeReport {
-                hears: BTreeSet::new(),
+                reachable_members: BTreeSet::new(),
                 ..*report
             })),
             other => other,

@@ -21,14 +21,14 @@ use super::gossip::{GossipError, request_report};
 use super::{ClusterRecord, Seeds, Stage};
 
 /// A client that queries the other members of a cluster on behalf of a node that is not running.
-pub struct OtherMembers {
+pub struct AvailabilityProbe {
     peers: Peers,
     seeds: Seeds,
     /// The address of the node that is not running.
     address: String,
 }
 
-impl OtherMembers {
+impl AvailabilityProbe {
     /// Creates a client for `node`, whose normal address is `address`. Must be called from the
     /// runtime that will drive the connections.
     pub fn new(
@@ -36,8 +36,8 @@ impl OtherMembers {
         address: String,
         seeds: &[String],
         dialer: Arc<dyn Dialer>,
-    ) -> OtherMembers {
-        OtherMembers {
+    ) -> AvailabilityProbe {
+        AvailabilityProbe {
             peers: Peers::new(node, FEATURE_LEVEL, dialer),
             seeds: Seeds::new(seeds),
             address,
@@ -46,7 +46,7 @@ impl OtherMembers {
 
     /// Queries each member once to determine whether the cluster is available without this node.
     /// The error explains why the node is still needed, or why that could not be determined.
-    pub async fn serve_without_it(&self) -> Result<(), String> {
+    pub async fn check_available_without_node(&self) -> Result<(), String> {
         let record = self.record().await?;
         self.peers.set_cluster(record.cluster_id.0);
         let node = self.peers.node();
@@ -101,7 +101,7 @@ impl OtherMembers {
     }
 }
 
-impl fmt::Debug for OtherMembers {
+impl fmt::Debug for AvailabilityProbe {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("OtherMembers")
             .field("node", &self.peers.node())

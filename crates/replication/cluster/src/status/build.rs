@@ -176,9 +176,9 @@ fn node_status(
         },
         membership: membership_status(input.membership, member.node),
         replaces: replaces.map(|node| node.to_string()),
-        last_heard_ms: member.last_seen.map(as_ms),
+        last_seen_ms: member.last_seen.map(as_ms),
         version: report.map(|report| report.version.clone()),
-        leads: leads.count() as u32,
+        leader_count: leads.count() as u32,
         disk_free_bytes: disk.map(|disk| disk.free_bytes),
         disk_total_bytes: disk.map(|disk| disk.total_bytes),
         clock_offset_ms: clock_offset.map(|offset| offset.offset_ms).or(own_offset),
@@ -206,8 +206,8 @@ fn group_status(group: &ObservedGroup<'_>) -> GroupStatus {
         let digest = report.and_then(|report| report.latest_digest);
         ReplicaStatus {
             node: member.node.to_string(),
-            votes: voters.contains(&member.node),
-            applied: report.map(|report| report.applied_index),
+            is_voter: voters.contains(&member.node),
+            applied_index: report.map(|report| report.applied_index),
             lag_entries: report.map(|report| group.lag_entries(report)),
             digest: digest.map(|at| format!("{:016x}", at.digest)),
             digest_index: digest.map(|at| at.index),

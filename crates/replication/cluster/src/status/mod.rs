@@ -79,11 +79,11 @@ pub struct NodeStatus {
     /// Time since the node last responded, or `None` if it has not responded since the reporting
     /// node started.
     #[serde(flatten, with = "json::last_seen_ms")]
-    pub last_heard_ms: Option<u64>,
+    pub last_seen_ms: Option<u64>,
     pub version: Option<String>,
     /// Number of Raft groups that the node leads.
     #[serde(flatten, with = "json::leader_count")]
-    pub leads: u32,
+    pub leader_count: u32,
     pub disk_free_bytes: Option<u64>,
     pub disk_total_bytes: Option<u64>,
     /// The offset of the node's wall clock from the responding node's clock. A positive value means
@@ -130,10 +130,10 @@ pub struct ReplicaStatus {
     pub node: String,
     /// Whether the replica is a voter according to the group's leader.
     #[serde(flatten, with = "json::is_voter")]
-    pub votes: bool,
+    pub is_voter: bool,
     /// The index of the last applied entry in the node's latest report.
     #[serde(flatten, with = "json::applied_index")]
-    pub applied: Option<u64>,
+    pub applied_index: Option<u64>,
     /// Number of entries in the group's log that the replica has not applied.
     pub lag_entries: Option<u64>,
     /// A digest of the replica's state after the entry at `digest_index` was applied.

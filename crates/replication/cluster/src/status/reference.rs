@@ -77,7 +77,7 @@ fn page() -> String {
 }
 
 #[test]
-fn the_findings_reference_is_up_to_date() {
+fn findings_reference_is_current() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../..");
     let path = root.join("docs/reference/findings.md");
     if std::env::var_os("SQUORUM_WRITE_DOCS").is_some_and(|value| value == "1") {

@@ -98,7 +98,7 @@ impl Scenario {
             names: &NodeNames::new(&self.members, &self.membership),
             addresses: &BTreeMap::from([(NodeId(3), "moved:1".to_owned())]),
             feature_levels: FeatureLevels {
-                known: 2,
+                supported: 2,
                 meta: self.meta_level,
                 lowest: 1,
             },
@@ -151,12 +151,12 @@ fn report(node: u64) -> NodeReport {
         has_started: true,
         feature_level: 2,
         stored_feature_level: 2,
-        hears: [NodeId(node)].into(),
+        reachable_members: [NodeId(node)].into(),
         usable_bytes: None,
         state_failure: None,
         rejected: Vec::new(),
         master_keys: Vec::new(),
-        encrypts: false,
+        uses_peer_tls: false,
         encryption: Default::default(),
         space: None,
     }
@@ -169,7 +169,7 @@ fn a_healthy_cluster_has_no_findings() {
         (status.health, &status.findings[..]),
         (ClusterHealth::Healthy, &[][..])
     );
-    let leads: Vec<_> = status.nodes.iter().map(|node| node.leads).collect();
+    let leads: Vec<_> = status.nodes.iter().map(|node| node.leader_count).collect();
     assert_eq!(leads, [1, 1, 0]);
     let offsets = status.nodes.iter().map(|node| node.clock_offset_ms);
     assert!(offsets.eq([Some(0), Some(2), Some(3)]));
@@ -266,8 +266,8 @@ fn the_status_of_an_older_node_can_be_deserialized() {
     let status: ClusterStatus = serde_json::from_str(&json.to_string()).unwrap();
     assert_eq!(status.health, ClusterHealth::Healthy);
     let (node, replica) = (&status.nodes[0], &status.groups[0].replicas[0]);
-    assert_eq!((node.last_heard_ms, node.leads), (Some(7), 9));
-    assert_eq!((replica.votes, replica.applied), (true, Some(5)));
+    assert_eq!((node.last_seen_ms, node.leader_count), (Some(7), 9));
+    assert_eq!((replica.is_voter, replica.applied_index), (true, Some(5)));
     assert_eq!(status.findings[0].code, None);
 }
 

@@ -10,7 +10,7 @@ pub(super) const UPGRADE_REMAINING_NODES: &str = "Upgrade the remaining nodes on
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct FeatureLevels {
     /// The highest feature level that this node's binary supports.
-    pub known: u32,
+    pub supported: u32,
     /// The feature level of the metadata group.
     pub meta: u32,
     /// The lowest feature level among the metadata group and all shards.
@@ -19,7 +19,11 @@ pub struct FeatureLevels {
 
 /// Returns a finding if this node supports a higher feature level than the cluster uses.
 pub(super) fn upgrade(input: &StatusInput<'_>) -> Option<Finding> {
-    let FeatureLevels { known, meta, .. } = input.feature_levels;
+    let FeatureLevels {
+        supported: known,
+        meta,
+        ..
+    } = input.feature_levels;
     if meta >= known {
         return None;
     }
@@ -41,6 +45,6 @@ pub(super) fn upgrade(input: &StatusInput<'_>) -> Option<Finding> {
             UPGRADE_REMAINING_NODES,
         )),
         // An unreachable member already has its own finding.
-        Some(Straggler::Silent(_)) => None,
+        Some(Straggler::Unreachable(_)) => None,
     }
 }

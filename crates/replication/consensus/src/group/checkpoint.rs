@@ -26,7 +26,7 @@ impl CheckpointMark {
     ///
     /// All groups share the same log segments, so a few old entries of an idle group would
     /// otherwise prevent every later segment from being reclaimed.
-    pub fn giving_up(self, index: Option<u64>) -> CheckpointMark {
+    pub fn allow_purge_up_to(self, index: Option<u64>) -> CheckpointMark {
         CheckpointMark {
             purge_override: index,
             ..self

@@ -122,7 +122,9 @@ impl<O: Send + 'static> Group<O> {
         let successor = progress.iter().find(|progress| progress.node == to);
         let is_caught_up = successor.is_some_and(|progress| {
             progress.matched_index.is_some_and(|m| m + LAG_MAX >= last)
-                && progress.heard_ago.is_some_and(|ago| ago < self.inner.lease)
+                && progress
+                    .last_ack_age
+                    .is_some_and(|ago| ago < self.inner.lease)
         });
         is_caught_up
             .then_some(())
@@ -171,7 +173,7 @@ impl<O: Send + 'static> Group<O> {
         let elected = leadership.wait_for(|now| now.term > fenced_term && now.leader.is_some());
         match tokio::time::timeout(TIMEOUT, elected).await {
             Ok(Ok(now)) => match now.leader {
-                Some(leader) if leader != to => Err(TransferError::Elsewhere(leader)),
+                Some(leader) if leader != to => Err(TransferError::OtherNodeElected(leader)),
                 Some(_) | None => Ok(()),
             },
             Ok(Err(_)) => Err(TransferError::Stopped),

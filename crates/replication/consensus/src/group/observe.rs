@@ -18,7 +18,7 @@ pub struct ReplicaProgress {
     pub matched_index: Option<u64>,
     /// The time elapsed since the leader sent the most recent message that the member acknowledged.
     /// This is `None` for the leader itself.
-    pub heard_ago: Option<Duration>,
+    pub last_ack_age: Option<Duration>,
 }
 
 impl<O: Send + 'static> Group<O> {
@@ -31,7 +31,7 @@ impl<O: Send + 'static> Group<O> {
         let progress = replication.map(|(node, matched)| ReplicaProgress {
             node: NodeId(*node),
             matched_index: matched.as_ref().map(|id| id.index()),
-            heard_ago: heartbeats
+            last_ack_age: heartbeats
                 .filter(|_| *node != self.inner.node.0)
                 .and_then(|heartbeats| heartbeats.get(node).copied().flatten())
                 .map(|sent_at| sent_at.elapsed()),

@@ -181,7 +181,7 @@ where
                 }
                 Event::Received(Err(status)) => {
                     let error = CallError::from(status);
-                    if error.is_of_connection() {
+                    if error.is_connection_failure() {
                         self.connection.failed(self.generation);
                     }
                     return Some(Err(rpc_error(&error)));

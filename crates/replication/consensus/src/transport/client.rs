@@ -77,7 +77,7 @@ pub(super) fn raft_client(connection: &Connection) -> RaftClient<Connection> {
 pub(super) fn rpc_error(error: &CallError) -> RPCError<TypeConfig> {
     // If a different incarnation responded, the peer is not the expected member and cannot affect
     // the group, so there is no reason to retry quickly.
-    let is_member = !matches!(error, CallError::OtherStart);
+    let is_member = !matches!(error, CallError::UnadmittedIncarnation);
     if is_member && error.may_have_been_processed() {
         NetworkError::from_string(error).into()
     } else {

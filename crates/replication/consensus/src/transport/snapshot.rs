@@ -77,7 +77,7 @@ pub(super) async fn send(
     };
     let response = response.map_err(|status| {
         let error = CallError::from(status);
-        if error.is_of_connection() {
+        if error.is_connection_failure() {
             connection.failed(generation);
         }
         rpc_error(&error)

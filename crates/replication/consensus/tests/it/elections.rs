@@ -46,7 +46,7 @@ fn responsive_followers(leader: &Group<Outcome>) -> usize {
     let responsive = leader.replication().into_iter().filter(|progress| {
         progress.matched_index == last
             && progress
-                .heard_ago
+                .last_ack_age
                 .is_some_and(|ago| ago < Duration::from_millis(500))
     });
     responsive.count()

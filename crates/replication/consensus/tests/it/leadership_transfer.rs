@@ -104,7 +104,7 @@ async fn invalid_transfers_are_rejected() {
     wait_until("the leader to detect the unresponsive member", || {
         let progress = group.replication();
         let other = progress.iter().find(|p| p.node == NodeId(other)).unwrap();
-        other.heard_ago.is_none_or(|ago| ago > LONG_LEASE)
+        other.last_ack_age.is_none_or(|ago| ago > LONG_LEASE)
     })
     .await;
     let rejected = group.transfer_leadership(NodeId(other)).await;
@@ -125,7 +125,7 @@ async fn a_failed_transfer_never_leaves_two_nodes_serving() {
         let group = cluster.group(leader).clone();
         wait_until("the followers to respond", || {
             let progress = group.replication();
-            progress.iter().filter(|p| p.heard_ago.is_some()).count() == 2
+            progress.iter().filter(|p| p.last_ack_age.is_some()).count() == 2
         })
         .await;
         let term = group.leadership().term;

@@ -7,14 +7,17 @@ use tonic::Code;
 use crate::echo::{CLUSTER, Node, echo_as_non_member, echo_call, peers};
 
 const fn start(number: u64) -> Incarnation {
-    Incarnation { count: 1, number }
+    Incarnation {
+        boot_count: 1,
+        nonce: number,
+    }
 }
 
 #[tokio::test]
 async fn an_unadmitted_incarnation_can_call_only_open_services() {
     let node = Node::start(2, Some(CLUSTER)).await;
     let caller = peers(1, Some(CLUSTER));
-    caller.set_start(start(1));
+    caller.set_incarnation(start(1));
     caller.set_address(NodeId(2), node.address.to_string());
     let connection = caller.connection(NodeId(2), Lane::Request).unwrap();
     // Any incarnation is accepted until one has been admitted.
@@ -41,14 +44,17 @@ async fn an_unadmitted_incarnation_can_call_only_open_services() {
 #[tokio::test]
 async fn a_response_from_an_unadmitted_incarnation_is_rejected() {
     let node = Node::start(2, Some(CLUSTER)).await;
-    node.peers.set_start(start(1));
+    node.peers.set_incarnation(start(1));
     let caller = peers(1, Some(CLUSTER));
     caller.set_address(NodeId(2), node.address.to_string());
     caller.admit(NodeId(2), start(2));
     let connection = caller.connection(NodeId(2), Lane::Request).unwrap();
     let error = echo_call(&connection, "hello").await.unwrap_err();
-    assert!(matches!(error, CallError::OtherStart), "{error:?}");
-    assert!(error.may_have_been_processed() && !error.is_of_connection());
+    assert!(
+        matches!(error, CallError::UnadmittedIncarnation),
+        "{error:?}"
+    );
+    assert!(error.may_have_been_processed() && !error.is_connection_failure());
     let to_any_incarnation = connection.clone().to_any_incarnation();
     assert_eq!(
         echo_call(&to_any_incarnation, "hello").await.unwrap(),
@@ -68,6 +74,6 @@ async fn a_peer_without_an_incarnation_is_accepted_until_one_is_required() {
     node.peers.admit(NodeId(1), start(1));
     caller.admit(NodeId(2), start(1));
     assert_eq!(echo_call(&connection, "hello").await.unwrap(), "1:hello");
-    node.peers.expect_starts();
+    node.peers.require_incarnations();
     assert!(echo_call(&connection, "hello").await.is_err());
 }

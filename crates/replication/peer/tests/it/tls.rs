@@ -5,26 +5,26 @@ use std::path::Path;
 use std::time::Duration;
 
 use futures::StreamExt;
-use squorum_peer::{Dialer, Encryption, HANDSHAKES_MAX, TcpDialer, accept, accept_encrypted};
+use squorum_peer::{Dialer, HANDSHAKES_MAX, PeerTls, TcpDialer, accept, accept_tls};
 use squorum_tls::{CertificateAuthority, NodeIdentity};
 use time::OffsetDateTime;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpListener;
 
-fn encryption(directory: &Path, name: &str) -> Encryption {
+fn encryption(directory: &Path, name: &str) -> PeerTls {
     let now = OffsetDateTime::now_utc();
     let authority = CertificateAuthority::open(directory, now).unwrap();
     let issued = authority.issue(name, &[], now).unwrap();
-    Encryption::new(NodeIdentity::open(&issued.directory).unwrap())
+    PeerTls::new(NodeIdentity::open(&issued.directory).unwrap())
 }
 
 /// Starts a server that writes `hello` to every accepted connection.
-async fn serve(encryption: Option<Encryption>) -> SocketAddr {
+async fn serve(encryption: Option<PeerTls>) -> SocketAddr {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap();
     tokio::spawn(async move {
         let mut incoming = match encryption {
-            Some(encryption) => accept_encrypted(listener, encryption, HANDSHAKES_MAX).boxed(),
+            Some(encryption) => accept_tls(listener, encryption, HANDSHAKES_MAX).boxed(),
             None => accept(listener).boxed(),
         };
         while let Some(accepted) = incoming.next().await {
@@ -62,7 +62,10 @@ async fn plaintext_is_a_fallback_until_tls_is_required() {
     assert_eq!(read_hello(&one, encrypted).await.unwrap(), "hello");
     assert_eq!(read_hello(&one, plain).await.unwrap(), "hello");
     assert_eq!(read_hello(&TcpDialer, encrypted).await.unwrap(), "hello");
-    assert!(one.has_reached(&encrypted.to_string()) && !one.has_reached(&plain.to_string()));
+    assert!(
+        one.last_connection_used_tls(&encrypted.to_string())
+            && !one.last_connection_used_tls(&plain.to_string())
+    );
     assert_eq!(one.failed_handshakes()[0].0, plain.to_string());
 
     one.require();
@@ -96,7 +99,7 @@ async fn a_stalled_handshake_is_evicted_for_a_new_connection() {
     );
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap().to_string();
-    let mut incoming = accept_encrypted(listener, two, 1).boxed();
+    let mut incoming = accept_tls(listener, two, 1).boxed();
     let mut non_member = TcpDialer.dial(&address).await.unwrap();
     non_member.write_all(&[22, 3]).await.unwrap();
     // This timeout is shorter than the handshake timeout and timers fire in order, so only an
@@ -113,7 +116,7 @@ async fn an_open_plaintext_connection_fails_once_tls_is_required() {
     let node = encryption(directory.path(), "node1");
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap().to_string();
-    let mut incoming = accept_encrypted(listener, node.clone(), HANDSHAKES_MAX).boxed();
+    let mut incoming = accept_tls(listener, node.clone(), HANDSHAKES_MAX).boxed();
     let mut non_member = TcpDialer.dial(&address).await.unwrap();
     non_member.write_all(b"PRI").await.unwrap();
     let mut accepted = incoming.next().await.unwrap().unwrap();

@@ -28,7 +28,7 @@ fn events_use_the_cloudtrail_format() {
             code: "AccessDenied",
             message: "no",
         }),
-        decided_by: AuditedDecision::of(&decision),
+        decided_by: AuditedDecision::from_decision(&decision),
         resources: &[crate::Resource {
             arn: "arn:aws:sqs:us-east-1:123456789012:orders".to_owned(),
             account: "123456789012".to_owned(),
@@ -36,7 +36,7 @@ fn events_use_the_cloudtrail_format() {
         }],
         is_read_only: false,
         is_data: true,
-        ..event("af1b", UserIdentity::of(&user, None))
+        ..event("af1b", UserIdentity::from_principal(&user, None))
     };
     let expected = concat!(
         r#"{"eventVersion":"1.09","userIdentity":{"type":"IAMUser","principalId":"AIDAEXAMPLE","#,
@@ -91,7 +91,7 @@ proptest! {
             endpoint: Some(texts[4]),
             error: Some(EventError { code: texts[5], message: texts[6] }),
             parameters: Some(json!({ "PolicyDocument": texts[7], name: texts, "Policy": texts })),
-            ..event(texts[0], UserIdentity::of(&principal, Some(texts[1])))
+            ..event(texts[0], UserIdentity::from_principal(&principal, Some(texts[1])))
         };
         let line = String::from_utf8(line(&event, &node())).unwrap();
         prop_assert!(line.len() <= LINE_BYTES_MAX);

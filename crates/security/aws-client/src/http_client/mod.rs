@@ -77,11 +77,11 @@ pub enum ExchangeError {
     #[error("cannot connect: {0}")]
     Connect(#[source] io::Error),
     #[error("TLS handshake failed: {0}")]
-    Encrypt(#[source] io::Error),
+    Tls(#[source] io::Error),
     #[error("connection lost: {0}")]
-    Broken(#[source] hyper::Error),
+    ConnectionLost(#[source] hyper::Error),
     #[error("invalid response: {0}")]
-    Unusable(String),
+    InvalidResponse(String),
 }
 
 /// Sends a request and reads the entire response. Fails if the response body exceeds
@@ -95,12 +95,14 @@ pub async fn exchange(
     let stream = TokioIo::new(connect(address, tls).await?);
     let (mut sender, connection) = http1::handshake(stream)
         .await
-        .map_err(ExchangeError::Broken)?;
+        .map_err(ExchangeError::ConnectionLost)?;
     let round_trip = async {
         let response = sender.send_request(request.map(Full::new)).await;
-        let (head, body) = response.map_err(ExchangeError::Broken)?.into_parts();
+        let (head, body) = response
+            .map_err(ExchangeError::ConnectionLost)?
+            .into_parts();
         let body = Limited::new(body, response_bytes_max).collect().await;
-        let body = body.map_err(|error| ExchangeError::Unusable(error.to_string()))?;
+        let body = body.map_err(|error| ExchangeError::InvalidResponse(error.to_string()))?;
         Ok(Response::from_parts(head, body.to_bytes()))
     };
     let mut round_trip = std::pin::pin!(round_trip);
@@ -124,9 +126,9 @@ async fn connect(
     if !address.is_encrypted {
         return Ok(Box::new(stream));
     }
-    let failed = |error| ExchangeError::Encrypt(io::Error::other(error));
-    let tls = tls.ok_or_else(|| ExchangeError::Encrypt(io::ErrorKind::Unsupported.into()))?;
+    let failed = |error| ExchangeError::Tls(io::Error::other(error));
+    let tls = tls.ok_or_else(|| ExchangeError::Tls(io::ErrorKind::Unsupported.into()))?;
     let name = ServerName::try_from(address.name().to_owned()).map_err(failed)?;
     let stream = TlsConnector::from(tls).connect(name, stream).await;
-    Ok(Box::new(stream.map_err(ExchangeError::Encrypt)?))
+    Ok(Box::new(stream.map_err(ExchangeError::Tls)?))
 }

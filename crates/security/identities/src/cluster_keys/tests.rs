@@ -6,7 +6,7 @@ use squorum_proto::identity::{EncryptionRecord, SessionToken};
 use squorum_records::testing::InMemory;
 
 use super::*;
-use crate::{encrypt_token, prepare, resolve};
+use crate::{prepare, resolve, sign_token};
 
 const NOW: Timestamp = Timestamp(1_000);
 const HOUR_MS: u64 = 60 * 60 * 1000;
@@ -107,7 +107,7 @@ async fn a_session_does_not_outlive_its_key() {
         expires_at_ms: u64::MAX,
         ..SessionToken::default()
     };
-    let session = encrypt_token(&ring.value.keys[0].secret, &token);
+    let session = sign_token(&ring.value.keys[0].secret, &token);
     rotate(&mut ring.value, purpose, 2, false).unwrap();
     let change = Change::default().put(&purpose.record_key(), &ring);
     records.commit(change).await.unwrap();

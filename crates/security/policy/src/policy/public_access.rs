@@ -4,14 +4,14 @@ impl Policy {
     /// Returns the statements that grant public access, meaning that they allow all principals and
     /// have no condition that restricts the caller. Each statement is identified by its `Sid`, or
     /// by its one-based position if it has no `Sid`.
-    pub fn lets_strangers_in(&self) -> Vec<String> {
+    pub fn public_statements(&self) -> Vec<String> {
         self.names_of(|statement| allows_everyone(statement) && !has_caller_condition(statement))
     }
 
     /// Returns the statements that allow all principals but have a condition that restricts the
     /// caller. Such a statement can still be unsafe, because an attacker may have written the
     /// condition to match their own requests.
-    pub fn lets_strangers_in_on_condition(&self) -> Vec<String> {
+    pub fn conditionally_public_statements(&self) -> Vec<String> {
         self.names_of(|statement| allows_everyone(statement) && has_caller_condition(statement))
     }
 

@@ -216,6 +216,6 @@ fn principals_and_public_statements_are_reported() {
     let policy = Policy::parse(&document, PolicyKind::Resource).unwrap();
     let mut expected = vec!["open"; open.len()];
     expected.push("15");
-    assert_eq!(policy.lets_strangers_in(), expected);
+    assert_eq!(policy.public_statements(), expected);
     assert_eq!(policy.principals(), [OWNER, user]);
 }

@@ -81,7 +81,7 @@ impl Policies {
 
     /// Returns the access denied message for a request.
     pub(crate) fn rejection(&self, request: &str) -> String {
-        self.with_request(request, |request| evaluate(request).rejection(request))
+        self.with_request(request, |request| evaluate(request).denial_message(request))
     }
 
     fn with_request<T>(&self, request: &str, handle: impl Fn(&Request<'_>) -> T) -> T {

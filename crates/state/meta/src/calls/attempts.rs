@@ -30,7 +30,7 @@ use crate::{MetaRejection, Outcome, keys, rows};
 /// Time for which a client's call is retained after its latest attempt, measured by the log clock.
 /// The call is evicted earlier if [`ATTEMPTS_MAX`] is reached. SDKs stop retrying within a minute
 /// or two.
-pub const ATTEMPT_MEMORY_MS: u64 = 5 * 60 * 1000;
+pub const ATTEMPT_RETENTION_MS: u64 = 5 * 60 * 1000;
 
 /// Maximum number of retained attempts, which is enough for over 200 attempts per second throughout
 /// the retention period.
@@ -117,7 +117,7 @@ pub(super) fn sweep<V: View>(context: &mut Context<'_, V>) -> Result<(), StoreEr
         let at = row
             .and_then(|row| row.call)
             .map(|call| Timestamp(call.at_ms));
-        if at.is_some_and(|at| context.state.clock.ms_since(at) < ATTEMPT_MEMORY_MS) {
+        if at.is_some_and(|at| context.state.clock.ms_since(at) < ATTEMPT_RETENTION_MS) {
             return Ok(());
         }
         if deleted == SWEEP_ATTEMPTS_PER_ENTRY {

@@ -23,7 +23,7 @@ use squorum_proto::{MalformedError, meta as proto};
 use squorum_store::{StoreError, Txn, View};
 use squorum_types::{QueueId, Timestamp};
 
-pub use self::attempts::{ATTEMPT_MEMORY_MS, ATTEMPTS_MAX};
+pub use self::attempts::{ATTEMPT_RETENTION_MS, ATTEMPTS_MAX};
 pub(crate) use self::origin::Origin;
 use crate::command::{Command, CreateQueueOutcome, DeleteQueueOutcome, RequestId};
 use crate::context::Context;
@@ -35,7 +35,7 @@ use crate::{MetaRejection, Outcome, keys, rows};
 /// A node retries a proposal for 5 s. A duplicate can arrive later than that if a connection or a
 /// process stalls, but such stalls also last only seconds. The remaining time is a margin for clock
 /// adjustments.
-pub const CALL_MEMORY_MS: u64 = 60_000;
+pub const CALL_RETENTION_MS: u64 = 60_000;
 
 /// Maximum number of retained calls.
 ///
@@ -122,7 +122,7 @@ fn sweep_calls<V: View>(context: &mut Context<'_, V>) -> Result<(), StoreError> 
     let mut deleted = 0;
     while context.state.first_call < context.state.next_call {
         let (call, at) = oldest(context)?;
-        if context.state.clock.ms_since(at) < CALL_MEMORY_MS {
+        if context.state.clock.ms_since(at) < CALL_RETENTION_MS {
             return Ok(());
         }
         if deleted == SWEEP_CALLS_PER_ENTRY {

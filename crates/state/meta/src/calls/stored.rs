@@ -6,9 +6,8 @@ use squorum_types::QueueId;
 use squorum_types::service::MoveTask;
 
 use crate::command::{
-    CancelMoveOutcome, CreateQueueOutcome, DeleteQueueOutcome, IdentitiesOutcome,
-    PermissionOutcome, PurgeOutcome, RaiseFeatureLevelOutcome, SetAttributesOutcome,
-    StartMoveOutcome, TagsOutcome,
+    CancelMoveOutcome, CreateQueueOutcome, DeleteQueueOutcome, PermissionOutcome, PurgeOutcome,
+    RaiseFeatureLevelOutcome, RecordsOutcome, SetAttributesOutcome, StartMoveOutcome, TagsOutcome,
 };
 use crate::{FeatureLevel, Outcome};
 
@@ -36,8 +35,8 @@ pub(super) fn encode(outcome: &Outcome) -> Option<StoredOutcome> {
         Outcome::RemoveNode(Ok(())) => StoredOutcome::NodeRemoved(unit),
         Outcome::Permission(PermissionOutcome::Changed) => StoredOutcome::PermissionChanged(unit),
         Outcome::Tags(TagsOutcome::Changed) => StoredOutcome::TagsChanged(unit),
-        Outcome::Identities(IdentitiesOutcome::Changed { revision }) => {
-            StoredOutcome::IdentitiesChanged(*revision)
+        Outcome::Records(RecordsOutcome::Changed { revision }) => {
+            StoredOutcome::RecordsChanged(*revision)
         }
         // `Bootstrap` and `WorkDone` are idempotent, because they identify the cluster or the work
         // item that they apply to.
@@ -53,7 +52,7 @@ pub(super) fn encode(outcome: &Outcome) -> Option<StoredOutcome> {
         | Outcome::RemoveNode(_)
         | Outcome::Permission(_)
         | Outcome::Tags(_)
-        | Outcome::Identities(_)
+        | Outcome::Records(_)
         | Outcome::Bootstrap(_)
         | Outcome::WorkDone(_) => return None,
     })
@@ -87,8 +86,8 @@ pub(super) fn decode(stored: StoredOutcome) -> Result<Outcome, MalformedError> {
         StoredOutcome::NodeRemoved(_) => Outcome::RemoveNode(Ok(())),
         StoredOutcome::PermissionChanged(_) => Outcome::Permission(PermissionOutcome::Changed),
         StoredOutcome::TagsChanged(_) => Outcome::Tags(TagsOutcome::Changed),
-        StoredOutcome::IdentitiesChanged(revision) => {
-            Outcome::Identities(IdentitiesOutcome::Changed { revision })
+        StoredOutcome::RecordsChanged(revision) => {
+            Outcome::Records(RecordsOutcome::Changed { revision })
         }
     })
 }

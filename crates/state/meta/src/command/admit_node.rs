@@ -37,7 +37,7 @@ pub enum AdmitRejection {
         "node {node} runs an older version that does not support the cluster's feature \
          level {needed}; start it with the same version as the other members"
     )]
-    IsOlder { node: NodeId, needed: u32 },
+    VersionTooOld { node: NodeId, needed: u32 },
 }
 
 impl From<&AdmitNode> for proto::AdmitNode {
@@ -109,7 +109,7 @@ impl AdmitNode {
         let needed = cluster.map_or(1, |cluster| cluster.feature_level.minimum);
         if self.feature_level < needed {
             let node = self.node;
-            return Ok(Err(AdmitRejection::IsOlder { node, needed }));
+            return Ok(Err(AdmitRejection::VersionTooOld { node, needed }));
         }
         let mut membership = context.membership()?;
         let before = membership.clone();

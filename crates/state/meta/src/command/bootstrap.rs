@@ -3,7 +3,7 @@ use squorum_proto::{MalformedError, meta as proto};
 use squorum_store::View;
 use squorum_types::{NodeId, ReceiptHandleKey};
 
-use super::ChangeIdentities;
+use super::ChangeRecords;
 use crate::context::Context;
 use crate::{
     Cluster, ClusterId, ClusterMembership, ClusterSettings, FEATURE_LEVEL, FeatureLevel, Member,
@@ -25,7 +25,7 @@ pub struct Bootstrap {
     pub members: Vec<Member>,
     /// Initial records, such as root access keys, that restrict access from the first request
     /// onward. If `None`, the cluster starts with authentication disabled.
-    pub identities: Option<Box<ChangeIdentities>>,
+    pub records: Option<Box<ChangeRecords>>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -47,7 +47,7 @@ impl From<&Bootstrap> for proto::Bootstrap {
             settings: Some(bootstrap.settings.into()),
             feature_level: Some(bootstrap.feature_level.into()),
             members: bootstrap.members.iter().map(Into::into).collect(),
-            records: bootstrap.identities.as_deref().map(Into::into),
+            records: bootstrap.records.as_deref().map(Into::into),
         }
     }
 }
@@ -55,7 +55,7 @@ impl From<&Bootstrap> for proto::Bootstrap {
 impl Bootstrap {
     pub(super) fn decode(bootstrap: &proto::Bootstrap) -> Result<Bootstrap, MalformedError> {
         let members = bootstrap.members.iter().map(Member::try_from);
-        let records = bootstrap.records.as_ref().map(ChangeIdentities::decode);
+        let records = bootstrap.records.as_ref().map(ChangeRecords::decode);
         Ok(Bootstrap {
             cluster_id: cluster::decode_cluster_id(&bootstrap.cluster_id)?,
             shard_count: cluster::decode_shard_count(bootstrap.shard_count)?,
@@ -64,7 +64,7 @@ impl Bootstrap {
             settings: bootstrap.settings.unwrap_or_default().into(),
             feature_level: cluster::decode_feature_level(bootstrap.feature_level)?,
             members: members.collect::<Result<_, _>>()?,
-            identities: records.transpose()?.map(Box::new),
+            records: records.transpose()?.map(Box::new),
         })
     }
 
@@ -95,7 +95,7 @@ impl Bootstrap {
         };
         put_cluster(context, cluster.clone());
         put_initial_members(context, self.members);
-        if let Some(records) = self.identities {
+        if let Some(records) = self.records {
             records.apply(context, &cluster)?;
         }
         Ok(BootstrapOutcome::Bootstrapped(Box::new(cluster)))

@@ -57,7 +57,7 @@ impl DeleteQueue {
         if !record.dropping {
             record.dropping = true;
             context.put_queue(&record);
-            let key = QueueKey::of(&record.info);
+            let key = QueueKey::from_info(&record.info);
             context.txn.delete(keys::name_of(&key));
             let policy = record.info.attributes.redrive_policy.as_ref();
             if !rows::get_move_tasks(&context.txn, self.queue)?.is_empty() {

@@ -7,7 +7,7 @@ pub(crate) mod attempt;
 mod attributes;
 mod bootstrap;
 mod change_cluster_settings;
-mod change_identities;
+mod change_records;
 mod create_queue;
 mod delete_queue;
 mod move_tasks;
@@ -25,9 +25,9 @@ pub use crate::request_id::RequestId;
 pub use admit_node::{AdmitNode, AdmitRejection};
 pub use advance_member::AdvanceMember;
 pub use bootstrap::{Bootstrap, BootstrapOutcome};
-pub use change_identities::{
-    ChangeIdentities, IDENTITY_ROWS_MAX, IdentitiesOutcome, RECORD_KEY_BYTES_MAX,
-    RECORD_VALUE_BYTES_MAX,
+pub use change_records::{
+    ChangeRecords, RECORD_KEY_BYTES_MAX, RECORD_VALUE_BYTES_MAX, RECORDS_PER_CHANGE_MAX,
+    RecordsOutcome,
 };
 pub use create_queue::{CreateQueue, CreateQueueOutcome};
 pub use delete_queue::{DeleteQueue, DeleteQueueOutcome};
@@ -76,7 +76,7 @@ pub enum Command {
     RemovePermission(Box<RemovePermission>),
     TagQueue(Box<TagQueue>),
     UntagQueue(Box<UntagQueue>),
-    ChangeIdentities(Box<ChangeIdentities>),
+    ChangeRecords(Box<ChangeRecords>),
 }
 
 impl From<&Command> for proto::Command {
@@ -110,9 +110,7 @@ impl From<&Command> for proto::Command {
             }
             Command::TagQueue(tag) => Operation::TagQueue(tag.as_ref().into()),
             Command::UntagQueue(untag) => Operation::UntagQueue(untag.as_ref().into()),
-            Command::ChangeIdentities(change) => {
-                Operation::ChangeIdentities(change.as_ref().into())
-            }
+            Command::ChangeRecords(change) => Operation::ChangeRecords(change.as_ref().into()),
         };
         proto::Command {
             operation: Some(operation),
@@ -124,7 +122,7 @@ impl From<&Command> for proto::Command {
 impl Command {
     /// Encodes the command with a call ID, so that it takes effect only once even if it is proposed
     /// repeatedly.
-    pub fn of_call(&self, call: RequestId) -> proto::Command {
+    pub fn encode_with_call(&self, call: RequestId) -> proto::Command {
         proto::Command {
             call_id: call.encode(),
             ..self.into()
@@ -134,10 +132,10 @@ impl Command {
     /// Like [`encode_with_call`](Self::encode_with_call), but also includes the client's attempt.
     /// At most one attempt of a client's call takes effect, even if the attempts arrive through
     /// different nodes.
-    pub fn of_attempt(&self, call: RequestId, attempt: Attempt) -> proto::Command {
+    pub fn encode_with_attempt(&self, call: RequestId, attempt: Attempt) -> proto::Command {
         proto::Command {
             attempt: Some(attempt::encode(attempt)),
-            ..self.of_call(call)
+            ..self.encode_with_call(call)
         }
     }
 
@@ -192,8 +190,9 @@ impl Command {
                 TagQueue::decode(tag).map(|tag| Command::TagQueue(Box::new(tag)))
             }
             Operation::UntagQueue(untag) => Ok(Command::UntagQueue(Box::new(untag.into()))),
-            Operation::ChangeIdentities(change) => ChangeIdentities::decode(change)
-                .map(|change| Command::ChangeIdentities(Box::new(change))),
+            Operation::ChangeRecords(change) => {
+                ChangeRecords::decode(change).map(|change| Command::ChangeRecords(Box::new(change)))
+            }
         })
     }
 }
@@ -240,7 +239,7 @@ pub(crate) fn run<V: View>(
         Command::RemovePermission(remove) => Outcome::Permission(remove.apply(context, cluster)?),
         Command::TagQueue(tag) => Outcome::Tags(tag.apply(context)?),
         Command::UntagQueue(untag) => Outcome::Tags(untag.apply(context)?),
-        Command::ChangeIdentities(change) => Outcome::Identities(change.apply(context, cluster)?),
+        Command::ChangeRecords(change) => Outcome::Records(change.apply(context, cluster)?),
     };
     Ok(outcome)
 }

@@ -177,7 +177,7 @@ fn is_dead_letter_queue<V: View>(
     context: &Context<'_, V>,
     record: &QueueRecord,
 ) -> Result<bool, StoreError> {
-    let range = keys::dead_letter_sources(&QueueKey::of(&record.info), None);
+    let range = keys::dead_letter_sources(&QueueKey::from_info(&record.info), None);
     let mut cursor = context.txn.scan(&range.start..&range.end)?;
     cursor.advance()
 }

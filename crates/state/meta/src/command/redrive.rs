@@ -90,7 +90,7 @@ pub(super) fn apply_allow_policy<V: View>(
     {
         return Ok(());
     }
-    let range = keys::dead_letter_sources(&QueueKey::of(&target.info), None);
+    let range = keys::dead_letter_sources(&QueueKey::from_info(&target.info), None);
     for source in sources(context, range)? {
         let arn = source.info.arn();
         if before.allows_redrive_from(&arn) != after.allows_redrive_from(&arn) {

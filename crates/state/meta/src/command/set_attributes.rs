@@ -78,7 +78,7 @@ impl SetAttributes {
             // Only the attributes change. Properties that were derived from them at creation, such
             // as the partition count, stay the same.
             self.changes.apply_to(&mut record.info.attributes);
-            let (key, attributes) = (QueueKey::of(&record.info), &record.info.attributes);
+            let (key, attributes) = (QueueKey::from_info(&record.info), &record.info.attributes);
             if matches!(self.changes.redrive_policy, Some(Some(_)))
                 && let Some(rejection) = redrive::rejection(context, &key, attributes)?
             {

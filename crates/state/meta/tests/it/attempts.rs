@@ -6,8 +6,8 @@ use squorum_meta::command::{
     PurgeOutcome, RemovePermission, TagQueue, TagsOutcome, WorkDone,
 };
 use squorum_meta::{
-    ATTEMPT_MEMORY_MS, ATTEMPTS_MAX, Command, FeatureLevel, Meta, MetaRejection, Outcome, WorkKind,
-    read,
+    ATTEMPT_RETENTION_MS, ATTEMPTS_MAX, Command, FeatureLevel, Meta, MetaRejection, Outcome,
+    WorkKind, read,
 };
 use squorum_proto::meta as proto;
 use squorum_store::memory::MemoryStore;
@@ -52,7 +52,10 @@ impl Run {
         self.calls += 1;
         let call = [call; 16];
         let attempt = Attempt { call, number };
-        self.apply(now_ms, command.of_attempt(request(self.calls), attempt))
+        self.apply(
+            now_ms,
+            command.encode_with_attempt(request(self.calls), attempt),
+        )
     }
 
     fn apply(&mut self, now_ms: u64, command: proto::Command) -> Outcome {
@@ -214,7 +217,10 @@ fn attempt_numbers_are_ignored_at_level_1() {
         let command = purge(number.into());
         let outcome = numbered.attempt(1, number, &command);
         let call = request(number.into());
-        assert_eq!(outcome, plain.apply(START_MS, command.of_call(call)));
+        assert_eq!(
+            outcome,
+            plain.apply(START_MS, command.encode_with_call(call))
+        );
         assert_eq!(numbered.meta.digest(), plain.meta.digest());
     }
     assert_eq!(numbered.rows(), 0);
@@ -225,7 +231,7 @@ fn a_call_expires_after_its_last_attempt() {
     let mut run = Run::new(2);
     run.attempt(1, 1, &tag("first"));
     run.attempt(2, 1, &tag("other"));
-    let second = START_MS + ATTEMPT_MEMORY_MS - 1;
+    let second = START_MS + ATTEMPT_RETENTION_MS - 1;
     run.attempt_at(second, 1, 2, &tag("again"));
     assert_eq!(run.tag(), "other");
     run.apply(second + 1, (&Command::Tick).into());
@@ -234,9 +240,9 @@ fn a_call_expires_after_its_last_attempt() {
         2,
         "the other call and the earlier attempt should have expired"
     );
-    run.attempt_at(second + ATTEMPT_MEMORY_MS - 1, 1, 3, &tag("again"));
+    run.attempt_at(second + ATTEMPT_RETENTION_MS - 1, 1, 3, &tag("again"));
     assert_eq!(run.tag(), "other");
-    let end = second + 2 * ATTEMPT_MEMORY_MS;
+    let end = second + 2 * ATTEMPT_RETENTION_MS;
     run.apply(end, (&Command::Tick).into());
     assert_eq!(run.rows(), 0);
     run.attempt_at(end, 1, 4, &tag("anew"));
@@ -249,7 +255,7 @@ fn attempts_are_bounded_and_swept_in_batches() {
     let most = ATTEMPTS_MAX as usize;
     let attempts = (0..=ATTEMPTS_MAX).map(|call| {
         let call = request(call).0;
-        let attempt = tag("many").of_attempt(request(0), Attempt { call, number: 1 });
+        let attempt = tag("many").encode_with_attempt(request(0), Attempt { call, number: 1 });
         proto::Command {
             call_id: Vec::new().into(),
             ..attempt
@@ -266,7 +272,7 @@ fn attempts_are_bounded_and_swept_in_batches() {
     assert_eq!(run.rows(), 2 * most);
     let tick = proto::Entry {
         first_stamp: true,
-        ..entry(START_MS + ATTEMPT_MEMORY_MS, &[Command::Tick])
+        ..entry(START_MS + ATTEMPT_RETENTION_MS, &[Command::Tick])
     };
     let applied = apply(&run.store, &mut run.meta, &tick).unwrap();
     assert_eq!(run.rows(), 2 * (most - 64));

@@ -9,7 +9,7 @@ use squorum_meta::command::{
     SetAttributesOutcome, StartMove, StartMoveOutcome, TagQueue, TagsOutcome, WorkDone,
 };
 use squorum_meta::{
-    CALL_MEMORY_MS, CALLS_MAX, Command, Meta, MetaRejection, Outcome, WorkKind, key_range, read,
+    CALL_RETENTION_MS, CALLS_MAX, Command, Meta, MetaRejection, Outcome, WorkKind, key_range, read,
 };
 use squorum_proto::meta as proto;
 use squorum_store::memory::MemoryStore;
@@ -43,7 +43,7 @@ impl Run {
 
     fn call_at(&mut self, now_ms: u64, call: u64, command: &Command) -> Outcome {
         let entry = proto::Entry {
-            commands: vec![command.of_call(request(call))],
+            commands: vec![command.encode_with_call(request(call))],
             ..entry(now_ms, &[])
         };
         let applied = apply(&self.store, &mut self.meta, &entry);
@@ -302,10 +302,10 @@ fn a_call_expires_after_the_retention_period() {
     run.call_at(start, 2, &tag("first"));
     run.call_at(start + 1, 3, &tag("second"));
     // Expired calls are swept at the end of an entry, so this entry still detects the duplicate.
-    run.call_at(start + CALL_MEMORY_MS, 2, &tag("first"));
+    run.call_at(start + CALL_RETENTION_MS, 2, &tag("first"));
     assert_eq!(run.value("k").as_deref(), Some("second"));
     assert_eq!(run.rows(), 2, "only the third call should remain");
-    run.call_at(start + CALL_MEMORY_MS, 2, &tag("first"));
+    run.call_at(start + CALL_RETENTION_MS, 2, &tag("first"));
     assert_eq!(run.value("k").as_deref(), Some("first"));
 }
 
@@ -314,7 +314,7 @@ fn a_call_expires_after_the_retention_period() {
 fn calls_are_bounded_and_swept_in_batches() {
     let mut run = Run::new();
     let most = CALLS_MAX as usize;
-    let calls = (10..10 + CALLS_MAX).map(|call| tag("many").of_call(request(call)));
+    let calls = (10..10 + CALLS_MAX).map(|call| tag("many").encode_with_call(request(call)));
     let calls: Vec<_> = calls.collect();
     for commands in calls.chunks(1024) {
         let entry = proto::Entry {
@@ -332,7 +332,7 @@ fn calls_are_bounded_and_swept_in_batches() {
 
     let mut left = most;
     loop {
-        let tick = entry(1_000_000 + CALL_MEMORY_MS, &[Command::Tick]);
+        let tick = entry(1_000_000 + CALL_RETENTION_MS, &[Command::Tick]);
         let applied = apply(&run.store, &mut run.meta, &tick).unwrap();
         left = left.saturating_sub(64);
         assert_eq!(run.rows(), 2 * left);

@@ -109,7 +109,7 @@ impl Run {
                 (_, None) => ((&command).into(), self.model.apply(&command)),
                 (_, Some(id)) => {
                     let seen = self.model.apply_call(&command, id);
-                    (command.of_call(id), seen)
+                    (command.encode_with_call(id), seen)
                 }
             };
             commands.push(command);
@@ -189,7 +189,7 @@ impl Run {
             self.model.members.membership(membership.version)
         );
         let revisions = self.model.records.values().copied();
-        let found = read::identities(&view, b""..b"\xff", usize::MAX).unwrap();
+        let found = read::records(&view, b""..b"\xff", usize::MAX).unwrap();
         assert!(found.iter().map(|row| row.revision).eq(revisions));
         self.check_list(&view);
         self.check_dead_letter_sources(&view);
@@ -220,7 +220,7 @@ impl Run {
         });
         let mut names: Vec<&QueueName> = live.map(|queue| &queue.key.name).collect();
         names.sort();
-        assert_eq!(list.more, names.len() > count_max);
+        assert_eq!(list.has_more, names.len() > count_max);
         names.truncate(count_max);
         let listed: Vec<_> = list.queues.iter().map(|info| &info.name).collect();
         assert_eq!(listed, names);
@@ -254,7 +254,7 @@ impl Run {
             let name = &self.model.queues[id.0 as usize - 1].key.name;
             after.as_ref().is_none_or(|after| name > after)
         });
-        assert_eq!(list.more, sources.len() > count_max);
+        assert_eq!(list.has_more, sources.len() > count_max);
         sources.truncate(count_max);
         let listed: Vec<_> = list.queues.iter().map(|info| info.id).collect();
         assert_eq!(listed, sources);
@@ -282,7 +282,7 @@ impl Run {
                     number: *number,
                     pending_shards: shards.iter().copied().collect(),
                 });
-                let found = read::work_of(view, queue.seen.info.id, kind);
+                let found = read::work_item(view, queue.seen.info.id, kind);
                 assert_eq!(found.unwrap(), item);
                 expected.extend(item);
             }

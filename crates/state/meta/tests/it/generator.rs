@@ -5,7 +5,7 @@ use std::collections::VecDeque;
 
 use bytes::Bytes;
 use squorum_meta::command::{
-    AddPermission, AdmitNode, AdvanceMember, CancelMove, ChangeIdentities, DeleteQueue, Purge,
+    AddPermission, AdmitNode, AdvanceMember, CancelMove, ChangeRecords, DeleteQueue, Purge,
     RemovePermission, ReportMove, SetAttributes, StartMove, TagQueue, UntagQueue, WorkDone,
 };
 use squorum_meta::{
@@ -251,7 +251,7 @@ impl Generator {
 
     /// Returns a change to up to three records, usually with the correct expected revisions.
     fn records(&mut self, model: &Model) -> Command {
-        let mut change = ChangeIdentities::default();
+        let mut change = ChangeRecords::default();
         for name in ["a", "b", "c"] {
             let key = Bytes::from(name);
             let known = model.records.get(&key).copied().unwrap_or(0);
@@ -267,7 +267,7 @@ impl Generator {
                 _ => {}
             }
         }
-        Command::ChangeIdentities(Box::new(change))
+        Command::ChangeRecords(Box::new(change))
     }
 
     fn permission(&mut self) -> Permission {

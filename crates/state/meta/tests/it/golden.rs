@@ -110,7 +110,7 @@ fn commands() -> Vec<Command> {
         Command::Tick,
         Command::Bootstrap(Bootstrap {
             members: Vec::new(),
-            identities: None,
+            records: None,
             ..bootstrap()
         }),
         Command::RaiseFeatureLevel(FeatureLevel {
@@ -256,7 +256,7 @@ fn commands_with_call_ids() -> Vec<proto::Command> {
     let calls = (900..).map(request);
     let commands = commands.iter().zip(calls);
     commands
-        .map(|(command, call)| command.of_call(call))
+        .map(|(command, call)| command.encode_with_call(call))
         .collect()
 }
 
@@ -277,7 +277,7 @@ fn commands_with_attempts() -> Vec<proto::Command> {
     ];
     let attempts = attempts.map(|(command, id, number)| {
         let call = [id; 16];
-        command.of_attempt(request(900 + u64::from(id)), Attempt { call, number })
+        command.encode_with_attempt(request(900 + u64::from(id)), Attempt { call, number })
     });
     [vec![(&bootstrap).into()], attempts.into()].concat()
 }

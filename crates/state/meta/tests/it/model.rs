@@ -9,10 +9,10 @@ use crate::members::ModelMembers;
 use crate::policies;
 use squorum_meta::command::{
     AddPermission, AdmitRejection, Bootstrap, BootstrapOutcome, CancelMove, CancelMoveOutcome,
-    ChangeIdentities, CreateQueue, CreateQueueOutcome, DeleteQueueOutcome, IdentitiesOutcome,
-    PermissionOutcome, Purge, PurgeOutcome, RaiseFeatureLevelOutcome, RemovePermission,
-    RemoveRejection, ReportMove, SetAttributes, SetAttributesOutcome, StartMove, StartMoveOutcome,
-    TagsOutcome, WorkDone, WorkDoneOutcome,
+    ChangeRecords, CreateQueue, CreateQueueOutcome, DeleteQueueOutcome, PermissionOutcome, Purge,
+    PurgeOutcome, RaiseFeatureLevelOutcome, RecordsOutcome, RemovePermission, RemoveRejection,
+    ReportMove, SetAttributes, SetAttributesOutcome, StartMove, StartMoveOutcome, TagsOutcome,
+    WorkDone, WorkDoneOutcome,
 };
 use squorum_meta::{
     ClusterId, ClusterSettings, Command, FeatureLevel, MetaRejection, Outcome, QueueKey,
@@ -65,7 +65,7 @@ pub(crate) enum ModelOutcome {
     PermissionRejected(PermissionError),
     Tagged,
     TooManyTags,
-    IdentitiesChanged(u64),
+    RecordsChanged(u64),
     RecordsStale,
     RecordsNotEnabled,
 }
@@ -106,7 +106,7 @@ impl ModelOutcome {
                 | ModelOutcome::Removing
                 | ModelOutcome::PermissionChanged
                 | ModelOutcome::Tagged
-                | ModelOutcome::IdentitiesChanged(_)
+                | ModelOutcome::RecordsChanged(_)
         )
     }
 }
@@ -197,12 +197,10 @@ impl From<&Outcome> for ModelOutcome {
                 TagsOutcome::TooMany => ModelOutcome::TooManyTags,
                 TagsOutcome::NoSuchQueue => ModelOutcome::NoSuchQueue,
             },
-            Outcome::Identities(records) => match records {
-                IdentitiesOutcome::Changed { revision } => {
-                    ModelOutcome::IdentitiesChanged(*revision)
-                }
-                IdentitiesOutcome::Stale => ModelOutcome::RecordsStale,
-                IdentitiesOutcome::NotYet => ModelOutcome::RecordsNotEnabled,
+            Outcome::Records(records) => match records {
+                RecordsOutcome::Changed { revision } => ModelOutcome::RecordsChanged(*revision),
+                RecordsOutcome::Stale => ModelOutcome::RecordsStale,
+                RecordsOutcome::FeatureNotEnabled => ModelOutcome::RecordsNotEnabled,
             },
         }
     }
@@ -347,7 +345,7 @@ impl Model {
             Command::CancelMove(cancel) => self.cancel_move(cancel),
             Command::ReportMove(report) => self.report_move(report),
             Command::AdmitNode(admit) if admit.feature_level < cluster.level.minimum => {
-                ModelOutcome::NotAdmitted(AdmitRejection::IsOlder {
+                ModelOutcome::NotAdmitted(AdmitRejection::VersionTooOld {
                     node: admit.node,
                     needed: cluster.level.minimum,
                 })
@@ -364,14 +362,14 @@ impl Model {
             Command::UntagQueue(untag) => self.change_tags(untag.queue, |tags| {
                 tags.retain(|key, _| !untag.keys.contains(key));
             }),
-            Command::ChangeIdentities(_) if cluster.level.minimum < 3 => {
+            Command::ChangeRecords(_) if cluster.level.minimum < 3 => {
                 ModelOutcome::RecordsNotEnabled
             }
-            Command::ChangeIdentities(change) => self.change_identities(change),
+            Command::ChangeRecords(change) => self.change_records(change),
         }
     }
 
-    fn change_identities(&mut self, change: &ChangeIdentities) -> ModelOutcome {
+    fn change_records(&mut self, change: &ChangeRecords) -> ModelOutcome {
         let revision = |key| self.records.get(key).copied().unwrap_or(0);
         let mut expected = change.expected.iter();
         if expected.any(|(key, expected)| revision(key) != *expected) {
@@ -382,7 +380,7 @@ impl Model {
         let puts = change.puts.iter().map(|(key, _)| (key.clone(), revision));
         self.records.extend(puts);
         self.records.retain(|key, _| !change.deletes.contains(key));
-        ModelOutcome::IdentitiesChanged(revision)
+        ModelOutcome::RecordsChanged(revision)
     }
 
     fn bootstrap(&mut self, bootstrap: &Bootstrap) -> ModelOutcome {

@@ -103,7 +103,7 @@ fn a_permission_is_added_and_removed_once() {
     assert!(changed(&run.one(add("l", 2))), "a retry");
     assert_eq!(run.one(add("l", 3)), rejected(PermissionError::LabelExists));
     assert_eq!(run.record().info.version, 2);
-    let work = read::work_of(&run.store, QUEUE, WorkKind::Configure).unwrap();
+    let work = read::work_item(&run.store, QUEUE, WorkKind::Configure).unwrap();
     assert_eq!(
         work.map(|item| item.number),
         Some(2),

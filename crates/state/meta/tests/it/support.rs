@@ -22,7 +22,7 @@ pub(crate) fn bootstrap() -> Bootstrap {
         settings: ClusterSettings::default(),
         feature_level: FeatureLevel::at(1),
         members: [11, 12, 13].map(member).to_vec(),
-        identities: None,
+        records: None,
     }
 }
 

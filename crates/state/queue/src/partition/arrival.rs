@@ -54,7 +54,7 @@ impl Partition {
         let kind = if !Feature::NewIdsOnMove.is_enabled_at(step.feature_level) {
             None
         } else if message.r#move.is_some() {
-            let id = MessageId::of_moved(self.id, self.row.next_seq, step.now.0);
+            let id = MessageId::for_moved_message(self.id, self.row.next_seq, step.now.0);
             Some(Kind::MessageId(Bytes::copy_from_slice(&id.0)))
         } else {
             (step.settings.fifo).then_some(Kind::DeduplicatesById(Done {}))

@@ -122,7 +122,7 @@ pub(super) fn choose_target(
         let index = (seq % u64::from(count)) as u16;
         PartitionId { queue, index }
     } else {
-        PartitionId::of_group(queue, count, group_id)
+        PartitionId::for_message_group(queue, count, group_id)
     };
     (partition, partition.shard(target.shard_count as u16))
 }

@@ -128,7 +128,9 @@ impl Partition {
         // Recently sent messages are still in memory and can be read without a scan.
         while fresh.len() < count
             && seq < self.row.next_seq
-            && let Some(Some(row)) = step.txn.glance(&self.keys.message(ORDINARY_LANE, seq))
+            && let Some(Some(row)) = step
+                .txn
+                .get_buffered(&self.keys.message(ORDINARY_LANE, seq))
         {
             let decode = || StoredMessage::decode(seq, row);
             fresh.push((seq, step.wants_bodies.then(decode).transpose()?));

@@ -30,7 +30,13 @@ fn bodies_omitted_from_a_full_response_are_returned_on_retry() {
     let summarize = |outcomes: &[CommandOutcome]| -> Vec<_> {
         let summarize = outcomes.iter();
         summarize
-            .map(|one| (delivered_count(one), one.messages.len(), one.left_out))
+            .map(|one| {
+                (
+                    delivered_count(one),
+                    one.messages.len(),
+                    one.messages_omitted,
+                )
+            })
             .collect()
     };
     // The second receive is the last to include bodies. The fourth finds no messages, so it has
@@ -88,7 +94,7 @@ fn an_entry_moves_a_limited_number_of_bytes() {
             // moved.
             let outcomes = scenario.run_together(vec![receive(10, 1_000); 3]);
             let fresh = outcomes.iter().map(delivered_count).sum::<usize>();
-            assert_eq!(scenario.replica.shard.transfers_waiting(), left);
+            assert_eq!(scenario.replica.shard.pending_transfers(), left);
             assert_eq!(fresh, if left == 60 { 5 } else { 0 }, "tenant {tenant}");
         }
     }

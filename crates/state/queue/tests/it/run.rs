@@ -139,7 +139,7 @@ impl Run {
         }
         if self.checks.reference {
             let waiting = self.model.outbox.len();
-            same("transfers", &waiting, &applied.transfers_waiting)?;
+            same("transfers", &waiting, &applied.pending_transfers)?;
         }
         if self.checks.history {
             self.history.observe(clock_ms, entry, &applied.outcomes)?;

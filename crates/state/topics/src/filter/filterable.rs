@@ -23,7 +23,7 @@ pub(super) enum Attribute {
 }
 
 impl Filterable {
-    pub fn of_body(body: &[u8]) -> Filterable {
+    pub fn from_body(body: &[u8]) -> Filterable {
         let text = std::str::from_utf8(body).ok();
         let document = text.and_then(|text| Document::parse(text.to_owned()));
         let object = document.filter(|document| document.root().is_object());
@@ -31,7 +31,7 @@ impl Filterable {
     }
 
     /// Prepares message attributes for filtering. The attribute names must be unique.
-    pub fn of_attributes(attributes: &[NotificationAttribute]) -> Filterable {
+    pub fn from_attributes(attributes: &[NotificationAttribute]) -> Filterable {
         let member = |it: &NotificationAttribute| Some((it.name.clone(), value_of(it)?));
         let members: Vec<_> = attributes.iter().filter_map(member).collect();
         Filterable(match members.is_empty() {

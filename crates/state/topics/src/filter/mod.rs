@@ -43,7 +43,7 @@ impl FilterPolicy {
 
     /// Returns `true` if the message matches the policy. The message is traversed once, and the
     /// cost per value is logarithmic in the size of the policy.
-    pub fn takes(&self, message: &Filterable) -> bool {
+    pub fn matches(&self, message: &Filterable) -> bool {
         let Some((found, present)) = walk::walk(self, &message.0) else {
             return false;
         };

@@ -5,7 +5,7 @@ use squorum_topics::{FilterPolicy, Filterable};
 
 fn is_match(policy: &Value, body: &str) -> bool {
     let policy = FilterPolicy::parse(&policy.to_string()).unwrap().unwrap();
-    policy.takes(&Filterable::of_body(body.as_bytes()))
+    policy.matches(&Filterable::from_body(body.as_bytes()))
 }
 
 #[test]
@@ -72,5 +72,5 @@ fn a_stored_policy_may_have_more_tokens_than_a_new_one() {
     let text = format!(r#"{{{}"a": [1]}}"#, r#""a": [2], "#.repeat(2_000));
     assert!(FilterPolicy::parse(&text).is_err());
     let policy = FilterPolicy::parse_stored(&text).unwrap().unwrap();
-    assert!(policy.takes(&Filterable::of_body(br#"{"a": 1}"#)));
+    assert!(policy.matches(&Filterable::from_body(br#"{"a": 1}"#)));
 }

@@ -36,7 +36,7 @@ fn policies_agree_with_the_naive_matcher() {
         };
         for _ in 0..MESSAGES_PER_POLICY {
             let message = generator::message(&mut random, 2);
-            let is_match = policy.takes(&Filterable::of_body(message.to_string().as_bytes()));
+            let is_match = policy.matches(&Filterable::from_body(message.to_string().as_bytes()));
             assert_eq!(
                 is_match,
                 naive::is_match(&json, &message),

@@ -33,7 +33,7 @@ impl Driver {
                 }
                 Ok(())
             }
-            Err(error) if error.is_amnesia() => {
+            Err(error) if error.is_data_loss() => {
                 self.stats.damage_detected += 1;
                 let marker_is_intact = !matches!(error, OpenError::Marker { .. });
                 self.accept_loss(&disk, marker_is_intact)

@@ -68,7 +68,7 @@ pub(crate) fn open(
     let marker = open_marker(&directory, &found, &options)?;
     let replay = match replay::complete(&found, marker.newest(), &options) {
         Ok(replay) => replay,
-        Err(error) if options.accept_loss && error.is_amnesia() => {
+        Err(error) if options.accept_loss && error.is_data_loss() => {
             loss::accept(&found, marker.newest(), &options, &error)?
         }
         Err(error) => return Err(error),
@@ -82,7 +82,7 @@ fn open_marker(
     options: &Options,
 ) -> Result<MarkerFile, OpenError> {
     let opened = match MarkerFile::open(directory, &found.names) {
-        Err(error) if options.accept_loss && error.is_amnesia() => None,
+        Err(error) if options.accept_loss && error.is_data_loss() => None,
         other => other?,
     };
     match opened {

@@ -117,7 +117,11 @@ impl Writer {
         let eighth = self.end.div_ceil(8);
         let is_time = (from..self.position).contains(&eighth);
         let is_needed = self.spares.is_empty() && self.next_file.is_none();
-        if self.options.fills_ahead && is_time && is_needed && self.has_space_to_preallocate() {
+        if self.options.preallocate_in_background
+            && is_time
+            && is_needed
+            && self.has_space_to_preallocate()
+        {
             let bytes = self.options.segment_bytes;
             self.next_file = Some(NextFile::begin(self.directory.clone(), bytes));
         }

@@ -59,7 +59,7 @@ fn losing_synced_records_fails_recovery() {
     let path = newest_segment(&disk);
     disk.zero_from(&path, 5_000);
     let error = open(&disk).unwrap_err();
-    assert!(error.is_amnesia());
+    assert!(error.is_data_loss());
     assert!(matches!(error, OpenError::BehindMarker { found, marker, .. } if found < marker));
 
     // `accept_loss` keeps the intact prefix, and the option is not needed again on the next open.
@@ -89,7 +89,7 @@ fn votes_survive_the_loss_of_all_segments() {
     stepper.step();
     disk.power_cut();
     disk.flip_bit(&newest_segment(&disk), 8 * 80);
-    assert!(open(&disk).unwrap_err().is_amnesia());
+    assert!(open(&disk).unwrap_err().is_data_loss());
 
     let loss = Options {
         accept_loss: true,

@@ -46,7 +46,7 @@ fn the_log_waits_for_disk_space_without_losing_data() {
     disk.set_capacity(disk.used_bytes());
     append(&log, 0..100, &durable);
     write(&mut stepper);
-    assert!(log.health().no_room_for.is_some());
+    assert!(log.health().out_of_space_for.is_some());
     assert!(log.health().failure.is_none());
     // The entries form a single batch that only partly fits, so none of them are acknowledged.
     assert_eq!(durable.load(Ordering::SeqCst), 0);
@@ -54,7 +54,7 @@ fn the_log_waits_for_disk_space_without_losing_data() {
 
     disk.set_capacity(u64::MAX);
     write(&mut stepper);
-    assert_eq!(log.health().no_room_for, None);
+    assert_eq!(log.health().out_of_space_for, None);
     assert_eq!(durable.load(Ordering::SeqCst), 100);
     disk.power_cut();
     assert_eq!(read_all(&open(&disk).0, GROUP).len(), 100);
@@ -140,7 +140,7 @@ fn a_log_can_be_reopened_repeatedly_on_a_full_disk() {
     let (log, mut stepper) = open(&disk);
     append(&log, 15..30, &durable);
     write(&mut stepper);
-    assert!(log.health().no_room_for.is_some());
+    assert!(log.health().out_of_space_for.is_some());
     disk.set_capacity(u64::MAX);
     write(&mut stepper);
     assert_eq!(durable.load(Ordering::SeqCst), 30);

@@ -260,7 +260,7 @@ fn append_large(log: &Log, indexes: std::ops::Range<u64>) {
 
 fn filling_ahead() -> Options {
     Options {
-        fills_ahead: true,
+        preallocate_in_background: true,
         ..small()
     }
 }

@@ -75,7 +75,7 @@ fn progress(status: &ClusterStatus, node: &str, label: &str, goal: Goal) -> (Str
     let member = status.nodes.iter().find(|member| member.id == node);
     let votes = status.groups.iter().filter(|group| {
         let mut replicas = group.replicas.iter();
-        replicas.any(|replica| replica.node == node && replica.votes)
+        replicas.any(|replica| replica.node == node && replica.is_voter)
     });
     let (votes, all) = (votes.count(), status.groups.len());
     match (goal, member) {
@@ -113,7 +113,7 @@ mod tests {
         assert!(check(&status, Goal::Active).1);
         assert!(!check(&status, Goal::Removed).1);
         status.nodes[2].membership = MembershipStatus::Joining;
-        status.groups[0].replicas[2].votes = false;
+        status.groups[0].replicas[2].is_voter = false;
         let joining = "Node node3 is joining. It votes in 1 of 2 Raft groups.";
         assert_eq!(check(&status, Goal::Active), (joining.to_owned(), false));
         status.nodes.pop();

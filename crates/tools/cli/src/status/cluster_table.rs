@@ -112,7 +112,7 @@ fn node_row(node: &NodeStatus, is_this_node: bool) -> [String; 9] {
         (NodeState::Alive, MembershipStatus::Leaving) => "leaving",
         (NodeState::Unreachable, _) => "UNREACHABLE",
     };
-    let last_seen = match node.last_heard_ms {
+    let last_seen = match node.last_seen_ms {
         _ if is_this_node => "this node".to_owned(),
         Some(ago_ms) => format!("{} ago", duration(ago_ms)),
         None => "never".to_owned(),
@@ -124,7 +124,7 @@ fn node_row(node: &NodeStatus, is_this_node: bool) -> [String; 9] {
         node.address.clone(),
         or_unknown(node.version.as_ref()),
         last_seen,
-        node.leads.to_string(),
+        node.leader_count.to_string(),
         or_unknown(node.disk_free_bytes.map(bytes)),
         or_unknown(node.clock_offset_ms.map(|offset| format!("{offset:+} ms"))),
     ]
@@ -149,7 +149,7 @@ fn groups_table(status: &ClusterStatus, names: &NodeNames) -> String {
 fn group_row(group: &GroupStatus, names: &NodeNames) -> [String; 6] {
     let mut replicas = Vec::from_iter(&group.replicas);
     replicas.sort_by_key(|replica| names.get(&replica.node).to_owned());
-    let voters = replicas.iter().filter(|replica| replica.votes);
+    let voters = replicas.iter().filter(|replica| replica.is_voter);
     let voters = names.list(voters.map(|replica| &replica.node));
     let lags = replicas.iter().filter_map(|replica| {
         let name = names.get(&replica.node);
@@ -166,7 +166,12 @@ fn group_row(group: &GroupStatus, names: &NodeNames) -> [String; 6] {
         leader.map_or("NONE", |id| names.get(id)).to_owned(),
         or_unknown(Some(voters).filter(|voters| !voters.is_empty())),
         group.term.to_string(),
-        or_unknown(replicas.iter().filter_map(|replica| replica.applied).max()),
+        or_unknown(
+            replicas
+                .iter()
+                .filter_map(|replica| replica.applied_index)
+                .max(),
+        ),
         if lags.is_empty() {
             "none".to_owned()
         } else {

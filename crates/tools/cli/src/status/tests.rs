@@ -65,7 +65,7 @@ fn findings_that_share_a_next_step_are_grouped() {
     let mut status = healthy();
     status.health = ClusterHealth::Degraded;
     status.nodes[2].state = NodeState::Unreachable;
-    status.nodes[2].last_heard_ms = Some(754_000);
+    status.nodes[2].last_seen_ms = Some(754_000);
     status.findings = vec![
         finding("warning", "meta is behind", "the disk is slow", "wait"),
         finding(

@@ -131,8 +131,8 @@ impl Machine {
         let mut inner = self.inner.lock();
         inner.starts += 1;
         Incarnation {
-            count: inner.starts,
-            number: inner.random.next_u64(),
+            boot_count: inner.starts,
+            nonce: inner.random.next_u64(),
         }
     }
 

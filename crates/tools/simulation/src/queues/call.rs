@@ -79,7 +79,7 @@ pub(super) async fn serve(node: Node<SimStore>, call: Call) {
             let request = CreateQueue {
                 name: queue.name,
                 attributes: queue.attributes,
-                given: Default::default(),
+                specified: Default::default(),
                 tags: Default::default(),
             };
             respond(to, async {

@@ -63,7 +63,7 @@ async fn start(
         advertise: address_of(machine.name),
         replaces: machine.replaces(),
         // The first release does not track incarnations.
-        start: Feature::Incarnations
+        incarnation: Feature::Incarnations
             .is_enabled_at(feature_level)
             .then(|| machine.next_incarnation()),
         shard_count: SHARDS,

@@ -149,7 +149,7 @@ impl PeekRequest {
             let page = gateway
                 .peek(queue, self.state, position, self.limit)
                 .await?;
-            builder.page.scanned += page.looked_at;
+            builder.page.scanned += page.scanned;
             let rest = builder.add(&page.messages)?;
             builder.add_unreadable(page.unreadable, rest);
             if rest.is_some() {

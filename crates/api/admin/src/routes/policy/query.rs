@@ -83,16 +83,16 @@ fn action_and_name(
     queue: Option<String>,
     topic: Option<String>,
 ) -> Result<(ExplainedAction, String), String> {
-    let of_queues = ExplainedAction::of_queues(action).map(|it| (it, "queue", queue));
+    let of_queues = ExplainedAction::parse_sqs(action).map(|it| (it, "queue", queue));
     let has_topic = topic.is_some();
-    let of_topics = ExplainedAction::of_topics(action).map(|it| (it, "topic", topic));
+    let of_topics = ExplainedAction::parse_sns(action).map(|it| (it, "topic", topic));
     let found = if has_topic {
         of_topics.or(of_queues)
     } else {
         of_queues.or(of_topics)
     };
     match found {
-        Some((parsed, _, _)) if !parsed.needs_name() => Ok((parsed, String::new())),
+        Some((parsed, _, _)) if !parsed.needs_resource_name() => Ok((parsed, String::new())),
         Some((parsed, _, Some(name))) => Ok((parsed, name)),
         Some((_, kind, None)) => Err(format!("{action} requires a {kind}")),
         None => Err(format!(
@@ -119,14 +119,14 @@ mod tests {
     #[test]
     fn a_query_needs_one_caller_one_action_and_its_resource() {
         let query = parse("user=ana&action=sendmessagebatch&queue=orders").unwrap();
-        let batch = ExplainedAction::of_queues("sqs:SendMessageBatch");
+        let batch = ExplainedAction::parse_sqs("sqs:SendMessageBatch");
         assert_eq!((Some(query.action), &*query.name), (batch, "orders"));
         let list = parse("anonymous&action=sqs:ListQueues&queue=orders").unwrap();
         assert_eq!(list.name, "");
         let shared = parse("user=ana&action=AddPermission&topic=events").unwrap();
         assert_eq!(
             Some(shared.action),
-            ExplainedAction::of_topics("sns:AddPermission")
+            ExplainedAction::parse_sns("sns:AddPermission")
         );
         for (invalid, reason) in [
             ("action=SendMessage&queue=orders", "specify a caller"),

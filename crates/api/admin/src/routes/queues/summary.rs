@@ -30,7 +30,11 @@ pub(super) fn to_list(
         queues,
         queue_count,
         problem_count,
-        unreachable_nodes: overview.silent.iter().map(ToString::to_string).collect(),
+        unreachable_nodes: overview
+            .unresponsive
+            .iter()
+            .map(ToString::to_string)
+            .collect(),
     }
 }
 
@@ -51,7 +55,7 @@ pub(super) fn to_summary(overview: &QueueOverview) -> QueueSummary {
         deleted: to_activity(&traffic.deleted),
         dead_letters_last_hour: traffic.dead_letters_last_hour,
         dead_letter_queue: policy.map(|policy| policy.target.name.to_string()),
-        is_dead_letter_queue: overview.takes_dead_letters,
+        is_dead_letter_queue: overview.is_dead_letter_queue,
     }
 }
 
@@ -69,7 +73,7 @@ fn to_activity(calls: &RecentCalls) -> Activity {
 fn diagnose(overview: &QueueOverview) -> Option<QueueProblem> {
     let (messages, traffic) = (&overview.messages, &overview.traffic);
     let has_messages = messages.visible > 0;
-    if overview.takes_dead_letters {
+    if overview.is_dead_letter_queue {
         return has_messages.then_some(QueueProblem::HoldsDeadLetters);
     }
     let is_overdue = messages.oldest_age.is_some_and(|age| age >= WAIT_MAX);

@@ -16,7 +16,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use squorum_audit::AuditLog;
-use squorum_identities::{Identities, close, prepare};
+use squorum_identities::{Identities, enable_authentication, prepare};
 use squorum_pipeline::Pipeline;
 use squorum_sigv4::{Credentials, sign};
 use squorum_types::AccountId;
@@ -43,8 +43,8 @@ impl Account {
             .await
             .unwrap()
             .remove(0);
-        close(&*identities).await.unwrap();
-        let pipeline = Arc::new(Pipeline::new(Arc::default(), AuditLog::off()));
+        enable_authentication(&*identities).await.unwrap();
+        let pipeline = Arc::new(Pipeline::new(Arc::default(), AuditLog::disabled()));
         let entropy = Arc::new(CounterEntropy::default());
         Account {
             front_end: FrontEnd::new(Arc::clone(&identities), pipeline, entropy, None),

@@ -72,7 +72,7 @@ async fn retry_with_stored_policy<S: Backend>(
         return Err(ServiceError::QueueNameExists { attribute: POLICY });
     }
     let create = create.map(|mut create| {
-        create.given.policy = Some(stored);
+        create.specified.policy = Some(stored);
         create
     });
     context.service.create_queue(caller, create).await

@@ -51,7 +51,7 @@ impl Paging {
         list: &QueueList,
     ) -> (List<Text<'static>>, Option<Text<'static>>) {
         let last = list.queues.last();
-        let last = last.filter(|_| self.wants_token && list.more);
+        let last = last.filter(|_| self.wants_token && list.has_more);
         let urls = list.queues.iter();
         let urls: Vec<_> = urls
             .map(|queue| Text::from(context.queue_url(queue)))

@@ -65,7 +65,7 @@ pub(crate) fn create_queue(
         tags: check_tags(&name, tags)?,
         name,
         attributes,
-        given: changes,
+        specified: changes,
     })
 }
 

@@ -5,7 +5,10 @@ use squorum_peer::Incarnation;
 use super::*;
 
 const fn incarnation(count: u64, number: u64) -> Option<Incarnation> {
-    Some(Incarnation { count, number })
+    Some(Incarnation {
+        boot_count: count,
+        nonce: number,
+    })
 }
 
 /// A test node that, like the real server, starts participating only if no member rejects it.
@@ -37,11 +40,14 @@ fn disk_state(incarnation: Option<Incarnation>) -> DiskState {
 fn start_node(network: &Network, node: NodeId, at: &str, disk_state: DiskState) -> StartingNode {
     let starting = start_with_disk(network, node, at, true, disk_state);
     let others = NODES.into_iter().filter(|other| *other != node).collect();
-    let (starts, (progress, watching)) = (starting.starts.clone(), watch::channel(None));
+    let (incarnations, (progress, watching)) =
+        (starting.incarnations.clone(), watch::channel(None));
     StartingNode {
         node: starting,
         progress: watching,
-        admission: tokio::spawn(async move { starts.settle(&others, &progress).await }),
+        admission: tokio::spawn(async move {
+            incarnations.wait_for_admission(&others, &progress).await
+        }),
     }
 }
 
@@ -74,7 +80,7 @@ async fn a_copy_is_rejected_while_the_original_is_running() {
     let network = Network::default();
     let members = start_all(&network);
     wait_until_all_alive(&members).await;
-    let rejected = || members[0].node.starts.claims.rejected();
+    let rejected = || members[0].node.incarnations.claims.rejected();
     for is_old in [false, true] {
         let disk_state = DiskState {
             is_old,
@@ -140,7 +146,7 @@ async fn an_old_copy_is_rejected_while_the_member_is_down() {
         copy.assert_rejected(reason).await;
         for member in [&first, &second] {
             assert!(!member.node.view.is_alive(NodeId(3)), "{at}");
-            let required = &member.node.starts.notes()[&NodeId(3)].acknowledged;
+            let required = &member.node.incarnations.notes()[&NodeId(3)].acknowledged;
             assert_eq!(
                 required.get(&RECENTLY_ACKNOWLEDGED.0),
                 Some(&RECENTLY_ACKNOWLEDGED.1)
@@ -166,7 +172,7 @@ async fn members_that_restart_together_are_never_rejected() {
         wait_until_all_alive(&members).await;
         let notes = members
             .each_ref()
-            .map(|starting| starting.node.starts.notes());
+            .map(|starting| starting.node.incarnations.notes());
         members.into_iter().for_each(StartingNode::stop);
         tokio::time::sleep(Duration::from_millis((round - 6) * 500)).await;
         let after = |node: NodeId, number| DiskState {
@@ -196,7 +202,7 @@ async fn a_cluster_restored_from_backups_starts() {
     wait_until_all_alive(&members).await;
     let notes = members
         .each_ref()
-        .map(|starting| starting.node.starts.notes());
+        .map(|starting| starting.node.incarnations.notes());
     members.into_iter().for_each(StartingNode::stop);
     let restored = NODES.map(|node| {
         let disk_state = DiskState {

@@ -45,7 +45,7 @@ impl Outbox {
                 index: (seq % u64::from(target.partition_count)) as u16,
             }
         } else {
-            PartitionId::of_group(queue, target.partition_count as u16, &message.group_id)
+            PartitionId::for_message_group(queue, target.partition_count as u16, &message.group_id)
         };
         let shard = partition.shard(target.shard_count as u16).0;
         let waiting = self.waiting.entry(shard).or_insert(Waiting {
@@ -90,7 +90,11 @@ pub(super) fn id_change_of(
     clock_ms: u64,
 ) -> Vec<u8> {
     let mut change = if message.r#move.is_some() {
-        let id = squorum_types::MessageId::of_moved(partition.try_into().unwrap(), seq, clock_ms);
+        let id = squorum_types::MessageId::for_moved_message(
+            partition.try_into().unwrap(),
+            seq,
+            clock_ms,
+        );
         [&[1 << 3 | 2, 16], &id.0[..]].concat()
     } else if message.group_id.is_empty() {
         return Vec::new();

@@ -194,7 +194,7 @@ impl World {
         let group = format!("group-{}", random.below(3));
         let (queue, index) = (QueueId(source), random.below(PARTITIONS.into()) as u16);
         let partition = match fifo {
-            true => PartitionId::of_group(queue, PARTITIONS, &group),
+            true => PartitionId::for_message_group(queue, PARTITIONS, &group),
             false => PartitionId { queue, index },
         };
         self.messages_sent += 1;
@@ -407,7 +407,7 @@ impl World {
 
     fn has_pending_transfers(&self) -> bool {
         let mut machines = self.machines.iter();
-        machines.any(|machine| machine.replica.shard.transfers_waiting() > 0)
+        machines.any(|machine| machine.replica.shard.pending_transfers() > 0)
     }
 
     /// Receives and deletes all messages in a queue, with dead-lettering disabled.

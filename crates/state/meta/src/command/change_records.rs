@@ -14,7 +14,7 @@ use crate::context::Context;
 use crate::{Cluster, keys, rows};
 
 /// Maximum number of items in each of the three lists of a [`ChangeRecords`] command.
-pub const IDENTITY_ROWS_MAX: usize = 64;
+pub const RECORDS_PER_CHANGE_MAX: usize = 64;
 /// Maximum size of a record's key, in bytes.
 pub const RECORD_KEY_BYTES_MAX: usize = 512;
 /// Maximum size of a record's value, in bytes.
@@ -23,7 +23,7 @@ pub const RECORD_VALUE_BYTES_MAX: usize = 256 * 1024;
 /// Writes and deletes records atomically. Nothing is changed unless every record in `expected` has
 /// the expected revision.
 #[derive(Clone, Default, PartialEq, Eq)]
-pub struct ChangeIdentities {
+pub struct ChangeRecords {
     /// Record keys and the revisions that the records must have. Revision 0 requires that the
     /// record does not exist.
     pub expected: Vec<(Bytes, u64)>,
@@ -32,21 +32,21 @@ pub struct ChangeIdentities {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum IdentitiesOutcome {
+pub enum RecordsOutcome {
     Changed {
         revision: u64,
     },
     /// A record did not have the expected revision, because a concurrent change was applied first.
     Stale,
     /// The cluster's feature level does not support records.
-    NotYet,
+    FeatureNotEnabled,
 }
 
-impl From<&ChangeIdentities> for proto::ChangeIdentities {
-    fn from(change: &ChangeIdentities) -> Self {
+impl From<&ChangeRecords> for proto::ChangeRecords {
+    fn from(change: &ChangeRecords) -> Self {
         let expected = change.expected.iter();
         let puts = change.puts.iter();
-        proto::ChangeIdentities {
+        proto::ChangeRecords {
             expected: expected
                 .map(|(key, revision)| proto::RecordRevision {
                     key: key.clone(),
@@ -64,13 +64,11 @@ impl From<&ChangeIdentities> for proto::ChangeIdentities {
     }
 }
 
-impl ChangeIdentities {
-    pub(super) fn decode(
-        change: &proto::ChangeIdentities,
-    ) -> Result<ChangeIdentities, MalformedError> {
+impl ChangeRecords {
+    pub(super) fn decode(change: &proto::ChangeRecords) -> Result<ChangeRecords, MalformedError> {
         let expected = change.expected.iter();
         let puts = change.puts.iter();
-        let decoded = ChangeIdentities {
+        let decoded = ChangeRecords {
             expected: expected
                 .map(|row| (row.key.clone(), row.revision))
                 .collect(),
@@ -89,7 +87,7 @@ impl ChangeIdentities {
             decoded.puts.len(),
             decoded.deletes.len(),
         ];
-        let is_bounded = lists.iter().all(|count| *count <= IDENTITY_ROWS_MAX)
+        let is_bounded = lists.iter().all(|count| *count <= RECORDS_PER_CHANGE_MAX)
             && keys.all(|key| (1..=RECORD_KEY_BYTES_MAX).contains(&key.len()))
             && values.all(|value| value.len() <= RECORD_VALUE_BYTES_MAX);
         match is_bounded {
@@ -102,14 +100,14 @@ impl ChangeIdentities {
         self,
         context: &mut Context<'_, V>,
         cluster: &Cluster,
-    ) -> Result<IdentitiesOutcome, StoreError> {
+    ) -> Result<RecordsOutcome, StoreError> {
         if !cluster.feature_level.has(Feature::Records) {
-            return Ok(IdentitiesOutcome::NotYet);
+            return Ok(RecordsOutcome::FeatureNotEnabled);
         }
         for (key, expected) in &self.expected {
             let row: Option<proto::RecordRow> = rows::get(&context.txn, &keys::record(key))?;
             if row.map_or(0, |row| row.revision) != *expected {
-                return Ok(IdentitiesOutcome::Stale);
+                return Ok(RecordsOutcome::Stale);
             }
         }
         let revision = rows::get_record_revision(&context.txn)? + 1;
@@ -122,13 +120,13 @@ impl ChangeIdentities {
         for key in &self.deletes {
             context.txn.delete(keys::record(key));
         }
-        context.applied.identities_changed = true;
-        Ok(IdentitiesOutcome::Changed { revision })
+        context.applied.records_changed = true;
+        Ok(RecordsOutcome::Changed { revision })
     }
 }
 
 /// Omits the values, which may contain secrets.
-impl fmt::Debug for ChangeIdentities {
+impl fmt::Debug for ChangeRecords {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let puts: Vec<_> = self.puts.iter().map(|(key, _)| key).collect();
         f.debug_struct("ChangeRecords")
