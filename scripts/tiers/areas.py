@@ -66,7 +66,10 @@ AREAS = {
     "simulation": Area(
         "deterministic simulation of whole clusters",
         crates=["simulation"],
-        steps=[SIMULATION, Step("planted bugs in the cluster", ["crates/tools/simulation/mutants/run"])],
+        steps=[
+            SIMULATION,
+            Step("planted bugs in the cluster", ["crates/tools/simulation/mutants/run"]),
+        ],
     ),
     "security": Area(
         "authentication, authorization, TLS and encryption at rest",
