@@ -116,7 +116,9 @@ def test_a_failed_reload_is_retried(make_node, tmp_path, openssl):
         (tmp_path / name).symlink_to(f"..data/{name}")
     (tmp_path / "..data").symlink_to("old")
     node = start_with(make_node, tmp_path / "cert.pem", tmp_path / "key.pem")
-    node.expected_errors.append(re.compile("could not reload the TLS certificate.* not valid until"))
+    node.expected_errors.append(
+        re.compile("could not reload the TLS certificate.* not valid until")
+    )
 
     (tmp_path / "index").touch()
     (tmp_path / "ca.cnf").write_text(
