@@ -119,7 +119,7 @@ def draw(failover: Failover) -> str:
         f"<rect width='{WIDTH}' height='{HEIGHT}' fill='white'/>",
         f"<rect {down} y='{TOP}' height='{HEIGHT - TOP - BOTTOM}' fill='{DOWN}'/>",
         label(x(failover.killed), TOP - 6, "node killed"),
-        label(x(failover.started), TOP - 6, "started again"),
+        label(x(failover.started), TOP - 6, "node restarted"),
         label(LEFT, 20, title(failover)),
         label(LEFT, 40, "acknowledged sends", color=SENT),
         label(LEFT + 160, 40, "deletes", color=DELETED),
@@ -137,8 +137,8 @@ def draw(failover: Failover) -> str:
 
 def title(failover: Failover) -> str:
     pause = failover.pause_seconds()
-    load = f"Three nodes, a FIFO queue, {RATE:,} messages a second"
-    return f"{load}; no send acknowledged for {pause:.1f} s at most"
+    load = f"Failover of a FIFO queue on three nodes at {RATE:,} messages per second"
+    return f"{load}. Sends paused for {pause:.1f} s at most."
 
 
 def main() -> None:

@@ -1,4 +1,4 @@
-"""A row of docs/evidence/reliability.md, and the sections that rows stand in."""
+"""The building blocks of docs/evidence/reliability.md: scenarios and their tables of results."""
 
 from collections.abc import Callable
 from dataclasses import dataclass
@@ -8,27 +8,53 @@ from squorum_tests.reports.runs import Runs
 
 @dataclass(frozen=True)
 class Row:
-    """`test` names the file of its run. Without a bar a row only reports."""
+    """One variant of a scenario. `test` is the name of the file that records its run."""
 
-    check: str
+    variant: str
     test: str
-    bar: str
-    tell: Callable[[Runs], str]
+    has_target: bool = True
+
+
+@dataclass(frozen=True)
+class Column:
+    """A labelled figure. `value` extracts it from a run, and `template` formats it."""
+
+    label: str
+    value: Callable[[Runs], float]
+    template: str = "{:,.0f}"
 
 
 @dataclass(frozen=True)
 class Section:
+    """One scenario. Blank lines separate the paragraphs of `text`.
+
+    `pause` is the column whose largest value appears in the summary as the worst pause.
+    """
+
     title: str
     text: str
+    columns: tuple[Column, ...]
     rows: tuple[Row, ...]
+    pause: Column | None = None
 
 
-def account(runs: Runs) -> str:
-    return f"{runs.sum('acknowledged'):,} acknowledged, {runs.sum('violations')} violations"
+def total(label: str, figure: str, template: str = "{:,.0f}") -> Column:
+    return Column(label, lambda runs: runs.sum(figure), template)
 
 
-def users(runs: Runs) -> str:
-    return (
-        f"longest gap {runs.worst('gap_seconds'):.2f} s, {runs.sum('exceptions')} exceptions, "
-        f"{account(runs)}"
-    )
+def highest(label: str, figure: str, template: str = "{:.2f} s") -> Column:
+    return Column(label, lambda runs: runs.worst(figure), template)
+
+
+def lowest(label: str, figure: str, template: str = "{:,.0f}") -> Column:
+    return Column(label, lambda runs: min(runs.all(figure), default=float("nan")), template)
+
+
+ACKNOWLEDGED = total("Acknowledged sends", "acknowledged")
+DURATION = total("Duration", "seconds", "{:.0f} s")
+EXCEPTIONS = total("Client exceptions", "exceptions")
+KILLS = total("Nodes killed", "kills")
+MESSAGES = total("Messages", "messages")
+PAUSE = highest("Longest pause", "gap_seconds")
+VIOLATIONS = total("Violations", "violations")
+STANDARD_WORKLOAD = (PAUSE, EXCEPTIONS, ACKNOWLEDGED, VIOLATIONS)

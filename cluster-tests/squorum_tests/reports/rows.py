@@ -1,335 +1,306 @@
-"""The rows of docs/evidence/reliability.md: what is checked, the bar, and how its runs are told."""
+"""The scenarios of docs/evidence/reliability.md: their descriptions, targets and figures."""
 
-from squorum_tests.reports.row import Row, Section, account, users
+from squorum_tests.reports.row import (
+    ACKNOWLEDGED,
+    DURATION,
+    KILLS,
+    MESSAGES,
+    PAUSE,
+    STANDARD_WORKLOAD,
+    VIOLATIONS,
+    Column,
+    Row,
+    Section,
+    highest,
+    lowest,
+    total,
+)
 from squorum_tests.reports.rows_of_machines import SECTIONS_OF_MACHINES
-from squorum_tests.reports.runs import Runs
 
-
-def kills(runs: Runs) -> str:
-    return (
-        f"{runs.sum('kills')} kills in {runs.sum('seconds'):.0f} s, longest gap "
-        f"{runs.worst('gap_seconds'):.2f} s, {runs.sum('exceptions')} exceptions, {account(runs)}, "
-        f"at least {min(runs.all('acknowledged_per_second'), default=0)} a second"
-    )
-
-
-def losses(runs: Runs) -> str:
-    return (
-        f"{runs.sum('losses')} losses, first node back after at most "
-        f"{runs.worst('first_node_back_seconds'):.1f} s, last after "
-        f"{runs.worst('last_node_back_seconds'):.1f} s, {account(runs)}"
-    )
-
-
-def hang(runs: Runs) -> str:
-    return (
-        f"gap {runs.worst('gap_seconds'):.2f} s, served again after "
-        f"{runs.worst('served_again_seconds'):.2f} s, {runs.sum('exceptions')} exceptions elsewhere, "
-        f"{account(runs)}"
-    )
-
-
-def failover(runs: Runs) -> str:
-    return (
-        f"n {runs.sum('n')}, p50 {runs.worst('p50'):.2f} s, p99 {runs.worst('p99'):.2f} s, "
-        f"max {runs.worst('max'):.2f} s"
-    )
-
-
-def hand_over(runs: Runs) -> str:
-    gaps = runs.all("gap_seconds_of_each_shard")
-    return (
-        f"{runs.sum('hand_overs')} hand-overs, longest gap {max(gaps, default=0):.3f} s of "
-        f"{len(gaps)}, {runs.sum('errors')} errors"
-    )
-
-
-def receive_of_leader(runs: Runs) -> str:
-    resubmitted = runs.sum("resubmitted_by_the_gateway")
-    return f"{runs.sum('kills')} kills, {resubmitted} while a receive was on its way"
-
-
-def receive_of_gateway(runs: Runs) -> str:
-    return f"{runs.sum('kills')} kills, {runs.sum('unanswered')} before the answer"
-
-
-def catch_up(runs: Runs) -> str:
-    return (
-        f"{runs.sum('snapshots_installed'):.0f} snapshots, caught up after "
-        f"{runs.worst('caught_up_seconds'):.1f} s, sends at "
-        f"{100 * min(runs.all('share_of_expected'), default=0):.0f} % of those of three healthy "
-        f"nodes, {min(runs.all('groups_with_equal_digests'), default=0)} groups equal"
-    )
-
-
-def replacement(runs: Runs) -> str:
-    return (
-        f"{runs.sum('replacements')} replacements, whole again after at most "
-        f"{max(runs.all('whole_again_seconds'), default=0):.1f} s, longest gap "
-        f"{runs.worst('gap_seconds'):.2f} s, {runs.sum('exceptions')} exceptions, {account(runs)}, "
-        f"{min(runs.all('groups_with_equal_digests'), default=0)} groups equal"
-    )
-
-
-def dead_letters(runs: Runs) -> str:
-    return (
-        f"{runs.sum('kills')} kills in {runs.sum('seconds'):.0f} s, {runs.sum('messages'):,} messages, "
-        f"{runs.sum('poison_dead'):,} of {runs.sum('poison'):,} poison messages dead, "
-        f"{runs.sum('sound_dead')} others, {runs.sum('lost')} lost, {runs.sum('violations')} violations"
-    )
-
-
-def fair_queues(runs: Runs) -> str:
-    return (
-        f"dwell time {runs.worst('dwell_factor'):.2f} × that without the backlog, throughput "
-        f"{100 * min(runs.all('throughput_share'), default=0):.0f} %"
-    )
-
-
-def deleted_queues(runs: Runs) -> str:
-    state, sent = runs.worst("state_bytes_at_the_end"), runs.worst("sent_bytes")
-    return (
-        f"{runs.sum('cycles')} cycles, {runs.sum('kills')} kills, "
-        f"{runs.sum('on_their_way_at_the_delete'):,} messages on their way when their queue went, "
-        f"{runs.sum('came_to_the_new_queue'):,} kept and found in the new one, at most "
-        f"{state / 1e6:.1f} MB of state left of {sent / 1e6:.0f} MB"
-    )
-
-
-def deliver_at(runs: Runs) -> str:
-    return (
-        f"{runs.sum('messages'):,} messages, {runs.sum('kills')} kills, "
-        f"{runs.sum('answers_lost_with_a_node')} answers lost with a node"
-    )
-
-
-def redrive(runs: Runs) -> str:
-    return (
-        f"{runs.sum('kills')} kills in {runs.sum('seconds'):.0f} s, {runs.sum('messages'):,} messages, "
-        f"{runs.sum('moved'):,} moved by the task's count, {runs.sum('back'):,} found back, "
-        f"{runs.sum('dead'):,} still dead, {runs.sum('lost')} lost, {runs.sum('doubled')} doubled"
-    )
-
-
-def idle(runs: Runs) -> str:
-    shares = runs.all("core_percent_of_each_node")
-    return f"{min(shares, default=0):.1f} to {max(shares, default=0):.1f} % of a core per node"
-
-
-KILL_BAR = "gap ≤ 2 s, no exception"
-HANG_BAR = "gap ≤ 3 s and no exception elsewhere, no false 200 or 4xx, served ≤ 3 s after healing"
-BACK_BAR = "back ≤ 5 s"
-DEAD_LETTERS_BAR = "each poison message dead once, all others handled, 0 lost"
-REDRIVE_BAR = "each message in one place, once; the task's counts true"
-ONCE_BAR = "the same batch with the same handles, once"
+FAILOVER = highest("Maximum", "max")
+FIRST_NODE_BACK = highest("First node serving after", "first_node_back_seconds")
+SHARD_PAUSE = highest("Longest pause of a shard", "gap_seconds_of_each_shard")
+IDENTICAL_GROUPS = lowest("Raft groups with identical replicas", "groups_with_equal_digests")
+LOST = total("Lost", "lost")
+QUEUE_TYPES = ("FIFO", "Standard")
 
 SECTIONS = (
     Section(
-        "Under the load of users",
-        "Eight boto3 producers of twenty messages a second each and eight consumers, with boto3's own "
-        "settings, on two standard and two FIFO queues. In kills all of them know one name with the "
-        "addresses of the three nodes; in hangs and cuts each knows one node. After the fault the "
-        "queues are drained until nothing came for longer than a visibility timeout, and the history "
-        "is judged; in every row the bar is also that no acknowledged message was lost, no FIFO "
-        "message doubled, no order broken, no message delivered early, none after its delete.",
+        "Crash of one node",
+        """While the standard workload runs, the test kills each node in turn and restarts it before
+        killing the next. It completes three rounds in 60 seconds. The targets are a pause of at
+        most 2 seconds and no client exceptions.""",
+        (KILLS, lowest("Sends per second", "acknowledged_per_second"), *STANDARD_WORKLOAD),
         (
-            Row(
-                "SIGKILL of each node in turn, three rounds in 60 s",
-                "cluster-kill-each-node-in-turn",
-                KILL_BAR,
-                kills,
-            ),
-            Row("SIGKILL of all three", "cluster-kill-all-nodes-at-once", BACK_BAR, losses),
-            Row(
-                "power cut of all three", "cluster-power-cut-all-machines-at-once", BACK_BAR, losses
-            ),
-            Row(
-                "SIGKILL of each in turn, its data directory removed; `squorum node replace`",
-                "cluster-membership-lost-disks-are-replaced",
-                "no exception, three voters in every group, digests equal",
-                replacement,
-            ),
-            Row("SIGSTOP of one for 30 s", "cluster-hang-paused-node", HANG_BAR, hang),
-            Row(
-                "one cut off for 30 s",
-                "cluster-hang-cut-off-node-both-directions",
-                HANG_BAR,
-                hang,
-            ),
-            Row(
-                "one hears nobody for 30 s",
-                "cluster-hang-cut-off-node-hears-nobody",
-                HANG_BAR,
-                hang,
-            ),
-            Row(
-                "one is not heard for 30 s",
-                "cluster-hang-cut-off-node-is-not-heard",
-                HANG_BAR,
-                hang,
-            ),
-            Row(
-                "containers: `docker kill` of each in turn, three rounds in 60 s",
-                "compose-faults-each-node-in-turn",
-                KILL_BAR,
-                kills,
-            ),
-            Row(
-                "containers: `docker kill` of all three",
-                "compose-faults-all-nodes-at-once",
-                BACK_BAR,
-                losses,
-            ),
-            Row(
-                "containers: `docker pause` of one for 30 s",
-                "compose-faults-paused-node",
-                HANG_BAR,
-                hang,
-            ),
-            Row(
-                "containers: `docker network disconnect` from `peers` for 30 s",
-                "compose-faults-disconnected-node",
-                HANG_BAR,
-                hang,
-            ),
-            Row(
-                "SIGTERM of each node, one after the other",
-                "cluster-hand-over-rolling-restart-under-the-load-of-users",
-                "no exception",
-                users,
-            ),
+            Row("Processes, `SIGKILL`", "cluster-kill-each-node-in-turn"),
+            Row("Containers, `docker kill`", "compose-faults-each-node-in-turn"),
         ),
+        PAUSE,
     ),
     Section(
-        "Deaths and ends, as one client sees them",
-        "A probe sends over a bare socket, without an SDK, every 10 ms through a node that stays. "
-        "Failover counts from SIGKILL of the leader to the next acknowledged send that began after "
-        "it. In a planned hand-over every shard has a probe of its own.",
+        "Leader failover",
+        """This test measures how long a queue is unavailable after its leader crashes. A probe sends
+        a message every 10 ms through a surviving node. It uses a plain socket, so SDK retries do
+        not affect the result. The failover time runs from the `SIGKILL` until the first
+        acknowledgement of a send that started after it.
+
+        The targets are a median failover time of at most 0.5 seconds and a 99th percentile of at
+        most 1.2 seconds, over at least 100 failovers.""",
+        (
+            total("Failovers", "n"),
+            highest("Median", "p50"),
+            highest("99th percentile", "p99"),
+            FAILOVER,
+        ),
+        (Row("Leader killed", "cluster-failover-kill-of-a-leader"),),
+        FAILOVER,
+    ),
+    Section(
+        "Crash of all nodes",
+        """While the standard workload runs, the test stops all three nodes at the same moment and
+        then restarts them. To simulate a power failure, it shuts down their ext4 file systems
+        without flushing them, which discards all data that has not been synced.
+
+        Clients get exceptions while the whole cluster is down. The target is that a node accepts
+        sends within 5 seconds of the restart. The table shows the slowest recovery of each variant,
+        and the summary reports the time until the first node was serving as the pause.""",
+        (
+            total("Outages", "losses"),
+            FIRST_NODE_BACK,
+            highest("All nodes serving after", "last_node_back_seconds"),
+            ACKNOWLEDGED,
+            VIOLATIONS,
+        ),
+        (
+            Row("Processes, `SIGKILL`", "cluster-kill-all-nodes-at-once"),
+            Row("Power failure", "cluster-power-cut-all-machines-at-once"),
+            Row("Containers, `docker kill`", "compose-faults-all-nodes-at-once"),
+        ),
+        FIRST_NODE_BACK,
+    ),
+    Section(
+        "Hung or partitioned node",
+        """One node is suspended or cut off from its peers for 30 seconds while the standard workload
+        runs. In this scenario, each client connects to a single node. The pause and the exceptions
+        in the table are those of the clients that use the two healthy nodes. The targets for these
+        clients are a pause of at most 3 seconds and no exceptions.
+
+        Requests to the affected node are expected to fail, but that node must not return an
+        incorrect success (HTTP 200) or client error (HTTP 4xx). It must serve requests again within
+        3 seconds after the fault ends, which the table shows as the recovery time.""",
+        (highest("Recovery time", "served_again_seconds"), *STANDARD_WORKLOAD),
+        (
+            Row("Process suspended with `SIGSTOP`", "cluster-hang-paused-node"),
+            Row("Peer traffic dropped both ways", "cluster-hang-cut-off-node-both-directions"),
+            Row("Incoming peer traffic dropped", "cluster-hang-cut-off-node-hears-nobody"),
+            Row("Outgoing peer traffic dropped", "cluster-hang-cut-off-node-is-not-heard"),
+            Row("Container suspended with `docker pause`", "compose-faults-paused-node"),
+            Row("Container removed from the `peers` network", "compose-faults-disconnected-node"),
+        ),
+        PAUSE,
+    ),
+    Section(
+        "Loss of a data directory",
+        """While the standard workload runs, the test kills each node in turn, deletes its data
+        directory and replaces the node with `squorum node replace`. Clients must not get any
+        exceptions. Afterwards, every Raft group must have three voters with identical replicas.""",
+        (
+            total("Replacements", "replacements"),
+            highest("Slowest replacement", "whole_again_seconds", "{:.1f} s"),
+            IDENTICAL_GROUPS,
+            *STANDARD_WORKLOAD,
+        ),
+        (Row("Each node replaced in turn", "cluster-membership-lost-disks-are-replaced"),),
+        PAUSE,
+    ),
+    Section(
+        "Graceful shutdown",
+        """A node that receives `SIGTERM` transfers the leadership of its shards before it exits. To
+        measure the transfer, the test runs a separate probe for each of the eight shards. The
+        targets are that no shard pauses for more than 0.3 seconds and that no request fails.""",
+        (total("Shutdowns", "hand_overs"), SHARD_PAUSE, total("Failed requests", "errors")),
         (
             Row(
-                "SIGKILL of a leader",
-                "cluster-failover-kill-of-a-leader",
-                "n ≥ 100, p50 ≤ 0.5 s, p99 ≤ 1.2 s",
-                failover,
-            ),
-            Row(
-                "SIGTERM: every shard is handed over",
+                "One node stopped at a time",
                 "cluster-hand-over-every-shard-is-handed-over-without-an-error",
-                "≤ 0.3 s per shard, no error",
-                hand_over,
             ),
-            Row(
-                "the leader dies during a FIFO receive",
-                "cluster-receive-attempt-leader-dies-between-commit-and-answer",
-                f"by the gateway's own retry {ONCE_BAR}",
-                receive_of_leader,
+        ),
+        SHARD_PAUSE,
+    ),
+    Section(
+        "Rolling restart",
+        """While the standard workload runs, the test stops each node in turn with `SIGTERM` and
+        restarts it. The target is that clients get no exceptions.""",
+        STANDARD_WORKLOAD,
+        (Row("Three nodes", "cluster-hand-over-rolling-restart-under-the-load-of-users"),),
+        PAUSE,
+    ),
+    Section(
+        "Crash during a FIFO receive",
+        """The test kills a node while a `ReceiveMessage` call on a FIFO queue is in progress. If the
+        shard's leader crashes, the gateway (the node that handles the request) retries the call. If
+        the gateway crashes, the client retries with the same `ReceiveRequestAttemptId`. In both
+        cases, the client must get the same messages with the same receipt handles, exactly once.""",
+        (
+            KILLS,
+            Column(
+                "Receives interrupted",
+                lambda runs: sum(
+                    runs.all("resubmitted_by_the_gateway") + runs.all("unanswered")
+                    or [float("nan")]
+                ),
             ),
-            Row(
-                "the gateway dies during a FIFO receive",
-                "cluster-receive-attempt-gateway-dies-before-it-answers",
-                f"by the client's retry with its ReceiveRequestAttemptId {ONCE_BAR}",
-                receive_of_gateway,
-            ),
+        ),
+        (
+            Row("Leader killed", "cluster-receive-attempt-leader-dies-between-commit-and-answer"),
+            Row("Gateway killed", "cluster-receive-attempt-gateway-dies-before-it-answers"),
         ),
     ),
     Section(
-        "Dead letters",
-        "A FIFO queue and its dead-letter queue lie on different shards, standard ones on three each, "
-        "of which some are the same. A tenth of the messages is poison, which consumers never delete; "
-        "others may die too, if a dead node took the answers to their receives with it. All queues are "
-        "drained in the end, and every message is looked for by its id. While queues are deleted, "
-        "leaders are killed in between; after their end the least counts that the state of a node took "
-        "on disk.",
+        "Crash while messages are dead-lettered",
+        """One message in ten is a poison message, which the consumers never delete. While these
+        messages move to the dead-letter queue, the test kills the leaders of both queues five times
+        each. The FIFO queue and its dead-letter queue are on different shards. The standard queues
+        use three shards each and share some of them.
+
+        At the end, the test drains both queues and looks up every message by its ID. Each poison
+        message must be in the dead-letter queue exactly once, and no message may be lost. All other
+        messages must have been processed, unless crashes interrupted so many of their receives that
+        they were dead-lettered too.""",
         (
-            *(
-                Row(
-                    f"100,000 messages, a tenth poison, {kind}: SIGKILL of the leaders of both queues, "
-                    "five times each",
-                    f"cluster-dead-letters-leaders-killed-{kind.lower()}",
-                    DEAD_LETTERS_BAR,
-                    dead_letters,
-                )
-                for kind in ("FIFO", "standard")
-            ),
-            Row(
-                "source and target deleted, and made again, with dead letters on their way",
-                "cluster-deleted-queues-deleted-under-way",
-                "nothing stuck, all that AWS keeps is kept, once; ≤ 10 % of the disk kept",
-                deleted_queues,
-            ),
-            *(
-                Row(
-                    f"redrive of 50,000, {kind}: SIGKILL of the leaders of meta and of both queues",
-                    f"cluster-redrive-leaders-killed-{kind.lower()}",
-                    REDRIVE_BAR,
-                    redrive,
-                )
-                for kind in ("FIFO", "standard")
-            ),
-            *(
-                Row(
-                    f"the same, {kind}, cancelled half-way, and a leader killed then",
-                    f"cluster-redrive-cancelled-{kind.lower()}",
-                    REDRIVE_BAR,
-                    redrive,
-                )
-                for kind in ("FIFO", "standard")
-            ),
+            KILLS,
+            DURATION,
+            MESSAGES,
+            total("Poison messages", "poison"),
+            total("Poison messages dead-lettered", "poison_dead"),
+            total("Others dead-lettered", "sound_dead"),
+            LOST,
+            VIOLATIONS,
+        ),
+        tuple(
+            Row(f"{kind} queue", f"cluster-dead-letters-leaders-killed-{kind.lower()}")
+            for kind in QUEUE_TYPES
         ),
     ),
     Section(
-        "Fair queues",
-        "Quiet tenants send at a fixed rate to a standard queue, alone and beside the backlog of "
-        "another tenant; consumers work on each message for 10 ms. The same without groups tells what "
-        "the throughput is compared with. The median counts of those rounds of a run in which the "
-        "machine had room, for everything runs on it; a run that ends for want of such a round is "
-        "inconclusive.",
+        "Crash while queues are deleted",
+        """The test deletes a source queue and then its dead-letter queue while messages are moving
+        between them, and it kills leaders along the way. It then creates the dead-letter queue
+        again. No message may get stuck, and every message that Amazon SQS would keep must be found
+        exactly once.
+
+        Finally, the test deletes all queues and checks that the disk space is reclaimed. The state
+        store of each node must shrink to at most 10% of the data that was sent. The table shows the
+        size that the largest state store shrank to.""",
         (
-            Row(
-                "a backlog of 100,000 of one tenant",
-                "cluster-fair-queues-flood-does-not-hold-up-quiet-tenants",
-                "processors ≤ 70 %, p99 of the quiet tenants' dwell time ≤ 2 × that without the "
-                "backlog, throughput ≥ 90 %",
-                fair_queues,
+            total("Cycles", "cycles"),
+            KILLS,
+            total("Messages in transit at deletion", "on_their_way_at_the_delete"),
+            total("Messages found in the new queue", "came_to_the_new_queue"),
+            Column("Data sent", lambda runs: runs.worst("sent_bytes") / 1e6, "{:.0f} MB"),
+            Column(
+                "Remaining state",
+                lambda runs: runs.worst("state_bytes_at_the_end") / 1e6,
+                "{:.1f} MB",
             ),
+        ),
+        (Row("Standard and FIFO queues", "cluster-deleted-queues-deleted-under-way"),),
+    ),
+    Section(
+        "Crash during a redrive",
+        """A message move task returns messages from a dead-letter queue to their source queue.
+        During the task, the test kills the leaders of the metadata group and of both queues. In the
+        cancelled variants, it cancels the task halfway and then kills one leader. Every message must
+        end up in exactly one of the two queues, and the task must report accurate counts.""",
+        (
+            KILLS,
+            DURATION,
+            MESSAGES,
+            total("Reported as moved", "moved"),
+            total("In the source queue", "back"),
+            total("In the dead-letter queue", "dead"),
+            LOST,
+            total("Duplicated", "doubled"),
+        ),
+        tuple(
+            Row(f"{kind} queue, {outcome}", f"cluster-redrive-{test}-{kind.lower()}")
+            for outcome, test in (("completed", "leaders-killed"), ("cancelled", "cancelled"))
+            for kind in QUEUE_TYPES
         ),
     ),
     Section(
-        "Messages for a time of their own",
-        "Ten messages a second are due, all sent before. Leaders are killed one after the other, at "
-        "last all three nodes. A message whose answer died with a node comes again after its "
-        "visibility timeout.",
+        "Crash while scheduled messages are due",
+        """The test sends [scheduled messages](../develop/scheduled-messages.md) in advance, so that
+        ten of them become due every second. It then kills one leader after another, and finally all
+        three nodes. If a crash loses the response to a receive, the message is delivered after its
+        visibility timeout.
+
+        Each message must arrive exactly once and never early. It may be up to 0.5 seconds late while
+        the cluster is healthy, and up to 20 seconds late during a fault.""",
+        (MESSAGES, KILLS, total("Responses lost in a crash", "answers_lost_with_a_node")),
         (
             Row(
-                "2,000 messages, ten kills",
+                "Leaders killed",
                 "cluster-deliver-at-messages-come-at-their-time-while-leaders-die",
-                "each once, none early, ≤ 0.5 s late while all is well, ≤ 20 s otherwise",
-                deliver_at,
             ),
         ),
     ),
     Section(
-        "Catching up, and doing nothing",
-        "The follower is away while 500,000 messages of 1 KiB pass, with 32 MiB of log kept, and comes "
-        "back while others are sent, received and deleted: at half of the rate that three nodes took "
-        "before, and as fast as they can. All three nodes and the load share the machine and its disk.",
+        "Follower far behind",
+        """One follower is down while 500,000 messages of 1 KiB pass through the cluster. The nodes
+        retain only 32 MiB of log, so the follower has to catch up from snapshots. Clients continue
+        to send, receive and delete messages while it does, either at half of the cluster's maximum
+        rate or as fast as they can.
+
+        The follower must install snapshots and end up identical to the other replicas. At half
+        load, the send rate must stay above 90% of the rate with three healthy nodes. There is no
+        target for the send rate at full load.""",
         (
-            Row(
-                "a follower comes back by snapshot, at half of the load that three nodes take",
-                "cluster-catch-up-back-by-snapshot-half-load",
-                "snapshots shown, digests equal, sends lose < 10 % meanwhile",
-                catch_up,
-            ),
-            Row(
-                "the same at full load",
-                "cluster-catch-up-back-by-snapshot-full-load",
-                "",
-                catch_up,
-            ),
-            Row("idle, 8 shards, 2,000 queues", "cluster-idle-idle-cpu-8", "≤ 5 % of a core", idle),
-            Row("idle, 16 shards, 2,000 queues", "cluster-idle-idle-cpu-16", "", idle),
-            Row("idle, 64 shards, 2,000 queues", "cluster-idle-idle-cpu-64", "", idle),
+            total("Snapshots installed", "snapshots_installed"),
+            highest("Time to catch up", "caught_up_seconds", "{:.1f} s"),
+            lowest("Relative send rate", "share_of_expected", "{:.0%}"),
+            IDENTICAL_GROUPS,
+        ),
+        (
+            Row("Half load", "cluster-catch-up-back-by-snapshot-half-load"),
+            Row("Full load", "cluster-catch-up-back-by-snapshot-full-load", has_target=False),
         ),
     ),
     *SECTIONS_OF_MACHINES,
+    Section(
+        "Noisy tenant",
+        """This test checks that a fair queue protects quiet tenants from another tenant's backlog.
+        The quiet tenants send to a standard queue at a fixed rate, and consumers spend 10 ms on
+        each message. The test measures dwell time, which is how long a message waits in the queue,
+        with and without the backlog.
+
+        The backlog may at most double the 99th percentile of the quiet tenants' dwell time.
+        Throughput must be at least 90% of the throughput of the same workload without message
+        groups. The table shows the medians of the rounds in which the machine's CPU utilization was
+        at most 70%. A run without any such round is inconclusive.""",
+        (
+            highest("Relative dwell time", "dwell_factor", "{:.2f}×"),
+            lowest("Relative throughput", "throughput_share", "{:.0%}"),
+        ),
+        (
+            Row(
+                "Backlog of 100,000 messages",
+                "cluster-fair-queues-flood-does-not-hold-up-quiet-tenants",
+            ),
+        ),
+    ),
+    Section(
+        "Idle cluster",
+        """This test measures the CPU usage of each node in a cluster that has 2,000 queues and no
+        traffic. With 8 shards, the target is at most 5% of one core per node. There is no target for
+        larger numbers of shards.""",
+        (
+            lowest("Lowest CPU usage", "core_percent_of_each_node", "{:.1f}%"),
+            highest("Highest CPU usage", "core_percent_of_each_node", "{:.1f}%"),
+        ),
+        tuple(
+            Row(f"{shards} shards", f"cluster-idle-idle-cpu-{shards}", has_target=shards == 8)
+            for shards in (8, 16, 64)
+        ),
+    ),
 )

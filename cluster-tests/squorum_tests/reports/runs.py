@@ -26,12 +26,7 @@ class Runs:
         return max(self.all(name), default=float("nan"))
 
     def sum(self, name: str) -> float:
-        return sum(self.all(name))
-
-    @property
-    def measured(self) -> bool:
-        """Whether any run got as far as its figures."""
-        return any(run["passed"] or len(run["figures"]) > 1 for run in self.runs)
+        return sum(self.all(name) or [float("nan")])
 
 
 def reason(run: dict) -> str:

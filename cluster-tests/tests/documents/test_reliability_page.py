@@ -1,7 +1,8 @@
-"""docs/evidence/reliability.md says what the runs say that are kept beside it, and tells failures as such."""
+"""docs/evidence/reliability.md matches the recorded runs and reports every missed target."""
 
 import json
 import os
+import re
 import subprocess
 import sys
 from pathlib import Path
@@ -22,17 +23,19 @@ def run(**more) -> dict:
 
 
 def line_of(directory, *runs) -> str:
+    """Records the runs and returns the table row that reports them."""
     for found in runs:
         (directory / f"{ROW}.json").write_text(json.dumps(found))
-    (line,) = [line for line in page(directory).splitlines() if "each node in turn" in line]
+    section = page(directory).split("## Crash of one node\n")[1].split("\n## ")[0]
+    (line,) = [line for line in section.splitlines() if "`SIGKILL`" in line]
     return line
 
 
-def test_page_is_what_its_runs_make():
+def test_page_matches_the_recorded_runs():
     assert PAGE.read_text() == page(RUNS), "run `make reliability-page`"
 
 
-def test_every_kept_file_has_a_row():
+def test_every_recorded_run_has_a_row():
     rows = {row.test for section in SECTIONS for row in section.rows}
     assert {path.stem for path in RUNS.glob("*.json")} <= rows
 
@@ -51,27 +54,38 @@ def test_every_row_has_a_test():
     assert found == {row.test for section in SECTIONS for row in section.rows}
 
 
-def test_a_run_counts_when_full_and_a_failure_is_told(tmp_path):
-    assert line_of(tmp_path).endswith("| **not run** |")
-    assert line_of(tmp_path, run(size="short")).endswith("| **not run** |")
-    assert "9 kills in 60 s, longest gap 1.50 s" in line_of(tmp_path, run())
+def test_only_full_size_runs_are_reported_and_failures_are_marked(tmp_path):
+    assert line_of(tmp_path).endswith("| **Not run** |")
+    assert line_of(tmp_path, run(size="short")).endswith("| **Not run** |")
+    assert line_of(tmp_path, run()).endswith("| 9 | – | 1.50 s | 0 | – | – | Passed |")
     failed = run(passed=False, failures=["gap: 2.50 s\nmore"])
-    assert "| **missed**: gap: 2.50 s; 9 kills" in line_of(tmp_path, failed)
+    assert line_of(tmp_path, failed).endswith(
+        "| 9 | – | 1.50 s | 0 | – | – | **Missed**: gap: 2.50 s |"
+    )
 
 
-def test_what_a_failed_run_did_not_measure_is_left_out(tmp_path):
+def test_the_summary_reports_missed_targets_and_the_worst_pause(tmp_path):
+    line_of(tmp_path, run(passed=False, failures=["gap: 2.50 s"]))
+    result = "**Missed** in 1 of 2 variants; **Not run** in 1 of 2 variants"
+    assert f"(#crash-of-one-node) | {result} | 1.50 s |" in page(tmp_path)
+
+
+def test_figures_that_a_failed_run_did_not_measure_are_omitted(tmp_path):
     failed = run(passed=False, failures=["early"], figures={})
     for section in SECTIONS:
         for row in section.rows:
             (tmp_path / f"{row.test}.json").write_text(json.dumps(failed))
-    assert "| **missed**: early |" in page(tmp_path)
+    rows = [line for line in page(tmp_path).splitlines() if ".json)" in line]
+    assert len(rows) == sum(len(section.rows) for section in SECTIONS)
+    for row in rows:
+        assert re.search(r"\.json\)( \| –)+ \| \*\*Missed\*\*: early \|$", row), row
 
 
 def test_the_last_run_is_kept_unless_the_machine_was_too_busy(tmp_path):
     path = tmp_path / "kept.json"
     failures = [f"AssertionError: {TOO_BUSY}\nassert []"]
     busy = run(passed=False, failures=failures)
-    # Busy or not, a node's error is one.
+    # An error in a node's log is a failure even on a busy machine.
     worse = run(passed=False, failures=[*failures, "unexpected error lines"])
     for found, kept in [(busy, busy), (run(), run()), (busy, run()), (worse, worse)]:
         keep(found, path)
