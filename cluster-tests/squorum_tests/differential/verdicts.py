@@ -10,12 +10,12 @@ from squorum_tests.parity.cases import all_cases
 FILE = Path(__file__).with_name("verdicts.toml")
 # The verdicts and what each means on the page.
 KINDS = {
-    "recorded": "Squorum answers as AWS was recorded to",
-    "model": "Squorum does as AWS's service model says",
-    "documentation": "Squorum does as AWS's documentation says",
-    "belief": "nothing of AWS is recorded; Squorum keeps to what most implementations say",
-    "exact": "AWS is approximate here; Squorum is exact",
-    "open": "nothing of AWS is recorded, and implementations disagree",
+    "recorded": "Squorum matches a recorded response from AWS.",
+    "model": "Squorum follows the AWS service model.",
+    "documentation": "Squorum follows the AWS documentation.",
+    "belief": "No AWS response is recorded, so Squorum follows most other implementations.",
+    "exact": "AWS returns an approximate result, and Squorum returns an exact one.",
+    "open": "No AWS response is recorded, and the implementations disagree.",
 }
 
 

@@ -39,10 +39,10 @@ ERRORS = {
 
 # Errors that the model gives to actions and that no call to Squorum can bring about.
 NEVER = {
-    "InvalidAddress": "AWS refuses account ids that cannot be; here any twelve digits are an account",
-    "InvalidIdFormat": "handles have one format only; others are `ReceiptHandleIsInvalid`",
-    "UnsupportedOperation": "every operation of the model is supported",
-    "RequestThrottled": "rate quotas are not imitated; load that is too much is `ThrottlingException`",
+    "InvalidAddress": "Squorum accepts any 12 digits as an account ID.",
+    "InvalidIdFormat": "A receipt handle in any other format fails with `ReceiptHandleIsInvalid`.",
+    "UnsupportedOperation": "Squorum supports every action in the service model.",
+    "RequestThrottled": "An overloaded cluster returns `ThrottlingException` instead.",
 }
 # Where errors are tested that every action has that can have them.
 OF_EVERY_ACTION = {
@@ -61,6 +61,6 @@ ELSEWHERE = {
 }
 # The same for one action: (action, error).
 NEVER_OF_ACTION = {
-    ("ChangeMessageVisibility", "MessageNotInflight"): "AWS changes the visibility of a message "
-    "that is not in flight, as recorded; so does Squorum",
+    ("ChangeMessageVisibility", "MessageNotInflight"): "Like AWS, Squorum lets you change the "
+    "visibility timeout of a message that is not in flight.",
 }

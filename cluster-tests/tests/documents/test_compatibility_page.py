@@ -1,4 +1,4 @@
-"""docs/reference/sqs-compatibility.md is what its sources make of it, and no difference is without verdict."""
+"""docs/reference/sqs-compatibility.md matches its sources, and every difference has a verdict."""
 
 from squorum_tests.differential import verdicts
 from squorum_tests.reports import compatibility
@@ -11,8 +11,8 @@ def test_page_is_not_stale():
 def test_page_shows_what_the_code_has():
     text = compatibility.PAGE.read_text()
     for action in compatibility.MODEL.operation_names:
-        assert f"| {action} | yes |" in text
-    for promise in ("sealed once the cluster has", "not imitated"):
+        assert f"| `{action}` | Yes |" in text
+    for promise in ("Once the cluster has a master key", "The rate quotas of AWS do not apply"):
         assert promise in text
 
 
