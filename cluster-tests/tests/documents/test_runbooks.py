@@ -1,0 +1,129 @@
+"""Runs the procedures of the deployment and operations pages that test_commands.py does not cover."""
+
+import re
+import shlex
+import shutil
+import subprocess
+import tomllib
+
+import pytest
+
+from squorum_tests.machines import network
+from squorum_tests.nodes.cluster import in_namespaces
+from squorum_tests.nodes.node import Node, binary
+from squorum_tests.programs.documents import blocks, shown
+from squorum_tests.repository import ROOT
+from squorum_tests.sqs import client
+
+NODES_PAGE = "docs/operate/nodes.md"
+NODE_ID = re.compile(r"\b[0-9a-f]{16}\b")
+EXIT_SECONDS_MAX = 30
+
+pytestmark = pytest.mark.timeout(300)
+
+
+@pytest.fixture
+def four_machines(tmp_path):
+    """Three members, and a fourth node that has their seeds but has not been started."""
+    if reason := network.why_not_available():
+        pytest.skip(reason)
+    with network.Network(4) as machines:
+        cluster = in_namespaces(tmp_path, machines)
+        for number, node in enumerate(cluster.nodes, start=1):
+            *arguments, seeds = node.arguments
+            node.arguments = (*arguments, seeds.rpartition(",")[0], "--name", f"node{number}")
+        try:
+            for node in cluster.nodes[:3]:
+                node.spawn()
+            for node in cluster.nodes[:3]:
+                node.wait_until_ready()
+            yield cluster
+        finally:
+            for node in cluster.nodes:
+                node.remove()
+
+
+def run(cluster, command: str) -> str:
+    """Runs a documented `squorum` command against the first node."""
+    done = cluster.command(0, *shlex.split(command)[1:])
+    assert done.returncode == 0, done.stdout + done.stderr
+    return done.stdout
+
+
+def assert_ends_as_shown(output: str, page: str) -> None:
+    """The last line of the output must end one of the page's output blocks, apart from node IDs."""
+    last_lines = [NODE_ID.sub("ID", text).splitlines()[-1] for text in blocks(page, "text")]
+    assert NODE_ID.sub("ID", output).splitlines()[-1] in last_lines
+
+
+def add_fourth_node(cluster) -> None:
+    waiting = cluster.start_waiting(3, through=0)
+    add = NODE_ID.sub(waiting, shown(NODES_PAGE, "squorum node add"))
+    assert_ends_as_shown(run(cluster, add), NODES_PAGE)
+    cluster.wait_until_well()
+
+
+def member_names(node: Node) -> set[str]:
+    return {member["name"] for member in node.status()["nodes"]}
+
+
+def test_a_node_is_added_and_drained_then_added_again_and_removed(four_machines):
+    cluster, fourth = four_machines, four_machines.nodes[3]
+    add_fourth_node(cluster)
+    assert_ends_as_shown(run(cluster, shown(NODES_PAGE, "squorum node drain")), NODES_PAGE)
+    assert fourth.process.wait(EXIT_SECONDS_MAX) == 0
+    assert member_names(cluster.nodes[0]) == {"node1", "node2", "node3"}
+
+    shutil.rmtree(fourth.data_dir)
+    add_fourth_node(cluster)
+    fourth.kill()
+    assert_ends_as_shown(run(cluster, shown(NODES_PAGE, "squorum node remove")), NODES_PAGE)
+    assert member_names(cluster.nodes[0]) == {"node1", "node2", "node3"}
+
+
+def test_a_cluster_is_restored_from_its_backups(cluster):
+    def on_every_machine(*beginnings: str) -> None:
+        for node in cluster.nodes:
+            for beginning in beginnings:
+                command = shown(NODES_PAGE, beginning).removeprefix("sudo ")
+                command = command.replace("/var/lib/squorum", str(node.data_dir))
+                subprocess.run(shlex.split(command), cwd=node.directory, check=True)
+
+    sqs = client.sqs(cluster.endpoints[0])
+    url = sqs.create_queue(QueueName="kept")["QueueUrl"]
+    sqs.send_message(QueueUrl=url, MessageBody="kept")
+    for node in cluster.nodes:
+        assert node.stop() == 0
+    on_every_machine("sudo tar --create")
+
+    on_every_machine("sudo mv", "sudo mkdir", "sudo tar --extract")
+    cluster.start()
+    cluster.wait_until_well()
+    (message,) = sqs.receive_message(QueueUrl=url, WaitTimeSeconds=10)["Messages"]
+    assert message["Body"] == "kept"
+
+
+@pytest.mark.parametrize("page", ["docs/deploy/systemd.md", "docs/deploy/dns-and-proxies.md"])
+def test_configuration_examples_are_accepted(tmp_path, page):
+    examples = blocks(page, "toml")
+    assert examples
+    for example in examples:
+        file = tmp_path / "squorum.toml"
+        file.write_text(example)
+        check = [binary("squorum", "SQUORUM_BINARY"), "config", "check", file]
+        done = subprocess.run(check, capture_output=True, text=True, timeout=60)
+        assert done.returncode == 0, example + done.stderr
+
+
+def test_the_memory_budget_is_the_sum_of_its_components_and_uses_the_defaults():
+    page = (ROOT / "docs/deploy/sizing.md").read_text()
+    rows = re.findall(r"^\| [^|]+ \| (?:`([\w-]+)` )?\| (\d+) \|$", page, re.MULTILINE)
+    (total,) = re.findall(r"\*\*Total\*\* \| \| \*\*(\d+)\*\*", page)
+    assert sum(int(size) for _, size in rows) == int(total)
+    assert f"the budget is {total} MiB" in page
+
+    sample = (ROOT / "packages/squorum.toml").read_text()
+    defaults = tomllib.loads("\n".join(re.findall(r"^# ([\w-]+-mib = \d+)$", sample, re.MULTILINE)))
+    sizes = {setting: int(size) for setting, size in rows if setting.endswith("-mib")}
+    assert len(sizes) == 4
+    assert sizes == {setting: defaults[setting] for setting in sizes}
