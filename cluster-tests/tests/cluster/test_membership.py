@@ -79,9 +79,9 @@ def test_a_wiped_node_waits_until_it_is_taken_in_and_its_ghost_is_refused(cluste
     assert f"squorum node replace {lost}" in shown
     use(cluster, "meanwhile", 0, 2)
 
-    assert "is alive" in refused(cluster, 0, "node", "replace", ids_of(cluster, 2))
+    assert "still running" in refused(cluster, 0, "node", "replace", ids_of(cluster, 2))
     assert "no member" in refused(cluster, 0, "node", "replace", "00000000000000aa")
-    assert "does not wait" in refused(cluster, 0, "node", "add", "00000000000000aa")
+    assert "is not waiting" in refused(cluster, 0, "node", "add", "00000000000000aa")
     said = given(cluster, 2, "node", "replace", lost)
     assert f"node {new} is a member" in said
     cluster.nodes[1].wait_until_ready()
@@ -97,7 +97,7 @@ def test_a_wiped_node_waits_until_it_is_taken_in_and_its_ghost_is_refused(cluste
     cluster.nodes[1].spawn()
     code, said = ended(cluster.nodes[1])
     assert code == 1, said
-    assert "never a member again" in said
+    assert "cannot rejoin with its old ID" in said
     use(cluster, "without-ghost", 0, 2)
 
 
@@ -128,7 +128,7 @@ def test_a_node_behind_its_marker_comes_back_by_itself(cluster):
     for segment in backup.iterdir():
         if segment.name != "marker":
             shutil.copy2(segment, log / segment.name)
-    restored.expected_errors.append(re.compile("had promised to keep"))
+    restored.expected_errors.append(re.compile("lost acknowledged data.*quarantining"))
     restored.start()
     assert ids_of(cluster, 1) != lost
     for node in cluster.nodes:

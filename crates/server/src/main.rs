@@ -1,4 +1,4 @@
-//! The `squorum` binary: what runs a node, and the way to the other commands.
+//! The `squorum` binary. It runs a node and dispatches the administration and benchmark commands.
 
 mod audit;
 mod banner;
@@ -7,23 +7,25 @@ mod changed_files;
 mod clock;
 mod config_command;
 mod configuration;
-mod damage;
+mod corruption;
 mod data_directory;
 mod directory_mode;
-mod ending;
 mod entropy;
 mod failure;
 mod file_system;
+mod incarnation;
 mod links;
 mod master_keys;
 mod named_files;
 mod open_files;
-mod opening;
 mod output;
+#[cfg(test)]
+mod reference;
 mod root_keys;
 mod sandbox;
 mod serve;
-mod start_count;
+mod shutdown;
+mod storage;
 mod tls;
 mod variables;
 
@@ -35,9 +37,10 @@ use squorum_allocator as _;
 use crate::config_command::ConfigArguments;
 use crate::configuration::ServeArguments;
 
-/// A highly available message queue that speaks Amazon SQS.
+/// A replicated message queue with the Amazon SQS and SNS APIs
 #[derive(Debug, Parser)]
 #[command(name = "squorum", version)]
+#[command(after_help = "Run `squorum <COMMAND> --help` for more information on a command.")]
 struct Cli {
     #[command(subcommand)]
     command: Command,
@@ -45,18 +48,24 @@ struct Cli {
 
 #[derive(Debug, Subcommand)]
 enum Command {
-    /// Run a node.
+    /// Run a node
+    ///
+    /// With no options, this starts a single-node cluster on 127.0.0.1:9324 with authentication
+    /// disabled. Set --seeds to form a cluster of several nodes.
+    ///
+    /// Flags take precedence over environment variables, which take precedence over the
+    /// configuration file. Set SQUORUM_LOG to change the log level.
     Serve(ServeArguments),
     #[command(flatten)]
     Ask(squorum_cli::Command),
-    /// Look at settings without running a node.
+    /// Validate or print settings without starting a node
     Config(ConfigArguments),
     Bench(squorum_bench::Arguments),
 }
 
 fn main() -> ExitCode {
     let code = run().unwrap_or_else(|error| {
-        output::last_words(&format!("squorum: {error:#}\n"));
+        output::print_error(&format!("squorum: {error:#}\n"));
         ExitCode::FAILURE
     });
     output::finish();

@@ -1,4 +1,4 @@
-//! Finds what a copy of a data directory reveals to a reader who lacks the master key.
+//! Reports what an attacker could read from a copy of a data directory without the master key.
 
 use std::sync::Arc;
 
@@ -14,7 +14,8 @@ use squorum_topics::TopicArn;
 
 use super::cluster_keys::failed;
 use crate::node::Node;
-use crate::operations::{Gateway, read_error};
+use crate::operations::Gateway;
+use crate::records::read_error;
 
 /// Maximum length of each list in a report.
 const LISTED_MAX: usize = 1000;
@@ -22,11 +23,11 @@ const PAGE_ROWS: usize = 64;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ExposureReport {
-    /// `None` while encryption is off.
+    /// The circumstances in which encryption at rest was enabled, or `None` if it is disabled.
     pub encryption_start: Option<EncryptionStart>,
-    /// Valid secrets that were, or may have been, stored in plaintext.
+    /// Secrets that are still valid and were, or may have been, stored in plaintext.
     pub secrets: Vec<(Secret, Exposure)>,
-    /// Includes those that did not fit into the list.
+    /// Total number of exposed secrets, including any omitted from `secrets`.
     pub secret_count: usize,
     /// The ARNs of FIFO queues and topics that store unkeyed deduplication digests.
     pub unkeyed_digests: Vec<String>,
@@ -39,7 +40,7 @@ pub enum Secret {
         purpose: KeyPurpose,
         number: u32,
     },
-    /// `owner` is the ARN of a user or of an account's root.
+    /// An access key. `owner` is the ARN of an IAM user or of an account's root user.
     AccessKey {
         id: String,
         owner: String,
@@ -47,7 +48,8 @@ pub enum Secret {
 }
 
 impl<S: Store> Node<S> {
-    /// Fails on a node that lacks the master key.
+    /// Scans the metadata for exposed secrets and unkeyed digests. Fails if this node does not have
+    /// the master key.
     pub async fn exposure_report(&self) -> Result<ExposureReport, RecordError> {
         let gateway = Arc::clone(self.gateway());
         let report = tokio::task::spawn_blocking(move || {
@@ -75,7 +77,7 @@ struct Scan<'a, S> {
 impl<S: Store> Scan<'_, S> {
     fn cluster_keys(&mut self) -> Result<(), RecordError> {
         for purpose in KeyPurpose::ALL {
-            let ring = self.gateway.key_ring(purpose)?.value;
+            let ring = self.gateway.cluster_keys.key_ring(purpose)?.value;
             for key in cluster_keys::valid_keys(&ring, self.gateway.now()) {
                 let exposure = exposure::of_cluster_key(self.encryption.as_ref(), purpose, key);
                 let number = key.number;
@@ -98,7 +100,7 @@ impl<S: Store> Scan<'_, S> {
 
     fn add_access_keys(&mut self, owner: &str, keys: Vec<AccessKey>) -> Result<(), RecordError> {
         for key in keys {
-            // Without a holder, the key was deleted during the scan.
+            // A missing owner record means that the key was deleted during the scan.
             if let Some((revision, _)) = self.gateway.read(&RecordKey::access_key_owner(&key.id))? {
                 let exposure = exposure::of_access_key(self.encryption.as_ref(), &key, revision);
                 let (id, owner) = (key.id, owner.to_owned());
@@ -119,7 +121,8 @@ impl<S: Store> Scan<'_, S> {
     fn digests(&mut self) -> Result<(), RecordError> {
         let mut after = None;
         loop {
-            let page = read::queues(&self.gateway.store, after, PAGE_ROWS).map_err(read_error)?;
+            let page =
+                read::queues(&self.gateway.groups.store, after, PAGE_ROWS).map_err(read_error)?;
             let Some(last) = page.last() else { break };
             after = Some(last.info.id);
             for queue in page.iter().map(|record| &record.info) {
@@ -145,7 +148,7 @@ impl<S: Store> Scan<'_, S> {
     }
 }
 
-/// Visits every record of a kind, reading one page at a time.
+/// Calls `visit` for every record of the given kind, reading one page at a time.
 fn for_each<S: Store, T: Message + Default>(
     gateway: &Gateway<S>,
     kind: RecordKind,
@@ -154,13 +157,14 @@ fn for_each<S: Store, T: Message + Default>(
     let all = RecordKey::all_of(kind);
     let (mut start, end) = (all.as_bytes().to_vec(), all.end());
     loop {
-        let page = read::identities(&gateway.store, &start..&end, PAGE_ROWS).map_err(read_error)?;
+        let page =
+            read::identities(&gateway.groups.store, &start..&end, PAGE_ROWS).map_err(read_error)?;
         let Some(last) = page.last() else {
             return Ok(());
         };
         start = [&last.key[..], &[0]].concat();
         for row in page {
-            let value = gateway.encryptor.decrypt_row(&row.key, row.value)?;
+            let value = gateway.records.decrypt_row(&row.key, row.value)?;
             visit(T::decode(value).map_err(failed)?)?;
         }
     }

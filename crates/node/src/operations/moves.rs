@@ -1,4 +1,6 @@
-//! Tasks that send a dead-letter queue's messages on. Meta keeps them, the mover drives them.
+//! Starts, lists and cancels message move tasks, which redrive messages from a dead-letter queue.
+//!
+//! The tasks are stored in the metadata group and executed by a background worker.
 
 use std::sync::Arc;
 
@@ -10,7 +12,7 @@ use squorum_store::Store;
 use squorum_types::service::{MoveTask, QueueInfo, ServiceError, StartMove};
 use squorum_types::{Caller, MessageId};
 
-use crate::error::internal;
+use crate::error::unexpected_outcome;
 use crate::operations::Gateway;
 
 impl<S: Store> Gateway<S> {
@@ -31,7 +33,7 @@ impl<S: Store> Gateway<S> {
             request_id: RequestId(MessageId::from_random(random).0),
         };
         let command = Command::StartMove(Box::new(command));
-        match self.meta.propose_for(caller, &command).await? {
+        match self.groups.meta.propose_for(caller, &command).await? {
             Outcome::StartMove(StartMoveOutcome::Started(task)) => Ok(*task),
             Outcome::StartMove(StartMoveOutcome::AlreadyRunning) => {
                 Err(ServiceError::MoveIsRunning)
@@ -45,7 +47,7 @@ impl<S: Store> Gateway<S> {
             Outcome::StartMove(StartMoveOutcome::NoSuchQueue) => {
                 Err(ServiceError::QueueDoesNotExist)
             }
-            other => Err(internal(&format!("meta answered {other:?}"))),
+            other => Err(unexpected_outcome(&other)),
         }
     }
 
@@ -53,8 +55,8 @@ impl<S: Store> Gateway<S> {
         &self,
         queue: &QueueInfo,
     ) -> Result<Vec<MoveTask>, ServiceError> {
-        self.meta.confirm().await?;
-        self.meta.move_tasks(queue.id)
+        self.groups.meta.confirm().await?;
+        self.groups.meta.move_tasks(queue.id)
     }
 
     pub(crate) async fn cancel_move(
@@ -68,7 +70,7 @@ impl<S: Store> Gateway<S> {
             task_id,
         };
         let command = Command::CancelMove(cancel);
-        match self.meta.propose_for(caller, &command).await? {
+        match self.groups.meta.propose_for(caller, &command).await? {
             Outcome::CancelMove(CancelMoveOutcome::Cancelling(task)) => Ok(*task),
             Outcome::CancelMove(CancelMoveOutcome::NotRunning) => {
                 Err(ServiceError::MoveIsNotRunning)
@@ -76,7 +78,7 @@ impl<S: Store> Gateway<S> {
             Outcome::CancelMove(CancelMoveOutcome::NoSuchTask) => {
                 Err(ServiceError::MoveDoesNotExist)
             }
-            other => Err(internal(&format!("meta answered {other:?}"))),
+            other => Err(unexpected_outcome(&other)),
         }
     }
 }

@@ -1,4 +1,5 @@
-//! All queues at a glance, for operators: what they hold, how old it is, and who uses them.
+//! Builds an overview of all queues for operators, with message counts, message ages and recent
+//! clients.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -17,16 +18,18 @@ use crate::proposals::ShardHandle;
 use crate::replicas::ReadinessTotals;
 use crate::traffic::QueueTraffic;
 
-/// Time for another member to say what its clients did. Members that do not answer in time are named.
+/// Timeout for fetching another member's traffic statistics. Members that time out are listed in
+/// the result.
 const TIMEOUT: Duration = Duration::from_millis(200);
-/// Rows of meta that are read in one go.
-const READ_STEP: usize = 1_000;
+/// Number of queues to read from the state store at a time.
+const PAGE_ROWS: usize = 1_000;
 
 #[derive(Clone, Debug)]
 pub struct QueuesOverview {
-    /// In the order of their ids.
+    /// All queues, ordered by ID.
     pub queues: Vec<QueueOverview>,
-    /// Members that did not answer, so that their clients' calls are missing.
+    /// The members that did not respond. Requests that these members handled are missing from the
+    /// traffic statistics.
     pub silent: Vec<NodeId>,
 }
 
@@ -34,9 +37,9 @@ pub struct QueuesOverview {
 pub struct QueueOverview {
     pub queue: Arc<QueueInfo>,
     pub messages: QueueMessages,
-    /// What clients did through all members that answered.
+    /// The combined traffic statistics of all members that responded.
     pub traffic: QueueTraffic,
-    /// Other queues send it their dead letters.
+    /// Whether this queue is the dead-letter queue of another queue.
     pub takes_dead_letters: bool,
 }
 
@@ -45,7 +48,7 @@ pub struct QueueMessages {
     pub visible: u64,
     pub in_flight: u64,
     pub delayed: u64,
-    /// Age of the oldest message that is not deleted; `None` without messages.
+    /// Age of the oldest message that has not been deleted, or `None` if the queue is empty.
     pub oldest_age: Option<Duration>,
 }
 
@@ -56,7 +59,8 @@ impl QueueMessages {
 }
 
 impl<S: Store> Gateway<S> {
-    /// All queues, as this node's replicas have them, and what clients of all members did with them.
+    /// Returns an overview of all queues. Message counts come from the local replicas, and traffic
+    /// statistics are collected from all members.
     pub async fn queues(&self) -> Result<QueuesOverview, ServiceError> {
         let (infos, (mut traffic, silent)) = tokio::join!(self.all_queues(), self.all_traffic());
         let infos = infos?;
@@ -81,29 +85,30 @@ impl<S: Store> Gateway<S> {
 
 impl<S: Store> Gateway<S> {
     async fn all_queues(&self) -> Result<Vec<Arc<QueueInfo>>, ServiceError> {
-        let store = self.store.clone();
+        let store = self.groups.store.clone();
         let read = tokio::task::spawn_blocking(move || read_queues(&store)).await;
         read.map_err(|error| internal(&error.to_string()))?
             .map_err(failed_read)
     }
 
-    /// What clients did at all members, and who does not say.
+    /// Returns the combined traffic statistics of all members, and the members that did not
+    /// respond.
     async fn all_traffic(&self) -> (BTreeMap<QueueId, QueueTraffic>, Vec<NodeId>) {
-        let own = self.view.node();
+        let own = self.cluster.view.node();
         let deadline = Instant::now() + TIMEOUT;
-        let members: Vec<NodeId> = self.membership.get().active().collect();
+        let members: Vec<NodeId> = self.cluster.membership.get().active().collect();
         let others = members.into_iter().filter(|node| *node != own);
         let (alive, mut silent): (Vec<_>, Vec<_>) =
-            others.partition(|node| self.view.is_alive(*node));
-        let asked = alive
+            others.partition(|node| self.cluster.view.is_alive(*node));
+        let requests = alive
             .into_iter()
-            .map(async |node| (node, self.leaders.traffic(node, deadline).await));
-        let mut traffic: BTreeMap<_, _> = self.traffic.read().into_iter().collect();
-        for (node, told) in join_all(asked).await {
-            match told {
-                Ok(told) => {
-                    for (queue, told) in told {
-                        traffic.entry(queue).or_default().add(told);
+            .map(async |node| (node, self.cluster.leaders.traffic(node, deadline).await));
+        let mut traffic: BTreeMap<_, _> = self.activity.traffic.read().into_iter().collect();
+        for (node, response) in join_all(requests).await {
+            match response {
+                Ok(response) => {
+                    for (queue, response) in response {
+                        traffic.entry(queue).or_default().add(response);
                     }
                 }
                 Err(_) => silent.push(node),
@@ -112,16 +117,17 @@ impl<S: Store> Gateway<S> {
         (traffic, silent)
     }
 
-    /// What each queue holds in these shards.
+    /// Returns the message counts of each queue, summed over the shards for which `include` returns
+    /// `true`.
     pub(crate) fn queue_messages(
         &self,
-        counts: impl Fn(&ShardHandle) -> bool,
+        include: impl Fn(&ShardHandle) -> bool,
     ) -> BTreeMap<QueueId, QueueMessages> {
         let mut queues: BTreeMap<QueueId, QueueMessages> = BTreeMap::new();
-        for shard in self.shards.iter().filter(|shard| counts(shard)) {
+        for shard in self.groups.shards.iter().filter(|shard| include(shard)) {
             let now = shard.log_clock.now();
-            for (queue, held) in shard.readiness.queues() {
-                queues.entry(queue).or_default().add(&held, now);
+            for (queue, totals) in shard.readiness.queues() {
+                queues.entry(queue).or_default().add(&totals, now);
             }
         }
         queues
@@ -129,11 +135,11 @@ impl<S: Store> Gateway<S> {
 }
 
 impl QueueMessages {
-    fn add(&mut self, held: &ReadinessTotals, now: Timestamp) {
-        self.visible += held.visible;
-        self.in_flight += held.in_flight;
-        self.delayed += held.delayed;
-        let age = held.oldest_sent_at.map(|at| now.ms_since(at));
+    fn add(&mut self, totals: &ReadinessTotals, now: Timestamp) {
+        self.visible += totals.visible;
+        self.in_flight += totals.in_flight;
+        self.delayed += totals.delayed;
+        let age = totals.oldest_sent_at.map(|at| now.ms_since(at));
         self.oldest_age = self.oldest_age.max(age.map(Duration::from_millis));
     }
 }
@@ -142,8 +148,8 @@ fn read_queues<S: Store>(store: &S) -> Result<Vec<Arc<QueueInfo>>, StoreError> {
     let mut queues: Vec<Arc<QueueInfo>> = Vec::new();
     loop {
         let after = queues.last().map(|queue| queue.id);
-        let records = read::queues(store, after, READ_STEP)?;
-        let is_last = records.len() < READ_STEP;
+        let records = read::queues(store, after, PAGE_ROWS)?;
+        let is_last = records.len() < PAGE_ROWS;
         queues.extend(records.into_iter().map(|record| Arc::new(record.info)));
         if is_last {
             return Ok(queues);

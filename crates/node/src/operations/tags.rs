@@ -1,4 +1,5 @@
-//! Tags of queues: meta alone knows them.
+//! Implements the actions for queue tags. Tags are stored only in the metadata group, so the shards
+//! are not involved.
 
 use squorum_meta::command::{TagQueue, TagsOutcome, UntagQueue};
 use squorum_meta::{Command, Outcome};
@@ -6,7 +7,7 @@ use squorum_store::Store;
 use squorum_types::service::{QueueInfo, ServiceError};
 use squorum_types::{Caller, QueueTags};
 
-use super::queues::unexpected;
+use crate::error::unexpected_outcome;
 use crate::operations::Gateway;
 
 impl<S: Store> Gateway<S> {
@@ -44,23 +45,24 @@ impl<S: Store> Gateway<S> {
         queue: &QueueInfo,
         command: &Command,
     ) -> Result<(), ServiceError> {
-        match self.meta.propose_for(caller, command).await? {
+        match self.groups.meta.propose_for(caller, command).await? {
             Outcome::Tags(TagsOutcome::Changed) => Ok(()),
             Outcome::Tags(TagsOutcome::TooMany) => Err(ServiceError::TooManyTags {
                 queue: queue.name.clone(),
             }),
             Outcome::Tags(TagsOutcome::NoSuchQueue) => Err(ServiceError::QueueDoesNotExist),
-            other => Err(unexpected(&other)),
+            other => Err(unexpected_outcome(&other)),
         }
     }
 
-    /// The tags as every acknowledged change left them.
+    /// Returns the tags of a queue. The result reflects every change that was acknowledged before
+    /// the call.
     pub(crate) async fn list_queue_tags(
         &self,
         queue: &QueueInfo,
     ) -> Result<QueueTags, ServiceError> {
-        self.meta.confirm().await?;
-        let tags = self.meta.tags(queue.id)?;
+        self.groups.meta.confirm().await?;
+        let tags = self.groups.meta.tags(queue.id)?;
         tags.ok_or(ServiceError::QueueDoesNotExist)
     }
 }

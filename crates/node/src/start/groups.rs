@@ -1,4 +1,4 @@
-//! The groups of a node: started, and founded if the node is one of the cluster's founders.
+//! Starts a node's Raft groups, and initializes them if the node is bootstrapping the cluster.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -14,20 +14,20 @@ use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio::time::Instant;
 
-use super::first_records::FirstRecords;
-use crate::error::NodeError;
+use super::initial_records::InitialRecords;
+use crate::error::{NodeError, unexpected_outcome};
 use crate::options::NodeOptions;
 use crate::proposals::{LeaderClient, MetaHandle, ShardHandle};
 use crate::replicas::GroupParts;
 use crate::workers::{Ticker, make_room};
 
-/// Between two tries to found what a quorum has to agree to.
+/// Delay between attempts to bootstrap the metadata group, which requires a quorum.
 const RETRY_PAUSE: Duration = Duration::from_millis(100);
-/// Time for the log to sync what groups write when they are founded.
+/// Maximum time to wait for the log to sync the groups' initial entries.
 const SYNCED_TIMEOUT: Duration = Duration::from_secs(10);
 const SYNCED_PAUSE: Duration = Duration::from_millis(1);
-/// Between two looks at what a joining node's log knows.
-const KNOWN_PAUSE: Duration = Duration::from_millis(50);
+/// Interval at which a joining node checks whether its log contains every group.
+const GROUPS_POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 pub(super) struct Groups<S> {
     pub(super) meta: MetaHandle<S>,
@@ -35,8 +35,11 @@ pub(super) struct Groups<S> {
     pub(super) leaders: LeaderClient,
 }
 
-/// Starts meta and the shards. A founder founds those that are new; every one of them does so with
-/// the same members, so it does not matter who comes first. Others are told by the leaders.
+/// Starts the metadata group and the shards.
+///
+/// A bootstrap node also initializes any group that is new. All bootstrap nodes use the same
+/// initial membership, so the order in which they do this does not matter. Nodes that join later
+/// receive the membership from the leaders.
 pub(super) async fn start_groups<S: Store>(
     parts: &GroupParts<S>,
     leaders: LeaderClient,
@@ -49,7 +52,7 @@ pub(super) async fn start_groups<S: Store>(
     let meta = MetaHandle::start(parts, &leaders).await?;
     let bootstraps = is_bootstrap_node(record, parts.node);
     if bootstraps {
-        found_group(&meta.group, record).await?;
+        initialize_group(&meta.group, record).await?;
     }
     let mut shards = Vec::new();
     for id in (0..record.shard_count).map(ShardId) {
@@ -57,7 +60,7 @@ pub(super) async fn start_groups<S: Store>(
         let shard = ShardHandle::start(parts, &leaders, id, limits, shutdown, tasks).await?;
         tasks.spawn(Ticker::new(&shard).run(shutdown.clone()));
         if bootstraps {
-            found_group(&shard.group, record).await?;
+            initialize_group(&shard.group, record).await?;
         }
         shards.push(shard);
     }
@@ -68,37 +71,41 @@ pub(super) async fn start_groups<S: Store>(
     })
 }
 
-/// The node was there when the cluster was founded, and its log does not know every group yet.
+/// Returns `true` if `node` is one of the cluster's initial members and has not finished
+/// initializing its groups.
 pub(super) fn is_bootstrap_node(record: &ClusterRecord, node: NodeId) -> bool {
     let member = record.member(node);
-    let was_there = member.is_some_and(|member| member.state == MemberState::Active);
-    was_there && record.stage < Stage::Started
+    let is_initial_member = member.is_some_and(|member| member.state == MemberState::Active);
+    is_initial_member && record.stage < Stage::Started
 }
 
-/// Notes that the log knows every group, as soon as it does: a founder's at once, another's once it
-/// has heard of each.
-pub(super) async fn note_started<S: Store>(log: Log, introducer: Introducer, store: S) {
+/// Waits until the log contains every group, then advances the cluster record to
+/// [`Stage::Started`].
+///
+/// This completes immediately on a bootstrap node. A joining node must first be contacted by the
+/// leader of each group.
+pub(super) async fn record_started<S: Store>(log: Log, introducer: Introducer, store: S) {
     loop {
         let record = introducer.introduction().record;
         let Some(record) = record.filter(|record| record.stage < Stage::Started) else {
             return;
         };
         let known = log.groups();
-        let knows_all = record.groups().all(|group| known.contains(&group));
-        // What the groups have written has to be on disk before the record says so.
-        if knows_all && is_synced(&log).await {
+        let has_all_groups = record.groups().all(|group| known.contains(&group));
+        // The groups' entries must be durable before the cluster record claims that they exist.
+        if has_all_groups && is_synced(&log).await {
             if let Err(error) = introducer.amend(&store, |record| record.at(Stage::Started)) {
-                // The store's failures end the node by themselves.
-                tracing::warn!(%error, "it cannot be noted that the node has started");
+                // Logging is sufficient here, because a state store failure stops the node.
+                tracing::warn!(%error, "could not record that the node has started");
             }
             return;
         }
-        tokio::time::sleep(KNOWN_PAUSE).await;
+        tokio::time::sleep(GROUPS_POLL_INTERVAL).await;
     }
 }
 
-/// Waits until everything that was appended before the call is synced. False if that takes too long:
-/// the log may have failed.
+/// Waits until all entries that were appended before the call have been synced. Returns `false` on
+/// timeout, which may mean that the log has failed.
 async fn is_synced(log: &Log) -> bool {
     let deadline = Instant::now() + SYNCED_TIMEOUT;
     let submitted = log.submitted();
@@ -111,7 +118,7 @@ async fn is_synced(log: &Log) -> bool {
     true
 }
 
-async fn found_group<O: Send + 'static>(
+async fn initialize_group<O: Send + 'static>(
     group: &Group<O>,
     record: &ClusterRecord,
 ) -> Result<(), NodeError> {
@@ -119,22 +126,25 @@ async fn found_group<O: Send + 'static>(
         return Ok(());
     }
     match group.initialize(record.nodes()).await {
-        // A leader was faster.
+        // `AlreadyInitialized` means that an elected leader contacted this replica first.
         Ok(()) | Err(InitializeError::AlreadyInitialized) => Ok(()),
         Err(error) => Err(error.into()),
     }
 }
 
-/// The cluster as meta knows it. Every founder proposes to found it; the first proposal does.
-pub(super) async fn found_meta<S: Store>(
+/// Waits until the metadata group has been bootstrapped, and returns the cluster's settings.
+///
+/// Every bootstrap node proposes a bootstrap command. Only the first one to be committed takes
+/// effect.
+pub(super) async fn bootstrap_meta<S: Store>(
     meta: &MetaHandle<S>,
     record: &ClusterRecord,
     membership: &MembershipWatch,
-    first_records: &FirstRecords<'_>,
+    initial_records: &InitialRecords<'_>,
 ) -> Result<Cluster, NodeError> {
     let mut key = [0; 32];
-    first_records.entropy.fill(&mut key);
-    let mut found = Bootstrap {
+    initial_records.entropy.fill(&mut key);
+    let mut command = Bootstrap {
         cluster_id: record.cluster_id,
         shard_count: record.shard_count,
         receipt_handle_key: ReceiptHandleKey(key),
@@ -149,25 +159,29 @@ pub(super) async fn found_meta<S: Store>(
             return Ok(cluster);
         }
         if record.membership_version > 0 {
-            // Founded long ago: this replica has yet to hear of it.
+            // The cluster already exists, so wait for the local replica to catch up.
             tokio::time::sleep(RETRY_PAUSE).await;
             continue;
         }
         if meta.cluster()?.is_none() {
-            let Ok(records) = Box::pin(first_records.make()).await else {
+            let Ok(records) = Box::pin(initial_records.build()).await else {
                 continue;
             };
-            found.identities = records.map(Box::new);
+            command.identities = records.map(Box::new);
         }
-        match meta.propose(&Command::Bootstrap(found.clone())).await {
+        match meta.propose(&Command::Bootstrap(command.clone())).await {
             Ok(Outcome::Bootstrap(BootstrapOutcome::Bootstrapped(_))) => {}
-            Ok(other) => {
-                return Err(NodeError::MetaNotBootstrapped {
-                    reason: format!("{other:?}"),
-                });
+            Ok(outcome) => {
+                let reason = match outcome {
+                    Outcome::Bootstrap(BootstrapOutcome::OtherCluster(id)) => {
+                        format!("it already belongs to cluster {id}")
+                    }
+                    other => unexpected_outcome(&other).to_string(),
+                };
+                return Err(NodeError::MetaNotBootstrapped { reason });
             }
             Err(error) => {
-                tracing::debug!(%error, "meta is not founded yet");
+                tracing::debug!(%error, "could not bootstrap the metadata group; retrying");
                 tokio::time::sleep(RETRY_PAUSE).await;
             }
         }

@@ -1,14 +1,17 @@
-//! How a node starts: it comes to its cluster, starts its groups, and serves other nodes meanwhile.
+//! Node startup.
+//!
+//! A node first starts serving RPCs from its peers. It then bootstraps or joins its cluster, starts
+//! its Raft groups, and finally creates the gateway and the background workers.
 
 mod cluster;
-mod first_records;
+mod gateway;
 mod groups;
-mod keepers;
+mod initial_records;
 mod reports;
 mod services;
+mod workers;
 
 use std::sync::Arc;
-use std::sync::atomic::AtomicU64;
 
 use squorum_cluster::{Incarnations, Introducer, Members, Reporter, Seeds, stopped};
 use squorum_consensus::{FatalHook, RaftTransport};
@@ -21,31 +24,34 @@ use tokio::sync::watch;
 use tokio::task::JoinSet;
 
 use self::cluster::Joined;
-use self::first_records::FirstRecords;
-use self::groups::{Groups, found_meta, is_bootstrap_node, note_started, start_groups};
-use self::keepers::Keepers;
+use self::gateway::new_gateway;
+use self::groups::{Groups, bootstrap_meta, is_bootstrap_node, record_started, start_groups};
+use self::initial_records::InitialRecords;
+use self::workers::Workers;
 use crate::error::NodeError;
 use crate::node::{Inner, Node, NodeParts};
-use crate::operations::encryption::Encryptor;
-use crate::operations::{Capacity, DiskRoom, Gateway, Started, StartingMeta};
+use crate::operations::{Started, StartingMeta};
 use crate::options::NodeOptions;
-use crate::proposals::{LeaderClient, WorkDriver};
+use crate::proposals::LeaderClient;
 use crate::quotas::AccountQuotas;
 use crate::replicas::GroupParts;
 use crate::workers::found_shards;
 
 impl<S: Store> Node<S> {
-    /// Starts a node in the current tokio runtime. A node that was in no cluster waits, for as long
-    /// as it takes, until it has founded one together with its seeds; `progress` says in words what
-    /// it waits for, and nothing once it is in its cluster. Dropping the future half-way is as good
-    /// as a crash.
+    /// Starts a node on the current Tokio runtime.
+    ///
+    /// A node that does not belong to a cluster yet waits indefinitely until it can bootstrap one
+    /// with its seeds. While the node is waiting, `progress` contains a description of what it is
+    /// waiting for. The value is reset to `None` once the node is part of its cluster.
+    ///
+    /// Dropping the returned future before it completes is equivalent to a crash.
     pub async fn start(
         options: NodeOptions,
         parts: NodeParts<S>,
         progress: watch::Sender<Option<String>>,
     ) -> Result<Node<S>, NodeError> {
         let mut starting = Starting::serve(options, parts)?;
-        starting.keep_disk();
+        starting.spawn_disk_worker();
         let joined = starting.join(progress.clone()).await?;
         let parts = starting.group_parts(&joined);
         let groups = starting.start_groups(&parts, &joined).await?;
@@ -54,7 +60,7 @@ impl<S: Store> Node<S> {
         let membership = joined.membership.watch();
         let bootstrapped = async {
             let record = &joined.record;
-            let first_records = FirstRecords {
+            let initial_records = InitialRecords {
                 options: &starting.options,
                 record,
                 view: &joined.view,
@@ -62,7 +68,8 @@ impl<S: Store> Node<S> {
                 entropy: &*starting.entropy,
                 progress: &progress,
             };
-            let cluster = found_meta(&groups.meta, record, &membership, &first_records).await?;
+            let cluster =
+                bootstrap_meta(&groups.meta, record, &membership, &initial_records).await?;
             progress.send_replace(None);
             if is_bootstrap_node(record, parts.node) {
                 found_shards(&groups.shards, record.feature_level).await;
@@ -78,7 +85,7 @@ impl<S: Store> Node<S> {
     }
 }
 
-/// A node that answers others, but has not started all its parts yet.
+/// A node that is serving peer RPCs but has not finished starting.
 struct Starting<S> {
     options: NodeOptions,
     store: S,
@@ -110,7 +117,7 @@ impl<S: Store> Starting<S> {
             scratch: options.scratch.clone(),
             timings: options.timings,
             apply_on: options.apply_on,
-            log_bytes_kept: options.checkpoint.log_bytes_kept_by_group(&joined.record),
+            log_bytes_kept: options.checkpoint.retained_bytes_per_group(&joined.record),
             clocks: joined.clocks.clone(),
             entropy: Arc::clone(&self.entropy),
             on_fatal: FatalHook::new(move |error| on_fatal(error.to_string())),
@@ -132,16 +139,16 @@ impl<S: Store> Starting<S> {
         let groups =
             start_groups(parts, leaders, &self.options, record, &self.shutdown, tasks).await?;
         let (log, introducer) = (self.log.clone(), self.introducer.clone());
-        let noted = note_started(log, introducer, self.store.clone());
+        let recorded = record_started(log, introducer, self.store.clone());
         if is_bootstrap_node(record, parts.node) {
-            noted.await;
+            recorded.await;
         } else {
-            tasks.spawn(until_stopped(noted, self.shutdown.clone()));
+            tasks.spawn(until_stopped(recorded, self.shutdown.clone()));
         }
         Ok(groups)
     }
 
-    /// The whole node, with what looks after its groups.
+    /// Creates the gateway, spawns the background workers and returns the running node.
     fn finish(
         mut self,
         joined: Joined,
@@ -160,37 +167,8 @@ impl<S: Store> Starting<S> {
             view: parts.view.clone(),
             reporter: self.reporter,
         };
-        let (ring, service) = (options.master_keys.clone(), options.kms.clone());
-        let gateway = Arc::new(Gateway {
-            encryptor: Encryptor::new(ring, service, cluster.id),
-            cluster_keys: Default::default(),
-            cluster,
-            membership: members.membership.clone(),
-            view: members.view.clone(),
-            work: WorkDriver::new(groups.meta.clone(), Arc::clone(&groups.shards)),
-            leaders: groups.leaders.clone(),
-            store: parts.store.clone(),
-            entropy: self.entropy,
-            metrics: Arc::clone(&parts.metrics),
-            traffic: Arc::default(),
-            denials: Arc::default(),
-            disks: DiskRoom::new(
-                parts.store.clone(),
-                self.log.clone(),
-                Arc::clone(&groups.shards),
-                parts.view.clone(),
-            ),
-            capacity: Capacity::new(&options),
-            quotas: Arc::clone(&parts.quotas),
-            cores: options.cores,
-            immediate_recreate_and_purge: options.immediate_recreate_and_purge,
-            readiness_trust: Default::default(),
-            turn: AtomicU64::new(0),
-            draining: watch::Sender::new(false),
-            meta: groups.meta,
-            shards: groups.shards,
-        });
-        let keepers = Keepers {
+        let gateway = Arc::new(new_gateway(&options, &parts, &self.log, groups, &cluster));
+        let workers = Workers {
             parts: &parts,
             options: &options,
             log: &self.log,
@@ -199,7 +177,7 @@ impl<S: Store> Starting<S> {
             started: self.started.clone(),
             on_fatal: self.on_fatal,
         };
-        keepers.spawn(&self.shutdown, &mut self.tasks);
+        workers.spawn(&self.shutdown, &mut self.tasks);
         self.started.set(&gateway);
         let inner = Arc::new(Inner {
             members,
@@ -207,7 +185,7 @@ impl<S: Store> Starting<S> {
             log: self.log,
             transport: parts.transport,
             feature_level: options.feature_level,
-            encryption: options.encryption,
+            encryption: options.peer_tls,
             stop: self.stop,
             tasks: tokio::sync::Mutex::new(self.tasks),
         });

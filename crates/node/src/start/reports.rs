@@ -1,4 +1,4 @@
-//! What this node tells the others of itself.
+//! Provides the status information that this node sends to the other members through gossip.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -24,7 +24,7 @@ pub(super) struct Reports<S> {
     pub(super) introducer: Introducer,
     pub(super) starts: Incarnations,
     pub(super) master_keys: Option<Arc<MasterKeyRing>>,
-    pub(super) encryption: Option<Encryption>,
+    pub(super) peer_tls: Option<Encryption>,
 }
 
 impl<S: Store> ReportSource for Reports<S> {
@@ -32,8 +32,8 @@ impl<S: Store> ReportSource for Reports<S> {
         let Some(gateway) = self.started.get() else {
             return Vec::new();
         };
-        let meta = report(&gateway.meta.group, None);
-        let shards = gateway.shards.iter();
+        let meta = report(&gateway.groups.meta.group, None);
+        let shards = gateway.groups.shards.iter();
         let shards = shards.map(|shard| report(&shard.group, Some(&shard.digests)));
         std::iter::once(meta).chain(shards).collect()
     }
@@ -42,10 +42,10 @@ impl<S: Store> ReportSource for Reports<S> {
         let Some(gateway) = self.started.get() else {
             return Vec::new();
         };
-        let meta = gateway.meta.group.acknowledged_by(member);
-        let shards = gateway.shards.iter();
+        let meta = gateway.groups.meta.group.acknowledged_by(member);
+        let shards = gateway.groups.shards.iter();
         let shards = shards.map(|shard| (shard.group.id(), shard.group.acknowledged_by(member)));
-        let all = std::iter::once((gateway.meta.group.id(), meta)).chain(shards);
+        let all = std::iter::once((gateway.groups.meta.group.id(), meta)).chain(shards);
         all.filter_map(|(group, entry)| Some((group, entry?)))
             .collect()
     }
@@ -55,7 +55,7 @@ impl<S: Store> ReportSource for Reports<S> {
     }
 
     fn usable_bytes(&self) -> Option<u64> {
-        self.started.get()?.disks.own_bytes()
+        self.started.get()?.disks.local_usable_bytes()
     }
 
     fn has_started(&self) -> bool {
@@ -64,19 +64,20 @@ impl<S: Store> ReportSource for Reports<S> {
 
     fn stored_feature_level(&self) -> u32 {
         let gateway = self.started.get();
-        gateway.map_or(0, |gateway| gateway.meta.stored_level.get())
+        gateway.map_or(0, |gateway| gateway.groups.meta.stored_level.get())
     }
 
     fn hears(&self) -> BTreeSet<NodeId> {
         let gateway = self.started.get();
         gateway
-            .map(|gateway| gateway.view.alive())
+            .map(|gateway| gateway.cluster.view.alive())
             .unwrap_or_default()
     }
 
     fn state_failure(&self) -> Option<String> {
-        let failure = self.started.get()?.store.failure()?;
-        // A full disk has findings of its own, and the store recovers from it.
+        let failure = self.started.get()?.groups.store.failure()?;
+        // Do not report a full disk as a failure. It has its own findings, and the state store
+        // recovers when space is freed.
         (!failure.is_no_space()).then(|| failure.to_string())
     }
 
@@ -92,7 +93,7 @@ impl<S: Store> ReportSource for Reports<S> {
 
     fn encryption(&self) -> EncryptionReport {
         match self.started.get() {
-            Some(gateway) => gateway.encryption_report(),
+            Some(gateway) => gateway.encryptor.encryption_report(),
             None => EncryptionReport {
                 is_configured: self.master_keys.is_some(),
                 ..EncryptionReport::default()
@@ -105,9 +106,9 @@ impl<S: Store> ReportSource for Reports<S> {
     }
 
     fn encrypts(&self) -> bool {
-        let encryption = self.encryption.as_ref().zip(self.started.get());
-        encryption.is_some_and(|(encryption, gateway)| {
-            reaches_all(encryption, &gateway.membership, &gateway.view)
+        let peer_tls = self.peer_tls.as_ref().zip(self.started.get());
+        peer_tls.is_some_and(|(peer_tls, gateway)| {
+            reaches_all(peer_tls, &gateway.cluster.membership, &gateway.cluster.view)
         })
     }
 }

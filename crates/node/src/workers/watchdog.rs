@@ -16,7 +16,7 @@ use tokio::sync::watch;
 use tokio::time::Instant;
 
 use super::leadership_transfer::hand_over_all;
-use crate::operations::Started;
+use crate::disk_admission::DiskAdmission;
 use crate::proposals::{MetaHandle, ShardHandle};
 
 /// Time to write and sync one log batch beyond which the node reports that it is not ready and
@@ -37,7 +37,7 @@ pub(crate) struct Watchdog<S> {
     pub(crate) meta: MetaHandle<S>,
     pub(crate) shards: Arc<[ShardHandle]>,
     pub(crate) view: ClusterView,
-    pub(crate) gateway: Started<S>,
+    pub(crate) disks: Arc<DiskAdmission<S>>,
     pub(crate) on_fatal: Arc<dyn Fn(String) + Send + Sync>,
 }
 
@@ -61,11 +61,7 @@ impl<S: Store> Watchdog<S> {
                 self.transfer_leaderships(&mut shutdown).await;
                 continue;
             }
-            if self
-                .gateway
-                .get()
-                .is_some_and(|it| it.disks.standby.is_on())
-            {
+            if self.disks.standby.is_on() {
                 self.transfer_leaderships(&mut shutdown).await;
             }
             match sync_in_progress {

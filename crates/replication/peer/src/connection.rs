@@ -10,21 +10,24 @@ use squorum_types::NodeId;
 use tonic::body::Body;
 use tower::Service;
 
-use crate::answer;
 use crate::error::ConnectError;
 use crate::handshake::Handshake;
 use crate::link::Link;
 use crate::peers::Identity;
+use crate::response_headers;
 
-/// One lane to a peer, for one of tonic's generated clients. Cheap to clone; clones share the
-/// connection. Dials when it is first used, and again whenever the connection has failed.
+/// A connection to a peer on one lane, for use with a generated tonic client.
+///
+/// The connection is established on first use and again after each failure. Cloning is cheap, and
+/// clones share the underlying connection.
 #[derive(Clone)]
 pub struct Connection {
     link: Arc<Link>,
     identity: Arc<Identity>,
     target: Option<NodeId>,
-    /// Answers count from any start of the target, not only from the admitted one.
-    to_any_start: bool,
+    /// Whether to accept responses from any incarnation of the target, instead of only the admitted
+    /// one.
+    to_any_incarnation: bool,
 }
 
 impl Connection {
@@ -37,26 +40,29 @@ impl Connection {
             link,
             identity,
             target,
-            to_any_start: false,
+            to_any_incarnation: false,
         }
     }
 
-    /// For asking who is there: answers from any start of the member are accepted.
+    /// Returns a connection that accepts responses from any incarnation of the member. Identity
+    /// checks use this to contact incarnations that have not been admitted.
     #[must_use]
-    pub fn to_any_start(self) -> Connection {
-        let to_any_start = true;
+    pub fn to_any_incarnation(self) -> Connection {
+        let to_any_incarnation = true;
         Connection {
-            to_any_start,
+            to_any_incarnation,
             ..self
         }
     }
 
-    /// The connection that is used now, so that a failure found later can be pinned on it.
+    /// Returns the generation of the current underlying connection, so that a later failure can be
+    /// attributed to it.
     pub fn generation(&self) -> u64 {
         self.link.generation()
     }
 
-    /// The connection of that generation failed, or did not answer in time: it is used no more.
+    /// Reports that the underlying connection with this generation failed or timed out. That
+    /// connection is not used for any new request.
     pub fn failed(&self, generation: u64) {
         self.link.failed(generation);
     }
@@ -87,19 +93,19 @@ impl Service<Request<Body>> for Connection {
     fn call(&mut self, mut request: Request<Body>) -> Self::Future {
         self.handshake().insert_into(request.headers_mut());
         *request.uri_mut() = self.link.absolute(std::mem::take(request.uri_mut()));
-        let answer = Arc::clone(&self.link).send(request);
-        let Some(target) = self.target.filter(|_| !self.to_any_start) else {
-            return answer.boxed();
+        let response = Arc::clone(&self.link).send(request);
+        let Some(target) = self.target.filter(|_| !self.to_any_incarnation) else {
+            return response.boxed();
         };
         let identity = Arc::clone(&self.identity);
-        let counted = async move {
-            let answer = answer.await?;
-            if identity.counts(target, answer::start(answer.headers())) {
-                Ok(answer)
+        let verified = async move {
+            let response = response.await?;
+            if identity.accepts(target, response_headers::incarnation(response.headers())) {
+                Ok(response)
             } else {
                 Err(ConnectError::OtherStart)
             }
         };
-        counted.boxed()
+        verified.boxed()
     }
 }

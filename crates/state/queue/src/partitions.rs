@@ -1,4 +1,4 @@
-//! The partitions of a shard: a cache of those that its last entries worked on.
+//! A cache of the shard's recently used partitions.
 
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
@@ -10,17 +10,17 @@ use squorum_types::{PartitionId, QueueId};
 use crate::Limits;
 use crate::garbage::Garbage;
 use crate::keys::ShardKeys;
-use crate::partition::{Partition, PartitionStatus, empty_row, generation_of};
+use crate::partition::{Partition, PartitionStatus, empty_row};
 use crate::queues::Queues;
 use crate::rows::{self, corrupt};
-use crate::step::Now;
+use crate::step::EntryTime;
 
 #[derive(Debug)]
 struct Cached {
     partition: Partition,
-    /// The entry that used it last.
+    /// The number of the entry that last used the partition.
     used_at: u64,
-    /// Index keys that it held in memory when it was saved last.
+    /// Number of index keys that the partition had in memory when it was last saved.
     window_len: usize,
 }
 
@@ -28,11 +28,11 @@ struct Cached {
 pub(crate) struct Partitions {
     shard: ShardKeys,
     cached: BTreeMap<PartitionId, Cached>,
-    /// The sum of the cached partitions'.
+    /// The sum of `window_len` over all cached partitions.
     window_len: usize,
-    /// Those that the current entry touched.
+    /// The partitions accessed by the current entry.
     touched: BTreeSet<PartitionId>,
-    /// The number of the current entry.
+    /// A counter that identifies the current entry.
     entry: u64,
 }
 
@@ -51,7 +51,8 @@ impl Partitions {
         self.entry += 1;
     }
 
-    /// Brings a partition into memory for this entry; makes it if it is not there.
+    /// Loads a partition into the cache and marks it as accessed by the current entry. Creates the
+    /// partition if it does not exist.
     pub(crate) fn touch<V: View>(
         &mut self,
         view: &V,
@@ -71,21 +72,22 @@ impl Partitions {
         Ok(&mut cached.partition)
     }
 
-    /// Lets the runtime hear of every partition that the queue has here.
+    /// Marks all of a queue's partitions on this shard as accessed, so that the entry reports their
+    /// status to the node.
     pub(crate) fn touch_queue<V: View>(
         &mut self,
         view: &V,
         queue: QueueId,
         limits: &Limits,
     ) -> Result<(), StoreError> {
-        for id in self.of_queue(view, queue)? {
+        for id in self.ids_of_queue(view, queue)? {
             self.touch(view, id, limits)?;
         }
         Ok(())
     }
 
-    /// Begins a new, empty generation of every partition of a queue.
-    /// Returns the number of messages that it removed.
+    /// Starts a new, empty generation of each partition of a queue. Returns the number of messages
+    /// removed.
     pub(crate) fn empty_queue<T: Txn>(
         &mut self,
         txn: &mut T,
@@ -94,7 +96,7 @@ impl Partitions {
         limits: &Limits,
     ) -> Result<u64, StoreError> {
         let mut removed = 0;
-        for id in self.of_queue(txn, queue)? {
+        for id in self.ids_of_queue(txn, queue)? {
             let old = self.row(txn, id)?;
             removed += old.visible + old.in_flight + old.delayed;
             garbage.add(txn, self.shard, id, old.generation);
@@ -104,13 +106,13 @@ impl Partitions {
                 ..empty_row(old.generation + 1, old.next_seq)
             };
             rows::put(txn, self.shard.partition(id), &new);
-            self.forget(id);
+            self.uncache(id);
             self.touch(txn, id, limits)?;
         }
         Ok(removed)
     }
 
-    /// Removes every partition of a queue, and returns the number of messages that they held.
+    /// Removes all partitions of a queue and returns the number of messages they contained.
     pub(crate) fn drop_queue<T: Txn>(
         &mut self,
         txn: &mut T,
@@ -118,19 +120,19 @@ impl Partitions {
         garbage: &mut Garbage,
     ) -> Result<u64, StoreError> {
         let mut removed = 0;
-        for id in self.of_queue(txn, queue)? {
+        for id in self.ids_of_queue(txn, queue)? {
             let old = self.row(txn, id)?;
             removed += old.visible + old.in_flight + old.delayed;
             garbage.add(txn, self.shard, id, old.generation);
             txn.delete(self.shard.partition(id));
-            self.forget(id);
+            self.uncache(id);
             self.touched.insert(id);
         }
         Ok(removed)
     }
 
-    /// The partition's generation as the entry has it so far, saved or not; `None` if there is no
-    /// such partition.
+    /// Returns a partition's current generation, including unsaved changes, or `None` if the
+    /// partition does not exist.
     pub(crate) fn generation<V: View>(
         &self,
         view: &V,
@@ -138,20 +140,22 @@ impl Partitions {
     ) -> Result<Option<u32>, StoreError> {
         match self.cached.get(&id) {
             Some(cached) => Ok(Some(cached.partition.row.generation)),
-            None => generation_of(view, self.shard, id),
+            None => rows::read_generation(view, self.shard, id),
         }
     }
 
-    /// The row as the entry has it so far, saved or not.
+    /// Returns a partition's current row, including unsaved changes.
     fn row<V: View>(&self, view: &V, id: PartitionId) -> Result<PartitionRow, StoreError> {
         match self.cached.get(&id) {
             Some(cached) => Ok(cached.partition.row),
-            None => rows::get(view, &self.shard.partition(id))?.ok_or_else(|| corrupt("partition")),
+            None => rows::get(view, &self.shard.partition(id))?
+                .ok_or_else(|| corrupt("missing partition row")),
         }
     }
 
-    /// The partitions that a queue has here: those stored and those that this entry made.
-    fn of_queue<V: View>(
+    /// Returns the IDs of a queue's partitions on this shard, including any created by the current
+    /// entry.
+    fn ids_of_queue<V: View>(
         &self,
         view: &V,
         queue: QueueId,
@@ -162,18 +166,21 @@ impl Partitions {
         let range = self.shard.partitions(queue);
         let mut cursor = view.scan(&range.start..&range.end)?;
         while let Some((key, _)) = cursor.next()? {
-            let index = key.last_chunk().ok_or_else(|| corrupt("partition key"))?;
+            let index = key
+                .last_chunk()
+                .ok_or_else(|| corrupt("malformed partition key"))?;
             ids.insert(id(u16::from_be_bytes(*index)));
         }
         Ok(ids)
     }
 
-    /// Saves what the entry touched, and says how it is now; `None` for what is gone.
+    /// Saves the partitions accessed by the current entry and returns their statuses. The status of
+    /// a dropped partition is `None`.
     pub(crate) fn save<T: Txn>(
         &mut self,
         txn: &mut T,
         queues: &mut Queues,
-        now: Now,
+        now: EntryTime,
         limits: &Limits,
     ) -> Result<Vec<(PartitionId, Option<PartitionStatus>)>, StoreError> {
         let mut statuses = Vec::with_capacity(self.touched.len());
@@ -196,14 +203,14 @@ impl Partitions {
         Ok(statuses)
     }
 
-    /// Takes a partition out of memory.
-    fn forget(&mut self, id: PartitionId) {
+    /// Removes a partition from the cache.
+    fn uncache(&mut self, id: PartitionId) {
         if let Some(cached) = self.cached.remove(&id) {
             self.window_len -= cached.window_len;
         }
     }
 
-    /// Forgets the partitions not used for longest while there is too much in memory.
+    /// Evicts the least recently used partitions until the cache is within its limits.
     pub(crate) fn evict(&mut self, limits: &Limits) {
         while self.cached.len() > limits.cached_partitions
             || self.window_len > limits.window_entries_total
@@ -212,7 +219,7 @@ impl Partitions {
             let Some((&id, _)) = oldest else {
                 return;
             };
-            self.forget(id);
+            self.uncache(id);
         }
     }
 }

@@ -5,7 +5,7 @@ use serde::Serialize;
 
 const LATENCY_US_MAX: u64 = 3_600_000_000;
 
-/// Latencies to three digits, from 1 µs to an hour.
+/// A histogram of latencies from one microsecond to one hour, with three significant digits.
 #[derive(Debug)]
 pub(crate) struct Latencies {
     histogram_us: Histogram<u64>,
@@ -24,7 +24,7 @@ impl Latencies {
         self.histogram_us.saturating_record(elapsed_us);
     }
 
-    /// `None` when nothing was recorded.
+    /// Returns the percentiles, or `None` if no latencies were recorded.
     pub(crate) fn summary(&self) -> Option<Latency> {
         let ms = |us: u64| us as f64 / 1000.0;
         let at = |quantile| ms(self.histogram_us.value_at_quantile(quantile));
@@ -40,7 +40,7 @@ impl Latencies {
     }
 }
 
-/// Percentiles in milliseconds.
+/// A summary of a latency distribution, in milliseconds.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize)]
 #[allow(missing_docs)]
 pub struct Latency {
@@ -60,7 +60,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn percentiles_are_those_of_what_was_recorded() {
+    fn percentiles_match_the_recorded_values() {
         let mut latencies = Latencies::new();
         assert_eq!(latencies.summary(), None);
         for ms in 1..=1_000 {
@@ -77,12 +77,12 @@ mod tests {
             (summary.p999, 999.0),
             (summary.max, 1_000.0),
         ] {
-            assert!(near(value, wanted), "{value} is not {wanted}");
+            assert!(near(value, wanted), "expected about {wanted}, got {value}");
         }
     }
 
     #[test]
-    fn more_than_an_hour_counts_as_an_hour() {
+    fn latencies_are_capped_at_an_hour() {
         let mut latencies = Latencies::new();
         latencies.record(Duration::from_secs(86_400));
         assert!(latencies.summary().unwrap().max >= 3_600_000.0);

@@ -1,4 +1,4 @@
-//! What a receive hands out.
+//! Builds the response to a receive from the messages that a shard returned.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -10,30 +10,34 @@ use squorum_store::Store;
 use squorum_types::service::{Delivery, QueueInfo, ReceivedMessage, ServiceError};
 use squorum_types::{MessageEnvelope, PartitionId, ReceiptHandle, ReceiptHandleKey, Timestamp};
 
-use super::Wanted;
+use super::ReceiveParams;
+use crate::encryption::{DecryptError, id_and_group};
 use crate::error::internal;
 use crate::operations::Gateway;
-use crate::operations::encryption::{OpenError, label_of};
 use crate::operations::send::sequence_number;
 use crate::proposals::{CommandResult, unexpected};
 
-/// The messages of one receive, sorted by whether they could be decrypted.
+/// The messages of one receive, separated by whether they could be decrypted.
 #[derive(Default)]
-struct Opened {
+struct Decrypted {
     readable: Vec<ReceivedMessage>,
-    /// Messages whose key is unavailable and, in a FIFO queue, those behind them in their groups.
+    /// The messages whose key is unavailable. In a FIFO queue, this also includes the later
+    /// messages in the same groups.
     unreadable: Vec<proto::DeliveryReference>,
     key_error: Option<ServiceError>,
-    damage: Option<OpenError>,
+    corruption: Option<DecryptError>,
 }
 
 impl<S: Store> Gateway<S> {
-    /// What a partition has handed out, with the means to undo it; none if it was nothing.
+    /// Decrypts the messages of an applied receive. Returns `None` if there are no messages to
+    /// deliver.
+    ///
+    /// Dropping the returned [`Delivery`] without confirming it undoes the receive.
     pub(super) async fn delivery(
         &self,
         queue: &Arc<QueueInfo>,
         partition: PartitionId,
-        wanted: &Wanted,
+        params: &ReceiveParams,
         applied: CommandResult,
     ) -> Result<Option<Delivery>, ServiceError> {
         let received = match applied.kind {
@@ -42,30 +46,35 @@ impl<S: Store> Gateway<S> {
             other => return Err(unexpected(&other)),
         };
         let receive = applied.receive;
-        let receive = receive.ok_or_else(|| internal("a receive has no number"))?;
+        let receive =
+            receive.ok_or_else(|| internal("the result of a receive has no sequence number"))?;
         let has_effect = !received.messages.is_empty() || !received.attempt_hash.is_empty();
         let (delivered, stored) = (&received.messages, applied.messages);
-        let keys = match self.receipt_handle_keys() {
+        let keys = match self.cluster_keys.receipt_handle_keys() {
             Ok(keys) => keys,
             Err(error) => {
-                // Undoes the receive.
+                // Dropping an unconfirmed delivery undoes the receive.
                 drop(Delivery::new(Vec::new(), receive));
                 return Err(error);
             }
         };
-        let opened = self.open_all(queue, partition, wanted, delivered, stored, &keys.current);
-        let opened = opened.await;
-        // From here on, returning an error undoes the receive unless it is confirmed.
-        let delivery = Delivery::new(opened.readable, receive);
-        if let Some(error) = &opened.key_error {
+        let decrypted =
+            self.decrypt_all(queue, partition, params, delivered, stored, &keys.current);
+        let decrypted = decrypted.await;
+        // From this point on, an early return drops `delivery`, which undoes the receive unless it
+        // has been confirmed.
+        let delivery = Delivery::new(decrypted.readable, receive);
+        if let Some(error) = &decrypted.key_error {
             if !self.can_defer() {
                 return Err(error.clone());
             }
             let attempt = received.attempt_hash;
-            Box::pin(self.defer(queue, partition, opened.unreadable, attempt)).await?;
+            Box::pin(self.defer(queue, partition, decrypted.unreadable, attempt)).await?;
         }
-        let damage = opened.damage.map(|error| internal(&error.to_string()));
-        match opened.key_error.or(damage) {
+        let corruption = decrypted
+            .corruption
+            .map(|error| internal(&error.to_string()));
+        match decrypted.key_error.or(corruption) {
             _ if !delivery.messages.is_empty() => Ok(Some(delivery)),
             Some(error) => {
                 delivery.confirm();
@@ -73,34 +82,34 @@ impl<S: Store> Gateway<S> {
             }
             None if has_effect => Ok(None),
             None => {
-                // Spares the release.
+                // The receive changed nothing, so confirm it to avoid proposing a needless release.
                 delivery.confirm();
                 Ok(None)
             }
         }
     }
 
-    async fn open_all(
+    async fn decrypt_all(
         &self,
         queue: &QueueInfo,
         partition: PartitionId,
-        wanted: &Wanted,
+        params: &ReceiveParams,
         deliveries: &[proto::DeliveredMessage],
         stored: Vec<StoredMessage>,
         handle_key: &ReceiptHandleKey,
-    ) -> Opened {
+    ) -> Decrypted {
         let mut stored: BTreeMap<u64, StoredMessage> = stored
             .into_iter()
             .map(|message| (message.seq, message))
             .collect();
         let fifo = queue.attributes.is_fifo();
-        let kms_deadline = self.kms_deadline(queue, wanted);
-        let mut opened = Opened::default();
-        opened.readable.reserve(deliveries.len());
-        let mut waiting_groups = Vec::new();
+        let kms_deadline = self.kms_deadline(queue, params);
+        let mut decrypted = Decrypted::default();
+        decrypted.readable.reserve(deliveries.len());
+        let mut blocked_groups = Vec::new();
         for delivered in deliveries {
             let (seq, delivery_number) = (delivered.seq, delivered.delivery_number);
-            // A message that is gone by now was deleted by another handle.
+            // The message may have been deleted in the meantime with an earlier receipt handle.
             let Some(message) = stored.remove(&seq) else {
                 continue;
             };
@@ -108,9 +117,13 @@ impl<S: Store> Gateway<S> {
                 seq,
                 delivery_number,
             };
-            match self.open(queue, &message, kms_deadline).await {
-                Ok((envelope, _)) if fifo && waiting_groups.contains(&envelope.group_id) => {
-                    opened.unreadable.push(reference);
+            match self
+                .encryptor
+                .decrypt_message(queue, &message, kms_deadline)
+                .await
+            {
+                Ok((envelope, _)) if fifo && blocked_groups.contains(&envelope.group_id) => {
+                    decrypted.unreadable.push(reference);
                 }
                 Ok((envelope, sent_at)) => {
                     let handle = ReceiptHandle {
@@ -120,21 +133,22 @@ impl<S: Store> Gateway<S> {
                     };
                     let handle = handle.encode(handle_key);
                     let message = received_message(handle, delivered, envelope, sent_at, fifo);
-                    opened.readable.push(message);
+                    decrypted.readable.push(message);
                 }
-                Err(OpenError::Closed(error)) => {
-                    waiting_groups.extend(label_of(&message).map(|(_, group)| group));
-                    opened.unreadable.push(reference);
-                    opened.key_error = Some(error);
+                Err(DecryptError::KeyUnavailable(error)) => {
+                    blocked_groups.extend(id_and_group(&message).map(|(_, group)| group));
+                    decrypted.unreadable.push(reference);
+                    decrypted.key_error = Some(error);
                 }
-                // It stays in flight, comes again, and ends with the dead letters: the others do not wait for it.
+                // A corrupt message must not block the rest. It stays in flight, is received again
+                // after its visibility timeout, and eventually moves to the dead-letter queue.
                 Err(error) => {
-                    tracing::error!(%error, queue = %queue.name, "a message is not handed out");
-                    opened.damage = Some(error);
+                    tracing::error!(%error, queue = %queue.name, "could not deliver a corrupt message");
+                    decrypted.corruption = Some(error);
                 }
             }
         }
-        opened
+        decrypted
     }
 }
 

@@ -1,10 +1,6 @@
-//! SendMessage and SendMessageBatch.
+//! Implements `SendMessage` and `SendMessageBatch`.
 
 mod prepared;
-mod queue_sizes;
-mod room;
-mod scarcity;
-mod standby;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -19,18 +15,19 @@ use squorum_types::service::{MessageError, QueueInfo, SendEntry, SentMessage, Se
 use squorum_types::{Caller, MessageId, PartitionId, QueueId};
 
 use self::prepared::Prepared;
-pub(crate) use self::room::DiskRoom;
-use super::call::message_error;
+use super::execute::message_error;
+use crate::encryption::MessageKey;
 use crate::error::internal;
 use crate::operations::Gateway;
-use crate::operations::encryption::MessageKey;
 use crate::proposals::{Admission, Terms, unexpected};
 
-/// AWS's sequence numbers have 20 digits; ours begin where AWS's do.
+/// The lowest FIFO sequence number. It is chosen so that sequence numbers have 20 digits and fall
+/// in the same range as those from SQS.
 const SEQUENCE_NUMBER_BASE: u128 = 18_800_000_000_000_000_000;
 const SEQUENCE_NUMBER_STEP: u128 = 256;
 
-/// A FIFO message's sequence number. It rises with the position in the partition, so within a group.
+/// Returns the `SequenceNumber` of the FIFO message at position `seq`. The number increases within
+/// a partition, and therefore within each message group.
 pub(super) fn sequence_number(seq: u64) -> u128 {
     SEQUENCE_NUMBER_BASE + u128::from(seq) * SEQUENCE_NUMBER_STEP
 }
@@ -47,22 +44,25 @@ impl<S: Store> Gateway<S> {
         let mut queue = Arc::clone(queue);
         let bytes = entries.iter().map(|e| e.body.len() + e.attributes.len());
         let bytes = bytes.sum();
-        let _reservation = self.quotas.reserve(&self.store, &queue.account, bytes)?;
+        let _reservation = self
+            .quotas
+            .reserve(&self.groups.store, &queue.account, bytes)?;
         self.admit_to_disks(queue.id, bytes)?;
         let admission = self.admit_to_memory(entries.len(), bytes)?;
         let mut results: Results = vec![Err(MessageError::Unavailable); entries.len()];
-        let key = self.message_key(&queue).await?;
+        let key = self.encryptor.message_key(&queue).await?;
         let mut prepared = self.prepare(caller, &queue, entries, key.as_deref(), &mut results);
-        // A queue that was deleted and made again meanwhile takes the messages of its name.
-        for round in 0.. {
+        // If the queue was deleted and recreated during the request, retry once with the new queue
+        // of the same name.
+        for attempt in 0.. {
             let failed = self
                 .send_prepared(&queue, &admission, &prepared, &mut results)
                 .await;
             match failed {
-                Some(ServiceError::QueueDoesNotExist) if round == 0 => {
-                    // This replica may not know of it yet.
-                    Box::pin(self.meta.confirm()).await?;
-                    let found = self.meta.find(&QueueKey::of(&queue)).await?;
+                Some(ServiceError::QueueDoesNotExist) if attempt == 0 => {
+                    // The local replica may not contain the new queue yet.
+                    Box::pin(self.groups.meta.confirm()).await?;
+                    let found = self.groups.meta.find(&QueueKey::of(&queue)).await?;
                     if found.id == queue.id
                         || found.attributes.is_fifo() != queue.attributes.is_fifo()
                     {
@@ -71,7 +71,8 @@ impl<S: Store> Gateway<S> {
                     queue = found;
                     prepared.retain(|message| results[message.position].is_err());
                 }
-                // If nothing was sent, the call fails with this error; otherwise only its message does.
+                // Fail the whole request only if no message was sent. Otherwise the error is
+                // reported for each affected message.
                 Some(error) if results.iter().all(Result::is_err) => return Err(error),
                 _ => break,
             }
@@ -80,8 +81,8 @@ impl<S: Store> Gateway<S> {
     }
 
     pub(super) fn admit_to_disks(&self, queue: QueueId, bytes: usize) -> Result<(), ServiceError> {
-        let has_room = self.disks.admit(queue, bytes as u64);
-        has_room.inspect_err(|_| self.metrics.sends_refused_by_disk.increment())
+        let admitted = self.disks.admit(queue, bytes as u64);
+        admitted.inspect_err(|_| self.activity.metrics.sends_refused_by_disk.increment())
     }
 
     pub(super) fn admit_to_memory(
@@ -90,16 +91,18 @@ impl<S: Store> Gateway<S> {
         bytes: usize,
     ) -> Result<Admission, ServiceError> {
         let kibibytes = u32::try_from(bytes / 1024 + messages).unwrap_or(u32::MAX);
-        let room = Arc::clone(&self.capacity.send_kibibytes);
-        room.try_acquire_many_owned(kibibytes)
+        let semaphore = Arc::clone(&self.limits.send_kibibytes);
+        semaphore
+            .try_acquire_many_owned(kibibytes)
             .map(Arc::new)
             .map_err(|_| {
-                self.metrics.sends_refused.increment();
+                self.activity.metrics.sends_refused.increment();
                 ServiceError::Throttled
             })
     }
 
-    /// The messages that can be sent. What is wrong with the others goes to the results.
+    /// Assigns IDs to the entries, encodes them and validates them. Returns the valid messages, and
+    /// stores an error in `results` for each invalid one.
     fn prepare(
         &self,
         caller: &Caller,
@@ -108,7 +111,7 @@ impl<S: Store> Gateway<S> {
         key: Option<&MessageKey>,
         results: &mut Results,
     ) -> Vec<Prepared> {
-        let now = self.meta.wall();
+        let now = self.groups.meta.wall();
         let fifo = queue.attributes.is_fifo();
         let mut prepared = Vec::with_capacity(entries.len());
         for (position, entry) in entries.into_iter().enumerate() {
@@ -124,7 +127,8 @@ impl<S: Store> Gateway<S> {
         prepared
     }
 
-    /// Sends to all partitions at once. Answers one failure, if there was any.
+    /// Sends the messages to their partitions concurrently. If any partition fails, returns one of
+    /// the errors.
     async fn send_prepared(
         &self,
         queue: &Arc<QueueInfo>,
@@ -169,7 +173,8 @@ impl<S: Store> Gateway<S> {
         failure
     }
 
-    /// Sends the messages that the queue takes in the version that the shard has.
+    /// Sends messages to one partition. Each message is validated against the version of the queue
+    /// that the shard uses.
     async fn send_to(
         &self,
         queue: &Arc<QueueInfo>,
@@ -177,18 +182,20 @@ impl<S: Store> Gateway<S> {
         partition: PartitionId,
         prepared: &[&Prepared],
     ) -> Result<Results, ServiceError> {
-        let now = self.meta.wall();
+        let now = self.groups.meta.wall();
         let bytes = prepared.iter().map(|message| message.size_bytes).sum();
         let sends = &self.shard_of(partition)?.sends;
         let _pending = sends.enter(prepared.len(), bytes);
-        let key = self.deduplication_key(queue.deduplication_key)?;
-        let make = |queue: &QueueInfo| {
-            let taken = prepared.iter();
-            let taken = taken.filter(|message| message.check(queue, now).is_ok());
+        let key = self
+            .cluster_keys
+            .deduplication_key(queue.deduplication_key)?;
+        let build = |queue: &QueueInfo| {
+            let accepted = prepared.iter();
+            let accepted = accepted.filter(|message| message.check(queue, now).is_ok());
             Operation::Send(proto::Send {
                 partition: Some(partition.into()),
                 version: queue.version,
-                messages: taken
+                messages: accepted
                     .map(|message| message.message(queue, key.as_deref()))
                     .collect(),
             })
@@ -197,7 +204,7 @@ impl<S: Store> Gateway<S> {
             admission: Some(Arc::clone(admission)),
             fresh: None,
         };
-        let (applied, queue) = self.call(queue, partition, terms, make).await?;
+        let (applied, queue) = self.execute(queue, partition, terms, build).await?;
         let Kind::Sent(sent) = applied.kind else {
             return Err(unexpected(&applied.kind));
         };
@@ -207,9 +214,9 @@ impl<S: Store> Gateway<S> {
         for message in prepared {
             results.push(match message.check(&queue, now) {
                 Ok(()) => {
-                    let sent = sent.next().ok_or_else(answered_for_others)?;
+                    let sent = sent.next().ok_or_else(result_count_mismatch)?;
                     Ok(SentMessage {
-                        id: answered_id(message.id, sent)?,
+                        id: reported_id(message.id, sent)?,
                         sequence_number: fifo.then(|| sequence_number(sent.seq)),
                     })
                 }
@@ -218,17 +225,18 @@ impl<S: Store> Gateway<S> {
         }
         match sent.next() {
             None => Ok(results),
-            Some(_) => Err(answered_for_others()),
+            Some(_) => Err(result_count_mismatch()),
         }
     }
 }
 
-fn answered_for_others() -> ServiceError {
-    internal("shard answered for other messages")
+fn result_count_mismatch() -> ServiceError {
+    internal("the shard returned the wrong number of results for a send")
 }
 
-/// The id that a client is told: that of the first message, if this one was a duplicate.
-pub(super) fn answered_id(
+/// Returns the message ID to report to the client. For a duplicate, this is the ID of the original
+/// message.
+pub(super) fn reported_id(
     id: MessageId,
     sent: &proto::SentMessage,
 ) -> Result<MessageId, ServiceError> {
@@ -238,5 +246,5 @@ pub(super) fn answered_id(
     let first = sent.duplicate_of.as_ref().try_into();
     first
         .map(MessageId)
-        .map_err(|_| internal("malformed message id"))
+        .map_err(|_| internal("the shard returned a malformed message ID"))
 }

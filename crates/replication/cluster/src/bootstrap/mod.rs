@@ -1,4 +1,6 @@
-//! How a node comes to its cluster: see [`decide`] for the rules, here is what moves.
+//! Bootstraps a new cluster or joins an existing one.
+//!
+//! This module performs the network and disk I/O. See [`decide`] for the protocol.
 
 mod decide;
 mod disagreement;
@@ -21,70 +23,80 @@ use squorum_types::Entropy;
 use tokio::sync::watch;
 use tokio::time::{MissedTickBehavior, interval};
 
-use self::decide::{BootstrapStep, SeedReply, decide, places};
+use self::decide::{BootstrapStep, SeedReply, addresses_to_poll, decide};
 pub use self::introduction::Introduction;
 pub use self::service::Introducer;
 use super::error::BootstrapError;
 use super::{ClusterRecord, Stage};
 
 const ROUND_INTERVAL: Duration = Duration::from_millis(250);
-const ASK_TIMEOUT: Duration = Duration::from_secs(1);
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// Brings this node to its cluster. The [`Introducer`]'s service must be served meanwhile, and for
-/// as long as the node runs: other members may not have heard yet.
+/// The task that bootstraps or joins a cluster on behalf of this node.
+///
+/// The [`Introducer`] service must be available during bootstrap and for the rest of the node's
+/// lifetime, because other members may finish bootstrapping later than this node.
 pub struct Bootstrap<S> {
     pub peers: Peers,
     pub store: S,
     pub entropy: Arc<dyn Entropy>,
     pub introducer: Introducer,
-    /// What the node waits for, in words; `None` once it is in its cluster.
+    /// A description of what the node is waiting for, or `None` once the node is in a cluster.
     pub progress: watch::Sender<Option<String>>,
 }
 
 impl<S: Store> Bootstrap<S> {
-    /// Returns when the cluster is founded, for as long as that takes, and tells [`Peers`] of the
-    /// cluster. Dropping it half-way is as good as a crash: nothing is lost.
+    /// Waits without a timeout until this node is in a bootstrapped cluster, then sets the cluster
+    /// ID in [`Peers`].
     ///
-    /// Writes the record on the worker that it runs on: that blocks for a flush or two, once in a
-    /// node's life, while nothing else runs.
+    /// Dropping the future is equivalent to a crash and loses no state.
+    ///
+    /// The record is written on the current worker thread, which blocks for one or two flushes.
+    /// This is acceptable because it happens once in a node's lifetime, before any other work has
+    /// started.
     pub async fn run(self) -> Result<ClusterRecord, BootstrapError> {
         let mut rounds = interval(ROUND_INTERVAL);
         rounds.set_missed_tick_behavior(MissedTickBehavior::Delay);
         loop {
             let own = self.introducer.introduction();
             let bootstrapped = |record: &ClusterRecord| record.stage >= Stage::Bootstrapped;
-            let answers = if own.record.as_ref().is_some_and(bootstrapped) {
+            let replies = if own.record.as_ref().is_some_and(bootstrapped) {
                 Vec::new()
             } else {
                 rounds.tick().await;
-                join_all(places(&own).into_iter().map(|address| self.ask(address))).await
+                join_all(
+                    addresses_to_poll(&own)
+                        .into_iter()
+                        .map(|address| self.poll_seed(address)),
+                )
+                .await
             };
-            match decide(&own, &answers, self.mint())? {
+            match decide(&own, &replies, self.generate_cluster_id())? {
                 BootstrapStep::Done(record) => {
-                    self.enter(&record);
+                    self.finish(&record);
                     return Ok(record);
                 }
                 BootstrapStep::Write(record) => {
                     let cluster = record.cluster_id;
-                    tracing::info!(%cluster, stage = ?record.stage, "record of the cluster is written");
+                    tracing::info!(%cluster, stage = %record.stage, "wrote the cluster record");
                     self.introducer.record(&self.store, record)?;
                 }
-                BootstrapStep::Wait(reason) => self.tell(Some(reason)),
+                BootstrapStep::Wait(reason) => self.report_progress(Some(reason)),
                 BootstrapStep::Apply { addresses, reason } => {
-                    self.tell(Some(reason));
+                    self.report_progress(Some(reason));
                     join_all(addresses.iter().map(|address| self.apply(address, &own))).await;
                 }
             }
         }
     }
 
-    fn enter(&self, record: &ClusterRecord) {
+    fn finish(&self, record: &ClusterRecord) {
         self.peers.set_cluster(record.cluster_id.0);
-        self.tell(None);
+        self.report_progress(None);
     }
 
-    /// Says once what the node waits for.
-    fn tell(&self, reason: Option<String>) {
+    /// Publishes the reason that the node is waiting, and logs the reason if it has changed.
+    fn report_progress(&self, reason: Option<String>) {
         self.progress.send_if_modified(|current| {
             if *current == reason {
                 return false;
@@ -97,26 +109,26 @@ impl<S: Store> Bootstrap<S> {
         });
     }
 
-    /// Whoever does not answer hears it in the next round.
+    /// Sends a join request to `address`. A failed request is repeated in the next round.
     async fn apply(&self, address: &str, own: &Introduction) {
         let connection = self.peers.connection_to(address);
         let mut client = FoundingClient::new(connection.clone());
         let request = ApplyRequest {
             introduction: Some(own.into()),
         };
-        if let Err(error) = call(&connection, ASK_TIMEOUT, client.apply(request)).await {
-            tracing::debug!(address, %error, "a member was not asked to take this node in");
+        if let Err(error) = call(&connection, REQUEST_TIMEOUT, client.apply(request)).await {
+            tracing::debug!(address, %error, "could not send a join request");
         }
     }
 
-    fn mint(&self) -> ClusterId {
+    fn generate_cluster_id(&self) -> ClusterId {
         let mut id = [0; 16];
         self.entropy.fill(&mut id);
         ClusterId(id)
     }
 
-    async fn ask(&self, address: String) -> SeedReply {
-        let introduction = introduction_of(&self.peers, &address).await;
+    async fn poll_seed(&self, address: String) -> SeedReply {
+        let introduction = request_introduction(&self.peers, &address).await;
         let introduction = introduction.map_err(|error| error.to_string());
         SeedReply {
             address,
@@ -125,35 +137,35 @@ impl<S: Store> Bootstrap<S> {
     }
 }
 
-/// Asks whoever is at an address who it is.
-pub(crate) async fn introduction_of(
+/// Requests an introduction from the node at `address`.
+pub(crate) async fn request_introduction(
     peers: &Peers,
     address: &str,
-) -> Result<Introduction, AskError> {
+) -> Result<Introduction, IntroductionError> {
     let connection = peers.connection_to(address);
     let mut client =
         FoundingClient::new(connection.clone()).max_decoding_message_size(MESSAGE_BYTES_MAX);
     let response = call(
         &connection,
-        ASK_TIMEOUT,
+        REQUEST_TIMEOUT,
         client.introduce(IntroduceRequest {}),
     )
     .await?;
-    let introduction = response.introduction.ok_or(AskError::Malformed)?;
-    Introduction::try_from(introduction).map_err(|_| AskError::Malformed)
+    let introduction = response.introduction.ok_or(IntroductionError::Malformed)?;
+    Introduction::try_from(introduction).map_err(|_| IntroductionError::Malformed)
 }
 
-/// Why nobody introduced itself.
+/// An error returned when a request for an introduction fails.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum AskError {
+pub(crate) enum IntroductionError {
     #[error(transparent)]
     Call(#[from] CallError),
-    #[error("it answers what no node of this version would")]
+    #[error("the response is malformed or comes from an incompatible version")]
     Malformed,
 }
 
 impl<S> fmt::Debug for Bootstrap<S> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Founding").finish_non_exhaustive()
+        f.debug_struct("Bootstrap").finish_non_exhaustive()
     }
 }

@@ -1,4 +1,4 @@
-//! One question and its answer: how both are, and whether each takes the other for a member.
+//! A single gossip exchange, in which two nodes swap reports and verify each other's identity.
 
 use std::time::Duration;
 
@@ -8,39 +8,41 @@ use squorum_proto::cluster::members_client::MembersClient;
 use squorum_types::NodeId;
 
 use super::Gossip;
+use crate::incarnations::{Admission, Announcement, IdentityConflict};
 use crate::report::NodeReport;
-use crate::starts::{Admission, IdentityConflict, Told};
 
 const TIMEOUT: Duration = Duration::from_millis(500);
-/// The asked node may have to read its disk.
-const RECOGNITION_TIMEOUT: Duration = Duration::from_secs(5);
+/// Timeout for an identity check. It is longer than the gossip timeout because the peer may have to
+/// read from disk.
+const IDENTITY_CHECK_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Why a member did not say how it is.
+/// An error returned when a gossip exchange does not yield a usable report.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum GossipError {
     #[error(transparent)]
     Peer(#[from] squorum_peer::PeerError),
     #[error(transparent)]
     Call(#[from] CallError),
-    #[error("it answers what no node of this version would")]
+    #[error("the response is malformed or comes from an incompatible version")]
     Malformed,
-    #[error("who answers is not the member: {0}")]
-    Stranger(#[from] IdentityConflict),
-    #[error("it has started anew and does not take part yet")]
-    Waits,
-    #[error("it does not take this node for a member")]
-    NotReceived,
+    #[error("the responding node is not the member that it claims to be: {0}")]
+    IdentityConflict(#[from] IdentityConflict),
+    #[error("the member has restarted and is waiting for its identity to be verified")]
+    NotParticipating,
+    #[error("the member has not accepted this node's identity")]
+    NotAdmitted,
 }
 
 pub(super) struct GossipReply {
     pub(super) report: NodeReport,
-    pub(super) told: Option<Told>,
+    pub(super) announcement: Option<Announcement>,
     pub(super) admission: Admission,
-    lacks: Option<proto::EntryId>,
+    missing_entry: Option<proto::EntryId>,
 }
 
-/// Asks a member how it is. `own`: how this node is, which does not run.
-pub(crate) async fn report_of(
+/// Requests a member's report on behalf of a node that is not running. `own` is the report to send
+/// for that node.
+pub(crate) async fn request_report(
     peers: &Peers,
     node: NodeId,
     own: proto::NodeReport,
@@ -50,12 +52,12 @@ pub(crate) async fn report_of(
         report: Some(own),
         ..proto::GossipRequest::default()
     };
-    let answer = ask(node, &connection, request, TIMEOUT).await?;
-    Ok(answer.report)
+    let reply = request_gossip(node, &connection, request, TIMEOUT).await?;
+    Ok(reply.report)
 }
 
 impl Gossip {
-    /// Tells the other node this node's `report`, and hears how the other one is.
+    /// Sends this node's `report` to `node` and returns the response.
     pub(super) async fn exchange(
         &self,
         node: NodeId,
@@ -63,37 +65,39 @@ impl Gossip {
         report: NodeReport,
     ) -> Result<GossipReply, GossipError> {
         let request = self.request(report, Vec::new());
-        let answer = ask(node, connection, request, TIMEOUT).await;
-        let (told, admission) = match &answer {
-            Ok(answer) => (answer.told, answer.admission.clone()),
-            Err(GossipError::Call(CallError::TimedOut { .. })) => (None, Admission::Silent),
-            Err(_) => (None, Admission::Absent),
+        let reply = request_gossip(node, connection, request, TIMEOUT).await;
+        let (announcement, admission) = match &reply {
+            Ok(reply) => (reply.announcement, reply.admission.clone()),
+            Err(GossipError::Call(CallError::TimedOut { .. })) => (None, Admission::TimedOut),
+            Err(_) => (None, Admission::Unreachable),
         };
-        let told = told.map(|told| told.start);
-        self.starts.admissions.hear(node, told, admission);
-        answer
+        let announcement = announcement.map(|announcement| announcement.incarnation);
+        self.starts.admissions.record(node, announcement, admission);
+        reply
     }
 
-    /// Whoever answers has to be the member: no copy of it, and nothing that was restored from an old backup.
-    pub(super) async fn recognise(
+    /// Verifies that the responding process is the member itself, and not a copy or a restored
+    /// backup.
+    pub(super) async fn verify_identity(
         &self,
         node: NodeId,
         connection: &Connection,
-        told: Option<Told>,
+        announcement: Option<Announcement>,
     ) -> Result<(), GossipError> {
-        if self.starts.knows(node, told) {
+        if self.starts.is_verified(node, announcement) {
             return Ok(());
         }
-        let lately = self.reporter.source.acknowledged_by(node);
-        let acknowledged = self.starts.acknowledged(node, lately);
+        let recent = self.reporter.source.acknowledged_by(node);
+        let acknowledged = self.starts.acknowledged(node, recent);
         let request = self.request(self.reporter.report(), acknowledged);
-        let answer = ask(node, connection, request, RECOGNITION_TIMEOUT).await?;
-        let told = answer.told.ok_or(GossipError::Malformed)?;
-        self.starts.check_peer(node, told, answer.lacks)?;
-        if told.takes_part {
+        let reply = request_gossip(node, connection, request, IDENTITY_CHECK_TIMEOUT).await?;
+        let announcement = reply.announcement.ok_or(GossipError::Malformed)?;
+        self.starts
+            .check_peer(node, announcement, reply.missing_entry)?;
+        if announcement.is_participating {
             Ok(())
         } else {
-            Err(GossipError::Waits)
+            Err(GossipError::NotParticipating)
         }
     }
 
@@ -104,13 +108,13 @@ impl Gossip {
     ) -> proto::GossipRequest {
         proto::GossipRequest {
             report: Some(report.into()),
-            start: self.starts.told().map(Into::into),
+            incarnation: self.starts.announcement().map(Into::into),
             acknowledged,
         }
     }
 }
 
-async fn ask(
+async fn request_gossip(
     node: NodeId,
     connection: &Connection,
     request: proto::GossipRequest,
@@ -123,12 +127,12 @@ async fn ask(
     let report = report.filter(|report| report.node == node);
     Ok(GossipReply {
         report: report.ok_or(GossipError::Malformed)?,
-        told: response.start.map(Into::into),
+        announcement: response.incarnation.map(Into::into),
         admission: match response.rejection {
             Some(reason) => Admission::Rejected(reason),
-            None if response.is_undecided => Admission::Undecided,
-            None => Admission::Fine,
+            None if response.is_pending => Admission::Pending,
+            None => Admission::Admitted,
         },
-        lacks: response.lacks,
+        missing_entry: response.missing_entry,
     })
 }

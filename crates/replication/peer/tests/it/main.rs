@@ -1,9 +1,9 @@
-//! Connections between nodes of one process, over loopback.
+//! Integration tests that connect nodes within one process over the loopback interface.
 #![allow(clippy::unwrap_used)]
 
 mod connections;
 mod echo;
-mod encryption;
 mod handshakes;
-mod starts;
-mod strangers;
+mod incarnations;
+mod non_members;
+mod tls;

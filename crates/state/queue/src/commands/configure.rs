@@ -3,10 +3,10 @@ use squorum_store::{StoreError, Txn};
 use squorum_types::QueueId;
 
 use super::{done, rejected};
-use crate::partition::is_well_formed;
+use crate::partition::is_valid_target;
 use crate::shard::Shard;
 
-/// Makes a queue known, or gives it later settings.
+/// Registers a queue on this shard, or updates its settings to a newer version.
 pub(super) fn run<T: Txn>(
     shard: &mut Shard,
     txn: &mut T,
@@ -18,7 +18,7 @@ pub(super) fn run<T: Txn>(
     let dead_letters = settings.dead_letters.as_ref();
     let well_formed = |dead_letters: &DeadLetters| {
         let target = dead_letters.target.as_ref();
-        dead_letters.receives_max > 0 && target.is_some_and(is_well_formed)
+        dead_letters.receives_max > 0 && target.is_some_and(is_valid_target)
     };
     if !dead_letters.is_none_or(well_formed) {
         return Ok(rejected(RejectionReason::Malformed));
@@ -27,7 +27,8 @@ pub(super) fn run<T: Txn>(
     let row = shard.queues.get(txn, shard.keys, queue)?;
     match &row {
         Some(row) if row.dropped => return Ok(rejected(RejectionReason::QueueDropped)),
-        // The kind of a queue is fixed: what its partitions hold depends on it.
+        // A queue cannot change between standard and FIFO, because the layout of its partitions
+        // depends on the type.
         Some(row)
             if row
                 .settings

@@ -6,23 +6,22 @@ use squorum_proto::queue::{
     TransferReference,
 };
 use squorum_store::{StoreError, Txn};
-use squorum_types::{PartitionId, QueueId, ShardId};
+use squorum_types::{Feature, PartitionId, QueueId, ShardId};
 
 use super::accept_transfers::deliver;
 use super::rejected;
 use crate::publications;
 use crate::shard::Shard;
 
-/// The feature level that brings this command.
-const LEVEL: u32 = 4;
 
-/// Delivers publications or puts them into the outbox, for all their recipients or for none.
+/// Delivers publications to their recipients, either directly or through the outbox. The command is
+/// atomic, so it succeeds for all recipients or for none.
 pub(super) fn run<T: Txn>(
     shard: &mut Shard,
     txn: &mut T,
     publish: &Publish,
 ) -> Result<Outcome, StoreError> {
-    if shard.feature_level() < LEVEL || !publish.publications.iter().all(is_well_formed) {
+    if !Feature::Topics.is_enabled_at(shard.feature_level()) || !publish.publications.iter().all(is_valid_publication) {
         return Ok(rejected(RejectionReason::Malformed));
     }
     let is_full =
@@ -36,8 +35,8 @@ pub(super) fn run<T: Txn>(
     for publication in &publish.publications {
         let mut sent = SentMessage::default();
         if !publication.deduplication_hash.is_empty() {
-            sent = publications::remember(txn, keys, now, publication)?;
-            publications::forget(txn, keys, now, shard.limits.step_budget)?;
+            sent = publications::deduplicate(txn, keys, now, publication)?;
+            publications::expire(txn, keys, now, shard.limits.step_budget)?;
         }
         shard.discards.duplicate += u64::from(!sent.duplicate_of.is_empty());
         if sent.duplicate_of.is_empty() {
@@ -46,7 +45,7 @@ pub(super) fn run<T: Txn>(
             for (target, fan_out_batch) in
                 fan_out_batches.flat_map(|fan_out_batch| split(fan_out_batch, sent.seq, bytes_max))
             {
-                if target != shard.id || !deliver_here(shard, txn, &fan_out_batch)? {
+                if target != shard.id || !deliver_locally(shard, txn, &fan_out_batch)? {
                     last_numbers.insert(
                         target,
                         shard.outbox.push_fan_out_batch(txn, target, fan_out_batch),
@@ -71,9 +70,12 @@ pub(super) fn run<T: Txn>(
     })
 }
 
-/// Spares a parcel for this shard's own queues the outbox. False if it has to go there: it would overtake a
-/// FIFO topic's earlier ones, the entry has copied enough, or only the pump can tell of one of its queues.
-fn deliver_here<T: Txn>(
+/// Delivers a fan-out batch directly to queues on this shard, bypassing the outbox.
+///
+/// Returns `false` if the batch must go through the outbox instead. This happens if the batch would
+/// overtake earlier publications of a FIFO topic, if the entry has reached its limit on copied
+/// bytes, or if a recipient queue is not live on this shard, which the outbox relay has to resolve.
+fn deliver_locally<T: Txn>(
     shard: &mut Shard,
     txn: &mut T,
     fan_out_batch: &FanOutBatch,
@@ -102,7 +104,8 @@ fn deliver_here<T: Txn>(
     Ok(true)
 }
 
-/// One parcel for each shard; more where a shard's copies would be more than `bytes_max`.
+/// Splits a fan-out batch into one batch per shard. A shard gets several batches if its copies
+/// would total more than `bytes_max` bytes.
 fn split(fan_out_batch: &FanOutBatch, seq: u64, bytes_max: usize) -> Vec<(ShardId, FanOutBatch)> {
     let mut recipients = fan_out_batch.recipients.clone();
     recipients.sort_by_key(shard_of);
@@ -130,11 +133,13 @@ fn recipients_of(publication: &Publication) -> impl Iterator<Item = &Recipient> 
 }
 
 fn shard_of(recipient: &Recipient) -> ShardId {
-    ShardId(u16::try_from(recipient.shard).expect("the publication is well formed"))
+    ShardId(
+        u16::try_from(recipient.shard).expect("shard numbers were validated with the publication"),
+    )
 }
 
-fn is_well_formed(publication: &Publication) -> bool {
-    let has_place = |recipient: &Recipient| {
+fn is_valid_publication(publication: &Publication) -> bool {
+    let has_valid_target = |recipient: &Recipient| {
         let partition = recipient.partition.as_ref().map(PartitionId::try_from);
         matches!(partition, Some(Ok(_))) && u16::try_from(recipient.shard).is_ok()
     };
@@ -144,5 +149,5 @@ fn is_well_formed(publication: &Publication) -> bool {
             .fan_out_batches
             .iter()
             .all(|fan_out_batch| !fan_out_batch.envelope.is_empty())
-        && recipients_of(publication).all(has_place)
+        && recipients_of(publication).all(has_valid_target)
 }

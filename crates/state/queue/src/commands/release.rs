@@ -5,11 +5,12 @@ use squorum_types::PartitionId;
 
 use super::{done, rejected, released};
 use crate::partition::Partition;
-use crate::session::Known;
+use crate::session::CommandStatus;
 use crate::shard::Shard;
 use crate::step::Step;
 
-/// Undoes a receive whose client has gone; if the receive is yet to come, fences it.
+/// Undoes a receive whose client has disconnected. If the receive has not been applied yet, it is
+/// fenced so that it has no effect when it arrives.
 pub(super) fn run<T: Txn>(
     shard: &mut Shard,
     txn: &mut T,
@@ -22,10 +23,10 @@ pub(super) fn run<T: Txn>(
         return Ok(rejected(RejectionReason::Malformed));
     }
     let keys = shard.keys;
-    match shard.session(session)?.known(txn, keys, number)? {
-        Known::Acknowledged => {}
-        Known::New => shard.session(session)?.remember(number, released()),
-        Known::Outcome(Outcome {
+    match shard.session(session)?.command_status(txn, keys, number)? {
+        CommandStatus::Acknowledged => {}
+        CommandStatus::New => shard.session(session)?.remember(number, released()),
+        CommandStatus::Outcome(Outcome {
             kind: Some(Kind::Received(received)),
         }) => {
             undo(shard, txn, &received)?;
@@ -34,7 +35,7 @@ pub(super) fn run<T: Txn>(
                 .session(session)?
                 .replace(txn, keys, number, released())?;
         }
-        Known::Outcome(_) => {}
+        CommandStatus::Outcome(_) => {}
     }
     Ok(done())
 }
@@ -59,7 +60,8 @@ fn undo_in<T: Txn>(
     received: &Received,
 ) -> Result<(), StoreError> {
     partition.advance(step)?;
-    // The client may have repeated the receive and got the same deliveries from the repetition.
+    // Keep the deliveries if the client has also obtained them by retrying the same receive
+    // attempt.
     if let Some(attempt) = received.attempt_hash.first_chunk::<16>()
         && !partition.release_attempt(step, *attempt, &received.messages)?
     {

@@ -1,31 +1,36 @@
-//! Standard messages that wait for a moment of the wall clock, which may be set right meanwhile.
+//! Scheduled messages, which become visible at a given wall-clock time even if the wall clock is
+//! adjusted while they wait.
 //!
-//! They are in the table of the delay index, behind all that wait for a time of the shard's clock, and
-//! the due times of their heads say so. Only since feature level 2: before, such a message waits like one
-//! with a delay.
+//! Scheduled messages exist only in standard queues. They share a table with the delay index. The
+//! high bit of their due time is set, which marks them as scheduled and sorts them after all
+//! messages that are delayed by the log clock.
+//!
+//! This behavior requires feature level 2. At lower levels, a scheduled message is treated as an
+//! ordinary delayed message.
 
 use squorum_store::{StoreError, Txn, View};
 use squorum_types::Timestamp;
 
 use super::Partition;
-use crate::step::{Now, Step};
+use crate::step::{EntryTime, Step};
 
-/// Orders from here on are moments of the wall clock.
+/// Flag bit that marks a due time as a wall-clock time.
 pub(super) const SCHEDULED: u64 = 1 << 63;
 
-/// The due time of a message that waits for this moment of the wall clock.
-pub(crate) fn scheduled_message(moment: Timestamp) -> Timestamp {
-    Timestamp(SCHEDULED | moment.0)
+/// Encodes a wall-clock time as the due time of a scheduled message.
+pub(crate) fn scheduled_due(deliver_at: Timestamp) -> Timestamp {
+    Timestamp(SCHEDULED | deliver_at.0)
 }
 
-/// The moment that a message waits for, if it is one of the wall clock.
-pub(crate) fn scheduled_message_of(due: Timestamp) -> Option<Timestamp> {
+/// Decodes the wall-clock time from a due time. Returns `None` if the message is not a scheduled
+/// message.
+pub(crate) fn scheduled_time(due: Timestamp) -> Option<Timestamp> {
     due.0.checked_sub(SCHEDULED).map(Timestamp)
 }
 
 impl Partition {
-    /// Messages whose moment has come become visible.
-    pub(super) fn keep_scheduled_messages<T: Txn>(
+    /// Makes scheduled messages visible once their delivery time has been reached.
+    pub(super) fn activate_scheduled_messages<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
     ) -> Result<(), StoreError> {
@@ -34,7 +39,7 @@ impl Partition {
             let Some((due, seq, tenant)) = self.first_scheduled_message(step.txn)? else {
                 return Ok(());
             };
-            if scheduled_message_of(due) > Some(now.shown(now.at)) {
+            if scheduled_time(due) > Some(now.to_wall_clock(now.at)) {
                 return Ok(());
             }
             self.end_delay(step, seq, due.0, &tenant)?;
@@ -42,15 +47,16 @@ impl Partition {
         Ok(())
     }
 
-    /// When the next one is due, by the shard's clock as it stands to the wall clock now.
+    /// Returns the due time of the next scheduled message, converted to the log clock using the
+    /// current wall-clock offset.
     pub(super) fn next_scheduled_message<V: View>(
         &mut self,
         view: &V,
-        now: Now,
+        now: EntryTime,
     ) -> Result<Option<Timestamp>, StoreError> {
         let first = self.first_scheduled_message(view)?;
-        let moment = first.and_then(|(due, ..)| scheduled_message_of(due));
-        Ok(moment.map(|moment| now.counted(moment)))
+        let deliver_at = first.and_then(|(due, ..)| scheduled_time(due));
+        Ok(deliver_at.map(|deliver_at| now.to_log_clock(deliver_at)))
     }
 
     fn first_scheduled_message<V: View>(
@@ -58,7 +64,8 @@ impl Partition {
         view: &V,
     ) -> Result<Option<(Timestamp, u64, bytes::Bytes)>, StoreError> {
         let floor = &mut self.row.schedule_floor;
-        // Nothing to look for, nor a floor to move, where there never was one.
+        // A floor of 0 means that the partition has never had a scheduled message. Skip the lookup
+        // and leave the floor unchanged.
         if *floor == 0 {
             return Ok(None);
         }

@@ -1,25 +1,25 @@
-//! Which message follows which in its group, while that is known.
+//! A cache of the links between consecutive messages in a FIFO group.
 //!
-//! The table of a group's messages tells it too, for a search. What is known here depends on what this
-//! replica did lately, so it must never change what a command does: whoever asks makes sure that the
-//! message is still there.
+//! The cache avoids scans of the group message table. Its contents depend on the replica's recent
+//! activity, so they must never affect the result of a command. Callers must verify that a cached
+//! successor still exists.
 
 use std::collections::BTreeMap;
 
-/// Links kept at most. All are forgotten beyond.
+/// Maximum number of cached entries. The cache is cleared when it reaches this size.
 const LINKS_MAX: usize = 64 * 1024;
 
 #[derive(Debug, Default)]
 pub(super) struct Successors {
-    /// The last message of each group.
+    /// The sequence number of the last message in each group.
     last: BTreeMap<String, u64>,
     next: BTreeMap<u64, u64>,
 }
 
 impl Successors {
-    /// A message joins its group, behind all others.
-    pub(super) fn joined(&mut self, group_id: &str, seq: u64) {
-        self.make_room();
+    /// Records that a message was appended to its group.
+    pub(super) fn push(&mut self, group_id: &str, seq: u64) {
+        self.clear_if_full();
         if let Some(last) = self.last.get_mut(group_id) {
             self.next.insert(std::mem::replace(last, seq), seq);
         } else {
@@ -27,31 +27,33 @@ impl Successors {
         }
     }
 
-    /// A search found these messages of a group next to each other. None can come between them later.
-    pub(super) fn found(&mut self, seqs: &[u64]) {
-        self.make_room();
+    /// Records a run of consecutive messages found by scanning a group. Messages are only ever
+    /// appended, so no message can be inserted into the run later.
+    pub(super) fn record_run(&mut self, seqs: &[u64]) {
+        self.clear_if_full();
         self.next
             .extend(seqs.windows(2).map(|pair| (pair[0], pair[1])));
     }
 
-    fn make_room(&mut self) {
+    fn clear_if_full(&mut self) {
         if self.len() >= LINKS_MAX {
             *self = Successors::default();
         }
     }
 
-    /// The message that followed this one when it joined, or at the last search.
+    /// Returns the cached successor of `seq`. The successor may have been removed since it was
+    /// cached.
     pub(super) fn after(&self, seq: u64) -> Option<u64> {
         self.next.get(&seq).copied()
     }
 
-    pub(super) fn left(&mut self, seq: u64) {
+    pub(super) fn remove(&mut self, seq: u64) {
         self.next.remove(&seq);
     }
 
-    /// The group's only message has left.
-    pub(super) fn emptied(&mut self, group_id: &str, seq: u64) {
-        self.left(seq);
+    /// Records that the last remaining message of a group was removed.
+    pub(super) fn remove_group(&mut self, group_id: &str, seq: u64) {
+        self.remove(seq);
         self.last.remove(group_id);
     }
 
@@ -65,18 +67,18 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_group_has_a_line_of_its_own() {
+    fn successors_are_tracked_per_group() {
         let mut successors = Successors::default();
         for (group_id, seq) in [("a", 1), ("b", 2), ("a", 3), ("a", 4)] {
-            successors.joined(group_id, seq);
+            successors.push(group_id, seq);
         }
         assert_eq!(
             [1, 2, 3, 4].map(|seq| successors.after(seq)),
             [Some(3), None, Some(4), None]
         );
-        successors.left(1);
-        successors.emptied("b", 2);
-        successors.joined("b", 5);
+        successors.remove(1);
+        successors.remove_group("b", 2);
+        successors.push("b", 5);
         assert_eq!([1, 2].map(|seq| successors.after(seq)), [None, None]);
     }
 }

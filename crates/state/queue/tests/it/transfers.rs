@@ -1,5 +1,5 @@
-//! Three shards with pumps between them that crash, repeat themselves and are late: every message is
-//! in exactly one place, whatever is lost on the way.
+//! Simulates three shards whose outbox relays crash, repeat requests and deliver them late. Checks
+//! that every message ends up in exactly one place, no matter which requests or responses are lost.
 
 mod world;
 
@@ -9,13 +9,13 @@ use squorum_types::Random;
 
 const STEPS: usize = 400;
 
-/// What may happen, and how often.
+/// Performs one randomly chosen action.
 fn step(world: &mut World, random: &mut Random) {
     match random.below(100) {
         0..20 => world.send(random),
         20..50 => world.receive(random),
-        50..70 => world.outbox_relay(random),
-        70..85 => world.pump_late(random),
+        50..70 => world.run_relay(random),
+        70..85 => world.deliver_delayed(random),
         85..95 => world.pass_time(random),
         95..98 => world.restart(random),
         98 if random.once_in(10) => world.drop_target(random),

@@ -1,8 +1,8 @@
-//! One keep-alive HTTP/1.1 connection with at most one request outstanding.
+//! A minimal keep-alive HTTP/1.1 connection with at most one request in flight.
 //!
-//! It writes requests from one buffer and reads answers into another, in the task that calls. A
-//! general client hands both to a task of its own and builds header maps: that costs as much again as
-//! the system calls, on the machine that is measured.
+//! All I/O happens in the calling task, with one buffer for requests and one for responses. A
+//! general-purpose client would use a separate task and build header maps. That overhead costs as
+//! much CPU as the system calls do, on the same machine that is being measured.
 
 use std::io;
 use std::io::Write as _;
@@ -14,24 +14,25 @@ use bytes::{Bytes, BytesMut};
 use tokio_rustls::rustls::ClientConfig;
 
 use super::action::Action;
-use super::answer::{Answer, AnswerError, Head};
-use super::endpoint::Endpoint;
+use super::response::{Head, Response, ResponseError};
 use super::signature::Signer;
-use super::wire::Wire;
+use super::transport::Transport;
+use crate::endpoint::Endpoint;
 use crate::workload::Workload;
 
-/// Above every server's hold time and the wait of a long poll.
-const CALL_DEADLINE: Duration = Duration::from_secs(30);
-const ANSWER_BYTES_MAX: usize = 16 << 20;
+/// The request timeout. It is longer than a long poll and than the time for which any server holds
+/// a request.
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(30);
+const RESPONSE_BYTES_MAX: usize = 16 << 20;
 const READ_BYTES: usize = 16 << 10;
 const AGENT: &str = concat!("squorum-bench/", env!("CARGO_PKG_VERSION"));
 
-/// Where to connect to and how to sign, for all connections of a run.
+/// The endpoints and signing configuration that all connections of a run share.
 #[derive(Debug)]
 pub(crate) struct Client {
     pub(crate) endpoints: Vec<Endpoint>,
     pub(crate) signer: Option<Signer>,
-    /// Whom to trust; `None` if no endpoint is encrypted.
+    /// The TLS configuration, or `None` if no endpoint uses TLS.
     pub(crate) tls: Option<Arc<ClientConfig>>,
 }
 
@@ -45,7 +46,8 @@ impl Client {
     }
 }
 
-/// Why a call has no answer; its outcome is unknown unless there was no connection.
+/// A request that received no valid response. Its outcome is unknown unless the connection could
+/// not be established.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum CallError {
     #[error("cannot connect to {authority}: {source}")]
@@ -55,27 +57,27 @@ pub(crate) enum CallError {
     },
     #[error("connection lost: {0}")]
     Lost(#[from] io::Error),
-    #[error("the server closed the connection instead of answering")]
+    #[error("the server closed the connection without responding")]
     Closed,
-    #[error("answer not understood: {0}")]
-    Answer(#[from] AnswerError),
-    #[error("answer of more than {ANSWER_BYTES_MAX} bytes")]
+    #[error("invalid response: {0}")]
+    Response(#[from] ResponseError),
+    #[error("the response is larger than {RESPONSE_BYTES_MAX} bytes")]
     TooLong,
-    #[error("no answer within {} s", CALL_DEADLINE.as_secs())]
-    Deadline,
+    #[error("request timed out after {} s", REQUEST_TIMEOUT.as_secs())]
+    Timeout,
 }
 
 #[derive(Debug)]
 pub(crate) struct Connection {
     client: Rc<Client>,
     endpoint: usize,
-    stream: Option<Wire>,
+    stream: Option<Transport>,
     request: Vec<u8>,
     received: BytesMut,
 }
 
 impl Connection {
-    /// `index` spreads connections over the endpoints.
+    /// Creates a connection, which is opened on first use. `index` selects its initial endpoint.
     pub(crate) fn new(client: Rc<Client>, index: u64) -> Connection {
         let endpoint = (index % client.endpoints.len() as u64) as usize;
         Connection {
@@ -91,19 +93,24 @@ impl Connection {
         self.client.endpoints.len()
     }
 
-    /// After an error the next call goes to the next endpoint.
-    pub(crate) async fn call(&mut self, action: Action, body: &[u8]) -> Result<Answer, CallError> {
-        let done = tokio::time::timeout(CALL_DEADLINE, self.exchange(action, body)).await;
-        let answer = done.unwrap_or(Err(CallError::Deadline));
-        if answer.is_err() {
+    /// Sends a request and returns the response. After an error, the connection switches to the
+    /// next endpoint.
+    pub(crate) async fn call(
+        &mut self,
+        action: Action,
+        body: &[u8],
+    ) -> Result<Response, CallError> {
+        let done = tokio::time::timeout(REQUEST_TIMEOUT, self.exchange(action, body)).await;
+        let response = done.unwrap_or(Err(CallError::Timeout));
+        if response.is_err() {
             self.stream = None;
             self.endpoint = (self.endpoint + 1) % self.client.endpoints.len();
         }
-        answer
+        response
     }
 
-    async fn exchange(&mut self, action: Action, body: &[u8]) -> Result<Answer, CallError> {
-        // A server may close a connection that is idle.
+    async fn exchange(&mut self, action: Action, body: &[u8]) -> Result<Response, CallError> {
+        // Reconnect if the server has closed the idle connection.
         let mut stream = match self.stream.take() {
             Some(stream) if stream.is_quiet() => stream,
             _ => self.connect().await?,
@@ -111,18 +118,18 @@ impl Connection {
         self.write_request(action, body);
         stream.write(&self.request).await?;
         self.received.clear();
-        let (head, body) = self.read_answer(&mut stream).await?;
+        let (head, body) = self.read_response(&mut stream).await?;
         if !head.closes {
             self.stream = Some(stream);
         }
         let status = head.status;
-        Ok(Answer { status, body })
+        Ok(Response { status, body })
     }
 
-    async fn connect(&self) -> Result<Wire, CallError> {
+    async fn connect(&self) -> Result<Transport, CallError> {
         let endpoint = &self.client.endpoints[self.endpoint];
-        let wire = Wire::connect(endpoint, self.client.tls.as_ref()).await;
-        wire.map_err(|source| CallError::Connect {
+        let transport = Transport::connect(endpoint, self.client.tls.as_ref()).await;
+        transport.map_err(|source| CallError::Connect {
             authority: endpoint.authority.clone(),
             source,
         })
@@ -147,7 +154,7 @@ impl Connection {
         self.request.extend_from_slice(body);
     }
 
-    async fn read_answer(&mut self, stream: &mut Wire) -> Result<(Head, Bytes), CallError> {
+    async fn read_response(&mut self, stream: &mut Transport) -> Result<(Head, Bytes), CallError> {
         let mut head: Option<Head> = None;
         loop {
             self.received.reserve(READ_BYTES);
@@ -167,7 +174,7 @@ impl Connection {
             if is_end {
                 return Err(CallError::Closed);
             }
-            if self.received.len() > ANSWER_BYTES_MAX {
+            if self.received.len() > RESPONSE_BYTES_MAX {
                 return Err(CallError::TooLong);
             }
         }

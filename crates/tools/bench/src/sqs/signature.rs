@@ -1,51 +1,35 @@
-//! Signature Version 4 over the headers that an SDK signs for SQS, made for many requests: the key
-//! is derived once a day, the date once a second, the rest for every request. General signers take any request
-//! apart, which costs several times as much.
+//! An AWS Signature Version 4 signer that is optimized for large numbers of similar requests.
+//!
+//! It signs the same headers as the AWS SDKs do for SQS. The signing key is derived once per day
+//! and the date is formatted once per second. A general-purpose signer has to canonicalize
+//! arbitrary requests, which is several times slower.
 
 use std::cell::RefCell;
-use std::fmt;
 use std::io::Write as _;
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use squorum_sigv4::{AmzDate, SigningKey, sha256_hex};
 
 use super::action::Action;
-use super::endpoint::Endpoint;
+use crate::credentials::Credentials;
+use crate::endpoint::Endpoint;
 
 const ALGORITHM: &str = "AWS4-HMAC-SHA256";
 const DAY_CHARACTERS: usize = 8;
 
-#[derive(Clone)]
-pub(crate) struct Credentials {
-    pub(crate) access_key_id: String,
-    pub(crate) secret_access_key: String,
-    pub(crate) session_token: Option<String>,
-    pub(crate) region: String,
-}
-
-impl fmt::Debug for Credentials {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (id, region) = (&self.access_key_id, &self.region);
-        write!(
-            f,
-            "Credentials {{ access_key_id: {id}, region: {region}, .. }}"
-        )
-    }
-}
-
 #[derive(Debug)]
 pub(crate) struct Signer {
     credentials: Credentials,
-    moment: RefCell<Option<Moment>>,
+    cache: RefCell<Option<SigningCache>>,
 }
 
-/// What stays the same for a second.
+/// Signing inputs that are cached for one second.
 #[derive(Debug)]
-struct Moment {
+struct SigningCache {
     signed_at: AmzDate,
     service: &'static str,
     date: String,
-    /// `day/region/service/aws4_request`.
+    /// The credential scope, `day/region/service/aws4_request`.
     scope: String,
     key: SigningKey,
 }
@@ -54,11 +38,12 @@ impl Signer {
     pub(crate) fn new(credentials: Credentials) -> Signer {
         Signer {
             credentials,
-            moment: RefCell::new(None),
+            cache: RefCell::new(None),
         }
     }
 
-    /// Adds the headers that a signature consists of; credentials were checked to be printable.
+    /// Appends the signature headers to `head`. The credentials must already have been validated as
+    /// printable ASCII.
     pub(crate) fn write_headers(
         &self,
         head: &mut Vec<u8>,
@@ -72,22 +57,22 @@ impl Signer {
             unix_seconds: since_epoch.as_secs(),
         };
         let service = action.service();
-        let mut cached = self.moment.borrow_mut();
-        let moment = match cached.take() {
-            Some(moment) if (moment.signed_at, moment.service) == (signed_at, service) => moment,
-            earlier => self.moment_at(signed_at, service, earlier),
+        let mut cached = self.cache.borrow_mut();
+        let cache = match cached.take() {
+            Some(cache) if (cache.signed_at, cache.service) == (signed_at, service) => cache,
+            earlier => self.cache_at(signed_at, service, earlier),
         };
-        let moment = cached.insert(moment);
+        let cache = cached.insert(cache);
         let names = if self.credentials.session_token.is_some() {
             "content-type;host;x-amz-date;x-amz-security-token;x-amz-target"
         } else {
             "content-type;host;x-amz-date;x-amz-target"
         };
-        let request = self.canonical_request(&moment.date, names, endpoint, action, body);
+        let request = self.canonical_request(&cache.date, names, endpoint, action, body);
         let (id, region) = (&self.credentials.access_key_id, &self.credentials.region);
-        let signature = moment.key.sign(&request, signed_at, region, service);
-        let scope = &moment.scope;
-        let date = &moment.date;
+        let signature = cache.key.sign(&request, signed_at, region, service);
+        let scope = &cache.scope;
+        let date = &cache.date;
         write!(
             head,
             "X-Amz-Date: {date}\r\nAuthorization: {ALGORITHM} Credential={id}/{scope}, \
@@ -127,12 +112,12 @@ impl Signer {
         request
     }
 
-    fn moment_at(
+    fn cache_at(
         &self,
         signed_at: AmzDate,
         service: &'static str,
-        earlier: Option<Moment>,
-    ) -> Moment {
+        earlier: Option<SigningCache>,
+    ) -> SigningCache {
         let date = signed_at.to_string();
         let (day, region) = (&date[..DAY_CHARACTERS], &self.credentials.region);
         let scope = format!("{day}/{region}/{service}/aws4_request");
@@ -140,7 +125,7 @@ impl Signer {
             Some(earlier) if earlier.scope == scope => earlier.key,
             _ => SigningKey::derive(&self.credentials.secret_access_key, day, region, service),
         };
-        Moment {
+        SigningCache {
             signed_at,
             service,
             date,

@@ -1,4 +1,4 @@
-//! The log's entries: one test a command.
+//! Golden encodings of log entries and of each command.
 
 use squorum_proto::queue as proto;
 use squorum_proto::queue::command::Operation;
@@ -84,7 +84,7 @@ fn entry() {
 }
 
 #[test]
-fn commands_of_queues() {
+fn queue_commands() {
     check_command(
         "OpenSession",
         Operation::OpenSession(proto::OpenSession {}),
@@ -151,9 +151,9 @@ fn send() {
     );
 }
 
-/// As long as there is no time of delivery a send is what it was before there could be one.
+/// The delivery time is an optional field, so a send without one keeps its original encoding.
 #[test]
-fn send_for_a_time() {
+fn scheduled_send() {
     let message = proto::NewMessage {
         envelope: b"envelope"[..].into(),
         id: sixteen(0xaa),
@@ -190,7 +190,7 @@ fn receive() {
 }
 
 #[test]
-fn commands_of_deliveries() {
+fn delivery_commands() {
     let deliveries = vec![delivery(1), delivery(2)];
     let delete = proto::Delete {
         partition: PARTITION,
@@ -246,7 +246,7 @@ fn envelope() {
 }
 
 #[test]
-fn commands_between_shards() {
+fn transfer_commands() {
     let accept = proto::AcceptTransfers {
         source_shard: 3,
         settled_below: 4,

@@ -1,4 +1,4 @@
-//! Outcomes, as sessions keep them until they are acknowledged.
+//! Golden encodings of the outcomes that a session stores until they are acknowledged.
 
 use squorum_proto::queue as proto;
 use squorum_proto::queue::outcome::Kind;
@@ -95,7 +95,7 @@ fn outcomes() {
 }
 
 #[test]
-fn refusals_keep_their_numbers() {
+fn rejection_reasons_keep_their_numbers() {
     let rejections = [
         (proto::RejectionReason::Session, 1),
         (proto::RejectionReason::WindowFull, 2),

@@ -1,0 +1,43 @@
+//! Disk admission control while a member is in standby.
+//!
+//! A member in standby does not store new messages, but it will need space for them when it catches
+//! up. Its usable space is therefore calculated as if the unrelated files that filled its disk had
+//! been removed.
+
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use parking_lot::Mutex;
+use squorum_proto::cluster::SpaceReport;
+
+/// This node's standby state, as last determined by the worker that monitors the disk.
+#[derive(Debug, Default)]
+pub(crate) struct Standby {
+    is_on: AtomicBool,
+    report: Mutex<Option<SpaceReport>>,
+}
+
+impl Standby {
+    pub(crate) fn is_on(&self) -> bool {
+        self.is_on.load(Ordering::Relaxed)
+    }
+
+    pub(crate) fn report(&self) -> Option<SpaceReport> {
+        *self.report.lock()
+    }
+
+    pub(crate) fn set(&self, report: SpaceReport) {
+        self.is_on.store(report.is_standby, Ordering::Relaxed);
+        *self.report.lock() = Some(report);
+    }
+}
+
+/// Returns the usable space that `member` will have after it catches up, or `None` if it is not in
+/// standby. `all` contains the reports of all live members.
+pub(super) fn usable_after_catch_up(member: &SpaceReport, all: &[SpaceReport]) -> Option<u64> {
+    let replicating = all.iter().filter(|report| !report.is_standby);
+    let state_bytes = replicating.map(|report| report.state_bytes).max();
+    let usable_bytes = member
+        .state_bytes_max
+        .saturating_sub(state_bytes.unwrap_or(member.state_bytes));
+    member.is_standby.then_some(usable_bytes)
+}

@@ -1,0 +1,72 @@
+//! Unencrypted fields that shards append to a stored envelope.
+
+use squorum_proto::queue::id_change::Kind;
+use squorum_proto::queue::{self as proto, Addressee, IdChange};
+use squorum_topics::{SubscriptionId, notification};
+use squorum_types::{MessageEnvelope, MessageId, Timestamp};
+
+#[derive(Debug, Default)]
+pub(super) struct Labels {
+    addressee: Option<Addressee>,
+    id_changes: Vec<IdChange>,
+}
+
+impl Labels {
+    pub(super) fn take(envelope: &mut proto::MessageEnvelope) -> Labels {
+        Labels {
+            addressee: envelope.addressee.take(),
+            id_changes: std::mem::take(&mut envelope.id_changes),
+        }
+    }
+
+    /// Returns the ID that the message will have after [`apply`](Self::apply). The message does not
+    /// have to be decrypted first.
+    pub(super) fn message_id(&self, stored: MessageId) -> Option<MessageId> {
+        let mut newest_first = self.id_changes.iter().rev();
+        let moved = newest_first.find_map(|change| match &change.kind {
+            Some(Kind::MessageId(id)) => Some(id),
+            _ => None,
+        });
+        match (moved, &self.addressee) {
+            (Some(id), _) => Some(MessageId(id.as_ref().try_into().ok()?)),
+            (None, Some(addressee)) => {
+                let subscription = addressee.subscription.as_ref().try_into().ok()?;
+                Some(SubscriptionId(subscription).copy_of(stored))
+            }
+            (None, None) => Some(stored),
+        }
+    }
+
+    /// Returns the `SentTimestamp` to report to consumers.
+    ///
+    /// A message in a FIFO dead-letter queue is stored with its arrival time, which starts its
+    /// retention period. Consumers still see the time when it was originally sent.
+    pub(super) fn sent_at(&self, stored: Timestamp) -> Timestamp {
+        let newest_first = self.id_changes.iter().rev();
+        let since_last_move =
+            newest_first.take_while(|change| !matches!(change.kind, Some(Kind::MessageId(_))));
+        let first = since_last_move.last();
+        first.map_or(stored, |change| Timestamp(change.sent_at_ms))
+    }
+
+    /// Converts a decrypted envelope into the message that is delivered to consumers. Returns
+    /// `None` if the stored data is corrupt.
+    pub(super) fn apply(
+        self,
+        mut envelope: MessageEnvelope,
+        is_fifo_queue: bool,
+    ) -> Option<MessageEnvelope> {
+        // Render the notification before changing the ID, because its signature covers the original
+        // ID.
+        if let Some(addressee) = &self.addressee {
+            envelope = notification::delivered(envelope, addressee, is_fifo_queue)?;
+        }
+        for change in self.id_changes {
+            match change.kind? {
+                Kind::MessageId(id) => envelope.id = MessageId(id.as_ref().try_into().ok()?),
+                Kind::DeduplicatesById(_) => envelope.deduplication_id = envelope.id.to_string(),
+            }
+        }
+        Some(envelope)
+    }
+}

@@ -1,0 +1,81 @@
+//! Encryption at rest for messages.
+//!
+//! The gateway encrypts each message before proposing it and decrypts it on delivery. Logs, state
+//! stores, snapshots and traffic between nodes therefore contain only ciphertext. The state
+//! machines never inspect encrypted fields, so entries can be applied without any key. Secrets in
+//! the metadata group are encrypted by the [record store](crate::records).
+//!
+//! ```text
+//! keys        account keys and the data keys derived from them
+//! content     encryption and decryption of message fields
+//! labels      unencrypted fields that shards append to a message
+//! queue_keys  KMS keys that queues select with KmsMasterKeyId
+//! data_keys   unwrapping of the KMS data keys of stored messages
+//! unreadable  tracking of messages whose data keys are unavailable
+//! state       whether this node has the keys that it needs
+//! ```
+
+mod content;
+mod data_keys;
+mod keys;
+mod labels;
+mod queue_keys;
+mod state;
+mod unreadable;
+
+use std::sync::Arc;
+
+use parking_lot::Mutex;
+use squorum_encryption::MasterKeyRing;
+use squorum_meta::ClusterId;
+
+pub(crate) use self::content::{DecryptError, id_and_group, kms_data_key_of};
+use self::data_keys::DataKeys;
+use self::keys::AccountKeyCache;
+pub(crate) use self::keys::MessageKey;
+pub use self::queue_keys::KmsOptions;
+use self::queue_keys::QueueKeys;
+use self::state::KmsState;
+use crate::records::RecordStore;
+
+/// Encrypts and decrypts messages, and caches the keys that it needs to do so.
+pub(crate) struct Encryptor<S> {
+    records: Arc<RecordStore<S>>,
+    pub(crate) kms_options: Option<KmsOptions>,
+    // This lock is only held for a single lookup or insertion.
+    account_keys: Mutex<AccountKeyCache>,
+    queue_keys: QueueKeys,
+    pub(crate) data_keys: Arc<DataKeys>,
+    pub(crate) kms_state: Mutex<KmsState>,
+    /// The cached name of the cluster's master key, if there is one, and the record store revision
+    /// at which it was read.
+    current_master_key: Mutex<Option<(u64, Option<Arc<str>>)>>,
+}
+
+impl<S> Encryptor<S> {
+    pub(crate) fn new(
+        records: Arc<RecordStore<S>>,
+        kms_options: Option<KmsOptions>,
+        cluster: ClusterId,
+    ) -> Encryptor<S> {
+        let kms = kms_options
+            .as_ref()
+            .map(|kms_options| Arc::clone(&kms_options.kms));
+        Encryptor {
+            records,
+            kms_options,
+            account_keys: Mutex::default(),
+            queue_keys: QueueKeys::default(),
+            data_keys: Arc::new(DataKeys::new(kms, cluster)),
+            kms_state: Mutex::default(),
+            current_master_key: Mutex::default(),
+        }
+    }
+
+    /// Returns the KMS settings and the key ring that holds the unwrapped master keys, or `None` if
+    /// no KMS is configured.
+    pub(crate) fn service_and_ring(&self) -> Option<(&KmsOptions, &MasterKeyRing)> {
+        let ring = self.records.master_key_ring.as_deref();
+        self.kms_options.as_ref().zip(ring)
+    }
+}

@@ -1,0 +1,112 @@
+//! Executes one operation on one partition, and retries it after recoverable rejections.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use squorum_proto::queue::command::Operation;
+use squorum_proto::queue::outcome::Kind;
+use squorum_proto::queue::{EntryResult, RejectionReason};
+use squorum_store::Store;
+use squorum_types::PartitionId;
+use squorum_types::service::{MessageError, QueueInfo, ServiceError};
+
+use crate::error::internal;
+use crate::operations::Gateway;
+use crate::proposals::{CommandResult, OperationError, ShardHandle, Terms, unexpected};
+
+/// Maximum number of attempts for one operation. Each recoverable rejection is normally resolved
+/// within a few attempts.
+const ATTEMPTS_MAX: usize = 16;
+const WINDOW_FULL_PAUSE: Duration = Duration::from_millis(10);
+
+impl<S: Store> Gateway<S> {
+    /// Proposes the operation that `build` returns, and waits for the shard to apply it.
+    ///
+    /// If the shard does not have this version of the queue yet, the gateway sends it the queue's
+    /// settings. If the shard has a newer version, the gateway loads that version. In both cases
+    /// `build` is called again, so it must read all queue attributes from its argument.
+    ///
+    /// Returns the result, together with the version of the queue that the shard used.
+    pub(super) async fn execute(
+        &self,
+        queue: &Arc<QueueInfo>,
+        partition: PartitionId,
+        terms: Terms,
+        build: impl Fn(&QueueInfo) -> Operation + Send + Sync,
+    ) -> Result<(CommandResult, Arc<QueueInfo>), OperationError> {
+        let session = &self.shard_of(partition)?.session;
+        let mut queue = Arc::clone(queue);
+        for _ in 0..ATTEMPTS_MAX {
+            let rejection = match session.propose_with(build(&queue), terms.clone()).await {
+                Err(OperationError::Rejected(rejection)) => rejection,
+                result => return Ok((result?, queue)),
+            };
+            match rejection {
+                RejectionReason::VersionUnknown => {
+                    match session.propose(self.groups.meta.configure(&queue)?).await {
+                        // Ignore a rejection here, because the next attempt will report it again.
+                        Ok(_) | Err(OperationError::Rejected(_)) => {}
+                        Err(error) => return Err(error),
+                    }
+                }
+                // Box this rarely used future so that it does not increase the size of every
+                // request's future.
+                RejectionReason::VersionOld => {
+                    queue = Box::pin(self.load_newer_version(&queue)).await?
+                }
+                RejectionReason::WindowFull => tokio::time::sleep(WINDOW_FULL_PAUSE).await,
+                _ => return Err(OperationError::Rejected(rejection)),
+            }
+        }
+        Err(ServiceError::Throttled.into())
+    }
+
+    /// Loads the current version of a queue after a shard has rejected `queue` as outdated.
+    async fn load_newer_version(&self, queue: &QueueInfo) -> Result<Arc<QueueInfo>, ServiceError> {
+        let known = self.groups.meta.queue(queue.id)?;
+        let found = match known {
+            Some(found) if found.version > queue.version => Some(found),
+            // The local replica is behind the shard, so wait for it to catch up.
+            _ => {
+                self.groups.meta.confirm().await?;
+                self.groups.meta.queue(queue.id)?
+            }
+        };
+        found.ok_or(ServiceError::QueueDoesNotExist)
+    }
+
+    pub(crate) fn shard_of(&self, partition: PartitionId) -> Result<&ShardHandle, ServiceError> {
+        let shard = partition.shard(self.cluster.shard_count);
+        self.groups
+            .shards
+            .get(usize::from(shard.0))
+            .ok_or_else(|| internal("the partition maps to a shard that does not exist"))
+    }
+}
+
+/// Extracts the per-message results from the outcome of a delete or a visibility change.
+pub(super) fn entry_results(
+    result: Result<(CommandResult, Arc<QueueInfo>), OperationError>,
+    expired: MessageError,
+) -> Result<Vec<Result<(), MessageError>>, ServiceError> {
+    let (applied, _) = result?;
+    let Kind::Results(results) = applied.kind else {
+        return Err(unexpected(&applied.kind));
+    };
+    let results = results.results();
+    let results = results.map(|result| match result {
+        EntryResult::Ok => Ok(()),
+        EntryResult::Expired => Err(expired.clone()),
+        EntryResult::NotAvailable => Err(MessageError::MessageNotAvailable),
+        EntryResult::BeyondLimit => Err(MessageError::VisibilityTimeoutBeyondLimit),
+    });
+    Ok(results.collect())
+}
+
+/// Converts the failure of an operation into the error reported for each of its messages.
+pub(super) fn message_error(error: &ServiceError) -> MessageError {
+    match error {
+        ServiceError::Throttled => MessageError::Throttled,
+        _ => MessageError::Unavailable,
+    }
+}

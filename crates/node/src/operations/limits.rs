@@ -1,0 +1,35 @@
+//! Limits on the work that a gateway accepts. Requests that exceed a limit are rejected.
+
+use std::sync::Arc;
+
+use tokio::sync::Semaphore;
+
+use crate::options::NodeOptions;
+
+/// Maximum number of concurrent peeks. The limit is low because a peek can read several MiB from
+/// disk and is never urgent.
+const PEEKS_MAX: usize = 2;
+
+pub(crate) struct Limits {
+    /// Limits the total size of pending sends. Each permit represents 1 KiB.
+    pub(super) send_kibibytes: Arc<Semaphore>,
+    /// Limits the number of concurrent receives, including waiting long polls.
+    pub(super) receives: Arc<Semaphore>,
+    pub(super) peeks: Semaphore,
+    /// Maximum number of in-flight messages per queue.
+    pub(super) in_flight_max: u64,
+    /// Whether the 60-second waits before recreating a queue and between purges are disabled.
+    pub(super) immediate_recreate_and_purge: bool,
+}
+
+impl Limits {
+    pub(crate) fn new(options: &NodeOptions) -> Limits {
+        Limits {
+            send_kibibytes: Arc::new(Semaphore::new(options.send_bytes_max / 1024)),
+            receives: Arc::new(Semaphore::new(options.receives_max)),
+            peeks: Semaphore::new(PEEKS_MAX),
+            in_flight_max: options.limits.in_flight_max,
+            immediate_recreate_and_purge: options.immediate_recreate_and_purge,
+        }
+    }
+}

@@ -1,0 +1,186 @@
+//! Chooses the order in which sends and receives try the partitions of a queue.
+
+use std::sync::atomic::Ordering;
+
+use squorum_queue::PartitionStatus;
+use squorum_store::Store;
+use squorum_types::PartitionId;
+use squorum_types::service::QueueInfo;
+
+use crate::operations::Gateway;
+use crate::proposals::ShardHandle;
+use crate::routing;
+
+/// One in every `FAIR_POLL_INTERVAL` polls does not prefer local partitions. Otherwise a partition
+/// would starve if no consumers were connected to its leader.
+const FAIR_POLL_INTERVAL: u64 = 4;
+
+/// The cost of reaching a partition's leader from this node. Variants are ordered from best to
+/// worst.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Distance {
+    /// This node is the leader of the shard.
+    Local,
+    /// Another node is the leader of the shard.
+    Remote,
+    /// The shard has no known leader.
+    Leaderless,
+}
+
+/// The messages that a partition has available for delivery. Variants are ordered from best to
+/// worst.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Availability {
+    Messages,
+    /// Only noisy tenants have messages. Messages from quiet tenants are delivered first, even if
+    /// they are in a remote partition.
+    NoisyOnly,
+    Nothing,
+}
+
+impl Availability {
+    fn from_status(status: &PartitionStatus) -> Availability {
+        match status.deliverable {
+            0 => Availability::Nothing,
+            _ if status.noisy_only => Availability::NoisyOnly,
+            _ => Availability::Messages,
+        }
+    }
+}
+
+/// Returns the sort key of a partition. A poll tries partitions in ascending order of this key.
+fn sort_key(availability: Availability, distance: Distance, fair: bool) -> impl Ord {
+    let remote = distance > Distance::Local;
+    // Checking the local readiness index is nearly free, so an empty local partition can be tried
+    // early without delaying the others.
+    let rank = match availability {
+        Availability::Nothing if !remote && !fair => Availability::Messages,
+        availability => availability,
+    };
+    (rank, remote && !fair, availability, remote, distance)
+}
+
+fn distance(shard: &ShardHandle) -> Distance {
+    let leadership = shard.group.leadership();
+    match leadership.leader {
+        Some(leader) if leader == shard.group.node() && leadership.ready_to_serve => {
+            Distance::Local
+        }
+        Some(_) => Distance::Remote,
+        None => Distance::Leaderless,
+    }
+}
+
+impl<S: Store> Gateway<S> {
+    /// Chooses the partition of a standard queue that receives the messages of one request.
+    ///
+    /// All gateways prefer the first partition, so that their sends are batched into large log
+    /// entries. A gateway moves on to the next partition when it already has many sends pending for
+    /// the previous one. If all partitions are busy, it rotates among the nearest ones.
+    pub(super) fn partition_for_send(&self, queue: &QueueInfo) -> PartitionId {
+        let has_capacity = |partition: &PartitionId| {
+            self.shard_of(*partition)
+                .is_ok_and(|shard| distance(shard) < Distance::Leaderless && shard.sends.has_room())
+        };
+        if let Some(partition) = routing::partitions(queue).find(has_capacity) {
+            return partition;
+        }
+        let partitions = self.rotated(
+            queue,
+            self.dispatch.rotation.fetch_add(1, Ordering::Relaxed),
+        );
+        let nearest = partitions.min_by_key(|partition| self.distance(*partition));
+        nearest.expect("a queue has at least one partition")
+    }
+
+    /// Returns all partitions of a queue in the order in which a poll should try them.
+    ///
+    /// Local partitions come before remote ones, and partitions with messages come before empty
+    /// ones. Partitions that only have messages from noisy tenants come after those with other
+    /// messages. Ties are broken in round-robin order.
+    pub(super) fn partitions_for_receive(&self, queue: &QueueInfo) -> Vec<PartitionId> {
+        let rotation = self.dispatch.rotation.fetch_add(1, Ordering::Relaxed);
+        let mut partitions: Vec<_> = self.rotated(queue, rotation / FAIR_POLL_INTERVAL).collect();
+        let fair = rotation.is_multiple_of(FAIR_POLL_INTERVAL);
+        partitions.sort_by_cached_key(|partition| {
+            let shard = self.shard_of(*partition);
+            let status = shard.map(|shard| shard.readiness.status(*partition));
+            let availability = Availability::from_status(&status.unwrap_or_default());
+            sort_key(availability, self.distance(*partition), fair)
+        });
+        partitions
+    }
+
+    fn distance(&self, partition: PartitionId) -> Distance {
+        self.shard_of(partition)
+            .map_or(Distance::Leaderless, distance)
+    }
+
+    fn rotated(
+        &self,
+        queue: &QueueInfo,
+        rotation: u64,
+    ) -> impl Iterator<Item = PartitionId> + use<S> {
+        let count = u64::from(queue.partition_count.max(1));
+        let start = (rotation % count) as usize;
+        let partitions = routing::partitions(queue);
+        let first = partitions.clone().skip(start);
+        first.chain(partitions.take(start))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use Availability::{Messages, NoisyOnly, Nothing};
+    use Distance::{Leaderless, Local, Remote};
+
+    use super::*;
+
+    /// Returns every combination of distance and availability, in the order in which a poll tries
+    /// them.
+    fn poll_order(fair: bool) -> Vec<(Distance, Availability)> {
+        let distances = [Leaderless, Remote, Local];
+        let availabilities = [Nothing, NoisyOnly, Messages];
+        let pairs = distances.into_iter().flat_map(|distance| {
+            let pair = move |availability| (distance, availability);
+            availabilities.into_iter().map(pair)
+        });
+        let mut pairs: Vec<_> = pairs.collect();
+        pairs.sort_by_cached_key(|(distance, availability)| {
+            sort_key(*availability, *distance, fair)
+        });
+        pairs
+    }
+
+    #[test]
+    fn local_partitions_come_first_and_noisy_ones_later() {
+        let expected = [
+            (Local, Messages),
+            (Local, Nothing),
+            (Remote, Messages),
+            (Leaderless, Messages),
+            (Local, NoisyOnly),
+            (Remote, NoisyOnly),
+            (Leaderless, NoisyOnly),
+            (Remote, Nothing),
+            (Leaderless, Nothing),
+        ];
+        assert_eq!(poll_order(false), expected);
+    }
+
+    #[test]
+    fn a_fair_poll_prefers_partitions_with_messages() {
+        let expected = [
+            (Local, Messages),
+            (Remote, Messages),
+            (Leaderless, Messages),
+            (Local, NoisyOnly),
+            (Remote, NoisyOnly),
+            (Leaderless, NoisyOnly),
+            (Local, Nothing),
+            (Remote, Nothing),
+            (Leaderless, Nothing),
+        ];
+        assert_eq!(poll_order(true), expected);
+    }
+}

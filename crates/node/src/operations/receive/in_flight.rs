@@ -1,0 +1,45 @@
+//! Enforces the limit on in-flight messages across all partitions of a queue.
+//!
+//! Each leader enforces the limit exactly for its own partition. For a queue with several
+//! partitions, the gateway also sums the in-flight counts in its local readiness indexes. Those
+//! counts lag behind the leaders until entries are applied locally, so concurrent receives on any
+//! node can exceed the limit slightly.
+
+use squorum_store::Store;
+use squorum_types::service::{QueueInfo, ServiceError};
+
+use super::ReceiveParams;
+use crate::operations::Gateway;
+use crate::routing;
+
+impl<S: Store> Gateway<S> {
+    /// Returns a copy of `params` with the message count reduced to fit within the in-flight limit.
+    ///
+    /// Returns `None` if the limit has been reached. A short poll on a standard queue fails with
+    /// [`ServiceError::OverLimit`] instead.
+    pub(super) fn apply_in_flight_limit(
+        &self,
+        queue: &QueueInfo,
+        params: &ReceiveParams,
+    ) -> Result<Option<ReceiveParams>, ServiceError> {
+        if queue.partition_count <= 1 {
+            return Ok(Some(params.clone()));
+        }
+        let mut in_flight = 0;
+        for partition in routing::partitions(queue) {
+            let readiness = &self.shard_of(partition)?.readiness;
+            in_flight += readiness.status(partition).in_flight;
+        }
+        let remaining = self.limits.in_flight_max.saturating_sub(in_flight);
+        match u32::try_from(remaining).unwrap_or(u32::MAX) {
+            0 if params.is_short_poll && !queue.attributes.is_fifo() => {
+                Err(ServiceError::OverLimit)
+            }
+            0 => Ok(None),
+            remaining => Ok(Some(ReceiveParams {
+                messages_max: params.messages_max.min(remaining),
+                ..params.clone()
+            })),
+        }
+    }
+}

@@ -1,0 +1,231 @@
+//! The record store, which keeps users, roles, topics and keys in the metadata group.
+
+mod identities;
+mod rows;
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use squorum_cluster::{ClusterView, MembershipWatch};
+use squorum_encryption::MasterKeyRing;
+use squorum_identities::AccessState;
+use squorum_meta::command::{ChangeIdentities, IdentitiesOutcome};
+use squorum_meta::{Command, Outcome, read};
+use squorum_proto::identity;
+use squorum_records::{Change, ChangeError, RecordError, RecordKey, Records};
+use squorum_store::{Store, StoreError};
+use squorum_types::service::ServiceError;
+use squorum_types::{Entropy, Feature, GroupId, Timestamp};
+use tokio::time::{Instant, sleep};
+
+pub(crate) use self::rows::{encrypt_row, encrypted_by, is_secret};
+use crate::error::{failed_read, unexpected_outcome};
+use crate::proposals::MetaHandle;
+
+/// Maximum staleness of the metadata that a node uses to authorize requests.
+const AGE_MAX: Duration = Duration::from_secs(1);
+/// Maximum staleness of the metadata while authentication is disabled. The limit is higher because
+/// the only change that matters in that state is enabling authentication.
+const AGE_MAX_WITHOUT_AUTHENTICATION: Duration = Duration::from_secs(10);
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
+
+fn age_max(state: AccessState) -> Duration {
+    match state {
+        AccessState::Open => AGE_MAX_WITHOUT_AUTHENTICATION,
+        AccessState::Prepared | AccessState::Closed => AGE_MAX,
+    }
+}
+
+/// Reads records from the local replica of the metadata group, and writes them through its leader.
+///
+/// Records that contain secrets are encrypted on write and decrypted on read.
+pub(crate) struct RecordStore<S> {
+    pub(crate) meta: MetaHandle<S>,
+    pub(crate) store: S,
+    pub(crate) membership: MembershipWatch,
+    pub(crate) view: ClusterView,
+    pub(crate) entropy: Arc<dyn Entropy>,
+    /// This node's master keys, or `None` if encryption at rest is not configured.
+    pub(crate) master_key_ring: Option<Arc<MasterKeyRing>>,
+}
+
+impl<S: Store> Records for RecordStore<S> {
+    fn read(&self, key: &RecordKey) -> Result<Option<(u64, Bytes)>, RecordError> {
+        let row = read::identity(&self.store, key.as_bytes()).map_err(read_error)?;
+        let decrypt = |(revision, value)| {
+            let value = self.decrypt_row(key.as_bytes(), value)?;
+            Ok((revision, value))
+        };
+        row.map(decrypt).transpose()
+    }
+
+    fn scan(
+        &self,
+        prefix: &RecordKey,
+        after: Option<&RecordKey>,
+        count_max: usize,
+    ) -> Result<Vec<(u64, Bytes)>, RecordError> {
+        let start = after.map_or_else(|| prefix.as_bytes().clone(), RecordKey::next);
+        let end = prefix.end();
+        let rows = read::identities(&self.store, &start..&end, count_max).map_err(read_error)?;
+        let decrypted = rows.into_iter().map(|row| {
+            let value = self.decrypt_row(&row.key, row.value)?;
+            Ok((row.revision, value))
+        });
+        decrypted.collect()
+    }
+
+    async fn commit(&self, change: Change) -> Result<(), ChangeError> {
+        if change.is_about_topics() {
+            return match Feature::Topics.is_enabled_at(self.feature_level()) {
+                true => self.change_records(change).await,
+                false => Err(ChangeError::NotYet),
+            };
+        }
+        if !self.stores_records() {
+            return Err(ChangeError::NotYet);
+        }
+        // While authentication is disabled, members tolerate older metadata. A change to the
+        // authentication state therefore has to wait longer for a lagging member.
+        let access = RecordKey::access();
+        let age = match change.puts.iter().any(|(key, _)| key == access.as_bytes()) {
+            true => age_max(self.access_now()?.state),
+            false => AGE_MAX,
+        };
+        self.change_records(change).await?;
+        self.await_members(age).await;
+        Ok(())
+    }
+
+    fn feature_level(&self) -> u32 {
+        *self.meta.feature_level.borrow()
+    }
+
+    fn now(&self) -> Timestamp {
+        self.meta.wall()
+    }
+
+    fn entropy(&self) -> &dyn Entropy {
+        &*self.entropy
+    }
+}
+
+/// Returns `true` if this node's state store already belongs to a cluster.
+pub fn is_bootstrapped(store: &impl Store) -> Result<bool, StoreError> {
+    Ok(read::cluster(store)?.is_some())
+}
+
+/// Returns `true` if the local state store records that the cluster requires TLS between nodes.
+pub fn speaks_only_tls(store: &impl Store) -> Result<bool, StoreError> {
+    let record = RecordKey::peer_encryption();
+    Ok(read::identity(store, record.as_bytes())?.is_some())
+}
+
+impl<S: Store> RecordStore<S> {
+    /// Returns `true` if the feature level allows the metadata group to store records.
+    pub(crate) fn stores_records(&self) -> bool {
+        Feature::Records.is_enabled_at(*self.meta.feature_level.borrow())
+    }
+
+    /// Proposes a change and waits until the local replica has applied it.
+    async fn change_records(&self, change: Change) -> Result<(), ChangeError> {
+        let command = Command::ChangeIdentities(Box::new(self.to_stored(change)?));
+        match self.meta.propose(&command).await.map_err(record_error)? {
+            Outcome::Identities(IdentitiesOutcome::Changed { .. }) => Ok(()),
+            Outcome::Identities(IdentitiesOutcome::Stale) => Err(ChangeError::Conflict),
+            Outcome::Identities(IdentitiesOutcome::NotYet) => Err(ChangeError::NotYet),
+            other => Err(record_error(unexpected_outcome(&other)).into()),
+        }
+    }
+
+    /// Converts a change into its stored form. Secrets are encrypted if the cluster has a master
+    /// key.
+    fn to_stored(&self, change: Change) -> Result<ChangeIdentities, RecordError> {
+        let puts = change.puts.into_iter();
+        let mut stored = ChangeIdentities {
+            expected: change.expected,
+            puts: puts.map(|(key, value)| (key, value.0)).collect(),
+            deletes: change.deletes,
+        };
+        if !stored.puts.iter().any(|(key, _)| is_secret(key)) {
+            return Ok(stored);
+        }
+        let record = RecordKey::encryption();
+        let encryption = self.get::<identity::EncryptionRecord>(&record)?;
+        // Make the change conditional on the encryption record. Otherwise a lagging node could
+        // write plaintext secrets after encryption has been enabled.
+        let revision = encryption
+            .as_ref()
+            .map_or(0, |encryption| encryption.revision);
+        if !stored
+            .expected
+            .iter()
+            .any(|(key, _)| key == record.as_bytes())
+        {
+            stored.expected.push((record.as_bytes().clone(), revision));
+        }
+        let Some(encryption) = encryption else {
+            return Ok(stored);
+        };
+        for (key, value) in &mut stored.puts {
+            if is_secret(key) {
+                *value = self.encrypt_row(&encryption.value.master_key, key, value)?;
+            }
+        }
+        Ok(stored)
+    }
+
+    /// Waits until no member can serve a request using older records than this node has. The
+    /// guarantee holds even while authentication is disabled.
+    pub(crate) async fn await_propagation(&self) -> Result<(), RecordError> {
+        self.await_members(age_max(self.access_now()?.state)).await;
+        Ok(())
+    }
+
+    /// Waits until the other members have applied every metadata entry that this node has applied.
+    ///
+    /// The wait ends after `age_max` at the latest. By then, a member that is still behind has
+    /// stopped authorizing requests with its stale metadata.
+    async fn await_members(&self, age_max: Duration) {
+        let (own, index) = (self.meta.group.node(), self.meta.group.applied_index());
+        let deadline = Instant::now() + age_max;
+        let has_applied = |node| {
+            let report = self.view.report(node);
+            report.is_some_and(|report| {
+                let mut groups = report.groups.iter();
+                let meta = groups.find(|group| group.group == GroupId::META);
+                meta.is_some_and(|meta| Some(meta.applied_index) >= index)
+            })
+        };
+        let members = self.membership.get();
+        while Instant::now() < deadline {
+            let mut others = members.active().filter(|node| *node != own);
+            if others.all(has_applied) {
+                return;
+            }
+            sleep(POLL_INTERVAL).await;
+        }
+    }
+}
+
+pub(crate) fn read_error(error: StoreError) -> RecordError {
+    record_error(failed_read(error))
+}
+
+/// Converts a record store error into the error returned to the client.
+pub(crate) fn service_error(error: RecordError) -> ServiceError {
+    match error {
+        RecordError::Unavailable { reason } => ServiceError::Unavailable { reason },
+        RecordError::Internal { reason } => ServiceError::Internal { reason },
+    }
+}
+
+fn record_error(error: ServiceError) -> RecordError {
+    match error {
+        ServiceError::Unavailable { reason } => RecordError::Unavailable { reason },
+        other => RecordError::Internal {
+            reason: other.to_string(),
+        },
+    }
+}

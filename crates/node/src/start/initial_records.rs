@@ -1,0 +1,155 @@
+//! Builds the initial records of a new cluster: its root access keys, master key and key rings.
+//!
+//! These records are included in the bootstrap command. A cluster that is configured for encryption
+//! at rest therefore never stores a message or secret in plaintext, and it is not created until
+//! encryption works.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use squorum_cluster::{ClusterRecord, ClusterView};
+use squorum_encryption::{MasterKeyRing, MasterKeys};
+use squorum_identities::cluster_keys::{KeyPurpose, new_encrypted_ring};
+use squorum_meta::command::{ChangeIdentities, IDENTITY_ROWS_MAX};
+use squorum_proto::identity::{EncryptionRecord, EncryptionStart, ServiceKeys};
+use squorum_records::{Change, Record, RecordKey};
+use squorum_types::{Clock, Entropy, Feature};
+use tokio::sync::watch;
+use tokio::time::{Instant, sleep};
+
+use crate::options::NodeOptions;
+use crate::records::{encrypt_row, is_secret};
+use crate::workers::service_key;
+
+const RETRY_PAUSE: Duration = Duration::from_secs(1);
+/// Maximum time that a node without master keys waits for the other bootstrap nodes to report
+/// whether they have any.
+const REPORTS_TIMEOUT: Duration = Duration::from_secs(1);
+const REPORTS_PAUSE: Duration = Duration::from_millis(10);
+
+pub(super) struct InitialRecords<'a> {
+    pub(super) options: &'a NodeOptions,
+    pub(super) record: &'a ClusterRecord,
+    pub(super) view: &'a ClusterView,
+    pub(super) clock: &'a dyn Clock,
+    pub(super) entropy: &'a dyn Entropy,
+    pub(super) progress: &'a watch::Sender<Option<String>>,
+}
+
+/// An error indicating that the initial records cannot be built yet.
+///
+/// The reason has already been published as startup progress, and the retry delay has already
+/// elapsed.
+pub(super) struct NotYet;
+
+impl InitialRecords<'_> {
+    pub(super) async fn build(&self) -> Result<Option<ChangeIdentities>, NotYet> {
+        let root_keys = self.options.bootstrap_keys.as_ref();
+        let root_keys = root_keys.map(|keys| keys.change.clone());
+        let built = match &self.options.master_keys {
+            Some(ring) => self.build_encrypted(root_keys, ring).await.map(Some),
+            None => self.check_others().await.map(|()| root_keys),
+        };
+        let reason = match built {
+            Ok(records) => {
+                self.progress.send_replace(None);
+                return Ok(records);
+            }
+            Err(cause) => format!("cannot bootstrap the cluster with encryption at rest: {cause}"),
+        };
+        if self.progress.send_replace(Some(reason.clone())).is_none() {
+            tracing::warn!("{reason}");
+        }
+        sleep(RETRY_PAUSE).await;
+        Err(NotYet)
+    }
+
+    /// Fails if another bootstrap node has master keys. That node must create the cluster, so that
+    /// the data is encrypted from the start.
+    async fn check_others(&self) -> Result<(), String> {
+        let others = || self.record.nodes().filter(|node| *node != self.view.node());
+        let deadline = Instant::now() + REPORTS_TIMEOUT;
+        while others().any(|node| self.view.report(node).is_none()) && Instant::now() < deadline {
+            sleep(REPORTS_PAUSE).await;
+        }
+        let mut reports = others().filter_map(|node| self.view.report(node));
+        match reports.find(|report| report.encryption.is_configured) {
+            Some(report) => Err(format!(
+                "node {} sets --master-key-file or --kms-endpoint, but this node sets neither",
+                report.node
+            )),
+            None => Ok(()),
+        }
+    }
+
+    async fn build_encrypted(
+        &self,
+        root_keys: Option<ChangeIdentities>,
+        ring: &MasterKeyRing,
+    ) -> Result<ChangeIdentities, String> {
+        let (keys, change) = self.master_key(ring).await?;
+        let mut encryption = EncryptionRecord {
+            master_key: keys.newest().to_owned(),
+            begun_at_ms: self.clock.now().0,
+            ..EncryptionRecord::default()
+        };
+        let mut rings = Change::default();
+        if Feature::ClusterKeys.is_enabled_at(self.record.feature_level) {
+            encryption.set_start(EncryptionStart::AtCreation);
+            // The receipt-handle key in the bootstrap command is stored in plaintext. Create an
+            // encrypted key ring now, so that the plaintext key is never used.
+            for purpose in [KeyPurpose::ReceiptHandle, KeyPurpose::Deduplication] {
+                rings = rings.put(&purpose.record_key(), &new_encrypted_ring(self.entropy));
+            }
+        }
+        let change = change.put(&RecordKey::encryption(), &Record::new(encryption));
+        let mut records = root_keys.unwrap_or_default();
+        // A very large credentials file leaves no space in the command for the key rings. In that
+        // case the deduplication key is created later, and `squorum keys` reports the
+        // receipt-handle key as exposed.
+        let free_rows = IDENTITY_ROWS_MAX.saturating_sub(records.puts.len() + change.puts.len());
+        let added = change
+            .puts
+            .into_iter()
+            .chain(rings.puts.into_iter().take(free_rows));
+        records
+            .puts
+            .extend(added.map(|(key, value)| (key, value.0)));
+        for (key, value) in &mut records.puts {
+            if is_secret(key) {
+                let encrypted = encrypt_row(&keys, keys.newest(), self.entropy, key, value);
+                *value = encrypted.map_err(|error| error.to_string())?;
+            }
+        }
+        if records.puts.len() > IDENTITY_ROWS_MAX {
+            return Err(
+                "--root-credentials-file contains too many accounts; remove one".to_owned(),
+            );
+        }
+        Ok(records)
+    }
+
+    /// Returns the master keys to encrypt with. If a KMS is configured, this generates a new key
+    /// and also returns the change that stores its wrapped form.
+    async fn master_key(&self, ring: &MasterKeyRing) -> Result<(Arc<MasterKeys>, Change), String> {
+        let Some(service) = &self.options.kms else {
+            return Ok((ring.keys(), Change::default()));
+        };
+        let cluster = self.record.cluster_id.to_string();
+        let generated = service.kms.generate(&service.key_id, &cluster).await;
+        let generated = generated.map_err(|error| {
+            format!(
+                "could not generate a master key (check --kms-endpoint, --kms-key and this \
+                 node's AWS credentials): {error}"
+            )
+        })?;
+        let key = service_key(1, service, &generated, self.clock.now());
+        // Another node's bootstrap command may be committed instead, so do not add this key to the
+        // node's own key ring.
+        let candidate = MasterKeyRing::default();
+        candidate.add(&key.id, &generated.plaintext.key);
+        let record = Record::new(ServiceKeys { keys: vec![key] });
+        let change = Change::default().put(&RecordKey::service_keys(), &record);
+        Ok((candidate.keys(), change))
+    }
+}

@@ -1,0 +1,140 @@
+use std::sync::Arc;
+
+use squorum_cluster::{Balancer, Members};
+use squorum_log::Log;
+use squorum_store::Store;
+use squorum_types::ShardId;
+use tokio::sync::watch;
+use tokio::task::JoinSet;
+
+use crate::operations::{Gateway, Started};
+use crate::options::NodeOptions;
+use crate::replicas::GroupParts;
+use crate::workers::{
+    Checkpointer, Confirmer, Controller, Encrypter, KeyRewrapper, KeyUses, LevelKeeper,
+    MembershipWorker, Mover, NodeLeaderships, OutboxRelay, PrincipalSweeper, ServiceKeys, Watchdog,
+};
+
+/// Spawns the background workers after the Raft groups have started.
+pub(super) struct Workers<'a, S> {
+    pub(super) parts: &'a GroupParts<S>,
+    pub(super) options: &'a NodeOptions,
+    pub(super) log: &'a Log,
+    pub(super) members: &'a Members,
+    pub(super) gateway: &'a Gateway<S>,
+    pub(super) started: Started<S>,
+    pub(super) on_fatal: Arc<dyn Fn(String) + Send + Sync>,
+}
+
+impl<S: Store> Workers<'_, S> {
+    pub(super) fn spawn(self, shutdown: &watch::Receiver<bool>, tasks: &mut JoinSet<()>) {
+        let (meta, shards) = (&self.gateway.groups.meta, &self.gateway.groups.shards);
+        let balancer = Balancer {
+            membership: self.members.membership.clone(),
+            view: self.members.view.clone(),
+            clocks: self.parts.clocks.clone(),
+            leaderships: NodeLeaderships {
+                meta: meta.group.clone(),
+                shards: Arc::clone(shards),
+                draining: self.gateway.dispatch.draining.subscribe(),
+            },
+        };
+        tasks.spawn(balancer.run(shutdown.clone()));
+        let worker = MembershipWorker {
+            meta: meta.clone(),
+            shards: Arc::clone(shards),
+            membership: self.members.membership.clone(),
+            view: self.members.view.clone(),
+            introducer: self.members.introducer.clone(),
+            reporter: self.members.reporter.clone(),
+        };
+        tasks.spawn(worker.run(shutdown.clone()));
+        let levels = LevelKeeper {
+            meta: meta.clone(),
+            shards: Arc::clone(shards),
+            members: self.members.clone(),
+            store: self.parts.store.clone(),
+            known: self.options.feature_level,
+            apply_on: self.parts.apply_on,
+        };
+        tasks.spawn(levels.run(shutdown.clone()));
+        let controller = Controller {
+            meta: meta.clone(),
+            work: self.gateway.groups.work.clone(),
+        };
+        tasks.spawn(controller.run(shutdown.clone()));
+        self.spawn_security_workers(shutdown, tasks);
+        self.spawn_transfer_workers(shutdown, tasks);
+        let checkpointer = Checkpointer {
+            options: self.options.checkpoint,
+            apply_on: self.parts.apply_on,
+            store: self.parts.store.clone(),
+            log: self.log.clone(),
+            meta: meta.clone(),
+            shards: shards.to_vec(),
+            metrics: Arc::clone(&self.parts.metrics),
+            disks: Arc::clone(&self.gateway.disks),
+        };
+        tasks.spawn(checkpointer.run(shutdown.clone()));
+        let watchdog = Watchdog {
+            log: self.log.clone(),
+            meta: meta.clone(),
+            shards: Arc::clone(shards),
+            view: self.members.view.clone(),
+            disks: Arc::clone(&self.gateway.disks),
+            on_fatal: self.on_fatal,
+        };
+        tasks.spawn(watchdog.run(shutdown.clone()));
+    }
+
+    fn spawn_transfer_workers(&self, shutdown: &watch::Receiver<bool>, tasks: &mut JoinSet<()>) {
+        let (meta, shards) = (&self.gateway.groups.meta, &self.gateway.groups.shards);
+        let quotas = Arc::clone(&self.parts.quotas);
+        let mover = Mover::new(meta.clone(), Arc::clone(shards), quotas);
+        tasks.spawn(mover.run(shutdown.clone()));
+        for shard in (0..self.members.record.shard_count).map(ShardId) {
+            let outbox_relay = OutboxRelay {
+                shard,
+                store: self.parts.store.clone(),
+                shards: Arc::clone(shards),
+                meta: meta.clone(),
+                traffic: Arc::clone(&self.gateway.activity.traffic),
+            };
+            tasks.spawn(outbox_relay.run(shutdown.clone()));
+        }
+    }
+
+    fn spawn_security_workers(&self, shutdown: &watch::Receiver<bool>, tasks: &mut JoinSet<()>) {
+        let meta = &self.gateway.groups.meta;
+        let confirmer = Confirmer { meta: meta.clone() };
+        tasks.spawn(confirmer.run(shutdown.clone()));
+        let key_uses = KeyUses {
+            meta: meta.clone(),
+            store: self.parts.store.clone(),
+        };
+        tasks.spawn(key_uses.run(shutdown.clone()));
+        let sweeper = PrincipalSweeper {
+            meta: meta.clone(),
+            store: self.parts.store.clone(),
+        };
+        tasks.spawn(sweeper.run(shutdown.clone()));
+        let key_rewrapper = KeyRewrapper {
+            records: Arc::clone(&self.gateway.records),
+            cluster_keys: Arc::clone(&self.gateway.cluster_keys),
+            membership: self.members.membership.clone(),
+            view: self.members.view.clone(),
+        };
+        tasks.spawn(key_rewrapper.run(shutdown.clone()));
+        let gateway = self.started.clone();
+        tasks.spawn(ServiceKeys { gateway }.run(shutdown.clone()));
+        if let Some(peer_tls) = &self.options.peer_tls {
+            let encrypter = Encrypter {
+                encryption: peer_tls.clone(),
+                records: Arc::clone(&self.gateway.records),
+                membership: self.members.membership.clone(),
+                view: self.members.view.clone(),
+            };
+            tasks.spawn(encrypter.run(shutdown.clone()));
+        }
+    }
+}

@@ -1,0 +1,248 @@
+//! Tracks processes that claim to be a member but whose incarnation this node has not admitted.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use parking_lot::Mutex;
+use squorum_peer::Incarnation;
+use squorum_proto::cluster as proto;
+use squorum_types::NodeId;
+use tokio::sync::Notify;
+use tokio::time::Instant;
+
+use super::{Admission, Announcement, IdentityConflict};
+
+/// Time after which a claim expires if the claimant sends no further requests.
+const CLAIM_EXPIRY: Duration = Duration::from_secs(5);
+/// Maximum number of claims to track.
+const COUNT_MAX: usize = 16;
+
+/// A process that claimed to be the member `node` and was rejected.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct RejectedPeer {
+    pub node: NodeId,
+    /// The advertised address of the rejected process.
+    pub address: String,
+    pub reason: String,
+}
+
+#[derive(Debug)]
+struct IdentityClaim {
+    address: String,
+    /// The claimant's boot counter.
+    count: u64,
+    since: Instant,
+    last_seen_at: Instant,
+    /// The time at which a later incarnation of the member was first observed.
+    superseded_at: Option<Instant>,
+    /// The result of the identity check, or `None` while the check is pending.
+    result: Option<Result<(), IdentityConflict>>,
+}
+
+/// The recent identity claims of unadmitted incarnations. Cheap to clone.
+#[derive(Clone, Debug, Default)]
+pub struct Claims {
+    claims: Arc<Mutex<BTreeMap<(NodeId, u64), IdentityClaim>>>,
+    notified: Arc<Notify>,
+}
+
+impl Claims {
+    /// Records a request from a process that claims to be `node`, and returns the current decision
+    /// on that claim. If there is no decision yet, triggers an immediate gossip round.
+    pub(super) fn record(
+        &self,
+        node: NodeId,
+        announcement: Announcement,
+        address: String,
+    ) -> Admission {
+        let now = Instant::now();
+        let mut claims = self.claims.lock();
+        claims.retain(|_, claim| now.saturating_duration_since(claim.last_seen_at) < CLAIM_EXPIRY);
+        let key = (node, announcement.incarnation.number);
+        if claims.len() >= COUNT_MAX && !claims.contains_key(&key) {
+            return Admission::Pending;
+        }
+        let claim = claims.entry(key).or_insert_with(|| IdentityClaim {
+            address: String::new(),
+            count: announcement.incarnation.count,
+            since: now,
+            last_seen_at: now,
+            superseded_at: None,
+            result: None,
+        });
+        claim.address = address;
+        claim.last_seen_at = now;
+        match &claim.result {
+            None => {
+                self.wake();
+                Admission::Pending
+            }
+            Some(Ok(())) => {
+                if announcement.is_participating {
+                    self.wake();
+                }
+                Admission::Admitted
+            }
+            Some(Err(reason)) => Admission::Rejected(reason.to_string()),
+        }
+    }
+
+    /// Triggers an immediate gossip round.
+    pub(super) fn wake(&self) {
+        self.notified.notify_waiters();
+    }
+
+    /// Waits until a pending identity check requires an immediate gossip round.
+    pub async fn notified(&self) {
+        self.notified.notified().await;
+    }
+
+    /// Returns the addresses of all processes that claim to be `node`.
+    pub fn addresses(&self, node: NodeId) -> Vec<String> {
+        let claims = self.claims.lock();
+        let claims = claims
+            .iter()
+            .filter(|((claimed_node, _), _)| *claimed_node == node);
+        claims.map(|(_, claim)| claim.address.clone()).collect()
+    }
+
+    /// Records the result of an identity check.
+    pub(super) fn decide(
+        &self,
+        node: NodeId,
+        incarnation: Incarnation,
+        result: &Result<(), IdentityConflict>,
+    ) {
+        if let Some(claim) = self.claims.lock().get_mut(&(node, incarnation.number)) {
+            claim.decide(node, result.clone());
+        }
+    }
+
+    /// Records that `incarnation` of the member responded at `address` to a request sent at
+    /// `sent_at`.
+    ///
+    /// Any other process that claimed to be the member before `sent_at` must be a copy, because two
+    /// processes never run on the same data directory. The exception is a claimant with a lower
+    /// boot counter, which may be the member's previous process. Such a claimant is treated as a
+    /// copy only if it sends another request after its successor has responded.
+    pub fn record_running(
+        &self,
+        node: NodeId,
+        incarnation: Incarnation,
+        address: &str,
+        requested_at: Instant,
+    ) {
+        let mut claims = self.claims.lock();
+        for ((claimed_node, number), claim) in claims.iter_mut() {
+            if *claimed_node == node && *number != incarnation.number && claim.since < requested_at
+            {
+                if claim.count < incarnation.count && !claim.outlives_successor() {
+                    continue;
+                }
+                let address = address.to_owned();
+                claim.decide(node, Err(IdentityConflict::OriginalRunning { address }));
+            }
+        }
+    }
+
+    /// Returns the recently active claimants that were rejected, ordered by node ID.
+    pub fn rejected(&self) -> Vec<RejectedPeer> {
+        let (claims, now) = (self.claims.lock(), Instant::now());
+        let recent = claims
+            .iter()
+            .filter(|(_, claim)| now.saturating_duration_since(claim.last_seen_at) < CLAIM_EXPIRY);
+        let rejected = recent.filter_map(|((node, _), claim)| {
+            let reason = claim.result.as_ref()?.as_ref().err()?;
+            Some(RejectedPeer {
+                node: *node,
+                address: claim.address.clone(),
+                reason: reason.to_string(),
+            })
+        });
+        rejected.collect()
+    }
+}
+
+impl From<RejectedPeer> for proto::RejectedNode {
+    fn from(rejected: RejectedPeer) -> Self {
+        proto::RejectedNode {
+            node: rejected.node.0,
+            address: rejected.address,
+            reason: rejected.reason,
+        }
+    }
+}
+
+impl From<proto::RejectedNode> for RejectedPeer {
+    fn from(rejected: proto::RejectedNode) -> Self {
+        RejectedPeer {
+            node: NodeId(rejected.node),
+            address: rejected.address,
+            reason: rejected.reason,
+        }
+    }
+}
+
+impl IdentityClaim {
+    /// Records that a later incarnation of the member is running. Returns `true` if the claimant
+    /// has sent a request since the later incarnation was first observed.
+    fn outlives_successor(&mut self) -> bool {
+        if self.superseded_at.is_none() {
+            // Discard an earlier approval so that the claimant is verified again if it is still
+            // running.
+            self.result.take_if(|result| result.is_ok());
+        }
+        self.last_seen_at > *self.superseded_at.get_or_insert_with(Instant::now)
+    }
+
+    /// Stores the result of an identity check. A claimant that was seen running at the same time as
+    /// the member stays rejected, regardless of later results.
+    fn decide(&mut self, node: NodeId, result: Result<(), IdentityConflict>) {
+        if matches!(
+            self.result,
+            Some(Err(IdentityConflict::OriginalRunning { .. }))
+        ) {
+            return;
+        }
+        let address = &self.address;
+        match &result {
+            Err(reason) if self.result.as_ref() != Some(&result) => {
+                tracing::warn!(%node, address, %reason, "rejected a node that claims to be a member");
+            }
+            _ => {}
+        }
+        self.result = Some(result);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn the_previous_process_is_a_copy_only_if_it_is_still_running() {
+        let (claims, node) = (Claims::default(), NodeId(3));
+        let incarnation = |count| Incarnation {
+            count,
+            number: count,
+        };
+        let previous = Announcement {
+            incarnation: incarnation(5),
+            is_participating: true,
+        };
+        let successor_responds = async || {
+            tokio::time::advance(Duration::from_millis(200)).await;
+            claims.record_running(node, incarnation(6), "node3:9326", Instant::now());
+        };
+        claims.record(node, previous, "node3:9326".to_owned());
+        claims.decide(node, previous.incarnation, &Ok(()));
+        successor_responds().await;
+        successor_responds().await;
+        assert_eq!(claims.rejected(), []);
+        let admission = claims.record(node, previous, "copy:9326".to_owned());
+        assert_eq!(admission, Admission::Pending);
+        successor_responds().await;
+        assert_eq!(claims.rejected()[0].address, "copy:9326");
+    }
+}

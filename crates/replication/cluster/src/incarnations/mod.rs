@@ -1,0 +1,208 @@
+//! Distinguishes a member from copies and old backups of its data directory, which have the same
+//! node ID.
+//!
+//! ```text
+//!  starting node ── "member 7, incarnation 9" ──► peer: known incarnation? ──yes──► accepted
+//!        ▲                                          │ no
+//!        │  entries that member 7 has acknowledged  │
+//!        ├──────────────────────────────────────────┘
+//!        └── first missing entry, if any ──► peer: verify ──► admitted, or rejected with a reason
+//! ```
+//!
+//! 1. Each run of a node's process is an *incarnation*, identified by a boot counter from the data
+//!    directory and a random nonce. Members persist each other's incarnations. If two incarnations
+//!    have the same counter, one of them is a copy. An incarnation with a lower counter is
+//!    outdated.
+//! 2. The first incarnation of a copy has the same counter as the member's own next incarnation, so
+//!    two further checks apply. A copy is missing the entries that the member acknowledged after
+//!    the copy was made. In addition, while the member responds at its known address, no other
+//!    process is admitted in its place.
+//! 3. Votes and acknowledgements from an unadmitted incarnation are ignored. See [`Peers`].
+//! 4. A node starts participating only if no member rejects it. See [`Admissions`].
+//! 5. A member does not reject a peer based on persisted state until the cluster has committed an
+//!    entry since that member started. Before that point there are no new writes to protect, and
+//!    all members may have been restored from backups taken at different times.
+
+mod admission;
+mod announcement;
+mod claims;
+mod members;
+mod notes;
+mod notes_writer;
+mod own_log;
+mod rejection;
+#[cfg(test)]
+mod testing;
+
+use std::collections::BTreeSet;
+use std::fmt;
+
+use squorum_consensus::ApplyOn;
+use squorum_log::{Log, LogId};
+use squorum_peer::Peers;
+use squorum_proto::cluster as proto;
+use squorum_store::{Store, StoreError};
+use squorum_types::{GroupId, NodeId};
+use tokio::sync::watch;
+
+pub(crate) use self::admission::{Admission, Admissions};
+pub(crate) use self::announcement::Announcement;
+pub(crate) use self::claims::Claims;
+pub use self::claims::RejectedPeer;
+use self::members::PeerIncarnations;
+use self::notes::{Notes, read_notes};
+pub use self::notes_writer::NotesKeeper;
+use self::own_log::OwnLog;
+pub(crate) use self::rejection::IdentityConflict;
+use self::rejection::verify;
+#[cfg(test)]
+pub(crate) use self::testing::DiskState;
+use super::report::NodeReport;
+
+/// Tracks and verifies the incarnations of all members, including this node. Cheap to clone.
+#[derive(Clone)]
+pub struct Incarnations {
+    peers: Peers,
+    members: PeerIncarnations,
+    own_log: OwnLog,
+    /// Processes that claim to be a member but whose incarnation has not been admitted.
+    pub claims: Claims,
+    /// The decisions of the other members about this node's incarnation.
+    pub admissions: Admissions,
+}
+
+impl Incarnations {
+    /// Loads the persisted incarnations of the other members and admits them in [`Peers`].
+    pub fn open<S: Store>(
+        store: &S,
+        log: &Log,
+        peers: &Peers,
+        apply_on: ApplyOn,
+    ) -> Result<Incarnations, StoreError> {
+        Ok(Incarnations {
+            peers: peers.clone(),
+            members: PeerIncarnations::new(peers.clone(), read_notes(store)?),
+            own_log: OwnLog::open(log, store, apply_on),
+            claims: Claims::default(),
+            admissions: Admissions::default(),
+        })
+    }
+
+    /// Returns the incarnation and participation state that this node reports in gossip.
+    pub fn announcement(&self) -> Option<Announcement> {
+        let incarnation = self.peers.incarnation()?;
+        let is_participating = self.admissions.is_participating();
+        Some(Announcement {
+            incarnation,
+            is_participating,
+        })
+    }
+
+    /// Waits until this node may participate in the cluster. Returns immediately if the node has no
+    /// incarnation.
+    pub async fn settle(
+        &self,
+        others: &BTreeSet<NodeId>,
+        progress: &watch::Sender<Option<String>>,
+    ) {
+        if self.peers.incarnation().is_some() {
+            self.admissions.settle(others, progress).await;
+            self.claims.wake();
+        }
+    }
+
+    /// Returns this node's decision about a caller that claims to be `node` and advertises
+    /// `address`.
+    pub fn admit_caller(
+        &self,
+        node: NodeId,
+        announcement: Option<Announcement>,
+        address: &str,
+    ) -> Admission {
+        if self.peers.accepts(
+            node,
+            announcement.map(|announcement| announcement.incarnation),
+        ) {
+            return Admission::Admitted;
+        }
+        match announcement {
+            Some(announcement) => self.claims.record(node, announcement, address.to_owned()),
+            None => {
+                Admission::Rejected("it runs an older version than the cluster requires".to_owned())
+            }
+        }
+    }
+
+    /// Returns `true` if the process that responded as `node` needs no further identity check.
+    pub fn is_verified(&self, node: NodeId, announcement: Option<Announcement>) -> bool {
+        match announcement {
+            Some(announcement) => self.peers.admitted(node) == Some(announcement.incarnation),
+            None => self.peers.accepts(node, None),
+        }
+    }
+
+    /// Returns the entries that a new incarnation of `node` must have in order to be admitted.
+    ///
+    /// `recent` contains the entries that the member acknowledged to this node as its leader. The
+    /// member may have stopped before it reported those entries in gossip.
+    pub fn acknowledged(&self, node: NodeId, recent: Vec<(GroupId, LogId)>) -> Vec<proto::EntryId> {
+        self.members.record_entries(node, recent);
+        self.members.acknowledged(node)
+    }
+
+    /// Returns the first of `entries` that is missing from this node's log. A peer has recorded
+    /// that this node acknowledged all of them.
+    pub async fn missing_entry(&self, entries: Vec<proto::EntryId>) -> Option<proto::EntryId> {
+        self.own_log.missing_entry(entries).await
+    }
+
+    /// Verifies the process that responded as `node`, given its incarnation and the first
+    /// acknowledged entry that it is missing. Admits the process if it passes the check and is
+    /// already participating.
+    pub fn check_peer(
+        &self,
+        node: NodeId,
+        announcement: Announcement,
+        missing_entry: Option<proto::EntryId>,
+    ) -> Result<(), IdentityConflict> {
+        let missing_entry = missing_entry.map(|entry| (GroupId(entry.group), entry.index));
+        let known = self.peers.admitted(node);
+        let result = known.map_or(Ok(()), |known| {
+            verify(known, announcement.incarnation, missing_entry)
+        });
+        let is_restored = result.is_err() && !self.own_log.has_committed();
+        let result = if is_restored { Ok(()) } else { result };
+        self.claims.decide(node, announcement.incarnation, &result);
+        if result.is_ok()
+            && announcement.is_participating
+            && known != Some(announcement.incarnation)
+        {
+            self.members
+                .admit(node, announcement.incarnation, is_restored);
+        }
+        result
+    }
+
+    /// Records the applied entries in the report of an admitted member.
+    pub fn record_report(&self, report: &NodeReport) {
+        self.members.record_report(report);
+    }
+
+    /// Checks this node's own report for entries committed since startup.
+    pub fn record_own_report(&self, report: &NodeReport) {
+        self.own_log.record_report(report);
+    }
+
+    /// Returns the state to persist for the other members.
+    pub fn notes(&self) -> Notes {
+        self.members.notes()
+    }
+}
+
+impl fmt::Debug for Incarnations {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Incarnations")
+            .field("own", &self.peers.incarnation())
+            .finish_non_exhaustive()
+    }
+}

@@ -1,0 +1,54 @@
+use std::time::Duration;
+
+use squorum_consensus::ApplyOn;
+use squorum_store::{Store, StoreError};
+use tokio::sync::watch;
+
+use super::Incarnations;
+use super::notes::write_notes;
+use crate::stopped;
+
+/// Interval between checks for newly acknowledged entries.
+const INTERVAL: Duration = Duration::from_secs(1);
+
+/// The task that persists the incarnations and acknowledged entries of the other members. A newly
+/// admitted incarnation is flushed immediately. Other changes become durable at the next
+/// checkpoint.
+#[derive(Debug)]
+pub struct NotesKeeper<S> {
+    pub starts: Incarnations,
+    pub store: S,
+    pub apply_on: ApplyOn,
+}
+
+impl<S: Store> NotesKeeper<S> {
+    /// Runs until `shutdown` is signaled.
+    pub async fn run(self, mut shutdown: watch::Receiver<bool>) {
+        let mut admissions = self.starts.members.watch_admissions();
+        let mut written = self.starts.notes();
+        loop {
+            let has_admitted = tokio::select! {
+                _ = admissions.changed() => true,
+                () = tokio::time::sleep(INTERVAL) => false,
+                () = stopped(&mut shutdown) => return,
+            };
+            let notes = self.starts.notes();
+            if notes == written {
+                continue;
+            }
+            let (store, to_write) = (self.store.clone(), notes.clone());
+            let write = move || -> Result<(), StoreError> {
+                write_notes(&store, &to_write)?;
+                if has_admitted { store.flush() } else { Ok(()) }
+            };
+            match self.apply_on.run(write).await {
+                Ok(()) => written = notes,
+                // Logging is sufficient, because a store failure stops the node through a separate
+                // path.
+                Err(error) => {
+                    tracing::warn!(%error, "could not save the incarnations of the other members")
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,251 @@
+//! TLS for connections between nodes, with a plaintext fallback while TLS is being rolled out.
+//!
+//! A node with a certificate tries TLS first and falls back to plaintext, so certificates can be
+//! installed one node at a time. Once the cluster has recorded that all members reach each other
+//! over TLS, nodes no longer open or accept plaintext connections.
+
+use std::collections::BTreeMap;
+use std::fmt;
+use std::io;
+use std::net::SocketAddr;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+
+use futures::FutureExt;
+use futures::future::BoxFuture;
+use futures::stream::{self, Stream};
+use parking_lot::Mutex;
+use squorum_tls::NodeIdentity;
+use squorum_types::accept::is_of_one_connection;
+use tokio::net::{TcpListener, TcpStream};
+use tokio::task::JoinSet;
+use tokio::time::timeout;
+use tokio_rustls::rustls::pki_types::ServerName;
+use tokio_rustls::{TlsAcceptor, TlsConnector};
+
+use crate::dialer::{BoxedIo, Dialer};
+use crate::eviction::EvictionQueue;
+use crate::plain_stream::PlainStream;
+
+/// The first byte of a TLS handshake. An HTTP/2 connection never starts with this byte.
+const TLS_HANDSHAKE_BYTE: u8 = 22;
+const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(2);
+/// Default maximum number of concurrent TLS handshakes on incoming connections.
+pub const HANDSHAKES_MAX: usize = 256;
+/// Placeholder server name. Peers are verified by the node identity in their certificate, not by
+/// the host name that was dialed.
+const ANY_HOST: &str = "node.squorum";
+
+/// This node's TLS configuration and state for connections to its peers. Cheap to clone.
+#[derive(Clone)]
+pub struct Encryption(Arc<Shared>);
+
+struct Shared {
+    identity: NodeIdentity,
+    is_required: AtomicBool,
+    /// The result of the last TLS handshake with each address: `None` on success, or the error
+    /// message.
+    // This lock is held only for a single lookup or insertion.
+    handshake_results: Mutex<BTreeMap<String, Option<String>>>,
+}
+
+impl Encryption {
+    pub fn new(identity: NodeIdentity) -> Encryption {
+        Encryption(Arc::new(Shared {
+            identity,
+            is_required: AtomicBool::new(false),
+            handshake_results: Mutex::default(),
+        }))
+    }
+
+    pub fn identity(&self) -> &NodeIdentity {
+        &self.0.identity
+    }
+
+    /// Makes TLS mandatory. Existing plaintext connections are closed, and new ones are neither
+    /// opened nor accepted.
+    pub fn require(&self) {
+        self.0.is_required.store(true, Ordering::Relaxed);
+        self.0
+            .handshake_results
+            .lock()
+            .retain(|_, reason| reason.is_none());
+    }
+
+    pub fn is_required(&self) -> bool {
+        self.0.is_required.load(Ordering::Relaxed)
+    }
+
+    /// Returns `true` if the last connection to `address` used TLS.
+    pub fn has_reached(&self, address: &str) -> bool {
+        self.0
+            .handshake_results
+            .lock()
+            .get(address)
+            .is_some_and(Option::is_none)
+    }
+
+    /// Returns each address whose last TLS handshake failed, together with the error message.
+    pub fn failed_handshakes(&self) -> Vec<(String, String)> {
+        let handshake_results = self.0.handshake_results.lock();
+        let all = handshake_results.iter();
+        all.filter_map(|(address, reason)| Some((address.clone(), reason.clone()?)))
+            .collect()
+    }
+
+    async fn connect(&self, address: &str) -> io::Result<BoxedIo> {
+        match self.connect_tls(address).await {
+            Ok(stream) => {
+                self.0
+                    .handshake_results
+                    .lock()
+                    .insert(address.to_owned(), None);
+                Ok(stream)
+            }
+            Err(Failure::Connect(error)) => {
+                self.0.handshake_results.lock().remove(address);
+                Err(error)
+            }
+            Err(Failure::Handshake(error)) if self.is_required() => {
+                // Other kinds of error only mean that the peer has just stopped.
+                if error.kind() == io::ErrorKind::InvalidData
+                    && self.record_failure(address, &error)
+                {
+                    tracing::warn!(address, %error, "could not establish a TLS connection to a peer");
+                }
+                Err(error)
+            }
+            Err(Failure::Handshake(error)) => {
+                let stream = PlainStream::new(dial(address).await?, self.clone())?;
+                if self.record_failure(address, &error) {
+                    tracing::info!(address, %error, "connected to a peer without TLS");
+                }
+                Ok(Box::new(stream))
+            }
+        }
+    }
+
+    /// Records a failed handshake. Returns `true` unless the previous handshake with `address` also
+    /// failed.
+    fn record_failure(&self, address: &str, error: &io::Error) -> bool {
+        let mut handshake_results = self.0.handshake_results.lock();
+        let last = handshake_results.insert(address.to_owned(), Some(error.to_string()));
+        last.flatten().is_none()
+    }
+
+    async fn connect_tls(&self, address: &str) -> Result<BoxedIo, Failure> {
+        let stream = dial(address).await.map_err(Failure::Connect)?;
+        let connector = TlsConnector::from(self.0.identity.client());
+        let name = ServerName::try_from(ANY_HOST).map_err(io::Error::other);
+        let connected = connector
+            .connect(name.map_err(Failure::Handshake)?, stream)
+            .await;
+        Ok(Box::new(connected.map_err(Failure::Handshake)?))
+    }
+
+    async fn accept(self, stream: TcpStream) -> io::Result<BoxedIo> {
+        let handshake = async {
+            stream.set_nodelay(true)?;
+            let mut first = [0];
+            stream.peek(&mut first).await?;
+            if first != [TLS_HANDSHAKE_BYTE] {
+                return Ok(Box::new(PlainStream::new(stream, self.clone())?) as BoxedIo);
+            }
+            let acceptor = TlsAcceptor::from(self.0.identity.server());
+            Ok(Box::new(acceptor.accept(stream).await?) as BoxedIo)
+        };
+        timeout(HANDSHAKE_TIMEOUT, handshake).await?
+    }
+}
+
+enum Failure {
+    /// The TCP connection could not be established.
+    Connect(io::Error),
+    /// The TCP connection was established, but the TLS handshake failed.
+    Handshake(io::Error),
+}
+
+async fn dial(address: &str) -> io::Result<TcpStream> {
+    let stream = TcpStream::connect(address).await?;
+    stream.set_nodelay(true)?;
+    Ok(stream)
+}
+
+impl Dialer for Encryption {
+    fn dial(&self, address: &str) -> BoxFuture<'static, io::Result<BoxedIo>> {
+        let (tls, address) = (self.clone(), address.to_owned());
+        async move { tls.connect(&address).await }.boxed()
+    }
+}
+
+/// Returns a stream of the connections that `listener` accepts, after their TLS handshakes have
+/// completed.
+///
+/// At most `handshakes_max` handshakes run concurrently. When the limit is reached, the oldest
+/// handshake is aborted so that a new connection can be accepted.
+pub fn accept_encrypted(
+    listener: TcpListener,
+    tls: Encryption,
+    handshakes_max: usize,
+) -> impl Stream<Item = io::Result<BoxedIo>> + Send {
+    let acceptor = Acceptor {
+        listener,
+        tls,
+        handshakes: JoinSet::new(),
+        handshakes_max,
+        eviction: EvictionQueue::new(handshakes_max),
+    };
+    stream::unfold(acceptor, async |mut acceptor| {
+        Some((acceptor.next().await, acceptor))
+    })
+}
+
+struct Acceptor {
+    listener: TcpListener,
+    tls: Encryption,
+    handshakes: JoinSet<Option<BoxedIo>>,
+    handshakes_max: usize,
+    eviction: EvictionQueue,
+}
+
+impl Acceptor {
+    async fn next(&mut self) -> io::Result<BoxedIo> {
+        loop {
+            let is_full = self.handshakes.len() >= self.handshakes_max;
+            tokio::select! {
+                biased;
+                Some(opened) = self.handshakes.join_next() => {
+                    if let Ok(Some(stream)) = opened {
+                        return Ok(stream);
+                    }
+                }
+                () = self.eviction.evict_oldest(), if is_full => {}
+                accepted = self.listener.accept(), if !is_full => match accepted {
+                    Ok((stream, address)) => self.start_handshake(stream, address),
+                    Err(error) if is_of_one_connection(&error) => {}
+                    Err(error) => return Err(error),
+                },
+            }
+        }
+    }
+
+    fn start_handshake(&mut self, stream: TcpStream, address: SocketAddr) {
+        let handshake = self.tls.clone().accept(stream).map(move |opened| {
+            let log = |error: &io::Error| {
+                tracing::debug!(%address, %error, "rejected a connection to the peer port");
+            };
+            opened.inspect_err(log).ok()
+        });
+        let task = self.handshakes.spawn(handshake);
+        self.eviction.push(task, Arc::default());
+    }
+}
+
+impl fmt::Debug for Encryption {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("PeerTls")
+            .field("is_required", &self.is_required())
+            .finish_non_exhaustive()
+    }
+}

@@ -1,0 +1,98 @@
+//! Graceful shutdown of `squorum serve`, triggered by a signal or by the node's removal from the
+//! cluster.
+
+use std::path::Path;
+
+use sd_notify::NotifyState;
+use squorum_node::{Expulsion, Node};
+use tokio::runtime::Runtime;
+use tokio::signal::unix::{SignalKind, signal};
+use tokio::sync::{oneshot, watch};
+
+use crate::banner::notify_systemd;
+use crate::output;
+use crate::storage::StateStore;
+
+/// Installs the signal handlers. The returned value becomes `true` on the first SIGTERM or SIGINT.
+pub(crate) fn watch_signals() -> anyhow::Result<watch::Receiver<bool>> {
+    let mut terminate = signal(SignalKind::terminate())?;
+    let mut interrupt = signal(SignalKind::interrupt())?;
+    if std::env::var_os("NOTIFY_SOCKET").is_some() {
+        // `systemctl reload` sends SIGHUP, which terminates a process that has never installed a
+        // handler for it.
+        drop(signal(SignalKind::hangup())?);
+    }
+    let (stop, stopped) = watch::channel(false);
+    tokio::spawn(async move {
+        tokio::select! {
+            _ = terminate.recv() => {}
+            _ = interrupt.recv() => {}
+        }
+        notify_systemd(&[NotifyState::Stopping]);
+        stop.send_replace(true);
+        // The receivers still see the value after this task drops the sender.
+    });
+    Ok(stopped)
+}
+
+pub(crate) async fn stopped(mut stop: watch::Receiver<bool>) {
+    // An error means that the sender was dropped, which only happens after the signal.
+    let _ = stop.wait_for(|stop| *stop).await;
+}
+
+/// Returns a future that completes when the node should stop serving requests.
+///
+/// The future waits for a signal or for the node's removal from the cluster. After a signal, it
+/// first transfers leadership of all Raft groups to other nodes, so that clients see no
+/// interruption. The returned receiver reports whether the node was removed.
+pub(crate) fn transfer_leadership_on_stop(
+    node: Node<StateStore>,
+    stop: watch::Receiver<bool>,
+    raft: &Runtime,
+) -> (
+    impl Future<Output = ()> + use<>,
+    oneshot::Receiver<Option<Expulsion>>,
+) {
+    let (sender, expulsion) = oneshot::channel();
+    let transfer = raft.spawn(async move {
+        let expulsion = tokio::select! {
+            () = stopped(stop) => None,
+            expulsion = node.expelled() => Some(expulsion),
+        };
+        let reason = match expulsion {
+            None => "received a shutdown signal",
+            Some(Expulsion::Left) => "this node has left the cluster",
+            Some(Expulsion::Ghost) => "this node was removed from the cluster",
+        };
+        tracing::info!("stopping: {reason}");
+        if expulsion.is_none() {
+            node.hand_over().await;
+        }
+        expulsion
+    });
+    let transferred = async move {
+        let _ = sender.send(transfer.await.ok().flatten());
+    };
+    (transferred, expulsion)
+}
+
+/// Reports why the node stopped. Returns an error if the operator needs to take action.
+pub(crate) fn report_exit(
+    expulsion: Option<Expulsion>,
+    data_directory: &Path,
+) -> anyhow::Result<()> {
+    match expulsion {
+        None => Ok(()),
+        Some(Expulsion::Left) => {
+            output::print(
+                "This node has left the cluster. You can now delete its data directory.\n",
+            );
+            Ok(())
+        }
+        Some(Expulsion::Ghost) => anyhow::bail!(
+            "this node was removed from the cluster while it was unreachable and cannot \
+             rejoin with its old ID; to rejoin as a new node, empty {} and restart",
+            data_directory.display()
+        ),
+    }
+}

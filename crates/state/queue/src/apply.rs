@@ -1,0 +1,194 @@
+//! Applies log entries to a shard, executing each command exactly once.
+
+use squorum_proto::queue::command::Operation;
+use squorum_proto::queue::outcome::Kind;
+use squorum_proto::queue::{Command, Entry, Outcome, RejectionReason, SessionBatch};
+use squorum_store::{Overlay, StoreError, Txn, View, chain_digest};
+use squorum_types::{Feature, PartitionId, Timestamp, log_clock_after};
+
+use crate::commands::{self, rejected};
+use crate::discards::Discards;
+use crate::partition::PartitionStatus;
+use crate::rows;
+use crate::session::CommandStatus;
+use crate::shard::{CommandResult, Shard};
+use crate::step::EntryTime;
+use crate::stored_message::{StoredMessage, read_in};
+
+/// The result of applying a log entry to a shard.
+#[derive(Debug, Default)]
+pub struct ShardApplyResult {
+    /// The outcome of each command, in the order in which the commands appear in the entry.
+    pub outcomes: Vec<CommandOutcome>,
+    /// The status of each partition that the entry accessed, or `None` for a partition that was
+    /// dropped.
+    pub statuses: Vec<(PartitionId, Option<PartitionStatus>)>,
+    /// Whether any rows are awaiting garbage collection. The leader proposes ticks until this is
+    /// `false`.
+    pub background_work: bool,
+    /// Number of transfers in the outbox. The leader's outbox relay delivers them to their target
+    /// shards.
+    pub transfers_waiting: u64,
+    pub discards: Discards,
+}
+
+#[derive(Debug)]
+pub struct CommandOutcome {
+    pub session: u64,
+    pub number: u64,
+    pub outcome: Outcome,
+    /// The messages to include in the response, if bodies were requested.
+    ///
+    /// For a receive, these are the delivered messages that still exist. For a move task, this is
+    /// the message that has no route. A retried move command does not return that message again.
+    pub messages: Vec<StoredMessage>,
+    /// Whether the messages were omitted because earlier commands in the batch reached the response
+    /// size limit. The gateway can fetch them by retrying the command.
+    pub left_out: bool,
+    /// Whether the command moved messages to other shards. Always `false` for a retried command.
+    pub moved: bool,
+}
+
+impl Shard {
+    /// Applies a log entry.
+    ///
+    /// If `wants_bodies` is `true`, the outcomes include the delivered messages. The flag has no
+    /// other effect. If this method returns an error, the shard must not be used again.
+    pub fn apply<V: View>(
+        &mut self,
+        txn: &mut Overlay<'_, V>,
+        entry: &Entry,
+        wants_bodies: bool,
+    ) -> Result<ShardApplyResult, StoreError> {
+        txn.take_entry_digest();
+        self.partitions.begin_entry();
+        self.moved_bytes = 0;
+        self.advance_clock(entry);
+        let mut outcomes = Vec::new();
+        for batch in &entry.batches {
+            self.apply_batch(txn, batch, wants_bodies, &mut outcomes)?;
+        }
+        self.sessions.save(txn, self.clock(), &self.limits);
+        let now = EntryTime::from_row(&self.row);
+        let statuses = self
+            .partitions
+            .save(txn, &mut self.queues, now, &self.limits)?;
+        self.outbox.save(txn);
+        self.row.digest = chain_digest(self.row.digest, txn.take_entry_digest());
+        rows::put(txn, self.keys.shard(), &self.row);
+        self.partitions.evict(&self.limits);
+        Ok(ShardApplyResult {
+            outcomes,
+            statuses,
+            background_work: self.has_background_work(),
+            transfers_waiting: self.transfers_waiting(),
+            discards: std::mem::take(&mut self.discards),
+        })
+    }
+
+    fn advance_clock(&mut self, entry: &Entry) {
+        let stamp = Timestamp(entry.now_ms);
+        self.row.clock_ms = log_clock_after(self.clock(), stamp, entry.first_stamp).0;
+        if Feature::MonotonicLogClock.is_enabled_at(self.feature_level()) {
+            self.row.wall_ahead_ms = entry.wall_ahead_ms;
+        }
+    }
+
+    fn apply_batch<T: Txn>(
+        &mut self,
+        txn: &mut T,
+        batch: &SessionBatch,
+        wants_bodies: bool,
+        outcomes: &mut Vec<CommandOutcome>,
+    ) -> Result<(), StoreError> {
+        let (now, clocks) = (self.clock(), EntryTime::from_row(&self.row));
+        if opens_session(batch) {
+            self.sessions.open(txn, batch.session, now, &self.limits);
+        }
+        self.sessions.record_batch(txn, batch, now);
+        let mut response_bytes = 0;
+        for command in &batch.commands {
+            let has_capacity = response_bytes < self.limits.response_bytes;
+            let include_bodies = wants_bodies && has_capacity;
+            let moved_bytes = self.moved_bytes;
+            let CommandResult { outcome, messages } =
+                self.run_once(txn, batch.session, command, include_bodies)?;
+            let sizes = messages.iter().map(|message| message.envelope.len());
+            response_bytes += sizes.sum::<usize>();
+            let messages = messages
+                .into_iter()
+                .map(|message| message.with_wall_clock(clocks));
+            outcomes.push(CommandOutcome {
+                session: batch.session,
+                number: command.number,
+                left_out: wants_bodies && !has_capacity && returns_messages(&outcome),
+                moved: self.moved_bytes > moved_bytes,
+                outcome,
+                messages: messages.collect(),
+            });
+        }
+        Ok(())
+    }
+
+    /// Executes a command, or returns its stored outcome if it has already been executed.
+    fn run_once<T: Txn>(
+        &mut self,
+        txn: &mut T,
+        session_id: u64,
+        command: &Command,
+        wants_bodies: bool,
+    ) -> Result<CommandResult, StoreError> {
+        let session = self.sessions.get(session_id);
+        let Some(session) = session.filter(|_| command.number > 0) else {
+            return Ok(rejected(RejectionReason::Session).into());
+        };
+        match session.command_status(txn, self.keys, command.number)? {
+            CommandStatus::Acknowledged => return Ok(rejected(RejectionReason::Session).into()),
+            CommandStatus::Outcome(outcome) => {
+                return self.replay_outcome(txn, outcome, wants_bodies);
+            }
+            CommandStatus::New => {}
+        }
+        let exempt = matches!(
+            command.operation,
+            Some(Operation::OpenSession(_) | Operation::Tick(_) | Operation::Release(_))
+        );
+        if session.window_len() >= self.limits.session_window && !exempt {
+            return Ok(rejected(RejectionReason::WindowFull).into());
+        }
+        let result = commands::run(self, txn, session_id, command, wants_bodies)?;
+        self.session(session_id)?
+            .remember(command.number, result.outcome.clone());
+        Ok(result)
+    }
+
+    fn replay_outcome<V: View>(
+        &self,
+        view: &V,
+        outcome: Outcome,
+        wants_bodies: bool,
+    ) -> Result<CommandResult, StoreError> {
+        let mut messages = Vec::new();
+        if let Some(Kind::Received(received)) = &outcome.kind
+            && let Some(Ok(partition)) = received.partition.as_ref().map(PartitionId::try_from)
+            && wants_bodies
+            && let Some(generation) = self.partitions.generation(view, partition)?
+        {
+            let keys = self.keys.generation(partition, generation);
+            for delivered in &received.messages {
+                messages.extend(read_in(view, keys, delivered.lane, delivered.seq)?);
+            }
+        }
+        Ok(CommandResult { outcome, messages })
+    }
+}
+
+fn opens_session(batch: &SessionBatch) -> bool {
+    let first = batch.commands.first();
+    let operation = first.and_then(|command| command.operation.as_ref());
+    matches!(operation, Some(Operation::OpenSession(_))) && batch.session != 0
+}
+
+fn returns_messages(outcome: &Outcome) -> bool {
+    matches!(&outcome.kind, Some(Kind::Received(received)) if !received.messages.is_empty())
+}
