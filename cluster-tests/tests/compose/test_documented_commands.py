@@ -1,4 +1,4 @@
-"""`make cluster` and its companions, and what docs/operations.md shows for containers."""
+"""Runs `make cluster` and the container commands from the README and the manual."""
 
 import time
 
@@ -12,6 +12,7 @@ from squorum_tests.programs.documents import commands, shown
 from squorum_tests.repository import ROOT
 from squorum_tests.sqs import client
 
+COMPOSE_PAGE, TUTORIAL = "docs/deploy/docker-compose.md", "docs/start/three-nodes.md"
 PROJECT_SHOWN, SUBNET_SHOWN, NODE_SHOWN = "squorum_", "172.30.26.", "squorum-node2"
 NOTICED_SECONDS_MAX = 10.0
 TAKEN_IN_SECONDS_MAX = 60.0
@@ -25,7 +26,7 @@ def make(target: str) -> tuple:
 
 @pytest.fixture
 def cluster(tmp_path, image):
-    assert shown("README.md", "make cluster") == "make cluster"
+    assert shown("README.md", "make cluster") == shown(TUTORIAL, "make cluster") == "make cluster"
     with ComposeCluster(tmp_path, image) as cluster:
         cluster.start(make("cluster"))
         yield cluster
@@ -54,7 +55,7 @@ def test_data_outlives_the_containers_until_it_is_destroyed(cluster):
 
 @pytest.mark.documented("docker network")
 def test_node_is_taken_off_the_network_and_put_back(cluster):
-    off, on = (c for c in commands("docs/operations.md") if c.startswith("docker network"))
+    off, on = (c for c in commands(COMPOSE_PAGE) if c.startswith("docker network"))
     cluster.wait_until_well()
     docker.run(*as_here(cluster, off))
     deadline = time.monotonic() + NOTICED_SECONDS_MAX
@@ -75,6 +76,7 @@ def test_node_is_killed_under_the_bench_and_started_again(cluster):
     steps = commands("README.md")
     bench = shown("README.md", "squorum bench pipeline").replace("30s", "8s")
     kill, status, start = steps[steps.index(shown("README.md", "docker kill")) :][:3]
+    assert commands(TUTORIAL)[-3:] == [kill, status, start]
     *bench, _shown_endpoints = bench.split()
     assert bench[-1] == "--endpoint"
     cluster.wait_until_well()
@@ -101,7 +103,7 @@ def test_node_is_killed_under_the_bench_and_started_again(cluster):
     "scripts/compose exec -T node1 squorum node replace",
 )
 def test_node_whose_volume_is_lost_is_replaced(cluster):
-    shown_here = commands("docs/operations.md")
+    shown_here = commands(COMPOSE_PAGE)
     begin = next(n for n, c in enumerate(shown_here) if c.startswith("docker rm"))
     remove, forget, start, replace = shown_here[begin : begin + 4]
     cluster.wait_until_well()

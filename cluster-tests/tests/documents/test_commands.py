@@ -1,7 +1,8 @@
-"""The commands that documents show do what they are there for. They run as they stand, in network
-namespaces, where the addresses and ports that documents name are free."""
+"""Runs the commands in the README and the manual as printed. Each test uses network namespaces, so the
+documented addresses and ports are always free."""
 
 import contextlib
+import itertools
 import json
 import os
 import re
@@ -17,16 +18,25 @@ import pytest
 from squorum_tests.machines import network
 from squorum_tests.marks import marked
 from squorum_tests.nodes.node import ERROR_LINE, binary
-from squorum_tests.programs.documents import INDENT, commands, shown
+from squorum_tests.programs import clients
+from squorum_tests.programs.documents import blocks, commands, fenced, shown, split_commands
 from squorum_tests.repository import ROOT
 
 DIRECTORIES = sorted(path.parent.name for path in ROOT.glob("examples/*/README.md"))
 # Those that are programs.
 EXAMPLES = [name for name in DIRECTORIES if (ROOT / f"examples/{name}/{name}.py").exists()]
+CLUSTERS = "docs/concepts/clusters.md"
+# Every command on these pages must be run by a test or listed in NOT_RUN.
 DOCUMENTS = (
-    *("README.md", "docs/operations.md", "docs/reference/configuration.md", "CONTRIBUTING.md"),
-    *("cluster-tests/README.md", "scripts/bench-peers/README.md"),
+    *("README.md", CLUSTERS, "docs/concepts/topics.md", "docs/reference/configuration.md"),
+    *(f"docs/start/{path.name}" for path in ROOT.glob("docs/start/*.md")),
+    "scripts/bench-peers/README.md",
     *(f"examples/{name}/README.md" for name in DIRECTORIES),
+)
+# Tests run only some of the commands on these pages.
+PARTLY_RUN = (
+    *("docs/operate/nodes.md", "docs/operate/inspecting-queues.md", "docs/operate/upgrades.md"),
+    *("docs/deploy/docker-compose.md", "CONTRIBUTING.md", "cluster-tests/README.md"),
 )
 # Commands that no test runs, by their beginnings, and why.
 NOT_RUN = {
@@ -43,6 +53,7 @@ NOT_RUN = {
     "scripts/bench-peers/run": "a benchmark that compiles and downloads for it, and takes minutes",
 }
 READY_SECONDS_MAX = 60.0
+END_OF_BLOCK = "-- end of block --"
 
 pytestmark = [
     pytest.mark.timeout(300),
@@ -54,13 +65,17 @@ pytestmark = [
 
 @pytest.fixture
 def environment(tmp_path) -> dict[str, str]:
-    """`squorum` is the binary under test, `python` has boto3, data lies below the test's directory."""
+    """Puts the binary under test, the AWS CLI and a Python with boto3 on the PATH."""
     directory = tmp_path / "bin"
     directory.mkdir()
     (directory / "squorum").symlink_to(binary("squorum", "SQUORUM_BINARY"))
+    (directory / "aws").symlink_to(clients.INSTALLED / "awscli/bin/aws")
     path = (str(directory), str(Path(sys.executable).parent), network.path())
     return {
-        **os.environ,
+        **{name: value for name, value in os.environ.items() if not name.startswith("AWS_")},
+        "AWS_CONFIG_FILE": os.devnull,
+        "AWS_SHARED_CREDENTIALS_FILE": os.devnull,
+        "AWS_EC2_METADATA_DISABLED": "true",
         "PATH": ":".join(path),
         "SQUORUM_BINARY": str(directory / "squorum"),
         "SQUORUM_DATA_DIR": "data",
@@ -89,6 +104,13 @@ class Machine:
         )
         assert done.returncode == 0, f"{lines}: {done.returncode}\n{done.stdout}{done.stderr}"
         return done.stdout
+
+    def follow(self, steps: list[tuple[str, str]]) -> list[str]:
+        """Runs the steps in one shell, in the machine's directory, and returns the output of each."""
+        stop_leftovers = "trap 'kill -9 $(jobs -pr) 2>/dev/null || true' EXIT"
+        scripts = (f"{script}\necho '{END_OF_BLOCK}'" for script, _ in steps)
+        printed = self.run(f"cd {self.directory}", "set -o pipefail", stop_leftovers, *scripts)
+        return printed.split(f"{END_OF_BLOCK}\n")[:-1]
 
     @contextlib.contextmanager
     def running(self, line: str):
@@ -129,6 +151,7 @@ def test_every_command_is_run():
     run = [text for path in files for _, texts in marked(path, "documented") for text in texts]
     known = [*run, *NOT_RUN]
     assert [command for command in found if not command.startswith(tuple(known))] == []
+    found |= {command for document in PARTLY_RUN for command in commands(document)}
     assert [text for text in known if not any(c.startswith(text) for c in found)] == []
 
 
@@ -162,12 +185,90 @@ def test_first_message_of_the_readme(tmp_path, environment):
         with machine.running(run.replace("make", "make -o build")):
             machine.wait_until_ready()
             printed = machine.run(*(step.replace(".venv/bin/", "") for step in steps))
-    assert "received" in printed
+    assert masked(printed) == masked(blocks("README.md", "text")[0])
+
+
+@pytest.mark.documented(
+    *("squorum serve", "aws ", "queue=", "squorum queue", "message=", "read -r", "echo ")
+)
+def test_quickstart(tmp_path, environment):
+    _install, (serve, banner), *rest = steps_of("docs/start/quickstart.md")
+    with network.Network(1) as machines:
+        machine = Machine(machines.enter(0), tmp_path / "machine", environment)
+        with machine.running(f"cd {machine.directory}; unset SQUORUM_DATA_DIR; {serve}"):
+            machine.wait_until_ready()
+            printed = machine.follow(rest)
+        assert_as_shown((machine.directory / "log").read_text(), banner)
+    for output, (_, shown_output) in zip(printed, rest, strict=True):
+        assert_as_shown(output, shown_output)
+
+
+MISSPELLED_SUBSCRIPTION = (
+    'aws --endpoint-url http://localhost:9324 sns subscribe --topic-arn "$topic" --protocol sqs'
+    " --notification-endpoint arn:aws:sqs:us-east-1:000000000000:invioces"
+)
+
+
+@pytest.mark.documented("aws ", "topic=", "squorum topic show")
+def test_topics_tutorial(tmp_path, environment):
+    """Continues with the failed delivery that the concept page diagnoses."""
+    steps = [
+        *steps_of("docs/start/topics.md"),
+        (MISSPELLED_SUBSCRIPTION, ""),
+        *steps_of("docs/concepts/topics.md"),
+    ]
+    with network.Network(1) as machines:
+        machine = Machine(machines.enter(0), tmp_path / "machine", environment)
+        with machine.running("squorum serve"):
+            machine.wait_until_ready()
+            printed = machine.follow(steps)
+    for output, (_, shown_output) in zip(printed, steps, strict=True):
+        assert_as_shown(output, shown_output)
+
+
+@pytest.mark.documented(
+    *("mkdir squorum-demo", "cd ", "seeds=", "squorum serve", "echo ", "sleep ", "squorum status"),
+    *("aws ", "kill ", "(sleep 3; kill ", "squorum bench pipeline", "wait", "rm -r squorum-demo"),
+)
+def test_three_processes_on_one_machine(tmp_path, environment):
+    """tests/compose/test_documented_commands.py runs the container commands at the end of the page."""
+    steps = steps_of("docs/start/three-nodes.md")
+    steps = steps[: steps.index(("make cluster\n", ""))]
+    steps = [(polling_for_status(script, output), output) for script, output in steps]
+    with network.Network(1) as machines:
+        machine = Machine(machines.enter(0), tmp_path / "machine", environment)
+        printed = machine.follow(steps)
+    conclusions = [output.partition(":")[0] for output in printed if re.match("[A-Z]+:", output)]
+    assert conclusions == ["HEALTHY", "DEGRADED", "HEALTHY"]
+    assert "Still here\n" in printed
+    assert "lost 0," in printed[-2]
+    assert list(machine.directory.iterdir()) == []
+
+
+@pytest.mark.documented("squorum serve", "until squorum health", "aws ")
+def test_migration_from_emulators(tmp_path, environment):
+    (like_elasticmq, _), create, (like_localstack, _) = steps_of("docs/start/migrating.md")
+    send = "aws --endpoint-url http://localhost:4566 sqs send-message --message-body x --queue-url"
+    urls = (
+        "http://localhost:9324/queue/jobs",
+        "http://localhost:4566/queue/eu-west-1/000000000000/jobs",
+        "http://sqs.us-east-1.localhost.localstack.cloud:4566/000000000000/jobs",
+    )
+    with network.Network(1) as machines:
+        machine = Machine(machines.enter(0), tmp_path / "machine", environment)
+        with machine.running(like_elasticmq):
+            first, repeated = machine.follow([create, create])
+        with machine.running(like_localstack):
+            machine.wait_until_ready()
+            export = shown("docs/start/migrating.md", "export AWS_")
+            sent = machine.run(export, *(f"{send} {url}" for url in urls))
+    assert first.count("QueueUrl") == repeated.count("QueueUrl") == 2
+    assert sent.count("MessageId") == len(urls)
 
 
 @pytest.mark.documented("squorum serve", "squorum bench send")
 def test_three_nodes_without_containers(tmp_path, environment):
-    serve = shown("README.md", "squorum serve")
+    serve = shown(CLUSTERS, "squorum serve")
     bench = f"{shown('README.md', 'squorum bench send')} --warm-up 0s --duration 500ms"
     with network.Network(3) as machines, contextlib.ExitStack() as running:
         nodes = []
@@ -178,7 +279,7 @@ def test_three_nodes_without_containers(tmp_path, environment):
         for node in nodes:
             node.wait_until_ready()
         deadline = time.monotonic() + READY_SECONDS_MAX
-        while "degraded" in (status := nodes[0].run("squorum status || test $? -eq 1")):
+        while "DEGRADED" in (status := nodes[0].run("squorum status || test $? -eq 1")):
             assert time.monotonic() < deadline, status
             time.sleep(0.2)
         assert all(address in status for address in machines.addresses), status
@@ -187,8 +288,8 @@ def test_three_nodes_without_containers(tmp_path, environment):
 
 @pytest.mark.documented("squorum node replace")
 def test_a_node_whose_disk_is_lost_is_replaced(tmp_path, environment):
-    serve = shown("README.md", "squorum serve")
-    replace = shown("docs/operations.md", "squorum node replace")
+    serve = shown(CLUSTERS, "squorum serve")
+    replace = shown("docs/operate/nodes.md", "squorum node replace")
     with network.Network(3) as machines, contextlib.ExitStack() as running:
         addresses = machines.addresses
         commands_here = [as_on_machine(serve, addresses, address) for address in addresses]
@@ -227,7 +328,8 @@ END"""
 
 @pytest.mark.documented("squorum queue")
 def test_looks_at_messages(tmp_path, environment):
-    looks = [line for line in commands("docs/operations.md") if line.startswith("squorum queue")]
+    page = commands("docs/operate/inspecting-queues.md")
+    looks = [line for line in page if line.startswith("squorum queue")]
     with network.Network(1) as machines:
         machine = Machine(machines.enter(0), tmp_path / "machine", environment)
         with machine.running("squorum serve"):
@@ -245,8 +347,43 @@ def test_looks_at_messages(tmp_path, environment):
 
 def printed_last(document: str) -> str:
     """The last line of the output that a document shows."""
-    lines = (ROOT / document).read_text().splitlines()
-    return [line.strip() for line in lines if line.startswith(INDENT)][-1]
+    return blocks(document, "text")[-1].splitlines()[-1].strip()
+
+
+def steps_of(document: str) -> list[tuple[str, str]]:
+    """Returns each `sh` block with the `text` block that follows it, or with "" if there is none."""
+    found = fenced((ROOT / document).read_text())
+    return [
+        (block.text, following.text if following and following.language == "text" else "")
+        for block, following in itertools.zip_longest(found, found[1:])
+        if block.language == "sh"
+    ]
+
+
+def polling_for_status(script: str, shown_output: str) -> str:
+    """Repeats `squorum status` until it reaches the documented conclusion, which can take longer than
+    the page's `sleep` on a busy machine."""
+    conclusion = shown_output.partition(":")[0]
+    lines = [
+        f"until status=$({command}); [[ $status == {conclusion}:* ]]; do"
+        ' ((SECONDS < 200)) || { echo "$status"; exit 1; }; sleep 0.2; done; echo "$status"'
+        if command.startswith("squorum status")
+        else command
+        for command in split_commands(script)
+    ]
+    return "\n".join(lines)
+
+
+def masked(output: str) -> list[str]:
+    """Returns the lines without their padding and without words that contain digits, such as IDs."""
+    return [" ".join(re.sub(r"\S*\d\S*", "#", line).split()) for line in output.splitlines()]
+
+
+def assert_as_shown(output: str, shown_output: str) -> None:
+    """Checks that the output has every documented line. A page shortens long lines with "..."."""
+    lines = masked(output)
+    documented = masked("\n".join(line for line in shown_output.splitlines() if "..." not in line))
+    assert [line for line in documented if line not in lines] == [], output
 
 
 def kind(line: str) -> str:

@@ -1,4 +1,4 @@
-"""The picture of the README can be drawn from what a cluster does now, and is what is kept."""
+"""Checks that the README's failover chart can be regenerated and shows no lost messages."""
 
 import xml.etree.ElementTree as ElementTree
 

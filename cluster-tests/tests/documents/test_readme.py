@@ -1,5 +1,5 @@
-"""A newcomer who follows README.md to the letter, in a fresh clone with nothing built, gets a message
-through, and sees no message lost when a node dies. At full size alone: it compiles everything."""
+"""Follows README.md in a fresh clone with nothing built, and checks that the first message arrives and
+that no message is lost when a node is killed. This test runs only in the long tier."""
 
 import json
 import subprocess
