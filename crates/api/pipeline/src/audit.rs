@@ -13,8 +13,8 @@ use crate::{Action, Authentication, Category, Denial, Outcome, Request, Requeste
 /// Maximum number of resources in one event. A move task can involve many queues.
 const RESOURCES_MAX: usize = 16;
 
-/// Writes a request's event when it is dropped, so that the request is also audited if its client
-/// disconnects.
+/// A guard that writes a request's audit event when dropped. This ensures that the request is
+/// audited even if the client disconnects.
 pub(crate) struct Audit<'a> {
     pub(crate) log: &'a AuditLog,
     pub(crate) clock: &'a dyn Clock,
@@ -22,7 +22,7 @@ pub(crate) struct Audit<'a> {
     pub(crate) event: Mutex<AuditEvent>,
 }
 
-/// The facts that the steps of the pipeline have established so far.
+/// The information that has been collected so far for a request's audit event.
 pub(crate) struct AuditEvent {
     requester: Requester,
     account: String,
@@ -31,16 +31,18 @@ pub(crate) struct AuditEvent {
     name: String,
     category: Category,
     resources: Vec<squorum_audit::Resource>,
-    /// True if the request was rejected for who made it, which is always audited.
+    /// Whether the request failed authentication or authorization. Such requests are always
+    /// audited.
     is_rejected: bool,
-    /// `None` while there is no response, and `Some(None)` after a success.
+    /// The error code and message. The value is `None` until there is a response, and `Some(None)`
+    /// if the request succeeded.
     outcome: Option<Option<(&'static str, String)>>,
     pub(crate) parameters: Option<Value>,
     pub(crate) response: Option<Value>,
     pub(crate) denial: Option<Box<Denial>>,
 }
 
-/// Supplies the time and the id of an event.
+/// Supplies the timestamp and the ID of an audit event.
 pub(crate) trait Clock: Sync {
     fn stamp(&self) -> (Timestamp, MessageId);
 }
@@ -84,7 +86,7 @@ impl AuditEvent {
         if self.resources.iter().any(|known| known.arn == resource.arn) {
             return;
         }
-        // The last place always holds the latest resource, which is the one that a denial names.
+        // Always keep the most recent resource, because a denial refers to that resource.
         self.resources.truncate(RESOURCES_MAX - 1);
         let owner = resource.arn.split(':').nth(4);
         self.resources.push(squorum_audit::Resource {
@@ -105,10 +107,14 @@ impl AuditEvent {
         let owner = Principal::root(AccountId::DEFAULT);
         let requester = &self.requester;
         let identity = match requester.credential() {
-            _ if requester.method == Authentication::Owner => UserIdentity::of(&owner, None),
-            Some(it) => UserIdentity::of(&it.principal, Some(&it.access_key_id)),
-            None if requester.is_enforced() => UserIdentity::of(requester.principal(), None),
-            None => UserIdentity::unproven(claim.as_ref().map(|claim| &*claim.access_key_id)),
+            _ if requester.method == Authentication::Owner => {
+                UserIdentity::from_principal(&owner, None)
+            }
+            Some(it) => UserIdentity::from_principal(&it.principal, Some(&it.access_key_id)),
+            None if requester.is_enforced() => {
+                UserIdentity::from_principal(requester.principal(), None)
+            }
+            None => UserIdentity::unverified(claim.as_ref().map(|claim| &*claim.access_key_id)),
         };
         let error = self.outcome.as_ref().map_or(Some(ABANDONED), |outcome| {
             let (code, message) = outcome.as_ref()?;
@@ -136,7 +142,7 @@ impl AuditEvent {
             decided_by: self
                 .denial
                 .as_ref()
-                .and_then(|it| AuditedDecision::of(&it.decision)),
+                .and_then(|it| AuditedDecision::from_decision(&it.decision)),
             resources: &self.resources,
             account: owner_account.map_or(&self.account, |it| &it.account),
             is_read_only: self.category.is_read_only(),

@@ -13,7 +13,8 @@ pub(crate) struct Rejections {
     denials: [Counter; DENIALS.len()],
 }
 
-/// Rejected requests by reason. Every reason is present from the start, so that rates can be computed.
+/// Numbers of rejected requests, by reason. Reasons with a count of zero are included, so that
+/// monitoring systems can compute rates.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RejectionCounts {
     pub authentication_failures: Vec<(&'static str, u64)>,
@@ -29,9 +30,9 @@ impl Rejections {
             E::Signature(_) | E::SignatureMismatch { .. } => signature,
             E::InvalidToken => unknown_key,
             E::ExpiredToken => expired_token,
-            E::MissingToken | E::ClusterIsOpen => unsigned,
+            E::MissingToken | E::AuthenticationNotSetUp => unsigned,
             E::Denied(_) => policy,
-            E::NotTheOwner => owner_only,
+            E::OwnerRequired => owner_only,
             E::PlainHttp => tls_required,
             E::CrossOrigin | E::UnknownHost => browser,
             E::RateExceeded { .. } | E::Unavailable | E::Internal => return,

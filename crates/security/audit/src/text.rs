@@ -6,10 +6,10 @@ use serde_json::ser::Formatter;
 use squorum_types::printable::needs_escape;
 use squorum_types::{Timestamp, calendar};
 
-/// Bytes that a text takes on the line, at most; policies may take more.
+/// Maximum size of a string in a log line, in bytes. Policy documents have a higher limit.
 pub(crate) const TEXT_BYTES_MAX: usize = 1024;
 
-/// A text on the line, which is cut if it is too long.
+/// A string that is truncated to [`TEXT_BYTES_MAX`] when it is serialized.
 #[derive(Clone, Debug)]
 pub(crate) struct Text<'a>(Cow<'a, str>);
 
@@ -21,17 +21,17 @@ impl<'a, T: Into<Cow<'a, str>>> From<T> for Text<'a> {
 
 impl Serialize for Text<'_> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        serializer.serialize_str(&cut(&self.0, TEXT_BYTES_MAX))
+        serializer.serialize_str(&truncate(&self.0, TEXT_BYTES_MAX))
     }
 }
 
-/// The beginning of a text that takes more than `bytes_max` bytes on the line, and an ellipsis.
-pub(crate) fn cut(text: &str, bytes_max: usize) -> Cow<'_, str> {
+/// Truncates `text` and appends an ellipsis if its escaped form is longer than `bytes_max` bytes.
+pub(crate) fn truncate(text: &str, bytes_max: usize) -> Cow<'_, str> {
     const ELLIPSIS: char = '…';
     let mut bytes = 0;
     let mut end = 0;
     for (start, character) in text.char_indices() {
-        bytes += line_bytes(character);
+        bytes += escaped_len(character);
         if bytes > bytes_max {
             return format!("{}{ELLIPSIS}", &text[..end]).into();
         }
@@ -42,8 +42,8 @@ pub(crate) fn cut(text: &str, bytes_max: usize) -> Cow<'_, str> {
     text.into()
 }
 
-/// How many bytes a character takes at most once it is escaped.
-fn line_bytes(character: char) -> usize {
+/// Returns an upper bound on the size of a character after JSON escaping, in bytes.
+fn escaped_len(character: char) -> usize {
     match character {
         '"' | '\\' => 2,
         _ if needs_escape(character) => 6,
@@ -51,10 +51,11 @@ fn line_bytes(character: char) -> usize {
     }
 }
 
-/// JSON on one line, whatever its texts hold. JSON itself asks for escapes below U+0020 only.
-pub(crate) struct OneLine;
+/// A JSON formatter that escapes every character that could break a line or affect a terminal.
+/// Standard JSON escapes only the control characters below U+0020.
+pub(crate) struct SingleLineFormatter;
 
-impl Formatter for OneLine {
+impl Formatter for SingleLineFormatter {
     fn write_string_fragment<W: ?Sized + Write>(
         &mut self,
         writer: &mut W,
@@ -72,7 +73,8 @@ impl Formatter for OneLine {
     }
 }
 
-/// For example `2026-01-02T03:04:05Z`. Times that no calendar has are the epoch.
+/// Formats a timestamp in ISO 8601, such as `2026-01-02T03:04:05Z`. An out-of-range timestamp is
+/// formatted as the Unix epoch.
 pub(crate) fn iso_8601(time_ms: u64) -> String {
     calendar::iso_8601(Timestamp(time_ms).to_utc_or_epoch())
 }
@@ -84,15 +86,21 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_long_text_fills_its_share_of_the_line() {
+    fn long_strings_are_truncated_close_to_the_limit() {
         for character in ["x", "\"", "\u{1}", "\u{85}", "é", "😀"] {
             let mut line = Vec::new();
             let text = Text::from(character.repeat(5000));
-            let written = text.serialize(&mut Serializer::with_formatter(&mut line, OneLine));
+            let written = text.serialize(&mut Serializer::with_formatter(
+                &mut line,
+                SingleLineFormatter,
+            ));
             assert!(written.is_ok());
             let bytes = line.len() - "\"\"".len();
             let share = TEXT_BYTES_MAX - 5..=TEXT_BYTES_MAX;
-            assert!(share.contains(&bytes), "{character:?} takes {bytes} bytes");
+            assert!(
+                share.contains(&bytes),
+                "{character:?} was serialized to {bytes} bytes"
+            );
         }
     }
 }

@@ -1,31 +1,33 @@
-//! Decides whether a secret was ever stored in plaintext.
+//! Determines whether a secret has ever been stored in plaintext.
 //!
-//! Encrypting a record does not erase its earlier versions from log segments, SST files or backups, so
-//! such a secret stays exposed until it is replaced.
+//! Encrypting a record does not erase its earlier versions from log segments, SST files or backups.
+//! A secret that was once stored in plaintext therefore remains exposed until it is replaced.
 
 use squorum_proto::identity::{AccessKey, ClusterKey, EncryptionRecord, EncryptionStart};
 use squorum_records::{Record, RecordError, RecordKey, Records};
 use squorum_types::{Feature, Timestamp};
 
-use crate::cluster_keys::KeyPurpose;
+use crate::key_purpose::KeyPurpose;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Exposure {
     Certain,
-    /// Encryption began before feature level 6, and the secret may be older than that.
+    /// Encryption was enabled before feature level 6, and the secret may have been created before
+    /// that.
     Possible,
 }
 
-/// Returns the `is_always_encrypted` flag for a secret that is generated now.
+/// Returns the `is_always_encrypted` flag for a secret that is being generated.
 ///
-/// Encryption never ends, so every later write of the secret is encrypted too, including rejected ones,
-/// which also reach the log. The flag must not be computed again when a write is retried.
+/// Encryption cannot be disabled, so every later write of the secret is also encrypted. That
+/// includes rejected writes, which still reach the log. The flag must not be recomputed when a
+/// write is retried.
 pub fn is_always_encrypted(records: &impl Records) -> Result<bool, RecordError> {
     let has_flag = Feature::ExposureTracking.is_enabled_at(records.feature_level());
     Ok(has_flag && records.read(&RecordKey::encryption())?.is_some())
 }
 
-/// Returns the record that turns encryption on in a running cluster, or changes its master key.
+/// Returns the record that enables encryption in a running cluster or changes its master key.
 pub fn with_master_key(
     previous: Option<&Record<EncryptionRecord>>,
     master_key: &str,
@@ -49,7 +51,7 @@ pub fn with_master_key(
     Record { revision, value }
 }
 
-/// Returns the earliest revision and time at which encryption is known to have been on.
+/// Returns the earliest revision and time at which encryption is known to have been enabled.
 fn encrypted_since(encryption: &Record<EncryptionRecord>) -> (u64, u64) {
     match encryption.value.first_revision {
         0 => (encryption.revision, encryption.value.begun_at_ms),
@@ -57,7 +59,7 @@ fn encrypted_since(encryption: &Record<EncryptionRecord>) -> (u64, u64) {
     }
 }
 
-fn of_unflagged_secret(encryption: Option<&Record<EncryptionRecord>>) -> Option<Exposure> {
+fn unflagged_secret_exposure(encryption: Option<&Record<EncryptionRecord>>) -> Option<Exposure> {
     match encryption.map(|encryption| encryption.value.start()) {
         None | Some(EncryptionStart::Later) => Some(Exposure::Certain),
         Some(EncryptionStart::Unknown) => Some(Exposure::Possible),
@@ -65,32 +67,35 @@ fn of_unflagged_secret(encryption: Option<&Record<EncryptionRecord>>) -> Option<
     }
 }
 
-/// Returns `None` if the key was always encrypted.
-pub fn of_cluster_key(
+/// Returns the exposure of a cluster key, or `None` if the key has always been encrypted.
+pub fn cluster_key_exposure(
     encryption: Option<&Record<EncryptionRecord>>,
     purpose: KeyPurpose,
     key: &ClusterKey,
 ) -> Option<Exposure> {
     match purpose {
         _ if key.is_always_encrypted => None,
-        // The original key is in the cluster's row, which is never encrypted.
+        // The original receipt handle key is stored in the cluster's row, which is never encrypted.
         KeyPurpose::ReceiptHandle => Some(Exposure::Certain),
-        _ => of_unflagged_secret(encryption),
+        _ => unflagged_secret_exposure(encryption),
     }
 }
 
-/// Returns `None` if the secret was always encrypted. `holder_revision` is the revision of the key's
-/// `AccessKeyOwner` record, which is written when the key is created and when its user is renamed.
-pub fn of_access_key(
+/// Returns the exposure of an access key's secret, or `None` if the secret has always been
+/// encrypted.
+///
+/// `owner_revision` is the revision of the key's `AccessKeyOwner` record. That record is written
+/// when the key is created and when its user is renamed.
+pub fn access_key_exposure(
     encryption: Option<&Record<EncryptionRecord>>,
     key: &AccessKey,
-    holder_revision: u64,
+    owner_revision: u64,
 ) -> Option<Exposure> {
     let is_newer = |(revision, at_ms)| {
-        // The time rules out an old key of a renamed user.
-        holder_revision == revision || (holder_revision > revision && key.created_at_ms > at_ms)
+        // Renaming a user also increases the revision, so check the creation time as well.
+        owner_revision == revision || (owner_revision > revision && key.created_at_ms > at_ms)
     };
-    match of_unflagged_secret(encryption)? {
+    match unflagged_secret_exposure(encryption)? {
         _ if key.is_always_encrypted => None,
         Exposure::Possible if encryption.map(encrypted_since).is_some_and(is_newer) => None,
         exposure => Some(exposure),
@@ -121,8 +126,9 @@ mod tests {
             with_master_key(Some(&second), "three", Timestamp(300), 6),
         );
         for encryption in [&first, &second, &third] {
-            let exposure =
-                |at_ms, revision| of_access_key(Some(encryption), &created_at(at_ms), revision);
+            let exposure = |at_ms, revision| {
+                access_key_exposure(Some(encryption), &created_at(at_ms), revision)
+            };
             assert_eq!(exposure(101, 11), None);
             assert_eq!(exposure(101, 9), Some(Exposure::Possible));
             assert_eq!(exposure(99, 11), Some(Exposure::Possible));
@@ -130,15 +136,15 @@ mod tests {
     }
 
     #[test]
-    fn only_the_flag_counts_if_encryption_began_at_level_6() {
+    fn only_the_flag_is_used_if_encryption_began_at_level_6() {
         let first = stored(10, with_master_key(None, "one", Timestamp(100), 6));
         let encryption = stored(20, with_master_key(Some(&first), "two", Timestamp(200), 6));
         let mut key = created_at(300);
         assert_eq!(
-            of_access_key(Some(&encryption), &key, 30),
+            access_key_exposure(Some(&encryption), &key, 30),
             Some(Exposure::Certain)
         );
         (key.is_always_encrypted, key.created_at_ms) = (true, 0);
-        assert_eq!(of_access_key(Some(&encryption), &key, 30), None);
+        assert_eq!(access_key_exposure(Some(&encryption), &key, 30), None);
     }
 }

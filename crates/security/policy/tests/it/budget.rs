@@ -1,4 +1,4 @@
-//! The work of an evaluation, in steps.
+//! Tests for the cost limit of policy evaluation.
 
 use serde_json::{Value, json};
 use squorum_policy::{
@@ -6,16 +6,17 @@ use squorum_policy::{
     evaluate_within,
 };
 
-/// Gives every key the same value.
-struct Every<'a>(KeyValue<'a>);
+/// A request context in which every condition key has the same value.
+struct UniformKeys<'a>(KeyValue<'a>);
 
-impl Keys for Every<'_> {
+impl Keys for UniformKeys<'_> {
     fn value(&self, _: &str) -> Option<KeyValue<'_>> {
         Some(self.0.clone())
     }
 }
 
-/// Returns whether a request gets past a Deny with this condition, and the steps that this took.
+/// Evaluates a request against a `Deny` statement with the given condition. Returns whether the
+/// request was allowed and the number of steps spent.
 fn evaluate_counting(
     operator: &str,
     values: Value,
@@ -32,7 +33,7 @@ fn evaluate_counting(
         resource: "arn:aws:sqs:us-east-1:111122223333:jobs",
         resource_account: "111122223333",
         resource_policy: Some(&policy),
-        keys: &Every(value),
+        keys: &UniformKeys(value),
     };
     let budget = Budget::default();
     let decision = evaluate_within(&request, &budget);

@@ -1,0 +1,203 @@
+//! Types for `/keys`, which lists and rotates encryption keys. They never contain key material.
+
+use std::collections::BTreeSet;
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+/// The response to `GET /keys`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct KeyReport {
+    /// The master key that encrypts all other keys, as `ID/FINGERPRINT`. Null if encryption at rest
+    /// is disabled.
+    pub master_key: Option<String>,
+    /// The responding node's newest master key, if the cluster has not started using it yet.
+    #[serde(default)]
+    pub pending_master_key: Option<String>,
+    /// The time at which encryption at rest was enabled, in milliseconds since the Unix epoch.
+    pub since_ms: Option<u64>,
+    /// The master keys that each member has loaded.
+    pub nodes: Vec<MemberKeys>,
+    /// The account keys. An account's highest-numbered key encrypts its new messages, and the
+    /// earlier keys remain available for decryption.
+    pub account_keys: Vec<AccountKey>,
+    /// Counts of the records that contain secrets, grouped by master key.
+    pub secrets: Vec<SecretRecords>,
+    /// The KMS keys that are needed to decrypt stored data.
+    #[serde(default)]
+    pub kms_keys: Vec<KmsKey>,
+    /// The result of the message scan. Null unless the request set `messages=true` and the cluster
+    /// uses a KMS.
+    #[serde(default)]
+    pub message_scan: Option<KmsMessageScan>,
+    /// The cluster keys that are still valid. Empty if the node does not have the master key.
+    #[serde(default)]
+    pub cluster_keys: Vec<ClusterKey>,
+    /// Data that can be read from disk without the master key. Null if the node does not have the
+    /// master key.
+    #[serde(default)]
+    pub exposure: Option<KeyExposure>,
+}
+
+/// The purpose of a key that the cluster generates for its own use.
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
+)]
+#[serde(rename_all = "kebab-case")]
+pub enum ClusterKeyKind {
+    /// Signs the session tokens that `AssumeRole` and `GetSessionToken` issue.
+    Session,
+    /// Signs receipt handles.
+    ReceiptHandle,
+    /// Signs SNS notifications.
+    Sns,
+    /// Used to compute the deduplication digests of new FIFO queues and topics.
+    Deduplication,
+}
+
+impl ClusterKeyKind {
+    /// Returns the name used in JSON and on the command line.
+    pub fn name(self) -> &'static str {
+        match self {
+            ClusterKeyKind::Session => "session",
+            ClusterKeyKind::ReceiptHandle => "receipt-handle",
+            ClusterKeyKind::Sns => "sns",
+            ClusterKeyKind::Deduplication => "deduplication",
+        }
+    }
+}
+
+/// A key that the cluster generated for its own use.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct ClusterKey {
+    /// The purpose of the key.
+    pub kind: ClusterKeyKind,
+    /// The key's version number, which increases with each rotation.
+    pub number: u32,
+    /// Whether this is the active key of its kind.
+    pub is_current: bool,
+    /// The time at which signatures made with a retired key stop being accepted, in milliseconds
+    /// since the Unix epoch. Null for all other keys.
+    pub expires_at_ms: Option<u64>,
+}
+
+/// Data that can be read from disk without the master key.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct KeyExposure {
+    /// Whether the cluster ever stored messages without encrypting them.
+    pub plaintext_messages: Plaintext,
+    /// Up to 1,000 secrets that are still valid and were, or may have been, stored in plaintext.
+    pub secrets: Vec<ExposedSecret>,
+    /// The total number of exposed secrets, including any that are not listed.
+    pub secret_count: usize,
+    /// The ARNs of up to 1,000 FIFO queues and topics whose deduplication digests are not keyed. An
+    /// attacker can use such a digest to confirm a guessed message body or deduplication ID.
+    pub unkeyed_digests: Vec<String>,
+    /// The total number of queues and topics with unkeyed digests, including any that are not listed.
+    pub unkeyed_digest_count: usize,
+}
+
+/// A secret that is still valid and was, or may have been, stored in plaintext.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct ExposedSecret {
+    /// Either `access-key` or the kind of a cluster key.
+    pub kind: String,
+    /// The access key ID, or `KIND/NUMBER` for a cluster key.
+    pub name: String,
+    /// The ARN of the access key's owner. Null for a cluster key.
+    pub owner: Option<String>,
+    /// Whether the secret was ever stored in plaintext.
+    pub plaintext: Plaintext,
+}
+
+/// Whether data was ever stored in plaintext.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum Plaintext {
+    Yes,
+    Possibly,
+    No,
+}
+
+/// A KMS key that is needed to decrypt stored data.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct KmsKey {
+    /// The ARN of the key, or its configured name if the ARN is unknown.
+    pub key: String,
+    /// The IDs of the master keys that are in use and are wrapped by this key.
+    pub master_keys: Vec<String>,
+    /// The number of stored messages that depend on this key. Null if messages were not scanned.
+    pub messages: Option<u64>,
+}
+
+/// The result of scanning stored messages for the KMS keys that they depend on.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct KmsMessageScan {
+    /// Whether every message was scanned.
+    pub is_complete: bool,
+    /// The number of messages whose KMS key is unknown because the KMS did not unwrap their data key.
+    pub unidentified: u64,
+}
+
+/// The master keys that a member has loaded.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct MemberKeys {
+    /// The ID of the member.
+    pub node: String,
+    /// The name of the member.
+    pub name: String,
+    /// The master keys that the member has loaded.
+    pub master_keys: Vec<String>,
+    /// Whether the member has the master key that it needs to decrypt stored data.
+    #[serde(flatten, with = "crate::renamed::can_decrypt")]
+    #[schemars(!flatten, with = "bool")]
+    pub can_decrypt: bool,
+}
+
+/// A key that encrypts the messages of one account.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct AccountKey {
+    /// The name of the key, as `ACCOUNT/NUMBER`.
+    pub name: String,
+    /// The creation time, in milliseconds since the Unix epoch.
+    pub created_at_ms: u64,
+}
+
+/// The number of records whose secrets are encrypted with one master key.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct SecretRecords {
+    /// The master key. Null for records that are stored in plaintext.
+    pub master_key: Option<String>,
+    /// The number of records.
+    pub records: usize,
+}
+
+/// The body of `POST /keys`. Exactly one of `account` and `keys` must be set.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+pub struct KeyRotation {
+    /// The ID of the account whose key is to be rotated.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub account: Option<String>,
+    /// The cluster keys to rotate.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub keys: BTreeSet<ClusterKeyKind>,
+    /// Whether to reject signatures made with the previous cluster keys immediately. Valid only
+    /// together with `keys`. Defaults to false.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub revoke: bool,
+}
+
+/// The response to `POST /keys` when an account key was rotated.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct KeyRotated {
+    /// The name of the new account key. Present only if the request set `account`.
+    pub account_key: String,
+}
+
+/// The response to `POST /keys` when cluster keys were rotated.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct ClusterKeysRotated {
+    /// The valid keys of each rotated kind. Present only if the request set `keys`.
+    pub cluster_keys: Vec<ClusterKey>,
+}
