@@ -47,6 +47,7 @@ NOT_RUN = {
         "the reader completes it; tests/compose/test_one_name.py has containers on that network"
     ),
     "make test": "it runs tests, as `make test` does this one",
+    "prometheus --config.file": "tests/examples/test_monitoring.py runs Prometheus on free ports",
     "make build": "what is under test was built",
     "scripts/install-clients --all": "downloads what only `make test-clients` needs",
     "~/.cache/squorum/venv/bin/python -m pytest": "it runs tests, as `make test` does this one",
@@ -189,7 +190,7 @@ def test_first_message_of_the_readme(tmp_path, environment):
 
 
 @pytest.mark.documented(
-    *("squorum serve", "aws ", "queue=", "squorum queue", "message=", "read -r", "echo ")
+    "squorum serve", "aws ", "queue=", "squorum queue", "message=", "read -r", "echo "
 )
 def test_quickstart(tmp_path, environment):
     _install, (serve, banner), *rest = steps_of("docs/start/quickstart.md")
@@ -227,8 +228,10 @@ def test_topics_tutorial(tmp_path, environment):
 
 
 @pytest.mark.documented(
-    *("mkdir squorum-demo", "cd ", "seeds=", "squorum serve", "echo ", "sleep ", "squorum status"),
-    *("aws ", "kill ", "(sleep 3; kill ", "squorum bench pipeline", "wait", "rm -r squorum-demo"),
+    "mkdir squorum-demo", "cd ", "seeds=", "squorum serve", "echo ", "sleep ", "squorum status"
+)
+@pytest.mark.documented(
+    "aws ", "kill ", "(sleep 3; kill ", "squorum bench pipeline", "wait", "rm -r squorum-demo"
 )
 def test_three_processes_on_one_machine(tmp_path, environment):
     """tests/compose/test_documented_commands.py runs the container commands at the end of the page."""
