@@ -79,17 +79,17 @@ def test_a_wiped_node_waits_until_it_is_taken_in_and_its_ghost_is_refused(cluste
     assert f"squorum node replace {lost}" in shown
     use(cluster, "meanwhile", 0, 2)
 
-    assert "is alive" in refused(cluster, 0, "node", "replace", ids_of(cluster, 2))
-    assert "no member" in refused(cluster, 0, "node", "replace", "00000000000000aa")
-    assert "does not wait" in refused(cluster, 0, "node", "add", "00000000000000aa")
+    assert "still running" in refused(cluster, 0, "node", "replace", ids_of(cluster, 2))
+    assert "not a member" in refused(cluster, 0, "node", "replace", "00000000000000aa")
+    assert "is not waiting" in refused(cluster, 0, "node", "add", "00000000000000aa")
     said = given(cluster, 2, "node", "replace", lost)
-    assert f"node {new} is a member" in said
+    assert f"({new}) is a member" in said
     cluster.nodes[1].wait_until_ready()
     wait_until_voters(cluster.nodes[0], set(ids(cluster)))
     wait_until_equal(cluster.nodes[0])
     use(cluster, "after", 0, 1, 2)
     # Given again it says the same.
-    assert "no member" in refused(cluster, 0, "node", "replace", lost)
+    assert "not a member" in refused(cluster, 0, "node", "replace", lost)
 
     cluster.kill(1)
     shutil.move(cluster.nodes[1].data_dir, cluster.nodes[1].directory / "new")
@@ -97,7 +97,7 @@ def test_a_wiped_node_waits_until_it_is_taken_in_and_its_ghost_is_refused(cluste
     cluster.nodes[1].spawn()
     code, said = ended(cluster.nodes[1])
     assert code == 1, said
-    assert "never a member again" in said
+    assert "cannot rejoin with its old ID" in said
     use(cluster, "without-ghost", 0, 2)
 
 
@@ -128,7 +128,7 @@ def test_a_node_behind_its_marker_comes_back_by_itself(cluster):
     for segment in backup.iterdir():
         if segment.name != "marker":
             shutil.copy2(segment, log / segment.name)
-    restored.expected_errors.append(re.compile("had promised to keep"))
+    restored.expected_errors.append(re.compile("lost acknowledged data.*quarantining"))
     restored.start()
     assert ids_of(cluster, 1) != lost
     for node in cluster.nodes:
@@ -149,7 +149,7 @@ def test_a_node_is_drained_and_takes_part_again(cluster):
     leaving = ids_of(cluster, 0)
     rest = {ids_of(cluster, 1), ids_of(cluster, 2)}
     said = given(cluster, 1, "node", "drain", leaving)
-    assert f"node {leaving} has left the cluster" in said
+    assert f"{leaving} has left the cluster" in said.replace(")", "")
     code, said = ended(cluster.nodes[0])
     assert code == 0, said
     assert "has left the cluster" in said

@@ -1,7 +1,9 @@
-//! `squorum serve`: starts a node and its front end, and ends them on a signal.
+//! The `squorum serve` command, which starts a node and its HTTP servers and shuts them down on a
+//! signal.
 //!
-//! Two runtimes, so that requests cannot keep Raft from its heartbeats: `raft` runs the groups and
-//! what drives them, `http` the sockets.
+//! The process has two Tokio runtimes so that client load cannot delay Raft heartbeats. The `raft`
+//! runtime runs the Raft groups and their background workers, and the `http` runtime handles client
+//! connections.
 
 use std::num::NonZero;
 use std::sync::Arc;
@@ -20,54 +22,62 @@ use tokio::sync::watch;
 use crate::banner::Banner;
 use crate::clock::SystemClock;
 use crate::configuration::Configuration;
-use crate::damage::DamageWatch;
+use crate::corruption::CorruptionMonitor;
 use crate::data_directory::DataDirectory;
-use crate::ending::{hand_over, stopped, take_leave, watch_signals};
 use crate::entropy::SystemEntropy;
 use crate::failure::{self, REQUEST_THREADS, fatal};
 use crate::links::Links;
 use crate::open_files::OpenFiles;
-use crate::opening::StateStore;
 use crate::root_keys::RootKeys;
-use crate::{audit, file_system, master_keys, opening, output, sandbox, tls};
+use crate::shutdown::{report_exit, stopped, transfer_leadership_on_stop, watch_signals};
+use crate::storage::StateStore;
+use crate::{audit, file_system, master_keys, output, sandbox, storage, tls};
 
-/// How long to wait for tasks that still run at the end: they are dropped, not finished.
+/// Maximum time to wait for a runtime to shut down. Tasks that are still running are cancelled.
 const DROP_TIMEOUT: Duration = Duration::from_secs(5);
-/// How long to wait for the last lines of the audit log.
+/// Maximum time to wait for the audit log to be flushed at shutdown.
 const AUDIT_TIMEOUT: Duration = Duration::from_secs(2);
-/// How long to wait for the state store to write what it has in memory.
+/// Maximum time to wait for the state store to flush and close.
 const CLOSE_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// `unknown_variables`: environment variables that begin as Squorum's do, but that it does not know.
+/// Runs a node until it shuts down.
+///
+/// `unknown_variables` lists the unrecognized `SQUORUM_*` environment variables to warn about.
 pub(crate) fn run(
     mut configuration: Configuration,
     unknown_variables: &[String],
 ) -> anyhow::Result<()> {
-    output::start().context("cannot start to write to standard error")?;
+    output::start().context("cannot set up logging")?;
     failure::abort_on_panic();
     if !unknown_variables.is_empty() {
         let names = unknown_variables.join(", ");
         tracing::warn!(
             names,
-            "variables that Squorum does not know; `squorum serve --help` has those it does"
+            "ignoring unknown environment variables; run `squorum serve --help` for the \
+             supported ones"
         );
     }
     sandbox::check_writable(&configuration)?;
-    configuration.open_files = OpenFiles::claim(&configuration)?;
+    configuration.open_files = OpenFiles::allocate(
+        configuration.log_retention_bytes,
+        configuration.checkpoint_bytes,
+    )?;
     let raft = runtime("raft")?;
     let http = runtime(REQUEST_THREADS)?;
     let result = http.block_on(serve(&configuration, &raft));
-    // Also after an error: if anything still uses the state store when the process ends, the process
-    // aborts.
+    // Shut down in order even after an error, because the process aborts if the state store is
+    // still in use when it exits.
     http.shutdown_timeout(DROP_TIMEOUT);
     raft.shutdown_timeout(DROP_TIMEOUT);
     if !squorum_store_rocksdb::wait_until_closed(CLOSE_TIMEOUT) {
-        tracing::warn!("the state store is not closed yet");
+        tracing::warn!("timed out waiting for the state store to close");
     }
     result
 }
 
-/// Each runtime has half of the cores: two threads for every core would only wake each other.
+/// Builds a runtime that uses half of the cores.
+///
+/// If both runtimes had one thread per core, the extra threads would only add wakeups.
 fn runtime(name: &'static str) -> anyhow::Result<Runtime> {
     let runtime = Builder::new_multi_thread()
         .worker_threads(cores().div_ceil(2))
@@ -83,20 +93,20 @@ fn cores() -> usize {
 
 async fn serve(configuration: &Configuration, raft: &Runtime) -> anyhow::Result<()> {
     let stop = watch_signals()?;
-    let (announce, announced) = watch::channel(None);
-    let (progress, progressed) = watch::channel(None);
-    // Health is served first: a start that takes long is live, and not ready.
+    let (running_sender, running_receiver) = watch::channel(None);
+    let (progress, progress_receiver) = watch::channel(None);
+    // Start the admin port first, so that liveness checks pass during a slow startup.
     let certificate = tls::open(configuration)?;
-    let ingress = |ingress| tls::served(ingress, configuration, certificate.as_ref());
+    let ingress = |ingress| tls::configure(ingress, configuration, certificate.as_ref());
     let admin = ingress(configuration.admin_listen.into())?;
     let admin = AdminPort::bind(admin, configuration.open_files.admin_connections).await;
     let admin = admin.context("--admin-listen")?;
     let admin_address = admin.local_address();
-    let (ended, end) = watch::channel(false);
+    let (admin_stop_sender, admin_stop) = watch::channel(false);
     let owner = OwnerToken::default();
     let state = AdminState {
-        running: announced,
-        progress: progressed,
+        running: running_receiver,
+        progress: progress_receiver,
         version: env!("CARGO_PKG_VERSION"),
         lost_lines: output::lost,
         owner: owner.clone(),
@@ -104,8 +114,8 @@ async fn serve(configuration: &Configuration, raft: &Runtime) -> anyhow::Result<
         certificate: certificate.clone(),
     };
     let banner = Banner::new(admin_address, configuration);
-    let greeted = tokio::spawn(banner.when_ready(state.clone()));
-    let admin = tokio::spawn(admin.serve(state, stopped(end)));
+    let banner_task = tokio::spawn(banner.when_ready(state.clone()));
+    let admin = tokio::spawn(admin.serve(state, stopped(admin_stop)));
 
     let entropy: Arc<dyn Entropy> = Arc::new(SystemEntropy);
     let directory = DataDirectory::open(&configuration.data_dir)?;
@@ -116,7 +126,7 @@ async fn serve(configuration: &Configuration, raft: &Runtime) -> anyhow::Result<
         started = &mut start => started??,
         () = stopped(stop.clone()) => {
             start.abort();
-            tracing::info!("stopped before the node was in a cluster");
+            tracing::info!("stopped before the node had joined a cluster");
             return Ok(());
         }
     };
@@ -126,62 +136,60 @@ async fn serve(configuration: &Configuration, raft: &Runtime) -> anyhow::Result<
     let pipeline = Pipeline::new(Arc::clone(gateway.local_denials()), audit.clone());
     let pipeline = Arc::new(pipeline.with_options(configuration.pipeline_options()?));
     owner.set(directory.new_owner_token(&*entropy)?);
-    let (ingress, served) = (
-        ingress(configuration.ingress.clone())?,
-        Arc::clone(&pipeline),
-    );
-    let limits = configuration.sqs_port_limits();
-    let server = Server::bind(ingress, limits, public_url, gateway, served, entropy).await;
+    let ingress = ingress(configuration.ingress.clone())?;
+    let (limits, shared) = (configuration.sqs_port_limits(), Arc::clone(&pipeline));
+    let server = Server::bind(ingress, limits, public_url, gateway, shared, entropy).await;
     let server = server.context("--listen")?;
     let data_directory = directory.path().to_owned();
     if let Some(lost) = directory.replaced()? {
-        raft.spawn(forget_replaced(node.clone(), lost, directory));
+        raft.spawn(delete_quarantined(node.clone(), lost, directory));
     }
-    announce.send_replace(Some(Running {
+    running_sender.send_replace(Some(Running {
         node: node.clone(),
         server: server.handle(),
         pipeline,
     }));
 
-    let (handed_over, expulsion) = hand_over(node.clone(), stop, raft);
-    server.run(handed_over).await;
-    // The greeting may still wait for the node to be ready.
-    greeted.abort();
+    let (shutdown_requested, expulsion) = transfer_leadership_on_stop(node.clone(), stop, raft);
+    server.run(shutdown_requested).await;
+    // The banner task is still running if the node never became ready.
+    banner_task.abort();
     raft.spawn(async move { node.shutdown().await }).await?;
-    ended.send_replace(true);
+    admin_stop_sender.send_replace(true);
     admin.await?;
     raft.spawn_blocking(move || audit.flush(AUDIT_TIMEOUT))
         .await?;
-    // The last handles of log and store write what is left, which blocks.
-    announce.send_replace(None);
+    // Dropping the last handles to the log and the store flushes them, which blocks.
+    running_sender.send_replace(None);
     raft.spawn_blocking(move || drop((log, store))).await?;
-    take_leave(expulsion.await.ok().flatten(), &data_directory)
+    report_exit(expulsion.await.ok().flatten(), &data_directory)
 }
 
-/// Removes what was put away, once the node has taken the place of its former self in the cluster.
-async fn forget_replaced(node: Node<StateStore>, lost: NodeId, directory: DataDirectory) {
+/// Deletes the quarantined data once this node has replaced its previous ID in the cluster.
+async fn delete_quarantined(node: Node<StateStore>, lost: NodeId, directory: DataDirectory) {
     node.replaced(lost).await;
-    match directory.forget_replaced() {
-        Ok(()) => tracing::info!("this node is a member again; what was put away is removed"),
-        Err(error) => tracing::warn!(%error, "what was put away cannot be removed"),
+    let path = directory.path().display();
+    match directory.delete_quarantined() {
+        Ok(()) => tracing::info!("rejoined the cluster and deleted the quarantined data"),
+        Err(error) => tracing::warn!(%error, "cannot delete the quarantined data in {path}"),
     }
 }
 
-/// Starts the node in the runtime that this runs in, on what it has on disk.
+/// Opens the node's storage and starts the node on the current runtime.
 async fn start(
     configuration: Configuration,
     entropy: Arc<dyn Entropy>,
     progress: watch::Sender<Option<String>>,
 ) -> anyhow::Result<(Node<StateStore>, Log, StateStore)> {
     let links = Links::open(&configuration)?;
-    let opened = opening::open(&configuration, &entropy, &links.dialer, &progress).await?;
-    links.obey(&opened.store)?;
+    let opened = storage::open(&configuration, &entropy, &links.dialer, &progress).await?;
+    links.enforce_tls_requirement(&opened.store)?;
     let (log, store) = (opened.log.clone(), opened.store.clone());
-    let damage = DamageWatch::new(store.base(), &configuration.data_dir);
-    if configuration.names_others() {
-        tokio::spawn(damage.clone().run());
+    let corruption = CorruptionMonitor::new(store.base(), &configuration.data_dir);
+    if configuration.has_other_seeds() {
+        tokio::spawn(corruption.clone().run());
     }
-    let damage_met = damage.clone();
+    let fatal_monitor = corruption.clone();
     let incoming = links.incoming(&configuration)?;
     let defaults = NodeOptions::new(opened.node, opened.scratch);
     let checkpoint = CheckpointOptions {
@@ -194,7 +202,7 @@ async fn start(
     let keys = RootKeys::at_startup(keys, &store).await?;
     let options = NodeOptions {
         master_keys: master_keys::open(&configuration)?,
-        kms: master_keys::service(&configuration)?,
+        kms: master_keys::kms_options(&configuration)?,
         peer_tls: links.encryption,
         data_directory: Some(configuration.data_dir.clone()),
         bootstrap_keys: keys.as_ref().map(|it| it.for_bootstrap(&*entropy, &*clock)),
@@ -223,12 +231,12 @@ async fn start(
             path: configuration.data_dir,
         }),
         on_fatal: Arc::new(move |reason| {
-            damage_met.leave_note();
+            fatal_monitor.write_marker();
             fatal(&reason)
         }),
     };
     let node = Node::start(options, parts, progress).await;
-    let node = node.inspect_err(|_| damage.leave_note())?;
+    let node = node.inspect_err(|_| corruption.write_marker())?;
     if let Some(keys) = keys {
         keys.warn_if_ignored(node.gateway());
     }

@@ -1,4 +1,4 @@
-//! Accepts connections, bounds what they may take, ends them in good order.
+//! Accepts connections, enforces resource limits and handles graceful shutdown.
 
 use std::future::Future;
 use std::net::SocketAddr;
@@ -15,18 +15,20 @@ use super::eviction::Resource;
 use super::exchange::Exchange;
 use super::origin::Source;
 use super::shared::Shared;
-use super::sockets::{Arrival, BindError, Sockets};
+use super::sockets::{Accepted, BindError, Sockets};
 use super::stream::Stream;
 use super::{Ingress, LimitCounts, Limits};
 
-/// The pause between two searches for connections to evict.
+/// Interval between two scans for connections to evict.
 const EVICTION_INTERVAL: Duration = Duration::from_millis(20);
-/// A search visits every connection, so it frees this fraction of all slots at once.
+/// Each scan tries to free `1 / EVICTED_SLOTS_DIVISOR` of all slots. Slots are freed in batches
+/// because a scan visits every connection.
 const EVICTED_SLOTS_DIVISOR: usize = 64;
-/// The time in which a connection over the limit of its address can receive its rejection.
+/// Time for which a connection that exceeds the per-address limit is kept open to receive an error
+/// response.
 const REJECTION_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// A server that has its ports and serves once it [runs](Server::run).
+/// An HTTP server that is bound to its addresses. Call [`run`](Server::run) to start serving.
 #[derive(Debug)]
 pub struct Server {
     sockets: Sockets,
@@ -34,7 +36,8 @@ pub struct Server {
     shared: Arc<Shared>,
 }
 
-/// Knows a server whether it runs or not.
+/// A handle for inspecting a server's addresses and statistics, whether or not the server is
+/// running.
 #[derive(Clone, Debug)]
 pub struct ServerHandle {
     local_addresses: Arc<[SocketAddr]>,
@@ -42,17 +45,17 @@ pub struct ServerHandle {
 }
 
 impl ServerHandle {
-    /// Where the server listens first of all, with the port that it got.
+    /// Returns the bound address of the first listener, including the assigned port.
     pub fn local_address(&self) -> SocketAddr {
         self.local_addresses[0]
     }
 
-    /// Everywhere that the server listens, in the order of its listeners.
+    /// Returns the bound addresses of all listeners, in the order in which they were configured.
     pub fn local_addresses(&self) -> &[SocketAddr] {
         &self.local_addresses
     }
 
-    /// Maximum number of open connections.
+    /// Returns the maximum number of open connections.
     pub fn connections_max(&self) -> usize {
         self.shared.limits.connections_max
     }
@@ -68,8 +71,10 @@ impl ServerHandle {
 }
 
 impl Server {
-    /// Takes the ports, of which there must be one. Connections queue up in the kernel until
-    /// [`run`](Self::run). The limits are those of all listeners together.
+    /// Binds all listeners. There must be at least one listener, and `limits` applies to all of
+    /// them combined.
+    ///
+    /// Incoming connections wait in the listen backlog until [`run`](Self::run) is called.
     pub async fn bind(ingress: impl Into<Ingress>, limits: Limits) -> Result<Server, BindError> {
         let ingress = ingress.into();
         let sockets = Sockets::bind(&ingress.listeners)?;
@@ -87,17 +92,19 @@ impl Server {
         }
     }
 
-    /// Serves until `shutdown` is ready. Then no connection is accepted any more, requests under way
-    /// have the grace period to end, and what is left is cut off.
+    /// Serves connections until `shutdown` completes.
+    ///
+    /// The server then stops accepting connections and gives pending requests the grace period to
+    /// finish. Any connections that are still open after that are closed.
     pub async fn run<H: Handler>(mut self, handler: Arc<H>, shutdown: impl Future<Output = ()>) {
         let (begin_shutdown, shutdown_begun) = watch::channel(false);
         let (shared, mut connections) = (Arc::clone(&self.shared), JoinSet::new());
         let accept = async {
             loop {
-                let (arrival, slot) = self.accept(&mut connections).await;
+                let (accepted, slot) = self.accept(&mut connections).await;
                 let (handler, shared) = (Arc::clone(&handler), Arc::clone(&self.shared));
                 let shutdown = shutdown_begun.clone();
-                connections.spawn(serve(handler, shared, arrival, slot, shutdown));
+                connections.spawn(serve(handler, shared, accepted, slot, shutdown));
             }
         };
         tokio::select! {
@@ -109,18 +116,21 @@ impl Server {
         begin_shutdown.send_replace(true);
         let ended = async { while connections.join_next().await.is_some() {} };
         if timeout(shared.limits.shutdown_grace, ended).await.is_err() {
-            tracing::debug!(count = connections.len(), "cut off connections");
+            tracing::debug!(
+                count = connections.len(),
+                "closing connections that are still open after the shutdown grace period"
+            );
             connections.shutdown().await;
         }
     }
 
-    /// Returns the next connection once it has a slot.
-    async fn accept(&mut self, connections: &mut JoinSet<()>) -> (Arrival, Slot) {
-        let arrival = loop {
+    /// Accepts the next connection and waits until a slot is available for it.
+    async fn accept(&mut self, connections: &mut JoinSet<()>) -> (Accepted, Slot) {
+        let accepted = loop {
             tokio::select! {
-                // Keeps the set as small as the number of open connections.
+                // Reap finished tasks so that the set does not grow without bound.
                 Some(_) = connections.join_next() => {}
-                arrival = self.sockets.accept() => break arrival,
+                accepted = self.sockets.accept() => break accepted,
             }
         };
         let (table, limits) = (&self.shared.connections, &self.shared.limits);
@@ -133,9 +143,13 @@ impl Server {
         }
         table.set_crowded(false);
         let exchange = Exchange::new(limits.idle_timeout, limits.head_timeout);
-        let source = Source::plain(arrival.client.ip(), &arrival.listener, &self.shared.ingress);
+        let source = Source::plain(
+            accepted.client.ip(),
+            &accepted.listener,
+            &self.shared.ingress,
+        );
         exchange.set_network(source.client_network());
-        (arrival, table.insert(exchange))
+        (accepted, table.insert(exchange))
     }
 }
 
@@ -161,18 +175,18 @@ async fn reclaim_memory(shared: &Shared) {
     }
 }
 
-/// Serves a connection until it ends or is evicted.
+/// Serves a connection until it is closed or evicted.
 async fn serve<H: Handler>(
     handler: Arc<H>,
     shared: Arc<Shared>,
-    arrival: Arrival,
+    accepted: Accepted,
     slot: Slot,
     shutdown: watch::Receiver<bool>,
 ) {
-    let (client, listener) = (arrival.client, arrival.listener.address);
+    let (client, listener) = (accepted.client, accepted.listener.address);
     tokio::select! {
         biased;
-        result = open_and_serve(handler, &shared, arrival, &slot.exchange, shutdown) => {
+        result = open_and_serve(handler, &shared, accepted, &slot.exchange, shutdown) => {
             if let Err(error) = result {
                 tracing::debug!(error, %client, %listener, "connection closed");
             }
@@ -187,26 +201,27 @@ async fn serve<H: Handler>(
     }
 }
 
-/// Identifies the client, applies the limit of its address, completes a TLS handshake, and serves.
+/// Identifies the client, applies the per-address limit, completes any TLS handshake, and serves
+/// the connection.
 async fn open_and_serve<H: Handler>(
     handler: Arc<H>,
     shared: &Arc<Shared>,
-    arrival: Arrival,
+    accepted: Accepted,
     exchange: &Arc<Exchange>,
     mut shutdown: watch::Receiver<bool>,
 ) -> Result<(), String> {
-    let Arrival {
+    let Accepted {
         mut stream,
         client,
         listener,
-    } = arrival;
-    // A response is one write; nothing is gained by waiting for more.
+    } = accepted;
+    // Each response is sent in a single write, so Nagle's algorithm would only add latency.
     let nodelay = stream.set_nodelay(true);
     nodelay.map_err(|error| format!("cannot set TCP_NODELAY: {error}"))?;
     let local = stream.local_addr().unwrap_or(listener.address);
     let (ingress, mut limits) = (&shared.ingress, shared.limits);
     let opened = async {
-        let source = Source::of(
+        let source = Source::identify(
             &mut stream,
             client.ip(),
             &listener,
@@ -224,16 +239,17 @@ async fn open_and_serve<H: Handler>(
             shared.metrics.rejected_by_address.increment();
             limits.idle_timeout = REJECTION_TIMEOUT;
         }
-        let admission = admission.map(|it| it.ok_or("the address has too many connections"));
+        let admission =
+            admission.map(|it| it.ok_or("the client address has too many open connections"));
         let admission = admission.transpose()?;
         let stream = Stream::open(stream, ingress.tls.as_ref(), &limits).await;
         let stream = stream.map_err(|error| error.to_string())?;
-        Ok::<_, String>((source.over(&stream), stream, admission))
+        Ok::<_, String>((source.with_tls_state(&stream), stream, admission))
     };
     let (source, stream, admission) = tokio::select! {
         biased;
         opened = opened => opened?,
-        () = connection::begun(&mut shutdown) => return Ok(()),
+        () = connection::wait_for_shutdown(&mut shutdown) => return Ok(()),
     };
     let is_rejected = admission.as_ref().is_some_and(|it| it.is_rejected);
     exchange.open(limits.idle_timeout);

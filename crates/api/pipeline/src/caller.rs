@@ -1,4 +1,4 @@
-//! Derives the account and region in which a request's names are resolved.
+//! Determines the account and region in which a request's resource names are resolved.
 
 use std::net::IpAddr;
 
@@ -30,10 +30,11 @@ pub(crate) fn caller_of(request: Request<'_>, requester: &Requester) -> Caller {
     }
 }
 
-/// Returns the caller that a request claims to be, for a cluster without authentication.
+/// Returns the caller's claimed identity, for use when authentication is disabled.
 ///
-/// The account is the access key id if that has twelve digits. The region comes from the credential
-/// scope, or else from a host name in AWS's format. Both have defaults.
+/// If the access key ID consists of twelve digits, it is used as the account ID. The region comes
+/// from the credential scope, or else from a host name in AWS's format. Otherwise the default
+/// account and region are used.
 pub fn unverified_caller(head: &Parts, source_address: IpAddr, request_id: String) -> Caller {
     let scope = scope(head);
     let account = scope.access_key.and_then(AccountId::parse);
@@ -55,12 +56,13 @@ pub fn unverified_caller(head: &Parts, source_address: IpAddr, request_id: Strin
     }
 }
 
-/// Returns the access key id in a request's signature, without verifying it.
+/// Returns the access key ID from a request's signature, without verifying the signature.
 pub(crate) fn claimed_access_key(head: &Parts) -> Option<&str> {
     scope(head).access_key
 }
 
-/// The region in `sqs.<region>.…` and in the older `<region>.queue.…`.
+/// Extracts the region from a host name of the form `sqs.<region>.…` or the legacy form
+/// `<region>.queue.…`.
 fn region_of_host(head: &Parts) -> Option<Region> {
     let host = head.headers.get(http::header::HOST)?.to_str().ok()?;
     let host = host.split(':').next()?.to_ascii_lowercase();
@@ -110,7 +112,7 @@ mod tests {
 
     use super::*;
 
-    fn of(uri: &str, authorization: Option<&str>) -> (String, String, String) {
+    fn resolve(uri: &str, authorization: Option<&str>) -> (String, String, String) {
         let mut request = http::Request::builder().uri(uri);
         if let Some(value) = authorization {
             request = request.header("Authorization", value);
@@ -122,7 +124,7 @@ mod tests {
     }
 
     #[test]
-    fn regions_of_hosts() {
+    fn the_region_is_taken_from_the_host_name() {
         for (host, region) in [
             ("sqs.eu-west-1.amazonaws.com", "eu-west-1"),
             ("eu-west-1.queue.amazonaws.com:443", "eu-west-1"),
@@ -148,19 +150,22 @@ mod tests {
         };
         let zero = "000000000000";
         let own = "111122223333";
-        assert_eq!(of("/", Some(header)), expected(own, "eu-west-1", root(own)));
+        assert_eq!(
+            resolve("/", Some(header)),
+            expected(own, "eu-west-1", root(own))
+        );
         let query =
             "/?X-Amz-Credential=111122223333%2F20260101%2Feu-west-1%2Fsqs%2Faws4_request&x=1";
-        assert_eq!(of(query, None), expected(own, "eu-west-1", root(own)));
+        assert_eq!(resolve(query, None), expected(own, "eu-west-1", root(own)));
         let other = header.replace(own, "AKIDEXAMPLE");
         assert_eq!(
-            of("/", Some(&other)),
+            resolve("/", Some(&other)),
             expected(zero, "eu-west-1", root(zero))
         );
         let anonymous = expected(zero, "us-east-1", "anonymous".to_owned());
-        assert_eq!(of("/", None), anonymous);
-        assert_eq!(of("/", Some("Bearer x")), anonymous);
-        assert_eq!(of("/", Some("Credential=")), anonymous);
-        assert_eq!(of("/", Some("Credential=a/b/NO GOOD")).1, "us-east-1");
+        assert_eq!(resolve("/", None), anonymous);
+        assert_eq!(resolve("/", Some("Bearer x")), anonymous);
+        assert_eq!(resolve("/", Some("Credential=")), anonymous);
+        assert_eq!(resolve("/", Some("Credential=a/b/NO GOOD")).1, "us-east-1");
     }
 }

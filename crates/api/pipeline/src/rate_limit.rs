@@ -1,7 +1,8 @@
-//! Limits the rate of requests for each access key, on this node.
+//! Limits the request rate of each access key on this node.
 //!
-//! This is the generic cell rate algorithm, with a burst of one second's requests. Its table has a
-//! fixed size, because a cluster without authentication accepts any text as an access key id.
+//! The limiter uses the generic cell rate algorithm and allows bursts of one second's worth of
+//! requests. Its table has a maximum size, because any string is accepted as an access key ID when
+//! authentication is disabled.
 
 use std::collections::HashMap;
 use std::hash::{BuildHasher, RandomState};
@@ -19,10 +20,11 @@ use crate::caller::claimed_access_key;
 use crate::{AccessError, Action, Authentication, Category, Permission, Request, Requester};
 
 const BURST: Duration = Duration::from_secs(1);
-/// When the table has this many buckets, further unverified clients share one.
+/// Maximum number of buckets. When the table is full, new unverified clients share a single bucket.
 const BUCKETS_MAX: usize = 65_536;
-/// These calls free space. They have a bucket of their own, so that a key's sends cannot starve them.
-const FREEING: [&str; 5] = [
+/// Actions that free disk space. They use a separate bucket, so that sends with the same access key
+/// cannot starve them.
+const SPACE_FREEING_ACTIONS: [&str; 5] = [
     "sqs:ReceiveMessage",
     "sqs:DeleteMessage",
     "sqs:ChangeMessageVisibility",
@@ -34,16 +36,17 @@ const FREEING: [&str; 5] = [
 #[derive(Clone, Copy, Debug, Hash)]
 enum Client<'a> {
     AccessKey(&'a str),
-    /// The role, user or root whose sessions these are. Otherwise each new session would add to the rate.
+    /// All sessions of one role, user or root account. Sessions share a bucket, because a client
+    /// could otherwise raise its limit by creating new sessions.
     Sessions(&'a str),
-    /// The access key id in a request to a cluster without authentication.
+    /// The unverified access key ID of a request when authentication is disabled.
     Claimed(&'a str),
     Unsigned(IpAddr),
     Overflow,
 }
 
 impl<'a> Client<'a> {
-    fn of(request: Request<'a>, requester: &'a Requester) -> Client<'a> {
+    fn identify(request: Request<'a>, requester: &'a Requester) -> Client<'a> {
         let Some(credential) = requester.credential() else {
             let claimed = claimed_access_key(request.head).filter(|_| !requester.has_policies());
             let unsigned = Client::Unsigned(client_network(request.origin.address));
@@ -68,7 +71,7 @@ pub(crate) struct RateLimiter {
 
 #[derive(Debug, Default)]
 struct Buckets {
-    /// When each bucket is full again. A missing bucket is full.
+    /// The time at which each bucket will be full again. A bucket without an entry is full.
     full_at: HashMap<u64, Instant>,
     swept_at: Option<Instant>,
 }
@@ -92,16 +95,21 @@ impl RateLimiter {
         {
             return Ok(());
         }
-        let frees = matches!(action.permission, Permission::Policy(it) if FREEING.contains(&it));
-        if self.take(Client::of(request, requester), frees, limit, Instant::now()) {
+        let frees_space = matches!(action.permission, Permission::Policy(it) if SPACE_FREEING_ACTIONS.contains(&it));
+        if self.take(
+            Client::identify(request, requester),
+            frees_space,
+            limit,
+            Instant::now(),
+        ) {
             return Ok(());
         }
         self.rejected.increment();
         Err(AccessError::RateExceeded { limit })
     }
 
-    fn take(&self, client: Client<'_>, frees: bool, limit: NonZeroU32, now: Instant) -> bool {
-        let mut key = self.hasher.hash_one((client, frees));
+    fn take(&self, client: Client<'_>, frees_space: bool, limit: NonZeroU32, now: Instant) -> bool {
+        let mut key = self.hasher.hash_one((client, frees_space));
         let mut buckets = self.buckets.lock();
         if buckets.swept_at.is_none_or(|at| now >= at + BURST) {
             buckets.full_at.retain(|_, full_at| *full_at > now);
@@ -111,7 +119,7 @@ impl RateLimiter {
         let is_verified = matches!(client, Client::AccessKey(_) | Client::Sessions(_));
         let table = &mut buckets.full_at;
         if !is_verified && table.len() >= BUCKETS_MAX && !table.contains_key(&key) {
-            key = self.hasher.hash_one((Client::Overflow, frees));
+            key = self.hasher.hash_one((Client::Overflow, frees_space));
         }
         let full_at = table.entry(key).or_insert(now);
         let next = now.max(*full_at) + BURST / limit.get();
@@ -131,8 +139,13 @@ mod tests {
 
     const LIMIT: NonZeroU32 = NonZeroU32::new(10).unwrap();
 
-    fn allowed(limiter: &RateLimiter, client: Client<'_>, frees: bool, now: Instant) -> usize {
-        let attempts = (0..100).map(|_| limiter.take(client, frees, LIMIT, now));
+    fn allowed(
+        limiter: &RateLimiter,
+        client: Client<'_>,
+        frees_space: bool,
+        now: Instant,
+    ) -> usize {
+        let attempts = (0..100).map(|_| limiter.take(client, frees_space, LIMIT, now));
         attempts.filter(|is_allowed| *is_allowed).count()
     }
 

@@ -1,33 +1,34 @@
-//! The cluster as a node sees it: how it was founded, who is in it, who is there now.
+//! A node's local view of its cluster: bootstrap, membership, failure detection, clocks and status.
 //!
 //! ```text
-//!  founding ──► record (on disk) ──► starts: is it who it was? ──► groups start
-//!     ▲ introductions     │ roster
+//!  bootstrap ──► record (on disk) ──► incarnations: identity check ──► Raft groups start
+//!     ▲ introductions     │ membership
 //!     ▼                   ▼
-//!   seeds              gossip ──► view: who is alive, how the replicas stand ──► status
-//!                                   └──► balancer: who leads what
+//!   seeds              gossip ──► view: liveness and replica progress ──► status
+//!                                   └──► balancer: leadership transfers
 //! ```
 //!
-//! Nothing here is replicated: each node finds out by itself.
+//! None of the state in this crate is replicated. Each node builds its own view by polling its
+//! peers.
 
 mod balancer;
 mod bootstrap;
 mod clocks;
+mod consistency;
 mod disk;
 mod error;
 mod gossip;
+mod incarnations;
 mod joining_nodes;
 mod log_clock;
 mod members;
 mod membership;
-mod memory;
 mod other_members;
 mod record;
 mod report;
 mod seed_watch;
 mod seeds;
 mod shutdown;
-mod starts;
 mod status;
 mod stragglers;
 #[cfg(test)]
@@ -37,24 +38,25 @@ mod view;
 pub use self::balancer::{Balancer, Leaderships, LedGroup};
 pub use self::bootstrap::{Bootstrap, Introducer, Introduction};
 pub use self::clocks::MembersClock;
+pub use self::consistency::remembered_record;
 pub use self::disk::{Disk, DiskSpace, FileSystemDisk};
 pub use self::error::BootstrapError;
 pub use self::gossip::Gossip;
+pub use self::incarnations::{Incarnations, NotesKeeper, RejectedPeer};
 pub use self::joining_nodes::JoiningNode;
 pub use self::log_clock::{LogClock, Stamp};
 pub use self::members::Members;
 pub use self::membership::{MembershipKeeper, MembershipSender, MembershipWatch};
-pub use self::memory::remembered_record;
 pub use self::other_members::OtherMembers;
 pub use self::record::{ClusterRecord, Stage, read_record, write_record};
 pub use self::report::{DigestAt, GroupReport, NodeReport, ReportSource, Reporter};
 pub use self::seed_watch::{Seed, SeedState, SeedWatch};
 pub use self::seeds::Seeds;
 pub use self::shutdown::stopped;
-pub use self::starts::{Incarnations, NotesKeeper, RejectedPeer};
 pub use self::status::{
-    ClusterHealth, ClusterStatus, FeatureLevels, Finding, GroupStatus, MembershipStatus, NodeState,
-    NodeStatus, ReplicaStatus, Severity, StatusInput, WaitingNode, cluster_status,
+    ClusterHealth, ClusterStatus, FeatureLevels, Finding, FindingKind, GroupStatus,
+    MembershipStatus, NodeNames, NodeState, NodeStatus, ReplicaStatus, Severity, StatusInput,
+    WaitingNode, cluster_status,
 };
 pub use self::stragglers::{Straggler, all_have_stored, straggler};
 pub use self::view::{ClusterView, ObservedMember, SILENCE_MAX};

@@ -1,4 +1,4 @@
-//! A network in memory, for tests of what nodes say to each other.
+//! An in-memory network and other helpers for testing communication between nodes.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
@@ -16,7 +16,7 @@ use tokio::task::JoinHandle;
 const BUFFER_BYTES: usize = 1 << 16;
 const BACKLOG: usize = 64;
 
-/// All of them active.
+/// Returns a membership in which all of `nodes` are active.
 pub(super) fn membership_of(nodes: impl IntoIterator<Item = u64>) -> ClusterMembership {
     let members = nodes.into_iter();
     let members = members.map(|node| Member::active(NodeId(node), format!("node{node}:9326")));
@@ -30,16 +30,17 @@ pub(super) fn membership_of(nodes: impl IntoIterator<Item = u64>) -> ClusterMemb
 #[derive(Clone, Default)]
 pub(super) struct Network {
     listeners: Arc<Mutex<BTreeMap<String, mpsc::Sender<BoxedIo>>>>,
-    /// Who is cut off from all others.
+    /// The nodes that cannot open connections.
     isolated: Arc<Mutex<BTreeSet<NodeId>>>,
 }
 
-/// Its end is the end of the node's process, as far as others can see.
-pub(super) struct Served {
+/// A handle to a running server. To the other nodes, dropping the handle looks like the process
+/// exiting.
+pub(super) struct ServerHandle {
     task: JoinHandle<()>,
 }
 
-impl Drop for Served {
+impl Drop for ServerHandle {
     fn drop(&mut self) {
         self.task.abort();
     }
@@ -55,7 +56,7 @@ impl Network {
         Arc::new(NodeDialer { network, node })
     }
 
-    pub(super) fn serve(&self, peers: &Peers, address: &str, services: Services) -> Served {
+    pub(super) fn serve(&self, peers: &Peers, address: &str, services: Services) -> ServerHandle {
         let (sender, mut receiver) = mpsc::channel(BACKLOG);
         self.listeners.lock().insert(address.to_owned(), sender);
         let incoming =
@@ -66,10 +67,10 @@ impl Network {
             services,
             std::future::pending(),
         ));
-        Served { task }
+        ServerHandle { task }
     }
 
-    /// Refuses the node's new connections, until it is not isolated any more.
+    /// Sets whether new outgoing connections from `node` are refused.
     pub(super) fn isolate(&self, node: NodeId, isolated: bool) {
         let mut nodes = self.isolated.lock();
         if isolated {
@@ -101,9 +102,9 @@ impl Dialer for NodeDialer {
     }
 }
 
-/// A clock that is ahead of tokio's by a fixed time.
+/// A clock that runs ahead of Tokio's clock by a fixed offset.
 pub(super) struct TestClock {
-    pub(super) began: tokio::time::Instant,
+    pub(super) created_at: tokio::time::Instant,
     pub(super) ahead_ms: u64,
 }
 
@@ -113,7 +114,7 @@ impl Clock for TestClock {
     }
 
     fn monotonic_ms(&self) -> u64 {
-        self.began.elapsed().as_millis() as u64
+        self.created_at.elapsed().as_millis() as u64
     }
 }
 

@@ -2,19 +2,19 @@ use std::time::{Duration, Instant};
 
 use parking_lot::{Condvar, Mutex};
 
-use crate::unwritten::Unwritten;
+use crate::write_buffer::WriteBuffer;
 
-/// Bytes of lines that may wait while others are written. It bounds their number, too: none is shorter than some
-/// hundred bytes.
+/// Maximum total size of the lines queued for the writer thread, in bytes. Every line is at least a
+/// few hundred bytes long, so this also limits the number of lines.
 const WAITING_BYTES_MAX: usize = 4 * 1024 * 1024;
 
-/// Between those who write events and the thread that writes lines.
+/// A bounded queue that passes lines from request handlers to the writer thread.
 #[derive(Debug, Default)]
 pub(crate) struct Queue {
     state: Mutex<State>,
-    /// The thread has something to do.
+    /// Signaled when the writer thread has new work.
     changed: Condvar,
-    /// The thread has written what it had taken.
+    /// Signaled when the writer thread has finished writing a batch.
     written: Condvar,
 }
 
@@ -22,24 +22,24 @@ pub(crate) struct Queue {
 struct State {
     waiting: Vec<u8>,
     waiting_lines: u64,
-    /// Lines that the thread has taken, and has not written yet.
-    taken_lines: u64,
+    /// Number of lines in the batch that the writer thread is currently writing.
+    batch_lines: u64,
     written_lines: u64,
     lost_lines: u64,
     must_reopen: bool,
-    /// Nobody writes events any more.
+    /// Whether all handles to the log have been dropped.
     is_closed: bool,
 }
 
-/// What the thread does next.
+/// The next action for the writer thread.
 pub(crate) enum Next {
     Write,
     Reopen,
-    End,
+    Exit,
 }
 
 impl Queue {
-    /// Takes a line if it finds room. Never waits for whoever reads it.
+    /// Appends a line, or drops it if the queue is full. Never waits for the writer thread.
     pub(crate) fn push(&self, line: &[u8]) {
         let mut state = self.state.lock();
         if state.waiting.len() + line.len() > WAITING_BYTES_MAX {
@@ -71,11 +71,12 @@ impl Queue {
         self.state.lock().written_lines
     }
 
-    /// Waits until the lines that are there by now are written, but no longer than `timeout`. Returns how many are not.
+    /// Waits up to `timeout` for all lines queued so far to be written. Returns the number of lines
+    /// that remain unwritten.
     pub(crate) fn flush(&self, timeout: Duration) -> u64 {
         let deadline = Instant::now() + timeout;
         let mut state = self.state.lock();
-        let awaited_lines = state.written_lines + state.taken_lines + state.waiting_lines;
+        let awaited_lines = state.written_lines + state.batch_lines + state.waiting_lines;
         while state.written_lines < awaited_lines {
             if self.written.wait_until(&mut state, deadline).timed_out() {
                 break;
@@ -84,33 +85,35 @@ impl Queue {
         awaited_lines.saturating_sub(state.written_lines)
     }
 
-    /// Waits for something to do. What the last try left unwritten is tried again after `pause`, unless the log is
-    /// closed.
-    pub(crate) fn next(&self, unwritten: &mut Unwritten, pause: Duration) -> Next {
+    /// Blocks until the writer thread has work to do.
+    ///
+    /// If the previous attempt left data in the write buffer, the write is retried after `pause`,
+    /// unless the log has been closed.
+    pub(crate) fn next(&self, write_buffer: &mut WriteBuffer, pause: Duration) -> Next {
         let retry_at = Instant::now() + pause;
         let mut state = self.state.lock();
-        if unwritten.is_empty() {
-            state.written_lines += std::mem::take(&mut state.taken_lines);
+        if write_buffer.is_empty() {
+            state.written_lines += std::mem::take(&mut state.batch_lines);
             self.written.notify_all();
         }
         loop {
             if std::mem::take(&mut state.must_reopen) {
                 return Next::Reopen;
             }
-            if !unwritten.is_empty() {
+            if !write_buffer.is_empty() {
                 if state.is_closed {
-                    return Next::End;
+                    return Next::Exit;
                 }
                 if Instant::now() >= retry_at {
                     return Next::Write;
                 }
                 self.changed.wait_until(&mut state, retry_at);
             } else if !state.waiting.is_empty() {
-                unwritten.take(&mut state.waiting);
-                state.taken_lines = std::mem::take(&mut state.waiting_lines);
+                write_buffer.take(&mut state.waiting);
+                state.batch_lines = std::mem::take(&mut state.waiting_lines);
                 return Next::Write;
             } else if state.is_closed {
-                return Next::End;
+                return Next::Exit;
             } else {
                 self.changed.wait(&mut state);
             }

@@ -1,20 +1,21 @@
 //! Users, roles, access keys, managed policies and sessions.
 //!
 //! ```text
-//! service           the interface through which requests are authenticated
+//! service           the interface for authenticating requests
 //!    │
-//! refusals          requests that would be denied if authentication were on
-//! securing          creates the root keys and turns authentication on
-//! resolve           an access key → its principal, with all attached policies
-//! named_principals  binds the ARNs in a resource policy to unique ids
+//! denials           records requests that would be denied with authentication enabled
+//! setup             creates the root access keys and enables authentication
+//! resolve           looks up an access key's principal and its attached policies
+//! named_principals  binds the ARNs in a resource-based policy to unique IDs
 //!    │
-//! session           session tokens, which no node stores
-//! access_key        generates ids and secrets
-//! cluster_keys      the cluster's own keys, and their rotation
-//! exposure          whether a secret was ever stored in plaintext
+//! session           signs and verifies session tokens
+//! access_key        generates IDs and secrets
+//! cluster_keys      loads and rotates the cluster's own keys
+//! exposure          determines whether a secret has ever been stored in plaintext
 //! ```
 //!
-//! They are stored in `squorum-records`, and `squorum-policy` evaluates their policies.
+//! Identities are stored with `squorum-records`, and their policies are evaluated by
+//! `squorum-policy`.
 
 mod access_key;
 mod arn;
@@ -24,11 +25,12 @@ mod credential;
 mod credentials_file;
 mod denials;
 pub mod exposure;
+mod key_purpose;
 pub mod named_principals;
 mod resolve;
-mod securing;
 mod service;
 mod session;
+mod setup;
 mod testing;
 
 pub use self::access_key::{AccessKeyKind, new_access_key_id, new_secret, new_unique_id};
@@ -38,8 +40,8 @@ pub use self::credential::{Credential, KeyUsed, ScopedKey, is_same_secret};
 pub use self::credentials_file::{CredentialsFileError, Profile, check_root_keys};
 pub use self::denials::{ObservedDenial, ObservedDenials};
 pub use self::resolve::{CredentialError, policy_key, resolve, role_principal, user_principal};
-pub use self::securing::{
+pub use self::service::{Access, AccessState, Identities};
+pub use self::session::{SessionCredentials, encrypt_token, verify_token};
+pub use self::setup::{
     RootKey, SecuringError, bootstrap_change, close, digest_of, new_root_key, prepare,
 };
-pub use self::service::{Access, AccessState, Identities};
-pub use self::session::{SessionCredentials, encrypt_token, open_token};

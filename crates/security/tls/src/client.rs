@@ -3,11 +3,12 @@ use std::sync::Arc;
 
 use rustls::{ClientConfig, RootCertStore};
 
-use crate::files::{damaged, read_certificates};
+use crate::files::{invalid, read_certificates};
 use crate::server_verifier::ServerVerifier;
 use crate::{CertificateError, provider};
 
-/// Returns a client configuration that trusts the certificates in `ca`, or else the system's CAs.
+/// Returns a client configuration that trusts the certificates in the file `ca`. If `ca` is `None`,
+/// the system's CAs are trusted.
 pub fn client_config(ca: Option<&Path>) -> Result<Arc<ClientConfig>, CertificateError> {
     let mut roots = RootCertStore::empty();
     let trusted = match ca {
@@ -15,7 +16,7 @@ pub fn client_config(ca: Option<&Path>) -> Result<Arc<ClientConfig>, Certificate
             let certificates = read_certificates(path)?;
             for certificate in &certificates {
                 let added = roots.add(certificate.clone());
-                added.map_err(|error| damaged(path, "certificate", &error))?;
+                added.map_err(|error| invalid(path, "certificate", &error))?;
             }
             certificates
         }
@@ -25,7 +26,7 @@ pub fn client_config(ca: Option<&Path>) -> Result<Arc<ClientConfig>, Certificate
             if added == 0 {
                 let reasons = found.errors.iter().map(ToString::to_string);
                 let reasons: Vec<_> = reasons.collect();
-                return Err(CertificateError::NoAuthorities(reasons.join("; ")));
+                return Err(CertificateError::NoSystemCas(reasons.join("; ")));
             }
             found.certs
         }
@@ -38,7 +39,7 @@ pub fn client_config(ca: Option<&Path>) -> Result<Arc<ClientConfig>, Certificate
     };
     let config = ClientConfig::builder_with_provider(provider)
         .with_safe_default_protocol_versions()
-        .expect("the provider has suites for both versions")
+        .expect("the crypto provider supports TLS 1.2 and 1.3")
         .dangerous()
         .with_custom_certificate_verifier(Arc::new(verifier))
         .with_no_client_auth();

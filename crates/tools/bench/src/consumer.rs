@@ -9,20 +9,20 @@ const RETRY_PAUSE: Duration = Duration::from_millis(20);
 
 struct Received<H> {
     handle: H,
-    /// `None` for a message of another run or program.
+    /// The message's tag, or `None` if it was sent by another run or another application.
     tag: Option<Tag>,
 }
 
-/// One connection that receives and deletes.
+/// A connection that receives and deletes messages.
 struct Consumer<R: Receiver> {
     shared: Rc<Shared>,
     receiver: R,
-    /// Messages of the last receive; while a delete is tried again, those that are not deleted yet.
+    /// The messages from the last receive that have not been deleted yet.
     messages: Vec<Received<R::Handle>>,
 }
 
-/// Receives and deletes until the run ends and the queue looks empty. A delete that fails is tried
-/// again.
+/// Receives and deletes messages until the run has ended and the queue appears to be empty. Failed
+/// deletes are retried.
 pub(crate) async fn consume(shared: Rc<Shared>, receiver: impl Receiver) {
     let mut consumer = Consumer {
         shared: shared.clone(),
@@ -43,7 +43,7 @@ pub(crate) async fn consume(shared: Rc<Shared>, receiver: impl Receiver) {
 }
 
 impl<R: Receiver> Consumer<R> {
-    /// Whether the call succeeded.
+    /// Receives one batch. Returns `true` if the request succeeded.
     async fn receive(&mut self) -> bool {
         let (shared, messages) = (&self.shared, &mut self.messages);
         messages.clear();
@@ -51,7 +51,7 @@ impl<R: Receiver> Consumer<R> {
         let received = self.receiver.receive(|handle, body| {
             let now = Instant::now();
             let tag = shared.ledger.borrow_mut().receive(body, called_at, now);
-            if let Some(tag) = tag.filter(|_| !shared.workload.drains_what_others_sent()) {
+            if let Some(tag) = tag.filter(|_| !shared.workload.drains_existing_messages()) {
                 let due = shared.started + Duration::from_micros(tag.due_us);
                 let elapsed = now.saturating_duration_since(due);
                 shared.measurement.borrow_mut().end_to_end.record(elapsed);
@@ -75,7 +75,7 @@ impl<R: Receiver> Consumer<R> {
         while !self.messages.is_empty() {
             let handles = self.messages.iter().map(|message| &message.handle);
             let outcome = self.receiver.delete(handles).await;
-            if self.settle(outcome, began) {
+            if self.record_outcome(outcome, began) {
                 continue;
             }
             tokio::time::sleep(RETRY_PAUSE).await;
@@ -85,8 +85,9 @@ impl<R: Receiver> Consumer<R> {
         }
     }
 
-    /// Whether everything was done; leaves in `messages` what has to be deleted again.
-    fn settle(&mut self, outcome: Outcome, began: Instant) -> bool {
+    /// Records the outcome of a delete and returns `true` if it fully succeeded. Messages that need
+    /// a retry remain in `self.messages`.
+    fn record_outcome(&mut self, outcome: Outcome, began: Instant) -> bool {
         let (shared, messages) = (&self.shared, &mut self.messages);
         let done = |message: &Received<R::Handle>| {
             shared.ledger.borrow_mut().delete(message.tag);
@@ -112,14 +113,18 @@ impl<R: Receiver> Consumer<R> {
                             done(message);
                             false
                         }
-                        // A handle that is refused for good: the message comes again with another.
-                        Some(failure) => !failure.is_final,
+                        // Do not retry a permanently rejected handle. The message will be
+                        // redelivered with a new one.
+                        Some(failure) => !failure.is_permanent,
                     }
                 });
                 reason
             }
-            Outcome::Rejected { is_final, reason } => {
-                if is_final {
+            Outcome::Rejected {
+                is_permanent,
+                reason,
+            } => {
+                if is_permanent {
                     messages.clear();
                 }
                 reason

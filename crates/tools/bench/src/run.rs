@@ -1,4 +1,5 @@
-//! One run: queue, producers, consumers, the measured window, and the wait for what is outstanding.
+//! Executes one run: opens the queue, starts the producers and consumers, takes the measurement and
+//! waits for outstanding messages.
 
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
@@ -12,21 +13,21 @@ use crate::backlog::Backlog;
 use crate::consumer::consume;
 use crate::error::Error;
 use crate::interrupt::Interrupt;
-use crate::lane::Lane;
 use crate::ledger::{Ledger, LedgerOptions};
 use crate::measurement::{Errors, Measurement, Snapshot};
 use crate::pacer::Pacer;
 use crate::producer::produce;
 use crate::progress::Progress;
 use crate::report::Report;
+use crate::tag_generator::TagGenerator;
 use crate::timeline::Timeline;
 use crate::workload::Workload;
 
 const TICK: Duration = Duration::from_millis(10);
-/// How long consumers go on to receive what should not be there any more.
+/// Maximum time for which consumers keep receiving unexpected messages at the end of a run.
 const LAST_RECEIVES_MAX: Duration = Duration::from_secs(2);
 
-/// What the connections of one run share. All of them run on one thread.
+/// State shared by the producers and consumers of a run, which all execute on the same thread.
 #[derive(Debug)]
 pub(crate) struct Shared {
     pub(crate) workload: Workload,
@@ -36,15 +37,15 @@ pub(crate) struct Shared {
     pub(crate) measurement: RefCell<Measurement>,
     pub(crate) errors: RefCell<Errors>,
     pub(crate) backlog: Backlog,
-    /// `None` to send as fast as the server takes it.
+    /// The pacer for `--rate`, or `None` to send as fast as possible.
     pub(crate) pacer: Option<Pacer>,
     pub(crate) interrupt: Interrupt,
-    /// The last send that was answered with 200.
+    /// The time of the last successful send.
     pub(crate) last_accepted: Cell<Instant>,
     pub(crate) last_receive: Cell<Instant>,
     pub(crate) last_delete: Cell<Instant>,
     stop_producers: Cell<bool>,
-    /// When consumers began to end.
+    /// The time at which the consumers were asked to stop.
     consumers_end_at: Cell<Option<Instant>>,
 }
 
@@ -62,18 +63,19 @@ impl Shared {
         self.stop_producers.get()
     }
 
-    /// Whether a consumer whose queue looks empty shall end.
+    /// Returns `true` if consumers should stop as soon as the queue appears to be empty.
     pub(crate) fn consumers_stopped(&self) -> bool {
         self.consumers_end_at.get().is_some()
     }
 
-    /// Whether a consumer shall end in any case: a queue may have more than the run's messages.
+    /// Returns `true` if consumers must stop even though the queue is not empty. A named queue may
+    /// contain messages from outside this run.
     pub(crate) fn consumers_overdue(&self) -> bool {
         let end_at = self.consumers_end_at.get();
         end_at.is_some_and(|end_at| end_at.elapsed() > LAST_RECEIVES_MAX)
     }
 
-    pub(crate) fn end_producers(&self) {
+    pub(crate) fn stop_sending(&self) {
         self.stop_producers.set(true);
         self.backlog.close();
         if let Some(pacer) = &self.pacer {
@@ -85,7 +87,7 @@ impl Shared {
         Snapshot::take(&self.ledger.borrow(), &self.workload.server_pids)
     }
 
-    /// Ends the window now: what is measured later is not part of it.
+    /// Closes the measurement window that began at `start`. Later latencies are not included in it.
     fn window_since(&self, start: Snapshot) -> Window {
         Window {
             start,
@@ -100,7 +102,8 @@ impl Shared {
     }
 }
 
-/// Makes the queue, runs the load, reports, and deletes the queue if it was made.
+/// Opens the queue, runs the workload and returns the report. A temporary queue is deleted
+/// afterwards.
 pub(crate) async fn run<B: Backend>(workload: Workload) -> Result<Report, Error> {
     let run_id = new_run_id();
     let queue = workload.queue_name(run_id);
@@ -121,7 +124,7 @@ pub(crate) async fn run<B: Backend>(workload: Workload) -> Result<Report, Error>
     let window = load(&shared, run_id, senders, receivers).await;
     progress.finish();
     listener.abort();
-    let closed = match shared.workload.has_own_queue() {
+    let closed = match shared.workload.uses_temporary_queue() {
         true => backend.delete_queue().await,
         false => Ok(()),
     };
@@ -132,7 +135,7 @@ pub(crate) async fn run<B: Backend>(workload: Workload) -> Result<Report, Error>
 
 fn share(workload: Workload, queue: String, run_id: u32) -> Result<Shared, Error> {
     let ledger = Ledger::new(LedgerOptions {
-        own_run: (!workload.drains_what_others_sent()).then_some(run_id),
+        own_run: (!workload.drains_existing_messages()).then_some(run_id),
         sends_only: workload.consumers == 0,
         is_fifo: workload.is_fifo(),
         size: workload.size,
@@ -179,16 +182,16 @@ async fn load(
             join_unless_interrupted(shared, producers).await?;
             wait_until_consumed(shared).await;
             let window = shared.window_since(start);
-            end_consumers(shared, consumers).await?;
+            stop_consumers(shared, consumers).await?;
             Ok(window)
         }
         _ => {
             let consumers = spawn_consumers(shared, receivers);
             let window = measure(shared).await;
-            shared.end_producers();
+            shared.stop_sending();
             join(producers).await?;
             wait_until_consumed(shared).await;
-            end_consumers(shared, consumers).await?;
+            stop_consumers(shared, consumers).await?;
             Ok(window)
         }
     }
@@ -201,8 +204,8 @@ fn spawn_producers(
 ) -> Vec<JoinHandle<()>> {
     let workload = &shared.workload;
     let (producers, groups) = (workload.producers, workload.groups);
-    let lane = |index| {
-        Lane::new(
+    let generator = |index| {
+        TagGenerator::new(
             run_id,
             index,
             producers,
@@ -212,7 +215,7 @@ fn spawn_producers(
     };
     (0..producers)
         .zip(senders)
-        .map(|(index, sender)| spawn_local(produce(shared.clone(), sender, lane(index))))
+        .map(|(index, sender)| spawn_local(produce(shared.clone(), sender, generator(index))))
         .collect()
 }
 
@@ -251,7 +254,7 @@ async fn measure(shared: &Shared) -> Window {
     }
 }
 
-/// Measures from the first receive to the last delete.
+/// Drains the queue. The measurement window extends from the first receive to the last delete.
 async fn drain(
     shared: &Rc<Shared>,
     receivers: Vec<impl Receiver + 'static>,
@@ -262,23 +265,23 @@ async fn drain(
     match shared
         .workload
         .messages
-        .filter(|_| shared.workload.drains_what_others_sent())
+        .filter(|_| shared.workload.drains_existing_messages())
     {
         Some(expected) => {
             wait_until(shared, || shared.ledger.borrow().deleted_count >= expected).await;
         }
-        None if shared.workload.drains_what_others_sent() => {
+        None if shared.workload.drains_existing_messages() => {
             wait_until(shared, || false).await;
         }
         None => wait_until_consumed(shared).await,
     }
     let mut window = shared.window_since(start);
     window.end.at = shared.last_delete.get().max(window.start.at);
-    end_consumers(shared, consumers).await?;
+    stop_consumers(shared, consumers).await?;
     Ok(window)
 }
 
-/// Until everything acknowledged was received and deleted, or nothing comes any more.
+/// Waits until every acknowledged message has been deleted or the idle timeout expires.
 async fn wait_until_consumed(shared: &Shared) {
     if shared.workload.consumers > 0 {
         wait_until(shared, || shared.ledger.borrow().outstanding_count == 0).await;
@@ -287,7 +290,7 @@ async fn wait_until_consumed(shared: &Shared) {
 
 async fn wait_until(shared: &Shared, is_reached: impl Fn() -> bool) {
     let began = Instant::now();
-    // A drain has no window to end: there the first interrupt is the end.
+    // A drain has no separate measurement phase, so the first interrupt stops it.
     let interrupts_max = if shared.workload.mode == Mode::Drain {
         1
     } else {
@@ -303,7 +306,7 @@ async fn join_unless_interrupted(
     mut tasks: Vec<JoinHandle<()>>,
 ) -> Result<(), Error> {
     let joined = shared.interrupt.or(join_each(&mut tasks)).await;
-    shared.end_producers();
+    shared.stop_sending();
     match joined {
         Some(joined) => joined,
         None => join(tasks).await,
@@ -323,7 +326,7 @@ async fn join_each(tasks: &mut Vec<JoinHandle<()>>) -> Result<(), Error> {
     Ok(())
 }
 
-async fn end_consumers(shared: &Shared, consumers: Vec<JoinHandle<()>>) -> Result<(), Error> {
+async fn stop_consumers(shared: &Shared, consumers: Vec<JoinHandle<()>>) -> Result<(), Error> {
     shared
         .interrupt
         .or(tokio::time::sleep(shared.workload.linger))

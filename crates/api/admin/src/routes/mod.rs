@@ -1,4 +1,4 @@
-//! The table of routes, and one file for each group of handlers.
+//! The route table. Each submodule implements a group of related handlers.
 
 mod access;
 mod cluster_keys;
@@ -20,14 +20,15 @@ mod upgrade;
 use squorum_store::Store;
 
 pub(crate) use self::route::{Route, Rule, Target};
-use crate::api::access::AccessStep;
-use crate::api::keys::KeyRotation;
-use crate::api::{NodeChange, UpgradeStep};
+use squorum_admin_api::access::AccessStep;
+use squorum_admin_api::keys::KeyRotation;
+use squorum_admin_api::{NodeChange, UpgradeStep};
 
 pub(crate) const GET_STATUS: &str = "squorum:GetStatus";
 pub(crate) const CHANGE_MEMBERS: &str = "squorum:ChangeMembers";
 
-/// Returns every route. A route cannot be registered without a rule that says who may call it.
+/// Returns every route. Each route must have an access rule, so that none is left unprotected by
+/// accident.
 #[rustfmt::skip]
 pub(crate) fn all<S: Store>() -> Vec<Route<S>> {
     use Rule::{Cluster, Messages, Metrics, Owner, Public, Queue, Status};

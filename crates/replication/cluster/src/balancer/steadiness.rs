@@ -6,28 +6,32 @@ use tokio::time::Instant;
 use super::LedGroup;
 use crate::ClusterView;
 
-/// What a member may lack and still be caught up: entries are on their way all the time.
+/// Maximum lag at which a member is considered caught up. Some lag is normal because entries are
+/// always in flight.
 const LAG_ENTRIES_MAX: u64 = 1_000;
 
-/// Since when members are alive and caught up in the groups that this node leads. A member that lacks
-/// much in any other group is not caught up: it needs its disk and its cores for that.
+/// Tracks how long each member has been alive and caught up in the groups that this node leads.
+///
+/// A member that lags far behind in any other group is not considered caught up, because it needs
+/// its disk and CPU to catch up in that group.
 #[derive(Debug, Default)]
 pub(super) struct Steadiness {
     since: BTreeMap<(GroupId, NodeId), Instant>,
 }
 
 impl Steadiness {
-    /// Must be called often: what happens between two calls is not seen.
+    /// Samples the progress of each member. Call this frequently, because changes between two calls
+    /// are not detected.
     pub(super) fn observe(&mut self, led: &[LedGroup], view: &ClusterView, now: Instant) {
         let mut since = BTreeMap::new();
         let others = view.others().into_iter();
-        let level: BTreeSet<NodeId> = others
+        let caught_up: BTreeSet<NodeId> = others
             .filter(|node| view.is_alive(*node) && view.entries_behind(*node) <= LAG_ENTRIES_MAX)
             .collect();
         for led in led {
             for (node, matched_index) in &led.matched_indexes {
                 let is_near = matched_index + LAG_ENTRIES_MAX >= led.last_log_index;
-                if is_near && level.contains(node) {
+                if is_near && caught_up.contains(node) {
                     let key = (led.group, *node);
                     since.insert(key, self.since.get(&key).copied().unwrap_or(now));
                 }

@@ -1,8 +1,8 @@
-//! Asks the other members of a cluster whether they serve without this node, which cannot open what it has
-//! on disk. What their answers mean is decided in [`decide`].
+//! Lets a node that cannot open its data check whether the cluster is available without it. See
+//! [`decide`] for the rules.
 //!
-//! It finds them by its seeds alone, as it will have to without its data. It answers nobody meanwhile, so
-//! nobody takes it for alive.
+//! The node finds the other members through its seeds only, as it would have to with an empty data
+//! directory. It serves no requests during the check, so no member considers it alive.
 
 mod decide;
 
@@ -15,22 +15,22 @@ use squorum_peer::{Dialer, Peers};
 use squorum_proto::cluster as proto;
 use squorum_types::{FEATURE_LEVEL, NodeId};
 
-use self::decide::{MemberReply, newest, serve_without};
-use super::bootstrap::introduction_of;
-use super::gossip::{GossipError, report_of};
+use self::decide::{MemberReply, check_available_without, newest};
+use super::bootstrap::request_introduction;
+use super::gossip::{GossipError, request_report};
 use super::{ClusterRecord, Seeds, Stage};
 
-/// The members of a node's cluster but for the node itself, which does not run.
+/// A client that queries the other members of a cluster on behalf of a node that is not running.
 pub struct OtherMembers {
     peers: Peers,
     seeds: Seeds,
-    /// The address of the node that does not run.
+    /// The address of the node that is not running.
     address: String,
 }
 
 impl OtherMembers {
-    /// Must be called within the runtime that shall carry the connections. `node` is reached at `address`
-    /// when it runs.
+    /// Creates a client for `node`, whose normal address is `address`. Must be called from the
+    /// runtime that will drive the connections.
     pub fn new(
         node: NodeId,
         address: String,
@@ -44,27 +44,29 @@ impl OtherMembers {
         }
     }
 
-    /// Asks them once. An error says why the node is needed, or why nobody knows.
+    /// Queries each member once to determine whether the cluster is available without this node.
+    /// The error explains why the node is still needed, or why that could not be determined.
     pub async fn serve_without_it(&self) -> Result<(), String> {
         let record = self.record().await?;
         self.peers.set_cluster(record.cluster_id.0);
         let node = self.peers.node();
         let others = record.members.iter().filter(|member| member.node != node);
-        let asked = others.map(async |member| (member.clone(), self.ask(member).await));
-        serve_without(node, &record, &join_all(asked).await)
+        let requests = others.map(async |member| (member.clone(), self.query_member(member).await));
+        check_available_without(node, &record, &join_all(requests).await)
     }
 
-    /// The cluster's record, as its seeds know it.
+    /// Fetches the newest cluster record from the seeds.
     async fn record(&self) -> Result<ClusterRecord, String> {
         let seeds = self.seeds.addresses().iter();
         let others = seeds.filter(|seed| **seed != self.address);
-        let asked = others.map(async |seed| (seed, introduction_of(&self.peers, seed).await));
+        let requests =
+            others.map(async |seed| (seed, request_introduction(&self.peers, seed).await));
         let (mut records, mut reasons) = (Vec::new(), Vec::new());
-        for (seed, answer) in join_all(asked).await {
-            let introduction = match answer {
+        for (seed, reply) in join_all(requests).await {
+            let introduction = match reply {
                 Ok(introduction) => introduction,
                 Err(error) => {
-                    reasons.push(format!("{seed} does not answer: {error}"));
+                    reasons.push(format!("{seed} is not responding: {error}"));
                     continue;
                 }
             };
@@ -73,15 +75,15 @@ impl OtherMembers {
             let record = introduction.record;
             match record.filter(|record| record.stage >= Stage::Bootstrapped) {
                 Some(record) => records.push(record),
-                None => reasons.push(format!("{seed} is in no cluster")),
+                None => reasons.push(format!("{seed} is not in a cluster")),
             }
         }
         newest(self.peers.node(), records).ok_or_else(|| reasons.join("; "))
     }
 
-    async fn ask(&self, member: &Member) -> MemberReply {
+    async fn query_member(&self, member: &Member) -> MemberReply {
         let (node, own) = (member.node, self.peers.node());
-        // A seed knows better where it is.
+        // An address obtained from a seed is more recent than the address in the record.
         if self.peers.address(node).is_none() {
             self.peers.set_address(node, member.address.clone());
         }
@@ -91,10 +93,10 @@ impl OtherMembers {
             version: env!("CARGO_PKG_VERSION").to_owned(),
             ..proto::NodeReport::default()
         };
-        match report_of(&self.peers, node, report).await {
+        match request_report(&self.peers, node, report).await {
             Ok(report) => MemberReply::Report(Box::new(report)),
-            Err(GossipError::Call(error)) if error.says_removed(own) => MemberReply::Removed,
-            Err(error) => MemberReply::Nothing(error.to_string()),
+            Err(GossipError::Call(error)) if error.reports_removal_of(own) => MemberReply::Removed,
+            Err(error) => MemberReply::Failed(error.to_string()),
         }
     }
 }

@@ -26,9 +26,9 @@ fn add(policy: Option<&str>, label: &str) -> Result<String, PermissionError> {
     with_statement(policy, &queue(), &receive(label))
 }
 
-/// The policies equal AWS's own answers, to the byte.
+/// The expected policies are byte-for-byte identical to those that AWS returns.
 #[test]
-fn the_first_statement_makes_a_policy() {
+fn the_first_statement_creates_a_policy() {
     let one = add(None, "a").unwrap();
     assert_eq!(
         one,
@@ -50,9 +50,9 @@ fn the_first_statement_makes_a_policy() {
     assert_eq!(without_statement(None, "b"), missing);
 }
 
-/// What the owner wrote stays as it is, down to spaces, escapes and numbers.
+/// Whitespace, escapes and number formats in the existing policy are preserved.
 #[test]
-fn a_policy_of_the_owner_is_extended() {
+fn an_existing_policy_keeps_its_formatting() {
     let new = add(None, "n").unwrap();
     let new = &new[new.find("[{").unwrap() + 1..new.len() - 2];
     let cases = [
@@ -85,7 +85,7 @@ fn a_policy_of_the_owner_is_extended() {
 }
 
 #[test]
-fn what_has_no_statements_cannot_be_extended() {
+fn a_malformed_policy_cannot_be_edited() {
     for text in [
         "",
         "[]",
@@ -108,7 +108,7 @@ fn what_has_no_statements_cannot_be_extended() {
 }
 
 #[test]
-fn a_policy_has_twenty_statements_and_8_kib_at_most() {
+fn a_policy_is_limited_to_20_statements_and_8_kib() {
     let mut policy = add(None, "0").unwrap();
     for number in 1..20 {
         policy = add(Some(&policy), &number.to_string()).unwrap();
@@ -125,9 +125,10 @@ fn a_policy_has_twenty_statements_and_8_kib_at_most() {
     assert_eq!(too_long, Err(PermissionError::PolicyTooLong));
 }
 
-/// Damaged policies are read as a JSON reader reads them, or refused; what is added goes again.
+/// A corrupted policy is either rejected or interpreted as a JSON parser would interpret it. An
+/// added statement can always be removed again.
 #[test]
-fn damaged_policies_are_not_made_worse() {
+fn editing_a_corrupted_policy_preserves_its_contents() {
     let base = r#"{"Version":"x","Statement":[{"Sid":"a","Action":["b",{"Sid":"n"}]},{"Sid":"\"]}"}],"Id":1e5}"#;
     let mut random = Random::new(1);
     let mut extended = 0_u64;
@@ -143,5 +144,5 @@ fn damaged_policies_are_not_made_worse() {
         }
         extended += u64::from(crate::fuzzing::policy(&bytes));
     }
-    assert!(extended > 1_000, "only {extended} could be read");
+    assert!(extended > 1_000, "only {extended} policies could be parsed");
 }

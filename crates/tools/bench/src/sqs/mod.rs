@@ -1,27 +1,24 @@
-//! The back end for SQS: AWS JSON 1.0 over HTTP/1.1, signed.
+//! The SQS backend, which sends signed AWS JSON 1.0 requests over HTTP/1.1.
 
 mod action;
-mod answer;
 mod connection;
 mod delete_request;
-mod endpoint;
 mod outcome;
 mod queue;
 mod receiver;
+mod response;
 mod scan;
 mod send_request;
 mod signature;
 mod topic;
-mod wire;
+mod transport;
 mod without_topic;
 
 use std::rc::Rc;
 
 use self::connection::{Client, Connection};
-pub(crate) use self::endpoint::Endpoint;
 use self::receiver::SqsReceiver;
 use self::send_request::SendRequest;
-pub(crate) use self::signature::Credentials;
 pub(crate) use self::topic::Topic;
 pub(crate) use self::without_topic::WithoutTopic;
 use crate::backend::{Backend, Outcome, Sender};
@@ -70,6 +67,6 @@ pub(crate) struct SqsSender {
 impl Sender for SqsSender {
     async fn send(&mut self, tags: &[Tag]) -> Outcome {
         let (action, body) = self.request.with_tags(tags);
-        Outcome::of(self.connection.call(action, body).await, "send")
+        Outcome::from_response(self.connection.call(action, body).await, "send")
     }
 }

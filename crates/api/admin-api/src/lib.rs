@@ -1,0 +1,28 @@
+//! Request and response types of the admin API, shared by the server and the command line.
+//!
+//! The doc comments on these types are also the source of `docs/reference/admin-api.md`. They
+//! describe the JSON representation, so they say "null" rather than `None`.
+
+pub mod access;
+pub mod keys;
+mod location;
+pub mod messages;
+mod nodes;
+pub mod policy;
+pub mod queues;
+mod renamed;
+pub mod status;
+pub mod topics;
+mod upgrade;
+
+use http::HeaderName;
+
+pub use self::location::{PartitionLocation, QueueLocation};
+pub use self::nodes::{NodeChange, NodeChanged, parse_node_id};
+pub use self::upgrade::{UpgradeStep, Upgraded};
+
+/// The service name in the credential scope of a signed admin request.
+pub const SERVICE: &str = "squorum";
+
+/// The header that carries the owner token.
+pub const OWNER_HEADER: HeaderName = HeaderName::from_static("x-squorum-owner");

@@ -1,0 +1,148 @@
+//! Startup check that the cluster record, the write-ahead log and the state store belong together
+//! and that none of them has been lost.
+
+use squorum_meta::{Member, read};
+use squorum_store::Store;
+use squorum_types::{GroupId, NodeId, ShardId};
+
+use super::error::BootstrapError;
+use super::{ClusterRecord, Stage, read_record, write_record};
+
+/// Loads the node's cluster record and verifies it against `known_groups`, the groups in the
+/// write-ahead log. Returns `None` if the node is not in a cluster.
+///
+/// Single nodes that were created before cluster records existed do not have one. For such a node,
+/// this function creates the record.
+pub fn remembered_record<S: Store>(
+    store: &S,
+    node: NodeId,
+    known_groups: &[GroupId],
+) -> Result<Option<ClusterRecord>, BootstrapError> {
+    let record = match read_record(store)? {
+        Some(record) => Some(record),
+        None => create_single_node_record(store, node)?,
+    };
+    check(record.as_ref(), node, known_groups)?;
+    Ok(record)
+}
+
+fn create_single_node_record<S: Store>(
+    store: &S,
+    node: NodeId,
+) -> Result<Option<ClusterRecord>, BootstrapError> {
+    let Some(cluster) = read::cluster(store)? else {
+        return Ok(None);
+    };
+    if cluster.bootstrap_node != node {
+        let cluster = cluster.id;
+        return Err(BootstrapError::OtherNode { cluster, node });
+    }
+    let record = ClusterRecord {
+        cluster_id: cluster.id,
+        members: vec![Member::active(node, String::new())],
+        membership_version: 0,
+        feature_level: 1,
+        shard_count: cluster.shard_count,
+        bootstrap_node: node,
+        stage: Stage::Started,
+    };
+    write_record(store, &record)?;
+    Ok(Some(record))
+}
+
+fn check(
+    record: Option<&ClusterRecord>,
+    node: NodeId,
+    known_groups: &[GroupId],
+) -> Result<(), BootstrapError> {
+    let Some(record) = record else {
+        return match known_groups.first() {
+            Some(group) => Err(BootstrapError::RecordLost { group: *group }),
+            None => Ok(()),
+        };
+    };
+    let cluster = record.cluster_id;
+    if record.member(node).is_none() {
+        return Err(BootstrapError::OtherNode { cluster, node });
+    }
+    if record.stage < Stage::Started {
+        return Ok(());
+    }
+    let lost = record.groups().find(|group| !known_groups.contains(group));
+    match lost {
+        Some(group) => Err(BootstrapError::LogLost { cluster, group }),
+        None => Ok(()),
+    }
+}
+
+impl ClusterRecord {
+    /// Returns all groups of the cluster, starting with the metadata group.
+    pub fn groups(&self) -> impl Iterator<Item = GroupId> + use<> {
+        let shards = (0..self.shard_count).map(|shard| GroupId::of_shard(ShardId(shard)));
+        std::iter::once(GroupId::META).chain(shards)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used)]
+
+    use squorum_meta::ClusterId;
+    use squorum_store::memory::MemoryStore;
+
+    use super::*;
+
+    const GROUPS: [GroupId; 3] = [GroupId(0), GroupId(1), GroupId(2)];
+
+    fn store_with(stage: Stage) -> MemoryStore {
+        let member = |node| Member::active(NodeId(node), format!("{node}:9326"));
+        let record = ClusterRecord {
+            cluster_id: ClusterId([1; 16]),
+            members: vec![member(1), member(2)],
+            shard_count: 2,
+            bootstrap_node: NodeId(2),
+            stage,
+            membership_version: 0,
+            feature_level: 1,
+        };
+        let store = MemoryStore::new();
+        write_record(&store, &record).unwrap();
+        store
+    }
+
+    #[test]
+    fn record_and_log_must_belong_together() {
+        let load = |store: &MemoryStore, groups: &[GroupId]| {
+            remembered_record(store, NodeId(1), groups).map(|record| record.is_some())
+        };
+        assert_eq!(load(&MemoryStore::new(), &[]), Ok(false));
+        assert_eq!(
+            load(&MemoryStore::new(), &GROUPS[1..]),
+            Err(BootstrapError::RecordLost { group: GroupId(1) })
+        );
+        let started = store_with(Stage::Started);
+        assert_eq!(load(&started, &GROUPS), Ok(true));
+        for (groups, lost) in [(&GROUPS[..0], 0), (&GROUPS[..2], 2)] {
+            let error = BootstrapError::LogLost {
+                cluster: ClusterId([1; 16]),
+                group: GroupId(lost),
+            };
+            assert_eq!(load(&started, groups), Err(error));
+        }
+        // The node crashed before or while it initialized its groups.
+        for stage in [Stage::Bootstrapping, Stage::Bootstrapped] {
+            assert_eq!(load(&store_with(stage), &[]), Ok(true));
+            assert_eq!(load(&store_with(stage), &GROUPS[..1]), Ok(true));
+        }
+    }
+
+    #[test]
+    fn a_record_of_another_node_is_rejected() {
+        let error = BootstrapError::OtherNode {
+            cluster: ClusterId([1; 16]),
+            node: NodeId(3),
+        };
+        let result = remembered_record(&store_with(Stage::Started), NodeId(3), &GROUPS);
+        assert_eq!(result, Err(error));
+    }
+}

@@ -1,0 +1,191 @@
+//! Tracks whether the other members have admitted this node's current incarnation.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+
+use squorum_peer::Incarnation;
+use squorum_types::NodeId;
+use tokio::sync::watch;
+use tokio::time::Instant;
+
+/// Maximum time to wait for a member to verify this node's identity. A member that cannot connect
+/// to this node never completes the check.
+const VERIFICATION_TIMEOUT: Duration = Duration::from_secs(15);
+/// Maximum time to wait for a member's first response. The wait is short because one member may be
+/// hung while the rest of the cluster needs this node.
+const FIRST_RESPONSE_TIMEOUT: Duration = Duration::from_secs(2);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
+
+/// A member's decision about the identity of a node that contacts it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Admission {
+    Admitted,
+    /// The member has not verified the caller's identity yet.
+    Pending,
+    /// The member has determined that the caller is a copy or an old backup, for the given reason.
+    Rejected(String),
+    /// The member accepted the connection but did not respond in time.
+    TimedOut,
+    /// The member could not be reached at its address.
+    Unreachable,
+}
+
+/// The latest decision of each member, and the incarnation of the member that made the decision.
+type Decisions = BTreeMap<NodeId, (Option<Incarnation>, Admission)>;
+
+/// The decisions of the other members about this node's identity. Cheap to clone.
+#[derive(Clone, Debug, Default)]
+pub struct Admissions {
+    decisions: Arc<watch::Sender<Decisions>>,
+    is_participating: Arc<AtomicBool>,
+}
+
+impl Admissions {
+    pub fn record(&self, member: NodeId, incarnation: Option<Incarnation>, admission: Admission) {
+        self.decisions.send_if_modified(|decisions| {
+            // Only the process that rejected this node can withdraw the rejection. The rejection
+            // remains in effect if that process becomes unreachable or a copy of it responds.
+            let is_unchanged = |(by, former): &(Option<Incarnation>, Admission)| {
+                matches!(former, Admission::Rejected(_)) && *by != incarnation
+                    || *former == admission
+            };
+            if decisions.get(&member).is_some_and(is_unchanged) {
+                return false;
+            }
+            if let Admission::Rejected(reason) = &admission {
+                tracing::warn!(%member, reason, "a member rejected this node");
+            }
+            decisions.insert(member, (incarnation, admission));
+            true
+        });
+    }
+
+    /// Returns `true` if `member` is still verifying this node's identity.
+    pub fn is_pending(&self, member: NodeId) -> bool {
+        let decisions = self.decisions.borrow();
+        matches!(decisions.get(&member), Some((_, Admission::Pending)))
+    }
+
+    /// Returns a message with the rejecting member and its reason, if any member has rejected this
+    /// node.
+    pub fn rejection(&self) -> Option<String> {
+        let decisions = self.decisions.borrow();
+        decisions.iter().find_map(rejection)
+    }
+
+    /// Returns `true` if this node has passed the identity check and may vote, lead and serve
+    /// requests.
+    pub fn is_participating(&self) -> bool {
+        self.is_participating.load(Ordering::Relaxed)
+    }
+
+    /// Waits until the reachable members have checked this node's identity and none of them rejects
+    /// it. The reason for waiting is published to `progress`.
+    ///
+    /// Without this wait, copies of several members could find each other and form a second
+    /// cluster.
+    pub async fn settle(
+        &self,
+        others: &BTreeSet<NodeId>,
+        progress: &watch::Sender<Option<String>>,
+    ) {
+        let (created_at, mut decisions) = (Instant::now(), self.decisions.subscribe());
+        loop {
+            let reason = wait_reason(others, &decisions.borrow_and_update(), created_at.elapsed());
+            progress
+                .send_if_modified(|current| std::mem::replace(current, reason.clone()) != reason);
+            if reason.is_none() {
+                break;
+            }
+            let _ = tokio::time::timeout(POLL_INTERVAL, decisions.changed()).await;
+        }
+        self.is_participating.store(true, Ordering::Relaxed);
+    }
+}
+
+/// Returns the reason that a node must keep waiting after `waited` has elapsed, or `None` if the
+/// node may participate.
+fn wait_reason(
+    others: &BTreeSet<NodeId>,
+    decisions: &Decisions,
+    waited: Duration,
+) -> Option<String> {
+    let is_outstanding =
+        |member: &&NodeId| match decisions.get(member).map(|(_, admission)| admission) {
+            Some(Admission::Pending) => waited < VERIFICATION_TIMEOUT,
+            None | Some(Admission::TimedOut) => waited < FIRST_RESPONSE_TIMEOUT,
+            Some(_) => false,
+        };
+    decisions.iter().find_map(rejection).or_else(|| {
+        let member = others.iter().find(is_outstanding)?;
+        Some(format!(
+            "waiting for node {member} to verify this node's identity"
+        ))
+    })
+}
+
+fn rejection(
+    (member, (_, admission)): (&NodeId, &(Option<Incarnation>, Admission)),
+) -> Option<String> {
+    let Admission::Rejected(reason) = admission else {
+        return None;
+    };
+    Some(format!(
+        "node {member} rejected this node: {reason}; stop this node, keep its data \
+         directory, and run `squorum status` on node {member} for advice"
+    ))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_node_participates_once_no_member_rejects_it() {
+        let others = BTreeSet::from([NodeId(2), NodeId(3)]);
+        let wait_reason_after = |second, third, waited| {
+            let decisions = [(NodeId(2), second), (NodeId(3), third)];
+            let decisions = decisions.into_iter();
+            let decisions =
+                decisions.filter_map(|(node, decisions)| Some((node, (None, decisions?))));
+            wait_reason(&others, &decisions.collect(), Duration::from_secs(waited))
+                .unwrap_or_default()
+        };
+        let (admitted, unreachable) = (Some(Admission::Admitted), Some(Admission::Unreachable));
+        assert_eq!(
+            wait_reason_after(admitted.clone(), unreachable.clone(), 0),
+            ""
+        );
+        assert_eq!(wait_reason_after(unreachable.clone(), unreachable, 0), "");
+        let (timed_out, pending) = (Some(Admission::TimedOut), Some(Admission::Pending));
+        for (open, seconds) in [(None, 2), (timed_out, 2), (pending, 15)] {
+            let reason = wait_reason_after(admitted.clone(), open.clone(), seconds - 1);
+            assert!(reason.contains("3 to verify"), "{reason}");
+            assert_eq!(wait_reason_after(admitted.clone(), open, seconds), "");
+        }
+        let rejected = Some(Admission::Rejected("a copy".to_owned()));
+        assert!(
+            wait_reason_after(rejected, admitted, 3_600).contains("2 rejected this node: a copy")
+        );
+    }
+
+    #[test]
+    fn only_the_rejecting_process_can_withdraw_a_rejection() {
+        let admissions = Admissions::default();
+        let incarnation = |number| Some(Incarnation { count: 1, number });
+        let record = |incarnation, admission| {
+            admissions.record(NodeId(2), incarnation, admission);
+            admissions.decisions.borrow()[&NodeId(2)].1.clone()
+        };
+        let rejected = Admission::Rejected("a copy".to_owned());
+        assert_eq!(record(incarnation(1), rejected.clone()), rejected);
+        assert_eq!(record(None, Admission::Unreachable), rejected);
+        assert_eq!(record(incarnation(2), Admission::Admitted), rejected);
+        assert_eq!(
+            record(incarnation(1), Admission::Admitted),
+            Admission::Admitted
+        );
+    }
+}

@@ -1,0 +1,33 @@
+use squorum_peer::Incarnation;
+use squorum_proto::cluster as proto;
+
+/// The incarnation and participation state that a node reports in gossip.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Announcement {
+    pub incarnation: Incarnation,
+    /// Whether the node has started participating. This is `false` while the node waits for the
+    /// other members to verify its identity.
+    pub is_participating: bool,
+}
+
+impl From<proto::Incarnation> for Announcement {
+    fn from(incarnation: proto::Incarnation) -> Announcement {
+        Announcement {
+            incarnation: Incarnation {
+                count: incarnation.boot_count,
+                number: incarnation.nonce,
+            },
+            is_participating: incarnation.is_participating,
+        }
+    }
+}
+
+impl From<Announcement> for proto::Incarnation {
+    fn from(announcement: Announcement) -> proto::Incarnation {
+        proto::Incarnation {
+            boot_count: announcement.incarnation.count,
+            nonce: announcement.incarnation.number,
+            is_participating: announcement.is_participating,
+        }
+    }
+}

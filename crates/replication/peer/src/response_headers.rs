@@ -1,0 +1,102 @@
+//! Response headers that identify the responding node.
+//!
+//! A proxy, a service mesh or an unrelated service may also respond at a peer's address. These
+//! headers let the caller distinguish such responses from the peer's own.
+
+use http::{HeaderMap, HeaderName, HeaderValue};
+use squorum_types::NodeId;
+use tonic::{Code, Status};
+
+use crate::incarnation::Incarnation;
+
+/// Header with the ID of the responding node.
+const NODE: HeaderName = HeaderName::from_static("squorum-node");
+/// Header with the incarnation of the responding node.
+const INCARNATION: HeaderName = HeaderName::from_static("squorum-start");
+/// Header with the ID of a caller that is rejected because it was removed from the cluster.
+const REMOVED: HeaderName = HeaderName::from_static("squorum-removed");
+
+/// Adds the headers that identify `node` as the sender of a response.
+pub(crate) fn add_identity(
+    headers: &mut HeaderMap,
+    node: NodeId,
+    incarnation: Option<Incarnation>,
+) {
+    headers.insert(NODE, value(node));
+    if let Some(incarnation) = incarnation {
+        let incarnation = HeaderValue::from_str(&incarnation.to_string());
+        headers.insert(
+            INCARNATION,
+            incarnation.expect("an incarnation is a valid header value"),
+        );
+    }
+}
+
+/// Returns the incarnation of the responding node. Version 0.1.0 does not send this header.
+pub(crate) fn incarnation(headers: &HeaderMap) -> Option<Incarnation> {
+    headers.get(INCARNATION)?.to_str().ok()?.parse().ok()
+}
+
+/// Returns `true` if `status` came from a node, as opposed to a proxy or tonic itself.
+pub(crate) fn is_from_peer(status: &Status) -> bool {
+    status.metadata().contains_key(NODE.as_str())
+}
+
+/// Returns the status that informs a former member that it was removed from the cluster.
+pub(crate) fn removal(node: NodeId) -> Status {
+    let mut status = Status::permission_denied(removal_message(node));
+    let headers = status.metadata_mut().as_mut();
+    headers.insert(REMOVED, value(node));
+    status
+}
+
+/// Returns the ID of the removed node if `status` reports a removal. Version 0.1.0 does not send
+/// the header, so the message is parsed as a fallback and its wording must not change.
+pub(crate) fn removed(status: &Status) -> Option<NodeId> {
+    if let Some(node) = status.metadata().get(REMOVED.as_str()) {
+        return parse(node.to_str().ok()?);
+    }
+    let text = status.message().strip_prefix("node ")?;
+    let node = parse(text.split(' ').next()?)?;
+    let is_removal =
+        status.code() == Code::PermissionDenied && status.message() == removal_message(node);
+    is_removal.then_some(node)
+}
+
+fn removal_message(node: NodeId) -> String {
+    format!("node {node} was removed from the cluster")
+}
+
+fn value(node: NodeId) -> HeaderValue {
+    HeaderValue::from_str(&node.to_string()).expect("a node ID is a valid header value")
+}
+
+fn parse(text: &str) -> Option<NodeId> {
+    u64::from_str_radix(text, 16).ok().map(NodeId)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_removal_status_from_a_member_is_recognized() {
+        let node = NodeId(7);
+        assert_eq!(removed(&removal(node)), Some(node));
+        let first_release =
+            Status::permission_denied("node 0000000000000007 was removed from the cluster");
+        assert_eq!(removed(&first_release), Some(node));
+        for message in [
+            "RBAC: access denied",
+            "",
+            "node ",
+            "node 7 was removed from the cluster",
+        ] {
+            assert_eq!(
+                removed(&Status::permission_denied(message)),
+                None,
+                "{message}"
+            );
+        }
+    }
+}

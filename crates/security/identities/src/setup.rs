@@ -1,0 +1,245 @@
+//! Creates the root access keys and enables authentication.
+
+use std::collections::BTreeSet;
+
+use sha2::{Digest, Sha256};
+use squorum_proto::identity::{Access, AccessKey, AccessKeyOwner, AccessState, Root};
+use squorum_types::{AccountId, Entropy, Timestamp};
+use thiserror::Error;
+
+use crate::cluster_keys::random_secret;
+use crate::exposure::is_always_encrypted;
+use crate::{AccessKeyKind, Profile, new_access_key_id, new_secret};
+use squorum_records::{Change, ChangeError, Record, RecordError, RecordKey, Records};
+
+/// Maximum number of access keys per root user. Having two keys lets clients switch over during a
+/// rotation.
+const ROOT_KEYS_MAX: usize = 2;
+
+/// A newly created root access key. The secret is shown to the operator only once.
+#[derive(Clone, PartialEq, Eq)]
+pub struct RootKey {
+    pub account: AccountId,
+    pub access_key_id: String,
+    pub secret: String,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Error)]
+pub enum SecuringError {
+    #[error(
+        "the cluster has no root access keys yet; run `squorum secure --prepare` to create them"
+    )]
+    NotPrepared,
+    #[error(transparent)]
+    Change(#[from] ChangeError),
+}
+
+impl From<RecordError> for SecuringError {
+    fn from(error: RecordError) -> SecuringError {
+        SecuringError::Change(error.into())
+    }
+}
+
+/// Creates a root access key for the default account and for each of `accounts`. Returns no keys if
+/// the cluster has already been prepared.
+pub async fn prepare(
+    identities: &impl Records,
+    accounts: BTreeSet<AccountId>,
+) -> Result<Vec<RootKey>, SecuringError> {
+    let access = identities.get::<Access>(&RecordKey::access())?;
+    if access.is_some_and(|access| access.value.state() != AccessState::Open) {
+        return Ok(Vec::new());
+    }
+    let mut keys = Vec::new();
+    for account in accounts.into_iter().chain([AccountId::default()]) {
+        if !keys.iter().any(|key: &RootKey| key.account == account) {
+            keys.push(new_root_key(identities, account).await?);
+        }
+    }
+    // Write this record last. The new keys are not accepted until it exists, and a retry after an
+    // earlier failure creates new keys.
+    let access = Access {
+        state: AccessState::Prepared.into(),
+        session_key: random_secret(identities.entropy()),
+        prepared_at_ms: identities.now().0,
+        closed_at_ms: 0,
+        is_always_encrypted: is_always_encrypted(identities)?,
+    };
+    let change = Change::default().put(&RecordKey::access(), &Record::new(access));
+    match identities.commit(change).await {
+        // A concurrent request prepared the cluster first, with different keys.
+        Err(ChangeError::Conflict) => Ok(Vec::new()),
+        changed => Ok(changed.map(|()| keys)?),
+    }
+}
+
+/// Enables authentication, so that every subsequent request is authenticated and authorized.
+pub async fn close(identities: &impl Records) -> Result<(), SecuringError> {
+    let enabled = identities.update(|| {
+        let access = identities.get::<Access>(&RecordKey::access())?;
+        let access = access.filter(|access| access.value.state() != AccessState::Open);
+        let mut access = access.ok_or(SecuringError::NotPrepared)?;
+        if access.value.state() == AccessState::Closed {
+            return Ok((Change::default(), ()));
+        }
+        access.value.set_state(AccessState::Closed);
+        access.value.closed_at_ms = identities.now().0;
+        Ok((Change::default().put(&RecordKey::access(), &access), ()))
+    });
+    enabled.await
+}
+
+/// Creates a root access key for an account. If the root user already has two keys, the older one
+/// is deleted.
+pub async fn new_root_key(
+    identities: &impl Records,
+    account: AccountId,
+) -> Result<RootKey, SecuringError> {
+    let stored = identities.update(|| {
+        // Generate a new key on every attempt, because a rejected attempt may have written its
+        // secret to the log in plaintext.
+        let entropy = identities.entropy();
+        let key = RootKey {
+            access_key_id: new_access_key_id(AccessKeyKind::Lasting, &account, entropy),
+            secret: new_secret(entropy),
+            account: account.clone(),
+        };
+        Ok((with_root_key(identities, &key)?, key))
+    });
+    stored.await
+}
+
+fn with_root_key(identities: &impl Records, key: &RootKey) -> Result<Change, RecordError> {
+    let record = RecordKey::root(&key.account);
+    let now = identities.now();
+    let root = identities.get::<Root>(&record)?;
+    let mut root = root.unwrap_or_else(|| Record::new(new_root(&key.account, now)));
+    let mut change = Change::default();
+    if root.value.access_keys.len() >= ROOT_KEYS_MAX {
+        let oldest = root.value.access_keys.remove(0);
+        let owner = RecordKey::access_key_owner(&oldest.id);
+        if let Some((revision, _)) = identities.read(&owner)? {
+            change = change.delete(&owner, revision);
+        }
+    }
+    root.value.access_keys.push(AccessKey {
+        is_always_encrypted: is_always_encrypted(identities)?,
+        ..access_key(key, now)
+    });
+    let new = RecordKey::access_key_owner(&key.access_key_id);
+    let change = change.put(&record, &root);
+    Ok(change.put(&new, &Record::new(owner(&key.account))))
+}
+
+/// Returns a digest of the root access keys. Seeds compare digests to check that they would
+/// bootstrap the cluster with the same keys.
+pub fn digest_of(keys: &[(AccountId, Profile)]) -> [u8; 32] {
+    let lines = keys.iter().map(|(account, profile)| {
+        let (id, secret) = (&profile.access_key_id, &profile.secret);
+        format!("{account}\0{id}\0{secret}\n")
+    });
+    // Sort the keys so that the digest does not depend on their order.
+    let lines: BTreeSet<String> = lines.collect();
+    Sha256::digest(lines.into_iter().collect::<String>()).into()
+}
+
+/// Returns the initial records for a cluster that is bootstrapped with authentication enabled.
+pub fn bootstrap_change(
+    keys: &[(AccountId, Profile)],
+    entropy: &dyn Entropy,
+    now: Timestamp,
+) -> Change {
+    let access = Access {
+        state: AccessState::Closed.into(),
+        session_key: random_secret(entropy),
+        prepared_at_ms: now.0,
+        closed_at_ms: now.0,
+        is_always_encrypted: false,
+    };
+    let mut change = Change::default().put(&RecordKey::access(), &Record::new(access));
+    let accounts: BTreeSet<&AccountId> = keys.iter().map(|(account, _)| account).collect();
+    for account in accounts {
+        let account_keys = keys
+            .iter()
+            .filter(|(key_account, _)| key_account == account);
+        let mut root = new_root(account, now);
+        for (_, profile) in account_keys {
+            let key = RootKey {
+                account: account.clone(),
+                access_key_id: profile.access_key_id.clone(),
+                secret: profile.secret.clone(),
+            };
+            root.access_keys.push(access_key(&key, now));
+            let record = RecordKey::access_key_owner(&key.access_key_id);
+            change = change.put(&record, &Record::new(owner(account)));
+        }
+        change = change.put(&RecordKey::root(account), &Record::new(root));
+    }
+    change
+}
+
+fn new_root(account: &AccountId, now: Timestamp) -> Root {
+    Root {
+        account: account.as_str().to_owned(),
+        access_keys: Vec::new(),
+        created_at_ms: now.0,
+    }
+}
+
+fn access_key(key: &RootKey, now: Timestamp) -> AccessKey {
+    AccessKey {
+        id: key.access_key_id.clone(),
+        secret: key.secret.clone(),
+        is_active: true,
+        created_at_ms: now.0,
+        is_always_encrypted: false,
+    }
+}
+
+fn owner(account: &AccountId) -> AccessKeyOwner {
+    AccessKeyOwner {
+        account: account.as_str().to_owned(),
+        user: String::new(),
+    }
+}
+
+impl std::fmt::Debug for RootKey {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "RootKey {{ access_key_id: {}, .. }}", self.access_key_id)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used)]
+
+    use super::*;
+    use crate::Identities;
+    use squorum_records::testing::InMemory;
+
+    #[tokio::test]
+    async fn root_keys_must_exist_before_authentication_is_enabled() {
+        let identities = InMemory::default();
+        assert_eq!(close(&identities).await, Err(SecuringError::NotPrepared));
+        let other = AccountId::parse("111122223333").unwrap();
+        let accounts = BTreeSet::from([other.clone(), AccountId::default()]);
+        let keys = prepare(&identities, accounts).await.unwrap();
+        assert_eq!(keys.len(), 2);
+        assert_eq!(prepare(&identities, BTreeSet::new()).await.unwrap(), []);
+        for key in &keys {
+            let found = identities.credential(&key.access_key_id, None).unwrap();
+            assert_eq!(found.account, key.account);
+        }
+        close(&identities).await.unwrap();
+        close(&identities).await.unwrap();
+        let access: Record<Access> = identities.get(&RecordKey::access()).unwrap().unwrap();
+        assert_eq!(access.value.state(), AccessState::Closed);
+
+        // Creating a third key deletes the oldest one.
+        new_root_key(&identities, other.clone()).await.unwrap();
+        let latest = new_root_key(&identities, other.clone()).await.unwrap();
+        let first = keys.iter().find(|key| key.account == other).unwrap();
+        assert!(identities.credential(&first.access_key_id, None).is_err());
+        assert!(identities.credential(&latest.access_key_id, None).is_ok());
+    }
+}
