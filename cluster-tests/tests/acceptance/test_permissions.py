@@ -1,4 +1,4 @@
-"""AddPermission and RemovePermission. Nothing here is enforced yet."""
+"""The policies that AddPermission and RemovePermission store. tests/security covers enforcement."""
 
 import json
 import threading

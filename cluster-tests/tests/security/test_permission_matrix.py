@@ -122,6 +122,7 @@ def test_the_index_shows_a_change_at_once(matrix):
         assert m.metadata_index() >= before + number
 
 
+@pytest.mark.fact("permission.batch")
 def test_sqs(matrix):
     m = matrix("sqs")
     asked = calls(m.sqs, "q")
