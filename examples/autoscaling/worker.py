@@ -1,7 +1,7 @@
-"""Does jobs until SIGTERM, one at a time.
+"""Processes jobs one at a time until it receives SIGTERM.
 
-Whoever scales workers ends some while they work: they finish what they have in their hands, so that
-nothing is done twice or waits for a visibility timeout.
+An autoscaler can stop a worker in the middle of a job. The worker finishes the job before exiting,
+so the job is neither repeated nor delayed by a visibility timeout.
 """
 
 import argparse
@@ -17,17 +17,17 @@ WAIT_SECONDS = 2
 def work(queue_url: str, work_seconds: float, stopping: threading.Event) -> None:
     sqs = boto3.client("sqs")
     while not stopping.is_set():
-        answer = sqs.receive_message(
+        response = sqs.receive_message(
             QueueUrl=queue_url, MaxNumberOfMessages=1, WaitTimeSeconds=WAIT_SECONDS
         )
-        for message in answer.get("Messages", []):
+        for message in response.get("Messages", []):
             time.sleep(work_seconds)
             sqs.delete_message(QueueUrl=queue_url, ReceiptHandle=message["ReceiptHandle"])
             print(f"done {message['Body']}", flush=True)
 
 
 def main() -> None:
-    # First of all: it may be ended as soon as it is started.
+    # Install the signal handlers first, because the autoscaler can stop a worker at any time.
     stopping = threading.Event()
     for number in (signal.SIGTERM, signal.SIGINT):
         signal.signal(number, lambda *_: stopping.set())

@@ -1,6 +1,7 @@
-"""Acts on the events of one queue until SIGTERM, on each once, however often it comes.
+"""Processes each event from a queue exactly once, even if it is delivered more than once.
 
-The id of the event is written in the same transaction as the effect. The message is deleted after that.
+The consumer stores the event ID and the result in one transaction, and deletes the message after
+the commit. It runs until it receives SIGTERM.
 """
 
 import argparse
@@ -15,8 +16,8 @@ import boto3
 WAIT_SECONDS = 2
 
 
-def act(database: sqlite3.Connection, consumer: str, event: dict) -> bool:
-    """False if this consumer has acted on the event before."""
+def process(database: sqlite3.Connection, consumer: str, event: dict) -> bool:
+    """Records the event ID and the result in one transaction. Returns False for a duplicate."""
     with database:
         database.execute("BEGIN IMMEDIATE")
         key = (consumer, event["id"])
@@ -28,28 +29,28 @@ def act(database: sqlite3.Connection, consumer: str, event: dict) -> bool:
 
 
 def delete(sqs, queue_url: str, messages: list[dict]) -> None:
-    """What is not deleted comes again, and is known then."""
+    """Deletes messages. If a delete fails, the message is redelivered and then skipped."""
     entries = [
         {"Id": str(n), "ReceiptHandle": message["ReceiptHandle"]}
         for n, message in enumerate(messages)
     ]
-    answer = sqs.delete_message_batch(QueueUrl=queue_url, Entries=entries)
-    for entry in answer.get("Failed", []):
-        print(f"not deleted, comes again: {entry['Message']}", flush=True)
+    response = sqs.delete_message_batch(QueueUrl=queue_url, Entries=entries)
+    for entry in response.get("Failed", []):
+        print(f"could not delete a message: {entry['Message']}", flush=True)
 
 
 def consume(consumer: str, queue_url: str, path: Path, stopping: threading.Event) -> None:
     sqs = boto3.client("sqs")
     database = sqlite3.connect(path, timeout=30, isolation_level=None)
     while not stopping.is_set():
-        answer = sqs.receive_message(
+        response = sqs.receive_message(
             QueueUrl=queue_url, MaxNumberOfMessages=10, WaitTimeSeconds=WAIT_SECONDS
         )
-        messages = answer.get("Messages", [])
+        messages = response.get("Messages", [])
         for message in messages:
             event = json.loads(message["Body"])
-            new = act(database, consumer, event)
-            print(consumer, "acts on" if new else "knows", event["id"], flush=True)
+            new = process(database, consumer, event)
+            print(consumer, "processed" if new else "skipped duplicate", event["id"], flush=True)
         if messages:
             delete(sqs, queue_url, messages)
 

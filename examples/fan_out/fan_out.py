@@ -1,8 +1,10 @@
-"""Events for two consumers: a publisher tells each to a topic, dies, starts again.
+"""Delivers events to two consumers through a topic, despite a publisher crash.
 
-export AWS_ENDPOINT_URL=http://localhost:9324
-export AWS_ACCESS_KEY_ID=anything AWS_SECRET_ACCESS_KEY=anything AWS_DEFAULT_REGION=us-east-1
-python fan_out.py
+To run it against a local Squorum node:
+
+    export AWS_ENDPOINT_URL=http://localhost:9324
+    export AWS_ACCESS_KEY_ID=anything AWS_SECRET_ACCESS_KEY=anything AWS_DEFAULT_REGION=us-east-1
+    python fan_out.py
 """
 
 import argparse
@@ -24,8 +26,8 @@ VISIBILITY_TIMEOUT_SECONDS = 5
 PUBLISHER_STARTS_MAX = 3
 DEADLINE_SECONDS = 300
 COUNTERS = ["ApproximateNumberOfMessages", "ApproximateNumberOfMessagesNotVisible"]
-# One file for the example. Publisher and consumers each have a database of their own in real life.
-# `effects` would show what happened twice: nothing forbids that but the consumer.
+# For simplicity, all processes share one file. In a real system, each would have its own database.
+# The `effects` table has no unique constraint, so it would reveal an event processed twice.
 TABLES = """
 CREATE TABLE outbox (id INTEGER PRIMARY KEY, content TEXT, published INTEGER DEFAULT 0);
 CREATE TABLE seen (consumer TEXT, event INTEGER, PRIMARY KEY (consumer, event));
@@ -34,7 +36,10 @@ CREATE TABLE effects (consumer TEXT, event INTEGER, content TEXT);
 
 
 def create_database(path: Path, events: int) -> sqlite3.Connection:
-    """With events in the outbox, where whatever causes an event writes it in its own transaction."""
+    """Creates the database and fills the outbox with events.
+
+    A real application would insert each event in the transaction that causes the event.
+    """
     database = sqlite3.connect(path, isolation_level=None)
     database.executescript(TABLES)
     rows = [(f"event {number}",) for number in range(events)]
@@ -45,9 +50,13 @@ def create_database(path: Path, events: int) -> sqlite3.Connection:
 
 
 def subscribe(sns, sqs, topic_arn: str, queue_url: str) -> None:
-    """Raw: consumers get the event, without SNS's JSON around it. A closed cluster needs the policy."""
-    answer = sqs.get_queue_attributes(QueueUrl=queue_url, AttributeNames=["QueueArn"])
-    queue_arn = answer["Attributes"]["QueueArn"]
+    """Subscribes a queue to a topic.
+
+    With raw message delivery, consumers receive the event without the SNS JSON envelope. The queue
+    policy is required when authentication is enabled.
+    """
+    response = sqs.get_queue_attributes(QueueUrl=queue_url, AttributeNames=["QueueArn"])
+    queue_arn = response["Attributes"]["QueueArn"]
     statement = {
         "Effect": "Allow",
         "Principal": {"Service": "sns.amazonaws.com"},
@@ -65,18 +74,18 @@ def start(program: str, *arguments: str) -> subprocess.Popen:
     return subprocess.Popen([sys.executable, str(HERE / program), *arguments])
 
 
-def publish(path: Path, topic_arn: str, die_at: int) -> None:
-    """The first publisher dies; a supervisor starts the next."""
-    more = ["--die-at", str(die_at)]
+def publish(path: Path, topic_arn: str, crash_at: int) -> None:
+    """Runs a publisher that crashes partway through, and restarts it as a supervisor would."""
+    more = ["--crash-at", str(crash_at)]
     for _ in range(PUBLISHER_STARTS_MAX):
         exit_code = start("publisher.py", str(path), topic_arn, *more).wait()
         if exit_code == 0:
             return
         if exit_code != -signal.SIGKILL:
             break
-        print("the publisher died, another one starts", flush=True)
+        print("the publisher crashed; restarting it", flush=True)
         more = []
-    raise RuntimeError(f"the publisher ended with {exit_code}")
+    raise RuntimeError(f"the publisher exited with status {exit_code}")
 
 
 def wait_until_empty(sqs, queue_urls: list[str]) -> None:
@@ -87,16 +96,16 @@ def wait_until_empty(sqs, queue_urls: list[str]) -> None:
             if time.monotonic() > deadline:
                 raise TimeoutError(f"{left} messages left in {queue_url}")
             time.sleep(0.3)
-            answer = sqs.get_queue_attributes(QueueUrl=queue_url, AttributeNames=COUNTERS)
-            left = sum(int(answer["Attributes"][name]) for name in COUNTERS)
+            response = sqs.get_queue_attributes(QueueUrl=queue_url, AttributeNames=COUNTERS)
+            left = sum(int(response["Attributes"][name]) for name in COUNTERS)
 
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("--events", type=int, default=30)
-    parser.add_argument("--database", type=Path, help="a new SQLite file")
+    parser.add_argument("--database", type=Path, help="SQLite file to create (default: temporary)")
     parser.add_argument(
-        "--keep", action="store_true", help="leave topic and queues, to look at them"
+        "--keep", action="store_true", help="do not delete the topic and queues on exit"
     )
     options = parser.parse_args()
     path = options.database or Path(tempfile.mkdtemp(prefix="fan-out-")) / "events.sqlite"
@@ -117,7 +126,7 @@ def main() -> int:
         for name, queue_url in zip(CONSUMERS, queue_urls, strict=True)
     ]
     try:
-        publish(path, topic_arn, die_at=options.events // 2)
+        publish(path, topic_arn, crash_at=options.events // 2)
         wait_until_empty(sqs, queue_urls)
     finally:
         for consumer in consumers:
@@ -127,14 +136,14 @@ def main() -> int:
         sns.delete_topic(TopicArn=topic_arn)
         for queue_url in queue_urls:
             sqs.delete_queue(QueueUrl=queue_url)
-    right = set(exit_codes) == {0}
+    correct = set(exit_codes) == {0}
     for name in CONSUMERS:
         query = "SELECT event FROM effects WHERE consumer = ? ORDER BY event"
         events = [event for (event,) in database.execute(query, (name,))]
-        right = right and events == list(range(1, options.events + 1))
-        print(f"{name}: {len(events)} effects of {len(set(events))} events")
-    print(f"{'all right' if right else 'wrong'}, see {path}")
-    return 0 if right else 1
+        correct = correct and events == list(range(1, options.events + 1))
+        print(f"{name}: processed {len(events)} events, {len(set(events))} distinct")
+    print(f"{'check passed' if correct else 'check failed'}, see {path}")
+    return 0 if correct else 1
 
 
 if __name__ == "__main__":

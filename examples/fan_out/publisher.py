@@ -1,7 +1,8 @@
-"""Publishes the events of an outbox to a topic, ten at a time, until none is left.
+"""Publishes the events in an outbox table to a topic, in batches of ten.
 
-An event is marked once the topic has it. A publisher that dies in between finds it unmarked when it
-starts again, and publishes it again: queues then have it twice, and its id tells consumers.
+An event is marked as published only after the topic has accepted it. If the publisher crashes
+between these two steps, it publishes the event again after a restart. The queues then receive the
+event twice, and consumers use the event ID to detect the duplicate.
 """
 
 import argparse
@@ -20,29 +21,29 @@ UNPUBLISHED = "SELECT id, content FROM outbox WHERE published = 0 ORDER BY id LI
 
 
 def send(sns, topic_arn: str, events: list[tuple[int, str]]) -> None:
-    """A batch may succeed in part: what the answer lists in `Failed` is sent again."""
+    """Sends one batch. A batch can partially fail, so entries listed in `Failed` are retried."""
     entries = [
         {"Id": str(event), "Message": json.dumps({"id": event, "content": content})}
         for event, content in events
     ]
     for attempt in range(SEND_ATTEMPTS):
         time.sleep(attempt)
-        answer = sns.publish_batch(TopicArn=topic_arn, PublishBatchRequestEntries=entries)
-        failed = {entry["Id"] for entry in answer.get("Failed", [])}
+        response = sns.publish_batch(TopicArn=topic_arn, PublishBatchRequestEntries=entries)
+        failed = {entry["Id"] for entry in response.get("Failed", [])}
         entries = [entry for entry in entries if entry["Id"] in failed]
         if not entries:
             return
-    raise RuntimeError(f"not sent: {entries}")
+    raise RuntimeError(f"could not send these entries: {entries}")
 
 
-def publish(path: Path, topic_arn: str, die_at: int | None) -> None:
+def publish(path: Path, topic_arn: str, crash_at: int | None) -> None:
     sns = boto3.client("sns")
     database = sqlite3.connect(path, timeout=30, isolation_level=None)
     while events := database.execute(UNPUBLISHED, (BATCH,)).fetchall():
         numbers = [event for event, _ in events]
         send(sns, topic_arn, events)
-        if die_at in numbers:
-            print(f"dies, {numbers} published and not marked", flush=True)
+        if crash_at in numbers:
+            print(f"crashing before marking {numbers} as published", flush=True)
             os.kill(os.getpid(), signal.SIGKILL)
         marks = [(event,) for event in numbers]
         database.execute("BEGIN")
@@ -55,9 +56,9 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("database", type=Path)
     parser.add_argument("topic_arn")
-    parser.add_argument("--die-at", type=int, help="SIGKILL before this event is marked")
+    parser.add_argument("--crash-at", type=int, help="crash before marking this event as published")
     arguments = parser.parse_args()
-    publish(arguments.database, arguments.topic_arn, arguments.die_at)
+    publish(arguments.database, arguments.topic_arn, arguments.crash_at)
 
 
 if __name__ == "__main__":

@@ -1,8 +1,10 @@
-"""Orders of several customers: a producer that repeats itself, a handler that dies half-way.
+"""Processes orders exactly once and in order, despite duplicate sends and a handler crash.
 
-export AWS_ENDPOINT_URL=http://localhost:9324
-export AWS_ACCESS_KEY_ID=anything AWS_SECRET_ACCESS_KEY=anything AWS_DEFAULT_REGION=us-east-1
-python orders.py
+To run it against a local Squorum node:
+
+    export AWS_ENDPOINT_URL=http://localhost:9324
+    export AWS_ACCESS_KEY_ID=anything AWS_SECRET_ACCESS_KEY=anything AWS_DEFAULT_REGION=us-east-1
+    python orders.py
 """
 
 import argparse
@@ -19,11 +21,12 @@ import boto3
 
 HERE = Path(__file__).parent
 QUEUE = "OrderQueue.fifo"
-# Longer than ten orders take. The orders of a handler that died wait for it, and their customers'.
+# The timeout must be longer than it takes to handle ten orders. If a handler crashes, its orders
+# and all later orders from the same customers are delayed until the timeout expires.
 VISIBILITY_TIMEOUT_SECONDS = 5
 DEADLINE_SECONDS = 300
 COUNTERS = ["ApproximateNumberOfMessages", "ApproximateNumberOfMessagesNotVisible"]
-# `payments` would show an effect that happened twice: nothing forbids that but the handler.
+# The `payments` table has no unique constraint on the order, so it would reveal a double payment.
 TABLES = """
 CREATE TABLE IF NOT EXISTS handled (order_id TEXT PRIMARY KEY);
 CREATE TABLE IF NOT EXISTS payments (
@@ -38,7 +41,7 @@ def start(program: str, *arguments: str) -> subprocess.Popen:
 
 
 def payments(database: sqlite3.Connection, run: str) -> list[tuple[str, int]]:
-    """Customer and number of this run's orders, in the order of their effects."""
+    """Returns the customer and order number of each payment in this run, in commit order."""
     query = "SELECT customer, number FROM payments WHERE order_id LIKE ? ORDER BY sequence"
     return database.execute(query, (f"{run}-%",)).fetchall()
 
@@ -48,18 +51,21 @@ def is_empty(sqs, queue_url: str) -> bool:
     return all(found[name] == "0" for name in COUNTERS)
 
 
-def run_to_the_end(sqs, queue_url: str, path: Path, options: argparse.Namespace) -> bool:
-    """One handler until it dies, then two. False if a program failed or not all is done in time."""
+def process_orders(sqs, queue_url: str, path: Path, options: argparse.Namespace) -> bool:
+    """Runs the producer and one handler, and starts two more handlers when the first one crashes.
+
+    Returns False if a process failed or the producer did not finish before the deadline.
+    """
     size = ["--customers", str(options.customers), "--orders", str(options.orders)]
     producer = start("producer.py", queue_url, "--run", options.run, *size)
     handler = ["handler.py", queue_url, str(path)]
     half = str(options.customers * options.orders // 2)
-    handlers = [start(*handler, "--die-after", half)]
+    handlers = [start(*handler, "--crash-after", half)]
     deadline = time.monotonic() + DEADLINE_SECONDS
     try:
         while time.monotonic() < deadline:
             if handlers[0].poll() == -signal.SIGKILL:
-                print("the handler died, two others start", flush=True)
+                print("the handler crashed; starting two new handlers", flush=True)
                 handlers = [start(*handler), start(*handler)]
             if producer.poll() is not None and is_empty(sqs, queue_url):
                 break
@@ -68,15 +74,15 @@ def run_to_the_end(sqs, queue_url: str, path: Path, options: argparse.Namespace)
         for process in (producer, *handlers):
             process.terminate()
         exit_codes = [process.wait() for process in (producer, *handlers)]
-    # SIGTERM may come before a handler can hear it.
+    # A handler is killed by SIGTERM if it has not installed its signal handler yet.
     return exit_codes[0] == 0 and set(exit_codes) <= {0, -signal.SIGTERM}
 
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("--customers", type=int, default=5)
-    parser.add_argument("--orders", type=int, default=10, help="of each customer")
-    parser.add_argument("--database", type=Path, help="an SQLite file (default: a new one)")
+    parser.add_argument("--orders", type=int, default=10, help="number of orders per customer")
+    parser.add_argument("--database", type=Path, help="SQLite file (default: temporary)")
     options = parser.parse_args()
     options.run = uuid.uuid4().hex[:8]
     path = options.database or Path(tempfile.mkdtemp(prefix="orders-")) / "orders.sqlite"
@@ -88,17 +94,17 @@ def main() -> int:
     queue_url = sqs.create_queue(
         QueueName=QUEUE, Attributes={"FifoQueue": "true", "VisibilityTimeout": timeout}
     )["QueueUrl"]
-    ended_well = run_to_the_end(sqs, queue_url, path, options)
+    exited_cleanly = process_orders(sqs, queue_url, path, options)
 
     found = payments(database, options.run)
-    right = True
+    correct = True
     for customer in (f"customer-{index}" for index in range(options.customers)):
         numbers = [number for name, number in found if name == customer]
         in_order = numbers == list(range(options.orders))
         print(f"{customer}: {len(numbers)} payments, {'in order' if in_order else numbers}")
-        right = right and in_order
-    print(f"{'all right' if ended_well and right else 'wrong'}, see {path}")
-    return 0 if ended_well and right else 1
+        correct = correct and in_order
+    print(f"{'check passed' if exited_cleanly and correct else 'check failed'}, see {path}")
+    return 0 if exited_cleanly and correct else 1
 
 
 if __name__ == "__main__":

@@ -1,11 +1,11 @@
-"""Places orders: so many of each customer, one customer after the other, each order numbered.
+"""Places numbered orders for several customers.
 
-A producer that heard no answer does not know whether its order was taken, so it sends it again with
-the same MessageDeduplicationId: a FIFO queue takes it once, and answers as it did the first time. Here
-every third answer counts as not heard.
+If a response is lost, the producer cannot tell whether the order was stored, so it sends the order
+again with the same MessageDeduplicationId. A FIFO queue stores the order once and returns the
+original message ID. This program simulates a lost response for every third order.
 
-One order a call: of a batch a later one may succeed where an earlier one fails, and then a customer's
-orders are out of order.
+Each order is sent in a separate call. In a batch, an earlier entry can fail while a later one
+succeeds, which would reorder a customer's orders.
 """
 
 import argparse
@@ -15,7 +15,7 @@ import boto3
 
 
 def place(sqs, queue_url: str, order: dict) -> str:
-    """Returns the MessageId. SDKs repeat calls that broke by themselves, with the same id too."""
+    """Sends an order and returns its message ID. SDK retries reuse the same deduplication ID."""
     return sqs.send_message(
         QueueUrl=queue_url,
         MessageBody=json.dumps(order),
@@ -27,7 +27,7 @@ def place(sqs, queue_url: str, order: dict) -> str:
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("queue_url")
-    parser.add_argument("--run", required=True, help="makes the orders' ids those of this run")
+    parser.add_argument("--run", required=True, help="prefix for the order IDs of this run")
     parser.add_argument("--customers", type=int, required=True)
     parser.add_argument("--orders", type=int, required=True)
     arguments = parser.parse_args()
@@ -44,9 +44,9 @@ def main() -> None:
             message_id = place(sqs, arguments.queue_url, order)
             print(f"placed {order['id']} {message_id}", flush=True)
             if (number + index) % 3 == 0:
-                again = place(sqs, arguments.queue_url, order)
-                print(f"placed {order['id']} {again} again", flush=True)
-                assert again == message_id, "the queue took an order twice"
+                retry_id = place(sqs, arguments.queue_url, order)
+                print(f"placed {order['id']} {retry_id} (retry)", flush=True)
+                assert retry_id == message_id, "the queue did not deduplicate the order"
 
 
 if __name__ == "__main__":

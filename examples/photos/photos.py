@@ -1,8 +1,10 @@
-"""Takes photos, has four worker processes resize them, and ends when every one is done.
+"""Generates photos and resizes them with four worker processes that share a queue.
 
-export AWS_ENDPOINT_URL=http://localhost:9324
-export AWS_ACCESS_KEY_ID=anything AWS_SECRET_ACCESS_KEY=anything AWS_DEFAULT_REGION=us-east-1
-python photos.py
+To run it against a local Squorum node:
+
+    export AWS_ENDPOINT_URL=http://localhost:9324
+    export AWS_ACCESS_KEY_ID=anything AWS_SECRET_ACCESS_KEY=anything AWS_DEFAULT_REGION=us-east-1
+    python photos.py
 """
 
 import argparse
@@ -19,13 +21,14 @@ from PIL import Image, ImageDraw
 
 WORKER = Path(__file__).with_name("worker.py")
 WORKERS = 4
-# Longer than a photo ever takes. What a dead worker held comes back after this time.
+# The timeout must be longer than it takes to resize a photo. If a worker crashes, its message
+# becomes visible to the other workers when the timeout expires.
 VISIBILITY_TIMEOUT_SECONDS = 10
 BATCH = 10
 SEND_ATTEMPTS = 5
 DEADLINE_SECONDS = 300
-# SIGTERM may come before a worker can hear it.
-ENDED_WELL = {0, -signal.SIGTERM}
+# A worker is killed by SIGTERM if it has not installed its signal handler yet.
+CLEAN_EXIT_CODES = {0, -signal.SIGTERM}
 COUNTERS = (
     "ApproximateNumberOfMessages",
     "ApproximateNumberOfMessagesNotVisible",
@@ -33,13 +36,13 @@ COUNTERS = (
 )
 
 
-def take_photos(directory: Path, count: int) -> list[Path]:
-    """Each in a colour of its own, with its number in it."""
+def generate_photos(directory: Path, count: int) -> list[Path]:
+    """Generates numbered test images, each with a different background color."""
     (directory / "small").mkdir(parents=True, exist_ok=True)
     photos = []
     for number in range(count):
-        colour = (number * 37 % 256, number * 91 % 256, number * 153 % 256)
-        picture = Image.new("RGB", (1280, 960), colour)
+        color = (number * 37 % 256, number * 91 % 256, number * 153 % 256)
+        picture = Image.new("RGB", (1280, 960), color)
         ImageDraw.Draw(picture).text((480, 360), str(number), fill="white", font_size=240)
         photos.append(directory / f"photo-{number:04}.jpg")
         picture.save(photos[-1])
@@ -47,16 +50,16 @@ def take_photos(directory: Path, count: int) -> list[Path]:
 
 
 def send(sqs, queue_url: str, photos: list[Path]) -> None:
-    """A batch may succeed in part: what the answer lists in `Failed` is sent again."""
+    """Sends one batch. A batch can partially fail, so entries listed in `Failed` are retried."""
     entries = [{"Id": str(n), "MessageBody": str(photo)} for n, photo in enumerate(photos)]
     for attempt in range(SEND_ATTEMPTS):
         time.sleep(attempt)
-        answer = sqs.send_message_batch(QueueUrl=queue_url, Entries=entries)
-        failed = {entry["Id"] for entry in answer.get("Failed", [])}
+        response = sqs.send_message_batch(QueueUrl=queue_url, Entries=entries)
+        failed = {entry["Id"] for entry in response.get("Failed", [])}
         entries = [entry for entry in entries if entry["Id"] in failed]
         if not entries:
             return
-    raise RuntimeError(f"not sent: {entries}")
+    raise RuntimeError(f"could not send these entries: {entries}")
 
 
 def is_empty(sqs, queue_url: str) -> bool:
@@ -65,7 +68,7 @@ def is_empty(sqs, queue_url: str) -> bool:
 
 
 def wait(sqs, queue_url: str, photos: list[Path], workers: list[subprocess.Popen]) -> int:
-    """Until every photo is resized and no message is left; returns how many photos are."""
+    """Waits for the workers to finish, and returns the number of resized photos."""
     small = photos[0].parent / "small"
     deadline = time.monotonic() + DEADLINE_SECONDS
     while True:
@@ -78,7 +81,7 @@ def wait(sqs, queue_url: str, photos: list[Path], workers: list[subprocess.Popen
 
 
 def stop(workers: list[subprocess.Popen]) -> list[int]:
-    """As an operating system or Kubernetes does: SIGTERM, then patience. Returns the exit codes."""
+    """Sends SIGTERM to the workers, waits for them to exit, and returns their exit codes."""
     for worker in workers:
         worker.terminate()
     return [worker.wait() for worker in workers]
@@ -87,14 +90,14 @@ def stop(workers: list[subprocess.Popen]) -> list[int]:
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("--photos", type=int, default=40)
-    parser.add_argument("--directory", type=Path, help="where photos go (default: a new one)")
-    parser.add_argument("--keep", action="store_true", help="leave the queue, to look at it")
+    parser.add_argument("--directory", type=Path, help="output directory (default: temporary)")
+    parser.add_argument("--keep", action="store_true", help="do not delete the queue on exit")
     arguments = parser.parse_args()
     directory = arguments.directory or Path(tempfile.mkdtemp(prefix="photos-"))
-    photos = take_photos(directory, arguments.photos)
+    photos = generate_photos(directory, arguments.photos)
 
     sqs = boto3.client("sqs")
-    # A queue of its own for each run of the example; a program of yours has one for good.
+    # The example creates a new queue for each run. A real application would use a permanent queue.
     queue_url = sqs.create_queue(
         QueueName=f"photos-{uuid.uuid4().hex[:8]}",
         Attributes={"VisibilityTimeout": str(VISIBILITY_TIMEOUT_SECONDS)},
@@ -113,7 +116,7 @@ def main() -> int:
     if not arguments.keep:
         sqs.delete_queue(QueueUrl=queue_url)
     print(f"resized {resized} of {len(photos)}, see {directory / 'small'}")
-    return 0 if resized == len(photos) and empty and set(exit_codes) <= ENDED_WELL else 1
+    return 0 if resized == len(photos) and empty and set(exit_codes) <= CLEAN_EXIT_CODES else 1
 
 
 if __name__ == "__main__":

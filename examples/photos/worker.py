@@ -1,7 +1,8 @@
-"""Resizes photos until SIGTERM: one of any number of processes that share the work of one queue.
+"""Resizes photos from a queue until it receives SIGTERM.
 
-A message is deleted after its thumbnail is on disk and never before. A worker that dies keeps nothing:
-what it had in its hands comes back when the visibility timeout is over, and another one does it.
+Any number of workers can share one queue. A worker deletes a message only after it has written the
+thumbnail. If the worker crashes before then, the message becomes visible again when its visibility
+timeout expires, and another worker processes it.
 """
 
 import argparse
@@ -16,7 +17,8 @@ from pathlib import Path
 import boto3
 from PIL import Image
 
-# Up to 20 is possible and costs least; this is also the longest that an idle worker takes to end.
+# An idle worker takes up to this long to shut down. In production, use the maximum of 20 seconds
+# to reduce the number of requests.
 WAIT_SECONDS = 2
 THUMBNAIL_PIXELS = (160, 160)
 
@@ -24,7 +26,11 @@ log = logging.getLogger("worker")
 
 
 def resize(photo: Path) -> None:
-    """Twice does no harm, as a message may come twice. The thumbnail appears whole or not at all."""
+    """Writes the thumbnail for a photo.
+
+    A message can be delivered more than once, so this function is idempotent. It writes to a
+    temporary file and then renames the file, so that readers never see a partial thumbnail.
+    """
     thumbnail = photo.parent / "small" / photo.name
     unfinished = thumbnail.with_suffix(f".{os.getpid()}")
     with Image.open(photo) as picture:
@@ -36,26 +42,26 @@ def resize(photo: Path) -> None:
 def work(queue_url: str, stopping: threading.Event) -> None:
     sqs = boto3.client("sqs")
     while not stopping.is_set():
-        asked = time.monotonic()
-        # One at a time: whatever a worker holds beyond that, an idle one could be doing.
-        answer = sqs.receive_message(
+        started = time.monotonic()
+        # Receive one message at a time, so that the rest remain available to idle workers.
+        response = sqs.receive_message(
             QueueUrl=queue_url, MaxNumberOfMessages=1, WaitTimeSeconds=WAIT_SECONDS
         )
-        for message in answer.get("Messages", []):
-            waited = time.monotonic() - asked
+        for message in response.get("Messages", []):
+            waited = time.monotonic() - started
             photo = Path(message["Body"])
             log.info("received %s %s after %.3f s", message["MessageId"], photo.name, waited)
             resize(photo)
             sqs.delete_message(QueueUrl=queue_url, ReceiptHandle=message["ReceiptHandle"])
             log.info("deleted %s %s", message["MessageId"], photo.name)
-    log.info("ended")
+    log.info("stopped")
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("queue_url")
     arguments = parser.parse_args()
-    # SIGTERM ends the loop between two messages, so that a worker that is ended has none in its hands.
+    # The handler only sets a flag, so the worker finishes its current message before it exits.
     stopping = threading.Event()
     for number in (signal.SIGTERM, signal.SIGINT):
         signal.signal(number, lambda *_: stopping.set())

@@ -1,5 +1,7 @@
-"""Handles jobs until SIGTERM. A job that fails is left alone: the queue tries it again, and after
-`maxReceiveCount` attempts sets it aside in the dead-letter queue, where it is in nobody's way.
+"""Handles jobs from a queue until it receives SIGTERM.
+
+The worker does not delete a job that fails, so the queue delivers the job again. After
+`maxReceiveCount` attempts, the queue moves the job to its dead-letter queue.
 """
 
 import argparse
@@ -11,28 +13,28 @@ import boto3
 WAIT_SECONDS = 2
 
 
-def handle(job: str, mended: bool) -> None:
-    """The fault: jobs named poison fail, until the program is mended."""
-    if job.startswith("poison") and not mended:
-        raise ValueError("does not know what to do")
+def handle(job: str, fixed: bool) -> None:
+    """Simulates a bug that makes poison jobs fail unless the worker runs with `--fixed`."""
+    if job.startswith("poison") and not fixed:
+        raise ValueError("unsupported job")
 
 
-def work(queue_url: str, mended: bool, stopping: threading.Event) -> None:
+def work(queue_url: str, fixed: bool, stopping: threading.Event) -> None:
     sqs = boto3.client("sqs")
     while not stopping.is_set():
-        answer = sqs.receive_message(
+        response = sqs.receive_message(
             QueueUrl=queue_url,
             MaxNumberOfMessages=10,
             WaitTimeSeconds=WAIT_SECONDS,
             MessageSystemAttributeNames=["ApproximateReceiveCount"],
         )
-        for message in answer.get("Messages", []):
+        for message in response.get("Messages", []):
             name = f"{message['MessageId']} {message['Body']}"
             attempt = f"attempt {message['Attributes']['ApproximateReceiveCount']}"
             try:
-                handle(message["Body"], mended)
+                handle(message["Body"], fixed)
             except ValueError as error:
-                # Neither deleted nor made visible: its visibility timeout is the pause until then.
+                # Leave the message in flight. It is retried when its visibility timeout expires.
                 print(f"failed {name} {attempt}: {error}", flush=True)
                 continue
             print(f"handled {name} {attempt}", flush=True)
@@ -42,12 +44,12 @@ def work(queue_url: str, mended: bool, stopping: threading.Event) -> None:
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("queue_url")
-    parser.add_argument("--mended", action="store_true")
+    parser.add_argument("--fixed", action="store_true")
     arguments = parser.parse_args()
     stopping = threading.Event()
     for number in (signal.SIGTERM, signal.SIGINT):
         signal.signal(number, lambda *_: stopping.set())
-    work(arguments.queue_url, arguments.mended, stopping)
+    work(arguments.queue_url, arguments.fixed, stopping)
 
 
 if __name__ == "__main__":

@@ -1,5 +1,7 @@
-"""What docs/develop/clients.md shows is what the tests run: every line that it shows stands in the program that
-it names, every version is the one that is installed, and every program is on it."""
+"""Checks that the pages in docs/develop agree with the tested client programs and their versions.
+
+tests/clients/test_snippets.py runs the snippets themselves.
+"""
 
 import json
 import re
@@ -8,33 +10,112 @@ import subprocess
 import pytest
 
 from squorum_tests.programs.clients import PROGRAMS
-from squorum_tests.programs.documents import INDENT
+from squorum_tests.programs.documents import fenced
 from squorum_tests.repository import ROOT
 
-PAGE = (ROOT / "docs/develop/clients.md").read_text()
+PAGE, TIMEOUTS, TERRAFORM = (
+    (ROOT / f"docs/develop/{name}.md").read_text()
+    for name in ("clients", "timeouts-and-retries", "terraform")
+)
 PROGRAM = re.compile(r"`cluster-tests/clients/(\S+?)`")
+ENDPOINT_ARGUMENT = 'endpoint_url=os.environ["AWS_ENDPOINT_URL"]'
+# Settings that must appear both in a section's snippets and in the programs that it refers to.
+SETTINGS = {
+    "boto3": [f'boto3.client("sqs", {ENDPOINT_ARGUMENT})'],
+    "AWS CLI": ["aws --endpoint-url http://localhost:9324"],
+    "AWS SDK for JavaScript": ["new SQSClient({})"],
+    "AWS SDK for Rust": ["aws_config::from_env()"],
+    "AWS SDK for Go": ["sqs.EndpointResolverFromURL(", "sqs.WithEndpointResolver(endpoint)"],
+    "AWS SDK for Java": [
+        'new EndpointConfiguration(System.getenv("AWS_ENDPOINT_URL"), "us-east-1")',
+        ".withEndpointConfiguration(endpoint)",
+    ],
+    "AWS SDK for Ruby": [
+        'sqs_endpoint: endpoint.host, sqs_port: endpoint.port, use_ssl: endpoint.scheme == "https"',
+        'region: "us-east-1", access_key_id: ENV["AWS_ACCESS_KEY_ID"]',
+        'AWS.config(ssl_ca_file: ENV["SSL_CERT_FILE"]) if ENV["SSL_CERT_FILE"]',
+    ],
+    "aiobotocore": ['get_session().create_client("sqs"'],
+    "Celery": ["export BROKER_URL=sqs://anything:anything@localhost:9324", '"is_secure": '],
+    "Dramatiq": ["broker = SQSBroker("],
+    "TaskIQ": [ENDPOINT_ARGUMENT],
+    "Airflow": [
+        """AIRFLOW_CONN_AWS_DEFAULT='{"conn_type": "aws", "login": "anything", "password": """,
+        '"extra": {"region_name": "us-east-1", "endpoint_url": "http://localhost:9324"',
+    ],
+    "Symfony Messenger": ["sqs://anything:anything@localhost:9324/jobs?sslmode=disable"],
+    "SNS clients": [f'boto3.client("sns", {ENDPOINT_ARGUMENT})'],
+    "tomodachi": ["AWSEndpointURLs(sns=ENDPOINT, sqs=ENDPOINT, sts=ENDPOINT)"],
+    "Verifying SNS signatures": ["new MessageValidator(new RegExp(`^${host}$`))"],
+}
+SECTIONS = dict(section.split("\n", 1) for section in PAGE.split("\n## ")[1:])
 
 
-def sections() -> list[str]:
-    return PAGE.split("\n## ")[1:]
+def snippets(markdown: str) -> str:
+    return "\n".join(block.text for block in fenced(markdown))
 
 
-@pytest.mark.parametrize("section", sections(), ids=lambda section: section.split("\n")[0])
-def test_lines_that_are_shown(section):
+@pytest.mark.parametrize("heading", SETTINGS)
+def test_settings_are_those_of_the_tested_programs(heading):
+    section = SECTIONS[heading]
     programs = "\n".join((PROGRAMS / path).read_text() for path in PROGRAM.findall(section))
-    lines = {re.sub(r"^(#|//!?|\s)*", "", line).rstrip() for line in programs.splitlines()}
-    shown = [line.strip() for line in section.splitlines() if line.startswith(INDENT)]
-    assert shown != []
-    assert [line for line in shown if not any(line in known for known in lines)] == []
+    for setting in SETTINGS[heading]:
+        assert setting in snippets(section)
+        assert setting in programs
 
 
-def test_every_program_is_on_the_page():
-    named = {path.split("/")[0] for path in PROGRAM.findall(PAGE)}
+def test_the_settings_of_every_client_are_checked():
+    with_client = {heading for heading, text in SECTIONS.items() if PROGRAM.search(text)}
+    assert with_client == set(SETTINGS)
+
+
+def test_the_validator_snippet_is_the_tested_program():
+    program = (PROGRAMS / "javascript/validate.js").read_text()
+    assert snippets(SECTIONS["Verifying SNS signatures"]) in program
+
+
+def test_celery_is_installed_in_the_tested_versions():
+    (command,) = re.findall(r"`(pip install .*?)`", SECTIONS["Celery"])
+    assert command in (PROGRAMS / "celery/tasks.py").read_text()
+
+
+def test_the_terraform_provider_is_configured_as_in_the_tests():
+    (provider,) = re.findall(r'^provider "aws" \{$.*?^\}$', TERRAFORM, re.MULTILINE | re.DOTALL)
+    assert provider in (PROGRAMS / "terraform/main.tf").read_text()
+
+
+@pytest.mark.parametrize(
+    ("program", "setting"),
+    [
+        ("boto3/stream.py", "Config(connect_timeout=2, read_timeout=10)"),
+        (
+            "javascript/stream.js",
+            "{ connectionTimeout: 2_000, requestTimeout: 10_000, throwOnRequestTimeout: true }",
+        ),
+    ],
+)
+def test_timeouts_in_snippets_are_those_of_the_tested_programs(program, setting):
+    assert setting in snippets(TIMEOUTS)
+    assert setting in (PROGRAMS / program).read_text()
+
+
+def test_timeouts_in_the_table_are_those_of_the_tested_programs():
+    rows = re.findall(r"^\| \[.*?\]\(.*?/clients/(\S+)\) \|(.*)", TIMEOUTS, re.MULTILINE)
+    assert len(rows) == 7
+    for program, text in rows:
+        settings = re.findall(r"`(.*?)`", text)
+        source = (PROGRAMS / program).read_text()
+        assert settings
+        assert [setting for setting in settings if setting not in source] == [], program
+
+
+def test_every_program_is_listed():
+    named = {path.split("/")[0] for path in PROGRAM.findall(PAGE + TERRAFORM)}
     assert {path.name for path in PROGRAMS.iterdir()} == named
 
 
 def versions() -> dict[str, str]:
-    """By the client's name in the table, of those that a list in the repository pins."""
+    """Returns the version of each package that the repository pins."""
     found = {}
     own_list = ROOT / "cluster-tests/requirements.txt"
     for path in [*sorted(PROGRAMS.glob("*/requirements*.txt")), own_list]:
@@ -59,7 +140,7 @@ def versions() -> dict[str, str]:
         ("[AWS SDK for JavaScript 3]", ["@aws-sdk/client-sqs"]),
         ("sqs-consumer, sqs-producer", ["sqs-consumer", "sqs-producer"]),
         ("[Celery](#celery), kombu", ["celery", "kombu"]),
-        ("Celery, kombu, current", ["celery-5.7", "kombu-5.7"]),
+        ("Celery, kombu (latest)", ["celery-5.7", "kombu-5.7"]),
         ("[aiobotocore]", ["aiobotocore"]),
         ("[Dramatiq](#dramatiq), dramatiq-sqs", ["dramatiq", "dramatiq-sqs"]),
         ("[TaskIQ](#taskiq), taskiq-aio-sqs", ["taskiq", "taskiq-aio-sqs"]),
@@ -74,7 +155,7 @@ def test_versions_are_those_that_are_pinned(row, packages):
 
 
 @pytest.mark.parametrize(
-    ("row", "package"), [("boto3 of Debian 12", "python3-boto3"), ("AWS CLI 2 of", "awscli")]
+    ("row", "package"), [("boto3 from Debian 12", "python3-boto3"), ("AWS CLI 2 from", "awscli")]
 )
 def test_versions_are_those_of_debian(row, package):
     (line,) = [line for line in PAGE.splitlines() if line.startswith(f"| {row}")]

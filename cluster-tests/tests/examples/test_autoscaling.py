@@ -13,7 +13,7 @@ JOBS = size(40, 200)
 WORKERS_MAX = 4
 QUEUE_LENGTH = 5
 LINE = re.compile(
-    r"visible (\d+) in flight (\d+) delayed (\d+): (\d+) wanted, (\d+) running", re.ASCII
+    r"visible (\d+), in flight (\d+), delayed (\d+): (\d+) desired, (\d+) running", re.ASCII
 )
 
 

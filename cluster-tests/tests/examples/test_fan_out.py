@@ -26,5 +26,5 @@ def test_each_event_has_its_effect_at_both_once(cluster, tmp_path):
                 for event in range(1, EVENTS + 1)
             ]
             # The measures were needed: the publisher died, and events came again.
-            assert len(words(lines, "dies,")) == 1
-            assert any(line.split()[1] == "knows" for line in lines)
+            assert len(words(lines, "crashing")) == 1
+            assert any(line.split()[1] == "skipped" for line in lines)

@@ -34,6 +34,6 @@ def test_each_order_has_its_effect_once_and_in_order(cluster, tmp_path):
             placed = words(lines, "placed")
             assert {order for _, order, *_ in placed} == {order for order, _, _ in found}
             # The measures were needed: orders were placed again, the handler died and left some behind.
-            assert any(line[-1] == "again" for line in placed)
-            assert len(words(lines, "dies")) == 1
-            assert words(lines, "known") != []
+            assert any(line[-1] == "(retry)" for line in placed)
+            assert len(words(lines, "crashing")) == 1
+            assert words(lines, "skipped") != []

@@ -26,7 +26,7 @@ def queues(cluster, lines: list[str]) -> list[Queue]:
     return [Queue(sqs, f"{cluster.endpoints[0]}/{client.ACCOUNT}/{name}") for name in names]
 
 
-def test_poison_is_set_aside_once_and_handled_when_mended(cluster, tmp_path):
+def test_poison_is_set_aside_once_and_handled_when_fixed(cluster, tmp_path):
     arguments = ("retry/retry.py", "--jobs", str(JOBS), "--rate", "4", "--keep")
     judged = []
     with kills_in_turn(cluster) as kills:
@@ -38,16 +38,16 @@ def test_poison_is_set_aside_once_and_handled_when_mended(cluster, tmp_path):
     for lines in judged:
         source, dead = queues(cluster, lines)
         assert source.counters() == dead.counters() == (0, 0, 0)
-        assert moved_of(dead) == len(ids(words(lines, "dead")))
+        assert moved_of(dead) == len(ids(words(lines, "dead-lettered")))
 
 
 def judge(lines: list[str]) -> None:
-    mended = lines.index("the worker is mended")
-    before, after = lines[:mended], lines[mended:]
-    dead, failed, handled = (words(before, word) for word in ("dead", "failed", "handled"))
+    fixed = lines.index("starting the fixed worker")
+    before, after = lines[:fixed], lines[fixed:]
+    dead, failed, handled = (words(before, word) for word in ("dead-lettered", "failed", "handled"))
     # A send whose answer was lost is repeated by the SDK: a job may then be two messages, each of
     # which is set aside. A message that was set aside twice would be counted twice.
-    assert f"the dead-letter queue holds {len(ids(dead))}" in before
+    assert f"the dead-letter queue contains {len(ids(dead))} messages" in before
     assert jobs(dead) == POISONS
     assert jobs(handled) == OTHERS
     assert ids(failed) <= ids(dead)

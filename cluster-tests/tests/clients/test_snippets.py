@@ -1,0 +1,179 @@
+"""Runs the snippets of docs/develop as printed, and compares their output with the page.
+
+A section names each file ("Save this program as `hello.py`:") directly before its code block. Its
+`sh` blocks are the commands, and its `text` block is the expected output. Everything runs in a
+network namespace, where the default ports are free and no other host can be reached.
+"""
+
+import contextlib
+import os
+import re
+import signal
+import subprocess
+import sys
+import time
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+
+from squorum_tests.machines import network
+from squorum_tests.nodes.node import binary
+from squorum_tests.programs import clients
+from squorum_tests.programs.documents import blocks, fenced
+from squorum_tests.repository import ROOT
+
+pytestmark = pytest.mark.skipif(
+    network.why_not_available() is not None, reason=str(network.why_not_available())
+)
+
+FILE = re.compile(r"\sas\s+`([\w./-]+)`:\n\n```\w+\n(.*?)^```$", re.MULTILINE | re.DOTALL)
+SECONDS_MAX = 240.0
+TERRAFORM_PLUGINS = os.environ.get("SQUORUM_TERRAFORM_PLUGINS", "")
+# The last command of these sections runs until it is interrupted.
+WORKERS = {"Celery", "Dramatiq", "TaskIQ", "tomodachi"}
+# Page, section, and the installed client whose programs come first on the PATH.
+COMMON = [
+    ("clients", "boto3", None),
+    ("clients", "AWS CLI", "awscli"),
+    ("clients", "AWS SDK for JavaScript", None),
+    ("clients", "Celery", "celery"),
+    ("clients", "SNS clients", None),
+    ("timeouts-and-retries", "boto3", None),
+    ("timeouts-and-retries", "AWS CLI", "awscli"),
+    ("timeouts-and-retries", "AWS SDK for JavaScript", None),
+    ("scheduled-messages", "Scheduling a message", None),
+]
+OPTIONAL = [
+    ("clients", "AWS SDK for Go", None),
+    ("clients", "AWS SDK for Java", None),
+    ("clients", "AWS SDK for Ruby", None),
+    ("clients", "aiobotocore", "aiobotocore"),
+    ("clients", "Dramatiq", "dramatiq"),
+    ("clients", "TaskIQ", "taskiq"),
+    ("clients", "Airflow", "airflow"),
+    ("clients", "Symfony Messenger", None),
+    ("clients", "tomodachi", "tomodachi"),
+]
+CI = ("ci", "Running a node for a test job")
+TERRAFORM = ("terraform", "Creating a queue")
+# Downloads and compiles the whole SDK with its default features.
+NOT_RUN = ("clients", "AWS SDK for Rust")
+
+
+def sections(page: str) -> dict[str, str]:
+    text = (ROOT / f"docs/develop/{page}.md").read_text()
+    return dict(section.split("\n", 1) for section in text.split("\n## ")[1:])
+
+
+class Reader:
+    """A shell with the variables that clients.md tells its reader to export."""
+
+    def __init__(self, enter: tuple[str, ...], directory: Path):
+        self._enter = enter
+        self._directory = directory
+        (directory / "bin").mkdir()
+        (directory / "bin/squorum").symlink_to(binary("squorum", "SQUORUM_BINARY"))
+        for installed in ("javascript/node_modules", "java/aws-java-sdk-bundle.jar"):
+            (directory / Path(installed).name).symlink_to(clients.INSTALLED / installed)
+        path = [directory / "bin", Path(sys.executable).parent, clients.INSTALLED / "node/bin"]
+        self.environment = {
+            "PATH": ":".join([*map(str, path), "/usr/bin", network.path()]),
+            "HOME": str(directory),
+            "GOCACHE": str(Path.home() / ".cache/go-build"),
+            "AWS_EC2_METADATA_DISABLED": "true",
+            "PYTHONDONTWRITEBYTECODE": "1",
+        }
+
+    @contextlib.contextmanager
+    def running(self, script: str, log: Path) -> Iterator[subprocess.Popen]:
+        exports = blocks("docs/develop/clients.md", "sh")[0]
+        with log.open("wb") as output:
+            process = subprocess.Popen(
+                [*self._enter, "bash", "-euc", exports + script],
+                cwd=self._directory,
+                env=self.environment,
+                stdin=subprocess.DEVNULL,
+                stdout=output,
+                stderr=subprocess.STDOUT,
+                start_new_session=True,
+            )
+        try:
+            yield process
+        finally:
+            with contextlib.suppress(ProcessLookupError):
+                os.killpg(process.pid, signal.SIGKILL)
+            process.wait()
+
+    @contextlib.contextmanager
+    def node(self) -> Iterator[None]:
+        log = self._directory / "node.log"
+        with self.running("squorum serve", log) as node:
+            health = [*self._enter, "squorum", "health"]
+            while subprocess.run(health, env=self.environment, capture_output=True).returncode:
+                assert node.poll() is None, log.read_text()
+                time.sleep(0.1)
+            yield
+
+    def follow(self, page: str, heading: str) -> None:
+        section = sections(page)[heading]
+        for name, text in FILE.findall(section):
+            (self._directory / name).write_text(text)
+        script = "".join(block.text for block in fenced(section) if block.language == "sh")
+        (expected,) = [block.text.strip() for block in fenced(section) if block.language == "text"]
+        log = self._directory / "output.log"
+        with self.running(script, log) as process:
+            if heading in WORKERS:
+                deadline = time.monotonic() + SECONDS_MAX
+                while expected not in log.read_text():
+                    assert process.poll() is None, log.read_text()
+                    assert time.monotonic() < deadline, log.read_text()
+                    time.sleep(0.1)
+            else:
+                assert process.wait(SECONDS_MAX) == 0, log.read_text()
+        print(log.read_text())
+        assert expected in log.read_text()
+
+
+@pytest.fixture
+def reader(tmp_path) -> Iterator[Reader]:
+    with network.Network(1) as machines:
+        yield Reader(machines.enter(0), tmp_path)
+
+
+@pytest.mark.parametrize(
+    ("page", "heading", "client"),
+    [*COMMON, *(pytest.param(*case, marks=pytest.mark.every_client) for case in OPTIONAL)],
+)
+def test_snippet_prints_what_the_page_shows(reader, page, heading, client):
+    if client:
+        path = reader.environment["PATH"]
+        reader.environment["PATH"] = f"{clients.INSTALLED / client / 'bin'}:{path}"
+    with reader.node():
+        reader.follow(page, heading)
+
+
+def test_the_ci_script_runs_the_tests(reader):
+    reader.follow(*CI)
+
+
+@pytest.mark.long("the provider waits half a minute for a new queue")
+@pytest.mark.skipif(not TERRAFORM_PLUGINS, reason="needs terraform and SQUORUM_TERRAFORM_PLUGINS")
+def test_terraform_creates_a_queue(reader):
+    reader.environment |= {
+        "CHECKPOINT_DISABLE": "1",
+        "TF_CLI_ARGS_init": f"-plugin-dir={TERRAFORM_PLUGINS}",
+        "TF_CLI_ARGS_apply": "-no-color",
+    }
+    with reader.node():
+        reader.follow(*TERRAFORM)
+
+
+def test_every_section_that_shows_output_is_run():
+    with_output = {
+        (page.stem, heading)
+        for page in ROOT.glob("docs/develop/*.md")
+        for heading, text in sections(page.stem).items()
+        if any(block.language == "text" for block in fenced(text))
+    }
+    assert with_output == {*(case[:2] for case in COMMON + OPTIONAL), CI, TERRAFORM, NOT_RUN}
