@@ -15,8 +15,10 @@ from pathlib import Path
 
 import pytest
 
+from squorum_tests.machines import network
 from squorum_tests.nodes.cluster import peers_on_loopback
 from squorum_tests.nodes.node import binary, free_port
+from squorum_tests.programs.documents import shown
 from squorum_tests.repository import ROOT
 from squorum_tests.sqs import client
 from squorum_tests.sqs.access_keys import ROOT as ROOT_KEY
@@ -118,6 +120,21 @@ def test_every_alert_has_a_passing_unit_test(promtool):
     alerts = re.findall(r"alert: (\w+)", (EXAMPLE / "alerts.yml").read_text())
     tested = re.findall(r'alertname="(\w+)"', (EXAMPLE / "alerts_test.yml").read_text())
     assert set(alerts) == set(tested)
+
+
+@pytest.mark.documented("prometheus --config.file")
+@pytest.mark.skipif(network.why_not_available() is not None, reason="needs a network namespace")
+def test_prometheus_starts_with_the_command_in_the_readme(tmp_path):
+    program, *arguments = shown("examples/monitoring/README.md", "prometheus").split()
+    # Prometheus stores its data below the working directory.
+    (tmp_path / "examples").symlink_to(ROOT / "examples")
+    with network.Network(1) as machines:
+        command = [*machines.enter(0), installed(program), *arguments]
+        with subprocess.Popen(command, cwd=tmp_path, stderr=subprocess.PIPE, text=True) as server:
+            try:
+                assert any("Server is ready" in line for line in server.stderr)
+            finally:
+                server.kill()
 
 
 def certify(node, directory: Path, days: int) -> None:
