@@ -38,7 +38,7 @@ def test_only_the_key_that_is_printed_is_taken(cluster):
 
     # Whoever may enter a container owns its node.
     assert "shard-0" in docker.healthy_status(cluster.nodes[0].name)
-    assert "Messages and secrets are sealed" in cluster.compose(
+    assert "Encryption at rest is enabled" in cluster.compose(
         "exec", "-T", "node1", "squorum", "keys"
     )
 
@@ -57,12 +57,12 @@ def test_cluster_that_was_founded_open_is_not_called_closed(tmp_path, image):
         cluster.start()
         assert "AWS_ACCESS_KEY_ID=anything" in cluster.start_output
         secured = {**cluster.environment, "SECURE": "1"}
-        with pytest.raises(NodeFailed, match="founded open"):
+        with pytest.raises(NodeFailed, match="authentication disabled"):
             docker.run(start, **secured)
         # How its containers close it.
         assert "aws_secret_access_key" in cluster.compose(
             "exec", "-T", "node1", "squorum", "secure"
         )
         cluster.down()
-        with pytest.raises(NodeFailed, match="founded open"):
+        with pytest.raises(NodeFailed, match="authentication disabled"):
             docker.run(start, **secured)

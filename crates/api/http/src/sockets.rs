@@ -4,17 +4,20 @@ use std::sync::Arc;
 use std::task::{Context, Poll};
 use std::time::Duration;
 
-use squorum_types::accept::is_of_one_connection;
+use squorum_types::accept::is_connection_error;
 use tokio::net::{TcpListener, TcpSocket, TcpStream};
 
 use super::ingress::Listener;
 
-/// How long to wait when the process has no file descriptors left.
+/// Delay before retrying after `accept` fails, for example because the process has run out of file
+/// descriptors.
 const ACCEPT_RETRY: Duration = Duration::from_millis(50);
-/// Maximum number of connections that wait to be accepted. Linux lowers it to `net.core.somaxconn`.
+/// Maximum number of connections waiting to be accepted. Linux caps this value at
+/// `net.core.somaxconn`.
 const BACKLOG: u32 = 65_535;
 
-/// Listens on `address` with a backlog that absorbs the reconnecting clients of a failed node.
+/// Listens on `address`. The backlog is large enough for all clients of a failed node to reconnect
+/// at the same time.
 pub fn listen(address: SocketAddr) -> io::Result<TcpListener> {
     let socket = match address {
         SocketAddr::V4(_) => TcpSocket::new_v4()?,
@@ -25,7 +28,7 @@ pub fn listen(address: SocketAddr) -> io::Result<TcpListener> {
     socket.listen(BACKLOG)
 }
 
-/// Why a server could not get its ports.
+/// An error that occurred while binding a server's listeners.
 #[derive(Debug, thiserror::Error)]
 pub enum BindError {
     #[error("cannot listen on {address}")]
@@ -33,34 +36,35 @@ pub enum BindError {
         address: SocketAddr,
         source: io::Error,
     },
-    #[error("there is no address to listen on")]
-    Nowhere,
+    #[error("no listen address is configured")]
+    NoListeners,
 }
 
-/// The sockets of all listeners, which take turns.
+/// The sockets of all listeners, which are polled in round-robin order.
 #[derive(Debug)]
 pub(crate) struct Sockets(Vec<(TcpListener, Arc<Listener>)>);
 
-/// A new connection.
+/// A newly accepted connection.
 #[derive(Debug)]
-pub(crate) struct Arrival {
+pub(crate) struct Accepted {
     pub(crate) stream: TcpStream,
     pub(crate) client: SocketAddr,
     pub(crate) listener: Arc<Listener>,
 }
 
 impl Sockets {
-    /// Takes the ports, at least one. Connections queue up in the kernel until they are [accepted](Self::accept).
+    /// Binds all listeners, and fails if the list is empty. Incoming connections wait in the
+    /// listen backlog until they are [accepted](Self::accept).
     pub(crate) fn bind(listeners: &[Listener]) -> Result<Sockets, BindError> {
         if listeners.is_empty() {
-            return Err(BindError::Nowhere);
+            return Err(BindError::NoListeners);
         }
         let mut sockets = Vec::with_capacity(listeners.len());
         for listener in listeners {
             let address = listener.address;
             let failed = |source| BindError::Address { address, source };
             let socket = listen(address).map_err(failed)?;
-            // With the port that it got.
+            // Read the address back, because the kernel assigns a port if port 0 was requested.
             let address = socket.local_addr().map_err(failed)?;
             let listener = Listener {
                 address,
@@ -75,11 +79,11 @@ impl Sockets {
         self.0.iter().map(|(_, listener)| listener.address)
     }
 
-    pub(crate) async fn accept(&mut self) -> Arrival {
+    pub(crate) async fn accept(&mut self) -> Accepted {
         loop {
             match std::future::poll_fn(|cx| self.poll_accept(cx)).await {
-                Ok(arrival) => return arrival,
-                Err(error) if is_of_one_connection(&error) => {}
+                Ok(accepted) => return accepted,
+                Err(error) if is_connection_error(&error) => {}
                 Err(error) => {
                     tracing::warn!(%error, "cannot accept a connection");
                     tokio::time::sleep(ACCEPT_RETRY).await;
@@ -88,7 +92,7 @@ impl Sockets {
         }
     }
 
-    fn poll_accept(&mut self, cx: &mut Context<'_>) -> Poll<io::Result<Arrival>> {
+    fn poll_accept(&mut self, cx: &mut Context<'_>) -> Poll<io::Result<Accepted>> {
         let mut sockets = self.0.iter().enumerate();
         let ready = sockets.find_map(|(index, (socket, _))| match socket.poll_accept(cx) {
             Poll::Ready(accepted) => Some((index, accepted)),
@@ -98,9 +102,9 @@ impl Sockets {
             return Poll::Pending;
         };
         let listener = Arc::clone(&self.0[index].1);
-        // Nobody is kept waiting by a listener that always has another connection.
+        // Rotate the sockets so that a busy listener cannot starve the others.
         self.0.rotate_left(index + 1);
-        Poll::Ready(accepted.map(|(stream, client)| Arrival {
+        Poll::Ready(accepted.map(|(stream, client)| Accepted {
             stream,
             client,
             listener,
@@ -115,7 +119,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn listeners_take_turns() {
+    async fn listeners_are_polled_round_robin() {
         let listener = || SocketAddr::from(([127, 0, 0, 1], 0)).into();
         let mut sockets = Sockets::bind(&[listener(), listener()]).unwrap();
         let addresses: Vec<_> = sockets.addresses().collect();
@@ -123,10 +127,10 @@ mod tests {
         for index in [1, 0, 0, 0] {
             clients.push(TcpStream::connect(addresses[index]).await.unwrap());
         }
-        let mut arrivals = Vec::new();
+        let mut accepted_on = Vec::new();
         for _ in &clients {
-            arrivals.push(sockets.accept().await.listener.address);
+            accepted_on.push(sockets.accept().await.listener.address);
         }
-        assert_ne!(arrivals.last(), addresses.get(1));
+        assert_ne!(accepted_on.last(), addresses.get(1));
     }
 }

@@ -1,8 +1,8 @@
-//! Keeps web pages from using a visitor's browser to call a node.
+//! Prevents web pages from sending requests to a node through a user's browser.
 //!
-//! A page can send requests to any address that the browser reaches, and with DNS rebinding it can
-//! also read the responses. It cannot set `Origin`, `Sec-Fetch-Site` or `Host`, so these headers reveal
-//! both attacks. Requests with verified credentials are not checked.
+//! A page can send requests to any address that the browser can reach, and with DNS rebinding it
+//! can also read the responses. It cannot set the `Origin`, `Sec-Fetch-Site` or `Host` headers, so
+//! these headers reveal both attacks. Requests with verified credentials are not checked.
 
 use std::net::IpAddr;
 
@@ -12,7 +12,7 @@ use http::{HeaderMap, Uri};
 
 use crate::AccessError;
 
-/// The host names under which clients may address a node without credentials.
+/// The host names that clients without credentials may use to reach a node.
 #[derive(Clone, Debug, Default)]
 pub struct AllowedHosts {
     /// Lower-case names. `*.example.com` matches subdomains, and `*` matches everything.
@@ -21,7 +21,8 @@ pub struct AllowedHosts {
 }
 
 impl AllowedHosts {
-    /// The error is a message about the first invalid name.
+    /// Creates the list of allowed hosts. On failure, returns a message that describes the first
+    /// invalid name.
     pub fn new(names: &[String], public_url: Option<&str>) -> Result<AllowedHosts, String> {
         let is_valid = |name: &&String| {
             let name = name.strip_prefix("*.").unwrap_or(name);
@@ -32,8 +33,8 @@ impl AllowedHosts {
         };
         if let Some(name) = names.iter().find(|name| !is_valid(name)) {
             return Err(format!(
-                "{name:?} is not a host name; give a name without a scheme or a port, such as \
-                 queues.example.com or *.example.com"
+                "{name:?} is not a host name; specify a name without a scheme or a port, \
+                 such as queues.example.com or *.example.com"
             ));
         }
         Ok(AllowedHosts {
@@ -42,7 +43,8 @@ impl AllowedHosts {
         })
     }
 
-    /// `needs_known_host` applies the check of `Host` even to a request that shows no sign of a browser.
+    /// Rejects cross-origin requests and unknown host names. If `needs_known_host` is true, the
+    /// `Host` header is checked even if the request does not appear to come from a browser.
     pub(crate) fn check(
         &self,
         headers: &HeaderMap,
@@ -60,7 +62,7 @@ impl AllowedHosts {
         let is_foreign = match origin.map(authority_of) {
             None => is_other_site,
             Some(None) => true,
-            Some(Some(origin)) if self.lists(origin.host()) => false,
+            Some(Some(origin)) if self.is_listed(origin.host()) => false,
             Some(Some(origin)) => {
                 let is_own = [&authority, &self.public_url].into_iter().flatten();
                 is_other_site || !is_own.into_iter().any(|own| is_same(own, &origin))
@@ -69,24 +71,27 @@ impl AllowedHosts {
         if is_foreign {
             return Err(AccessError::CrossOrigin);
         }
-        // Every browser sends a host.
-        match checks_host && host.is_some() && !authority.is_some_and(|it| self.knows(it.host())) {
+        // Browsers always send a `Host` header, so a request without one is allowed.
+        match checks_host
+            && host.is_some()
+            && !authority.is_some_and(|it| self.is_known_host(it.host()))
+        {
             true => Err(AccessError::UnknownHost),
             false => Ok(()),
         }
     }
 
-    fn knows(&self, host: &str) -> bool {
+    fn is_known_host(&self, host: &str) -> bool {
         let host = normalized(host);
         let is_public = self
             .public_url
             .as_ref()
             .is_some_and(|url| normalized(url.host()) == host);
         let is_local = host == "localhost" || host.ends_with(".localhost");
-        is_public || is_local || is_address(&host) || self.lists(&host)
+        is_public || is_local || is_address(&host) || self.is_listed(&host)
     }
 
-    fn lists(&self, host: &str) -> bool {
+    fn is_listed(&self, host: &str) -> bool {
         let host = normalized(host);
         self.names.iter().any(|name| match name.strip_prefix('*') {
             Some(suffix) => host.ends_with(suffix),
@@ -100,7 +105,8 @@ fn authority_of(url: &str) -> Option<Authority> {
     url.scheme().and(url.authority().cloned())
 }
 
-/// Browsers omit default ports from `Origin`, but a proxy may add one to `Host`.
+/// Returns `true` if two authorities are equal, ignoring ports 80 and 443. Browsers omit default
+/// ports from `Origin`, but a proxy may add one to `Host`.
 fn is_same(one: &Authority, other: &Authority) -> bool {
     let port = |it: &Authority| it.port_u16().filter(|port| !matches!(port, 80 | 443));
     normalized(one.host()) == normalized(other.host()) && port(one) == port(other)

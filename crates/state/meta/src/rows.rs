@@ -1,4 +1,4 @@
-//! Reading and writing single rows.
+//! Typed accessors for individual rows.
 
 use prost::Message;
 use squorum_proto::{MalformedError, meta as proto};
@@ -7,11 +7,10 @@ use squorum_store::{StoreError, Txn, View};
 use squorum_types::service::MoveTask;
 use squorum_types::{QueueId, QueueTags, ShardId, Timestamp};
 
-use crate::command::encode_tags;
 use crate::{Cluster, ClusterMembership, QueueKey, QueueRecord, WorkItem, WorkKind, keys};
 
 pub(crate) fn corrupt(what: &str, error: impl std::fmt::Display) -> StoreError {
-    StoreError::Corruption(format!("{what} of meta: {error}"))
+    StoreError::Corruption(format!("invalid {what} in the metadata: {error}"))
 }
 
 fn malformed(what: &'static str) -> impl Fn(MalformedError) -> StoreError {
@@ -25,12 +24,12 @@ pub(crate) fn get_cluster<V: View>(view: &V) -> Result<Option<Cluster>, StoreErr
         .map_err(malformed("cluster row"))
 }
 
-/// Empty before the cluster is founded.
+/// Returns the membership, which is empty until the cluster has been bootstrapped.
 pub(crate) fn get_membership<V: View>(view: &V) -> Result<ClusterMembership, StoreError> {
     let row: Option<proto::MembershipRow> = get(view, &keys::membership())?;
     let membership = row.map(ClusterMembership::try_from).transpose();
     Ok(membership
-        .map_err(malformed("roster row"))?
+        .map_err(malformed("membership row"))?
         .unwrap_or_default())
 }
 
@@ -54,7 +53,7 @@ pub(crate) fn get_name<V: View>(view: &V, key: &[u8]) -> Result<Option<QueueId>,
     Ok(row.map(|row| QueueId(row.queue)))
 }
 
-/// The queue that had a name last, and when it was deleted.
+/// The most recently deleted queue with a given name, and the time of its deletion.
 #[derive(Debug)]
 pub(crate) struct DeletedName {
     pub(crate) at: Timestamp,
@@ -65,13 +64,13 @@ pub(crate) fn get_deleted_name<V: View>(
     view: &V,
     queue: &QueueKey,
 ) -> Result<Option<DeletedName>, StoreError> {
-    const WHAT: &str = "deleted name row";
+    const ROW_NAME: &str = "deleted name row";
     let row: Option<proto::DeletedNameRow> = get(view, &keys::deleted_name(queue))?;
     let Some(row) = row else { return Ok(None) };
     let record = row.queue.as_ref().ok_or(MalformedError("queue"));
     let record = record
         .and_then(QueueRecord::try_from)
-        .map_err(malformed(WHAT))?;
+        .map_err(malformed(ROW_NAME))?;
     let at = Timestamp(row.deleted_at_ms);
     Ok(Some(DeletedName { at, record }))
 }
@@ -112,25 +111,25 @@ pub(crate) fn put_work<T: Txn>(txn: &mut T, item: &WorkItem) {
     put(txn, keys::work(item.queue, item.kind), &row);
 }
 
-/// Of the last change of users, roles, access keys or policies; 0 before the first.
-pub(crate) fn get_identity_revision<V: View>(view: &V) -> Result<u64, StoreError> {
-    let row: Option<proto::IdentityRevisionRow> = get(view, &keys::identity_revision())?;
+/// Returns the revision of the latest change to any record, or 0 if there has been no change.
+pub(crate) fn get_record_revision<V: View>(view: &V) -> Result<u64, StoreError> {
+    let row: Option<proto::RecordRevisionRow> = get(view, &keys::record_revision())?;
     Ok(row.unwrap_or_default().revision)
 }
 
-/// The last tasks of a dead-letter queue, the newest first.
+/// Returns the most recent move tasks of a dead-letter queue, newest first.
 pub(crate) fn get_move_tasks<V: View>(
     view: &V,
     queue: QueueId,
 ) -> Result<Vec<MoveTask>, StoreError> {
-    const WHAT: &str = "move tasks row";
+    const ROW_NAME: &str = "move tasks row";
     let row: Option<proto::MoveTasksRow> = get(view, &keys::move_tasks(queue))?;
     let tasks = row.unwrap_or_default().tasks;
     let tasks = tasks.iter().map(MoveTask::try_from);
-    tasks.collect::<Result<_, _>>().map_err(malformed(WHAT))
+    tasks.collect::<Result<_, _>>().map_err(malformed(ROW_NAME))
 }
 
-/// Also notes whether one is active.
+/// Writes a queue's move tasks and updates the index of queues that have an active task.
 pub(crate) fn put_move_tasks<T: Txn>(txn: &mut T, queue: QueueId, tasks: &[MoveTask]) {
     let row = proto::MoveTasksRow {
         tasks: tasks.iter().map(Into::into).collect(),
@@ -154,7 +153,15 @@ pub(crate) fn get_tags<V: View>(view: &V, queue: QueueId) -> Result<QueueTags, S
     Ok(tags.map(|tag| (tag.key, tag.value)).collect())
 }
 
-/// A queue without tags has no row.
+pub(crate) fn encode_tags(tags: &QueueTags) -> Vec<proto::Tag> {
+    let tags = tags.iter().map(|(key, value)| proto::Tag {
+        key: key.clone(),
+        value: value.clone(),
+    });
+    tags.collect()
+}
+
+/// Writes a queue's tags if they have changed. The row is deleted when the last tag is removed.
 pub(crate) fn change_tags<T: Txn>(
     txn: &mut T,
     queue: QueueId,

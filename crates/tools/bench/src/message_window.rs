@@ -1,9 +1,12 @@
-//! What became of a run's messages, in four bits each, beginning with the oldest unsettled one.
+//! A sliding window that stores four status bits per message, starting at the oldest message that
+//! is still outstanding.
 //!
 //! Invariants:
-//! 1. A message below the window was acknowledged, received and deleted, or was counted as lost.
-//! 2. The window spans at most `WORDS_MAX` words (32 MiB), however long the run.
-//! 3. A word with a message that was sent twice stays, so that its double is excused.
+//! 1. Every message below the window has either been acknowledged, received and deleted, or been
+//!    counted as lost.
+//! 2. The window spans at most `WORDS_MAX` words (32 MiB), regardless of the length of the run.
+//! 3. A word that contains a resent message stays in the window, so that a second copy of the
+//!    message is not reported as an error.
 
 use std::collections::VecDeque;
 
@@ -12,12 +15,13 @@ const WORDS_MAX: usize = 1 << 20;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Mark {
-    /// The send was answered with 200.
+    /// The send succeeded.
     Acknowledged,
-    /// A send of unknown outcome was sent again: the queue may rightly hold it twice.
+    /// The send was retried after an unknown outcome, so the queue may legitimately hold two
+    /// copies.
     Resent,
     Received,
-    /// The delete was answered with 200.
+    /// The delete succeeded.
     Deleted,
 }
 
@@ -32,11 +36,9 @@ impl Word {
         u64::from((acknowledged & !received).count_ones())
     }
 
-    fn is_settled(&self, knows_acknowledged: bool) -> bool {
+    fn is_settled(&self, tracks_sends: bool) -> bool {
         let [acknowledged, resent, received, deleted] = self.bits;
-        (acknowledged == u64::MAX || !knows_acknowledged)
-            && resent == 0
-            && received & deleted == u64::MAX
+        (acknowledged == u64::MAX || !tracks_sends) && resent == 0 && received & deleted == u64::MAX
     }
 }
 
@@ -45,29 +47,30 @@ pub(crate) struct MessageWindow {
     words: VecDeque<Word>,
     first_word: u64,
     words_max: usize,
-    /// False when another process has sent the messages.
-    knows_acknowledged: bool,
+    /// Whether sends are recorded. This is `false` if another process sent the messages.
+    tracks_sends: bool,
     lost_below: u64,
 }
 
 impl MessageWindow {
-    pub(crate) fn new(knows_acknowledged: bool) -> MessageWindow {
+    pub(crate) fn new(tracks_sends: bool) -> MessageWindow {
         MessageWindow {
             words: VecDeque::new(),
             first_word: 0,
             words_max: WORDS_MAX,
-            knows_acknowledged,
+            tracks_sends,
             lost_below: 0,
         }
     }
 
-    /// Whether the mark is new; a message below the window has every mark.
+    /// Sets a mark on a message and returns `true` if it was not already set. Always returns
+    /// `false` for a message below the window.
     pub(crate) fn mark(&mut self, number: u64, mark: Mark) -> bool {
         let (word, bit) = (number / WORD_BITS, 1 << (number % WORD_BITS));
         if word < self.first_word {
             return false;
         }
-        self.make_room_for(word);
+        self.slide_to(word);
         let index = (word - self.first_word) as usize;
         if self.words.len() <= index {
             self.words.resize(index + 1, Word::default());
@@ -89,12 +92,12 @@ impl MessageWindow {
         word.is_some_and(|word| word.bits[mark as usize] & 1 << (number % WORD_BITS) != 0)
     }
 
-    /// Acknowledged and never received.
+    /// Returns the number of messages that were acknowledged but never received.
     pub(crate) fn lost(&self) -> u64 {
         self.lost_below + self.words.iter().map(Word::lost).sum::<u64>()
     }
 
-    fn make_room_for(&mut self, word: u64) {
+    fn slide_to(&mut self, word: u64) {
         let first_word = (word + 1).saturating_sub(self.words_max as u64);
         if first_word > self.first_word {
             let words = (first_word - self.first_word).min(self.words.len() as u64) as usize;
@@ -109,7 +112,7 @@ impl MessageWindow {
 
     fn settle(&mut self) {
         while let Some(word) = self.words.front()
-            && word.is_settled(self.knows_acknowledged)
+            && word.is_settled(self.tracks_sends)
         {
             self.words.pop_front();
             self.first_word += 1;
@@ -135,7 +138,7 @@ mod tests {
     }
 
     #[test]
-    fn a_lost_message_is_counted_even_when_the_window_had_to_move_on() {
+    fn a_lost_message_is_counted_after_the_window_slides_past_it() {
         let mut window = MessageWindow::new(true);
         window.words_max = 4;
         for number in 0..10_000 {
@@ -151,7 +154,7 @@ mod tests {
     }
 
     #[test]
-    fn a_resent_message_stays() {
+    fn a_resent_message_stays_in_the_window() {
         let mut window = MessageWindow::new(true);
         window.mark(5, Mark::Resent);
         for number in 0..640 {
@@ -162,7 +165,7 @@ mod tests {
     }
 
     #[test]
-    fn a_number_out_of_this_world_costs_neither_time_nor_memory() {
+    fn a_huge_message_number_keeps_the_window_bounded() {
         let mut window = MessageWindow::new(true);
         window.mark(0, Mark::Acknowledged);
         assert!(window.mark(u64::MAX, Mark::Received));

@@ -7,31 +7,32 @@ use tokio::time::timeout;
 
 use super::{BYTES_MAX, ProxyHeader, ProxyHeaderError, read};
 
-/// Takes the header from a new connection, and not a byte more: what follows is the client's.
+/// Reads the PROXY header from a new connection. Any bytes after the header belong to the client
+/// and are left in the socket.
 pub(crate) async fn receive(
     stream: &mut TcpStream,
     at_most: Duration,
 ) -> Result<ProxyHeader, ProxyHeaderError> {
     let received = timeout(at_most, receive_whole(stream)).await;
-    received.unwrap_or(Err(ProxyHeaderError::Late))
+    received.unwrap_or(Err(ProxyHeaderError::TimedOut))
 }
 
 async fn receive_whole(stream: &mut TcpStream) -> Result<ProxyHeader, ProxyHeaderError> {
     let mut buffer = vec![0; BYTES_MAX];
-    let mut taken_bytes = 0;
+    let mut consumed_bytes = 0;
     loop {
-        // What was looked at is taken below, so the next look waits for more.
-        let seen_bytes = stream.peek(&mut buffer[taken_bytes..]).await?;
-        if seen_bytes == 0 {
+        // The peeked bytes are consumed below, so the next peek waits for new data.
+        let peeked_bytes = stream.peek(&mut buffer[consumed_bytes..]).await?;
+        if peeked_bytes == 0 {
             return Err(io::Error::from(io::ErrorKind::UnexpectedEof).into());
         }
-        let arrived_bytes = taken_bytes + seen_bytes;
+        let arrived_bytes = consumed_bytes + peeked_bytes;
         let (header, end) = match read(&buffer[..arrived_bytes])? {
             Some((header, length)) => (Some(header), length),
             None => (None, arrived_bytes),
         };
-        stream.read_exact(&mut buffer[taken_bytes..end]).await?;
-        taken_bytes = end;
+        stream.read_exact(&mut buffer[consumed_bytes..end]).await?;
+        consumed_bytes = end;
         if let Some(header) = header {
             return Ok(header);
         }

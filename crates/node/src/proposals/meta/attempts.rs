@@ -4,11 +4,10 @@
 use squorum_meta::{Command, MetaRejection, Outcome, read};
 use squorum_store::Store;
 use squorum_types::service::ServiceError;
-use squorum_types::{Feature, Attempt, Caller};
+use squorum_types::{Attempt, Caller, Feature};
 
 use super::MetaHandle;
 use crate::error::failed_read;
-
 
 impl<S: Store> MetaHandle<S> {
     /// Like [`MetaHandle::propose`], but for a command that a client requested. If the request is a
@@ -20,8 +19,8 @@ impl<S: Store> MetaHandle<S> {
     ) -> Result<Outcome, ServiceError> {
         let call = self.new_call();
         let command = match self.tracked_attempt(caller) {
-            Some(attempt) => command.of_attempt(call, attempt),
-            None => command.of_call(call),
+            Some(attempt) => command.encode_with_attempt(call, attempt),
+            None => command.encode_with_call(call),
         };
         match self.propose_repeatedly(&command).await? {
             Outcome::Rejected(rejection @ MetaRejection::LateAttempt) => {
@@ -37,10 +36,10 @@ impl<S: Store> MetaHandle<S> {
     ///
     /// A retry always has a predecessor. A first attempt has other attempts only if it was delayed
     /// or its ID was reused, and in both cases the local replica has a record of them.
-    pub(crate) fn may_have_others(&self, caller: &Caller) -> Result<bool, ServiceError> {
+    pub(crate) fn may_have_other_attempts(&self, caller: &Caller) -> Result<bool, ServiceError> {
         match self.tracked_attempt(caller) {
             Some(attempt) if attempt.number == 1 => {
-                read::knows_attempts(&self.store, attempt).map_err(failed_read)
+                read::has_attempts(&self.store, attempt).map_err(failed_read)
             }
             attempt => Ok(attempt.is_some()),
         }
@@ -48,6 +47,8 @@ impl<S: Store> MetaHandle<S> {
 
     fn tracked_attempt(&self, caller: &Caller) -> Option<Attempt> {
         let level = *self.feature_level.borrow();
-        caller.attempt.filter(|_| Feature::RetryDetection.is_enabled_at(level))
+        caller
+            .attempt
+            .filter(|_| Feature::RetryDetection.is_enabled_at(level))
     }
 }

@@ -8,13 +8,13 @@ use crate::testing::{event, node, user};
 use crate::{AuditedDecision, EventError};
 
 #[test]
-fn an_event_is_written_in_the_words_of_cloudtrail() {
+fn events_use_the_cloudtrail_format() {
     let user = user();
     let decision = PolicyDecision::Denied(Reason {
         policy_type: PolicyType::Resource,
         policy: None,
         is_managed: false,
-        sid: Some("NobodySends".to_owned()),
+        sid: Some("DenySends".to_owned()),
         statement_index: 0,
     });
     let event = Event {
@@ -28,7 +28,7 @@ fn an_event_is_written_in_the_words_of_cloudtrail() {
             code: "AccessDenied",
             message: "no",
         }),
-        decided_by: AuditedDecision::of(&decision),
+        decided_by: AuditedDecision::from_decision(&decision),
         resources: &[crate::Resource {
             arn: "arn:aws:sqs:us-east-1:123456789012:orders".to_owned(),
             account: "123456789012".to_owned(),
@@ -36,7 +36,7 @@ fn an_event_is_written_in_the_words_of_cloudtrail() {
         }],
         is_read_only: false,
         is_data: true,
-        ..event("af1b", UserIdentity::of(&user, None))
+        ..event("af1b", UserIdentity::from_principal(&user, None))
     };
     let expected = concat!(
         r#"{"eventVersion":"1.09","userIdentity":{"type":"IAMUser","principalId":"AIDAEXAMPLE","#,
@@ -51,13 +51,14 @@ fn an_event_is_written_in_the_words_of_cloudtrail() {
         r#""ARN":"arn:aws:sqs:us-east-1:123456789012:orders"}],"eventType":"AwsApiCall","managementEvent":false,"#,
         r#""recipientAccountId":"123456789012","eventCategory":"Data","vpcEndpointId":"vpce-office","#,
         r#""squorum":{"node":"node1","nodeId":"5","decidingPolicyType":"resource-based policy","#,
-        r#""decidingStatement":"NobodySends"}}"#,
+        r#""decidingStatement":"DenySends"}}"#,
         "\n"
     );
     assert_eq!(String::from_utf8(line(&event, &node())).unwrap(), expected);
 }
 
-/// Texts of every length around the bounds, of characters that readers of lines or terminals obey.
+/// Generates strings with lengths around the size limits. They include characters that have a
+/// special meaning to terminals and line-based parsers.
 fn text() -> impl Strategy<Value = String> {
     let character = prop_oneof![
         any::<char>(),
@@ -77,7 +78,7 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 100, failure_persistence: None, ..Default::default() })]
 
     #[test]
-    fn an_event_is_one_line_of_json_whatever_users_write(
+    fn any_event_is_a_single_line_of_json(
         texts in prop::collection::vec(text(), 8),
         name in text(),
     ) {
@@ -90,17 +91,17 @@ proptest! {
             endpoint: Some(texts[4]),
             error: Some(EventError { code: texts[5], message: texts[6] }),
             parameters: Some(json!({ "PolicyDocument": texts[7], name: texts, "Policy": texts })),
-            ..event(texts[0], UserIdentity::of(&principal, Some(texts[1])))
+            ..event(texts[0], UserIdentity::from_principal(&principal, Some(texts[1])))
         };
         let line = String::from_utf8(line(&event, &node())).unwrap();
         prop_assert!(line.len() <= LINE_BYTES_MAX);
         let text = line.strip_suffix('\n').unwrap();
-        let is_obeyed = |found: char| found.is_control() || "\u{2028}\u{2029}\u{202e}".contains(found);
-        prop_assert!(!text.contains(is_obeyed));
+        let is_special = |found: char| found.is_control() || "\u{2028}\u{2029}\u{202e}".contains(found);
+        prop_assert!(!text.contains(is_special));
         let read: Value = serde_json::from_str(text).unwrap();
-        // A text is there as it was written, or its beginning is.
-        let shown = read["userAgent"].as_str().unwrap();
-        let beginning = shown.strip_suffix('…').unwrap_or(shown);
-        prop_assert!(texts[3] == shown || texts[3].starts_with(beginning) && texts[3].len() > 150);
+        // The logged value is either the original string or a prefix of it.
+        let logged = read["userAgent"].as_str().unwrap();
+        let beginning = logged.strip_suffix('…').unwrap_or(logged);
+        prop_assert!(texts[3] == logged || texts[3].starts_with(beginning) && texts[3].len() > 150);
     }
 }

@@ -3,7 +3,8 @@ use crate::context::Context;
 use crate::error::Malformed;
 use crate::pattern::{Case, Pattern, Syntax};
 
-/// `sqs:SendMessage`, `sqs:*Message` or `*`.
+/// A pattern in an `Action` or `NotAction` element, such as `sqs:SendMessage`, `sqs:*Message` or
+/// `*`.
 #[derive(Clone, Debug)]
 pub(super) struct ActionPattern(Pattern);
 
@@ -32,7 +33,7 @@ impl ActionPattern {
         Ok(ActionPattern(Pattern::parse(text, syntax)))
     }
 
-    pub(super) fn fits(&self, context: &Context<'_>) -> bool {
-        self.0.matches(context.action, Case::Ignored, context)
+    pub(super) fn matches(&self, context: &Context<'_>) -> bool {
+        self.0.matches(context.action, Case::Insensitive, context)
     }
 }

@@ -1,25 +1,27 @@
-//! `Principal` and `NotPrincipal`.
+//! The `Principal` and `NotPrincipal` elements.
 
 use super::principal_name::PrincipalName;
 use crate::error::Malformed;
 use crate::json::Json;
 use crate::{Identity, Principal};
 
-/// What a statement calls the caller by. It settles what else has to allow the request.
+/// The way in which a statement identifies the caller, from least to most specific. This determines
+/// which other policies must also allow the request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum NamedAs {
-    /// His account: that leaves it to the account to say which of its users may.
+pub(crate) enum PrincipalMatch {
+    /// The statement specifies the caller's account, which delegates the decision to that account's
+    /// policies.
     Account,
-    /// The role of his session.
+    /// The statement specifies the role that the caller has assumed.
     Role,
-    /// Himself, or everybody.
+    /// The statement specifies the caller directly, or uses `*`.
     Caller,
 }
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Principals {
-    everybody: bool,
-    /// Accounts, users, roles and sessions.
+    everyone: bool,
+    /// The accounts, users, roles and sessions listed under `AWS`.
     pub(super) names: Vec<PrincipalName>,
     services: Vec<String>,
 }
@@ -28,27 +30,27 @@ impl Principals {
     pub(super) fn parse(json: &Json) -> Result<Principals, Malformed> {
         let mut principals = Principals::default();
         if let Json::Text(text) = json {
-            principals.everybody = &**text == "*";
+            principals.everyone = &**text == "*";
             return principals
-                .everybody
+                .everyone
                 .then_some(principals)
                 .ok_or(Malformed::Syntax);
         }
-        for (kind, names) in json.members()?.iter() {
+        for (kind, names) in json.fields()?.iter() {
             for name in names.texts()? {
                 let invalid = || Malformed::Principal {
                     kind: kind.to_owned(),
                     name: name.to_owned(),
                 };
                 match kind {
-                    "AWS" if name == "*" => principals.everybody = true,
+                    "AWS" if name == "*" => principals.everyone = true,
                     "AWS" => {
                         let name = PrincipalName::parse(name).ok_or_else(invalid)?;
                         principals.names.push(name);
                     }
                     "Service" if name.contains('*') => return Err(invalid()),
                     "Service" => principals.services.push(name.to_owned()),
-                    // Nobody comes here that way.
+                    // Squorum has no principals of these types, so they never match.
                     "Federated" | "CanonicalUser" => {}
                     _ => return Err(Malformed::Syntax),
                 }
@@ -57,18 +59,20 @@ impl Principals {
         Ok(principals)
     }
 
-    /// By which of his names a caller is among these; `None`: by none.
-    pub(super) fn find(&self, caller: &Principal) -> Option<NamedAs> {
-        if self.everybody {
-            return Some(NamedAs::Caller);
+    /// Returns the most specific way in which this element identifies the caller, or `None` if it
+    /// does not match the caller.
+    pub(super) fn find(&self, caller: &Principal) -> Option<PrincipalMatch> {
+        if self.everyone {
+            return Some(PrincipalMatch::Caller);
         }
         let named = match &caller.identity {
             Identity::Anonymous => return None,
-            Identity::Service { name, .. } => {
-                self.services.contains(name).then_some(NamedAs::Caller)
-            }
+            Identity::Service { name, .. } => self
+                .services
+                .contains(name)
+                .then_some(PrincipalMatch::Caller),
             Identity::Root => None,
-            Identity::User { arn, id, .. } => self.has(arn, id).then_some(NamedAs::Caller),
+            Identity::User { arn, id, .. } => self.has(arn, id).then_some(PrincipalMatch::Caller),
             Identity::Session {
                 arn,
                 role_arn,
@@ -76,19 +80,21 @@ impl Principals {
                 ..
             } => {
                 if self.has(arn, "") {
-                    Some(NamedAs::Caller)
+                    Some(PrincipalMatch::Caller)
                 } else {
-                    self.has(role_arn, role_id).then_some(NamedAs::Role)
+                    self.has(role_arn, role_id).then_some(PrincipalMatch::Role)
                 }
             }
         };
-        named.or_else(|| self.has_account(caller).then_some(NamedAs::Account))
+        named.or_else(|| self.has_account(caller).then_some(PrincipalMatch::Account))
     }
 
-    /// Whether `NotPrincipal` leaves a caller alone. It names a user only together with his account, and a session
-    /// only together with account and role.
-    pub(super) fn spare(&self, caller: &Principal) -> bool {
-        if self.everybody {
+    /// Returns `true` if this `NotPrincipal` element exempts the caller from a `Deny`.
+    ///
+    /// To exempt a user, the element must also list the user's account. To exempt a session, it
+    /// must also list the account and the role.
+    pub(super) fn exempts(&self, caller: &Principal) -> bool {
+        if self.everyone {
             return true;
         }
         match &caller.identity {
@@ -115,7 +121,7 @@ impl Principals {
             .any(|name| name.is_account(&caller.account))
     }
 
-    pub(super) fn has_everybody(&self) -> bool {
-        self.everybody
+    pub(super) fn includes_everyone(&self) -> bool {
+        self.everyone
     }
 }

@@ -3,7 +3,7 @@ use squorum_bench::Error;
 use crate::fake::{Fake, Faults};
 use crate::{bench, try_bench};
 
-/// The fake checks every request with the SDK's own signer.
+/// The fake server verifies every request with the AWS SDK's signer.
 #[test]
 fn signed_requests_are_accepted_with_and_without_a_session_token() {
     let fake = Fake::start(Faults::default());
@@ -17,7 +17,7 @@ fn signed_requests_are_accepted_with_and_without_a_session_token() {
 }
 
 #[test]
-fn a_wrong_secret_or_none_is_refused_and_told() {
+fn a_wrong_or_missing_signature_is_reported() {
     let fake = Fake::start(Faults::default());
     for wrong in ["--secret-access-key wrong", "--unsigned"] {
         let error = try_bench(&fake, &format!("send --messages 1 {wrong}")).unwrap_err();

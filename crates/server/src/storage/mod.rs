@@ -1,0 +1,116 @@
+//! Opens the write-ahead log and the state store, retrying for as long as necessary.
+//!
+//! A read error may be temporary, so the node retries first. If the data is corrupt or stays
+//! unreadable, the node quarantines it and rejoins the cluster as a new member. It does so only
+//! after the other members confirm that they can serve requests without it. If every node were
+//! damaged at the same time, the damaged data would be the only copy.
+
+mod fault;
+mod parts;
+mod recent_writes;
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use squorum_node::{AvailabilityProbe, Ballast};
+use squorum_peer::Dialer;
+use squorum_types::Entropy;
+use tokio::sync::watch;
+
+use self::fault::{Fault, Recovery, is_no_space, recovery, retry_delay};
+pub(crate) use self::parts::{Opened, StateStore};
+use crate::configuration::Configuration;
+use crate::data_directory::DataDirectory;
+
+const SPACE_RETRY_PAUSE: Duration = Duration::from_millis(500);
+
+/// Opens the node's storage and reports the reason for any delay through `progress`.
+///
+/// This must be called on the runtime that will drive the peer connections. Dropping the future
+/// before it completes is equivalent to a crash.
+pub(crate) async fn open(
+    configuration: &Configuration,
+    entropy: &Arc<dyn Entropy>,
+    dialer: &Arc<dyn Dialer>,
+    progress: &watch::Sender<Option<String>>,
+) -> anyhow::Result<Opened> {
+    let (mut attempts, mut may_quarantine) = (0, false);
+    loop {
+        let (settings, entropy) = (configuration.clone(), Arc::clone(entropy));
+        let opening = move || parts::open(&settings, &*entropy, may_quarantine);
+        let error = match tokio::task::spawn_blocking(opening).await? {
+            Ok(opened) => return Ok(opened),
+            Err(error) => error,
+        };
+        if is_no_space(&error) {
+            make_space(configuration, &error, progress).await;
+            continue;
+        }
+        attempts += 1;
+        let peer_check = match (
+            recovery(Fault::classify(&error), attempts),
+            others(configuration, dialer),
+        ) {
+            (Recovery::Exit, _) | (Recovery::CheckPeers, None) => return Err(error),
+            (Recovery::Retry, _) => Err("retrying because the error may be temporary".to_owned()),
+            (Recovery::CheckPeers, Some(others)) => others
+                .check_available_without_node()
+                .await
+                .map_err(waiting_message),
+        };
+        let was_allowed = std::mem::replace(&mut may_quarantine, peer_check.is_ok());
+        if may_quarantine && !was_allowed {
+            // Retry immediately. The next attempt quarantines the data if it still cannot be
+            // opened.
+            continue;
+        }
+        let error = error.chain().take(2).map(ToString::to_string);
+        let message: Vec<_> = error.chain(peer_check.err()).collect();
+        let message = message.join(": ");
+        tracing::warn!("{message}");
+        progress.send_replace(Some(message));
+        tokio::time::sleep(retry_delay(attempts)).await;
+    }
+}
+
+/// Releases one ballast file or, if none is left, pauses so that an operator can free space.
+async fn make_space(
+    configuration: &Configuration,
+    error: &anyhow::Error,
+    progress: &watch::Sender<Option<String>>,
+) {
+    if Ballast::in_directory(&configuration.data_dir).release(1) > 0 {
+        return;
+    }
+    let reason =
+        format!("the disk is full; the node will start as soon as space is freed: {error:#}");
+    if progress.send_replace(Some(reason.clone())).is_none() {
+        tracing::warn!("{reason}");
+    }
+    tokio::time::sleep(SPACE_RETRY_PAUSE).await;
+}
+
+/// Returns a client for the other members, or `None` if there are no other seeds or the node ID
+/// cannot be read.
+fn others(configuration: &Configuration, dialer: &Arc<dyn Dialer>) -> Option<AvailabilityProbe> {
+    if !configuration.has_other_seeds() {
+        return None;
+    }
+    let directory = DataDirectory::open(&configuration.data_dir).ok()?;
+    let node = directory.stored_node_id().ok()??;
+    let (seeds, address) = (&configuration.seeds, configuration.advertise.clone());
+    Some(AvailabilityProbe::new(
+        node,
+        address,
+        seeds,
+        Arc::clone(dialer),
+    ))
+}
+
+/// Returns a message that explains why the node is waiting and what the operator can do.
+fn waiting_message(reason: String) -> String {
+    format!(
+        "this node will keep its data and retry until a majority of the other members is \
+         available; start those members or repair this node's disk ({reason})"
+    )
+}

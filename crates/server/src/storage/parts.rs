@@ -1,0 +1,130 @@
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use anyhow::Context;
+use squorum_log::{Log, RealFileSystem};
+use squorum_peer::Incarnation;
+use squorum_store::{Buffered, SpillOn};
+use squorum_store_rocksdb::RocksStore;
+use squorum_types::{Entropy, NodeId};
+
+use super::fault::Fault;
+use super::recent_writes::RecentWrites;
+use crate::configuration::Configuration;
+use crate::corruption::verify_if_marked;
+use crate::data_directory::DataDirectory;
+use crate::failure::fatal;
+use crate::incarnation::next_incarnation;
+
+pub(crate) type StateStore = Buffered<RocksStore>;
+
+/// The open storage of a node, together with the node's identity.
+pub(crate) struct Opened {
+    pub(crate) log: Log,
+    pub(crate) store: StateStore,
+    pub(crate) scratch: PathBuf,
+    pub(crate) node: NodeId,
+    /// The node's previous ID, if it lost acknowledged data and is rejoining as a new member.
+    pub(crate) replaces: Option<NodeId>,
+    pub(crate) start: Option<Incarnation>,
+}
+
+/// Makes one attempt to open the node's storage. This function blocks.
+///
+/// If `may_quarantine` is `true`, data that cannot be opened is quarantined and the node starts
+/// empty. Set it only if the other members can serve requests without this node.
+pub(super) fn open(
+    configuration: &Configuration,
+    entropy: &dyn Entropy,
+    may_quarantine: bool,
+) -> anyhow::Result<Opened> {
+    let directory = DataDirectory::open(&configuration.data_dir)?;
+    let mut replaces = directory.replaced()?;
+    let (log, store) = match (
+        log_and_store(configuration, &directory),
+        directory.stored_node_id()?,
+    ) {
+        (Err(error), Some(node)) if may_quarantine && Fault::classify(&error).is_some() => {
+            tracing::error!(
+                error = format!("{error:#}"), %node,
+                "this node has lost acknowledged data, but the other members are \
+                 available; quarantining its data in the `lost` directory and rejoining \
+                 the cluster with a new ID"
+            );
+            directory.quarantine(node)?;
+            replaces = Some(node);
+            log_and_store(configuration, &directory)?
+        }
+        (opened, _) => opened?,
+    };
+    let files =
+        (directory.clean_scratch()).and_then(|scratch| Ok((scratch, directory.node_id(entropy)?)));
+    let (scratch, node) = match files {
+        Ok(files) => files,
+        Err(error) => {
+            // Release the log's lock so that the next attempt can acquire it.
+            log.close()?;
+            return Err(error);
+        }
+    };
+    let spill_bytes = RecentWrites::within(configuration.memtable_bytes).spill_bytes;
+    Ok(Opened {
+        log,
+        store: Buffered::new(store, spill_bytes, SpillOn::OwnThread),
+        scratch,
+        node,
+        replaces,
+        start: next_incarnation(directory.path(), entropy),
+    })
+}
+
+/// Opens the log and then the state store. The log must be opened first because its lock protects
+/// the whole data directory.
+fn log_and_store(
+    configuration: &Configuration,
+    directory: &DataDirectory,
+) -> anyhow::Result<(Log, RocksStore)> {
+    let defaults = squorum_log::Options::default();
+    // Keep the segments that a checkpoint frees as spares, because the log needs the same number
+    // again before the next checkpoint.
+    let freed = configuration
+        .checkpoint_bytes
+        .div_ceil(defaults.segment_bytes) as usize
+        + 1;
+    let options = squorum_log::Options {
+        spare_segments: freed.max(defaults.spare_segments),
+        preallocate_in_background: true,
+        tail_bytes: configuration.log_tail_bytes,
+        accept_loss: configuration.accept_loss,
+        on_fatal: Some(Arc::new(|error| fatal(&error.to_string()))),
+        ..defaults
+    };
+    let log = Log::open(Arc::new(RealFileSystem), directory.log(), options);
+    let log = log.with_context(|| {
+        format!(
+            "cannot open the write-ahead log in {}",
+            directory.path().display()
+        )
+    })?;
+    let options = squorum_store_rocksdb::Options {
+        memtable_bytes: RecentWrites::within(configuration.memtable_bytes).memtable_bytes,
+        block_cache_bytes: configuration.block_cache_bytes,
+        open_files_max: configuration.open_files.tables,
+        ..squorum_store_rocksdb::Options::default()
+    };
+    let store = RocksStore::open(&directory.state(), &options);
+    let store = store.map_err(anyhow::Error::from).and_then(|store| {
+        if configuration.has_other_seeds() {
+            verify_if_marked(&store, directory.path())?;
+        }
+        Ok(store)
+    });
+    match store {
+        Ok(store) => Ok((log, store)),
+        Err(error) => {
+            // Release the log's lock so that the next attempt can acquire it.
+            log.close()?;
+            Err(error).context("cannot open the state store")
+        }
+    }
+}
