@@ -1,4 +1,4 @@
-"""A call to a node that takes the connection and never answers ends, as docs/develop/clients.md sets it."""
+"""With the settings in docs/develop/timeouts-and-retries.md, a call to a hung node times out."""
 
 import re
 import socket
