@@ -1,4 +1,4 @@
-//! Passes the requests of the admin port to the pipeline.
+//! The HTTP handler of the admin port, which passes each request to the request pipeline.
 
 use http::request::Parts;
 use http::{Request, Response, StatusCode};
@@ -33,7 +33,10 @@ impl<S: Store> Handler for AdminHandler<S> {
             head.headers.clear();
             connection.body(format!("{error}\n").into(), None)
         });
-        Response::from_parts(head, body.expect("a line of text has room"))
+        Response::from_parts(
+            head,
+            body.expect("a one-line error should fit in the response memory budget"),
+        )
     }
 }
 
@@ -58,11 +61,11 @@ impl<S: Store> AdminHandler<S> {
             matched: self.router.find(&head.method, head.uri.path()),
             head,
             body: &body.bytes,
-            lacks_tls: connection.refuses(&origin),
+            lacks_tls: connection.violates_tls_requirement(&origin),
             name: format!("{} {}", head.method, head.uri.path()),
         };
         let Some(running) = self.state.running() else {
-            return call.respond_early().await;
+            return call.respond_during_startup().await;
         };
         let gateway = &**running.node.gateway();
         let mut random = [0; 16];
@@ -86,8 +89,8 @@ impl<S: Store> AdminHandler<S> {
 fn status_of(error: &RequestBodyError) -> StatusCode {
     match error {
         RequestBodyError::TooLarge(_) => StatusCode::PAYLOAD_TOO_LARGE,
-        RequestBodyError::Broken | RequestBodyError::Late => StatusCode::BAD_REQUEST,
-        RequestBodyError::NoShare => StatusCode::SERVICE_UNAVAILABLE,
+        RequestBodyError::Incomplete | RequestBodyError::TimedOut => StatusCode::BAD_REQUEST,
+        RequestBodyError::OutOfMemory => StatusCode::SERVICE_UNAVAILABLE,
         RequestBodyError::TooManyConnections(_) => StatusCode::TOO_MANY_REQUESTS,
     }
 }

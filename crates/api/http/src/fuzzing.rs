@@ -1,10 +1,14 @@
-//! What the fuzz target in `fuzz/` does with an input; the test below does the same with the inputs that
-//! were kept.
+//! The body of the fuzz target in `fuzz/`. A unit test also runs it on the saved corpus.
 
 use crate::proxy_header::read;
 
-/// What a connection begins with. Panics unless the reader of PROXY headers waits for every byte of a header
-/// and looks at none behind it; true if there was one.
+/// Parses `input` as the start of a connection, and returns `true` if it begins with a valid PROXY
+/// header.
+///
+/// # Panics
+///
+/// Panics if the parser finishes before it has the whole header, or if its result depends on any
+/// bytes after the header.
 pub fn proxy_header(input: &[u8]) -> bool {
     let Ok(Some((header, length))) = read(input) else {
         return false;
@@ -28,13 +32,13 @@ mod tests {
     use std::path::Path;
 
     #[test]
-    fn headers_that_are_kept() {
+    fn corpus_headers_are_parsed_consistently() {
         let corpus = Path::new(env!("CARGO_MANIFEST_DIR")).join("fuzz/corpus/proxy_header");
         let mut whole = 0;
         for file in std::fs::read_dir(&corpus).unwrap() {
             let input = std::fs::read(file.unwrap().path()).unwrap();
             whole += u64::from(super::proxy_header(&input));
         }
-        assert!(whole > 10, "{whole} whole headers");
+        assert!(whole > 10, "only {whole} inputs contain a complete header");
     }
 }

@@ -12,13 +12,13 @@ use crate::{AccessError, AccessRequest, Denial, Pipeline, Request, Requester, Re
 
 pub(crate) struct Evaluator<'a> {
     pub(crate) principal: &'a Principal,
-    /// `None` if the access does not come from a network client.
+    /// The HTTP request, or `None` if the access does not come from a network client.
     pub(crate) request: Option<Request<'a>>,
     pub(crate) now: Timestamp,
 }
 
 pub(crate) enum AuthorizationOutcome {
-    /// Contains the verdict on the main permission.
+    /// The access is allowed. Contains the decision for the main permission.
     Allowed(PolicyDecision),
     Denied(Box<Denial>),
 }
@@ -33,7 +33,7 @@ impl AuthorizationOutcome {
 }
 
 impl<'a> Evaluator<'a> {
-    pub(crate) fn of_request(request: Request<'a>, requester: &'a Requester) -> Self {
+    pub(crate) fn for_request(request: Request<'a>, requester: &'a Requester) -> Self {
         Evaluator {
             principal: requester.principal(),
             request: Some(request),
@@ -41,7 +41,8 @@ impl<'a> Evaluator<'a> {
         }
     }
 
-    /// Checks the main permission and then the further ones, and stops at the first denial.
+    /// Checks the main permission and then any additional permissions, stopping at the first
+    /// denial.
     pub(crate) fn evaluate(
         &self,
         permission: &str,
@@ -54,7 +55,7 @@ impl<'a> Evaluator<'a> {
         let budget = Budget::default();
         let check = |permission, needed| self.check(permission, needed, access, keys, &budget);
         let decision = check(permission, access.requirement).and_then(|decision| {
-            for (permission, requirement) in &access.further {
+            for (permission, requirement) in &access.additional {
                 check(permission, *requirement)?;
             }
             Ok(decision)
@@ -115,7 +116,7 @@ impl<'a> Evaluator<'a> {
 }
 
 impl Pipeline {
-    /// Evaluates a service's access as if authentication were on.
+    /// Authorizes an access by a service principal as if authentication were enabled.
     pub fn evaluate_service(
         &self,
         service: &Principal,

@@ -1,7 +1,8 @@
-//! Names of actions.
+//! Classifies actions by name.
 
-/// Actions on a queue that its policy cannot let other accounts do, whatever it says: `sqs:*` means the rest.
-const NEVER_SHARED: [&str; 12] = [
+/// The SQS actions for which a queue policy cannot grant cross-account access. For other accounts,
+/// `sqs:*` covers only the remaining actions.
+const NEVER_CROSS_ACCOUNT: [&str; 12] = [
     "AddPermission",
     "CancelMessageMoveTask",
     "CreateQueue",
@@ -16,7 +17,8 @@ const NEVER_SHARED: [&str; 12] = [
     "UntagQueue",
 ];
 
-/// What a policy has to allow for an action. A batch needs what one message needs: `sqs:SendMessage`.
+/// Returns the permission that an action requires. A batch action requires the same permission as
+/// its single-message form. For example, `sqs:SendMessageBatch` requires `sqs:SendMessage`.
 pub(crate) fn permission(action: &str) -> &str {
     match sqs(action) {
         Some(_) => action.strip_suffix("Batch").unwrap_or(action),
@@ -24,12 +26,12 @@ pub(crate) fn permission(action: &str) -> &str {
     }
 }
 
-pub(crate) fn is_shared(action: &str) -> bool {
-    !is_one_of(action, &NEVER_SHARED)
+pub(crate) fn allows_cross_account(action: &str) -> bool {
+    !is_one_of(action, &NEVER_CROSS_ACCOUNT)
 }
 
-/// Returns true for the permissions that starting a role session needs. The role's trust policy must
-/// allow each of them.
+/// Returns `true` if the action is one of the permissions involved in assuming a role. The role's
+/// trust policy must allow each of these permissions.
 pub(crate) fn assumes_role(action: &str) -> bool {
     let starts_with = |prefix: &&str| {
         let start = action.get(..prefix.len());
@@ -40,22 +42,23 @@ pub(crate) fn assumes_role(action: &str) -> bool {
         .any(starts_with)
 }
 
-/// Whether it shows or replaces the policy of a queue or a topic.
-pub(crate) fn opens_locked_resource(action: &str) -> bool {
-    let of_topics = ["sns:GetTopicAttributes", "sns:SetTopicAttributes"];
+/// Returns `true` if the action can read or replace the policy of a queue or topic.
+pub(crate) fn accesses_resource_policy(action: &str) -> bool {
+    let topic_actions = ["sns:GetTopicAttributes", "sns:SetTopicAttributes"];
     is_one_of(action, &["GetQueueAttributes", "SetQueueAttributes"])
-        || of_topics
+        || topic_actions
             .iter()
             .any(|known| known.eq_ignore_ascii_case(action))
 }
 
-/// The name of an SQS action, without its prefix.
+/// Returns the action name without its `sqs:` prefix, or `None` if the action belongs to another
+/// service.
 pub(crate) fn sqs(action: &str) -> Option<&str> {
     let (service, name) = action.split_once(':')?;
     service.eq_ignore_ascii_case("sqs").then_some(name)
 }
 
 fn is_one_of(action: &str, names: &[&str]) -> bool {
-    let is_it = |name: &str| names.iter().any(|known| known.eq_ignore_ascii_case(name));
-    sqs(action).is_some_and(is_it)
+    let is_match = |name: &str| names.iter().any(|known| known.eq_ignore_ascii_case(name));
+    sqs(action).is_some_and(is_match)
 }

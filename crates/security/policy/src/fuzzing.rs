@@ -1,4 +1,4 @@
-//! What the fuzz target in `fuzz/` does with an input; the test below does the same with the inputs that were kept.
+//! The body of the fuzz target in `fuzz/`. The test in this module replays the saved corpus.
 
 use std::sync::Arc;
 
@@ -10,10 +10,10 @@ use crate::{
 const ACCOUNT: &str = "111122223333";
 const QUEUE: &str = "arn:aws:sqs:us-east-1:111122223333:ana-queue";
 
-/// Every key has a value.
-struct Everything;
+/// A request context in which every condition key has a value.
+struct AllKeys;
 
-impl Keys for Everything {
+impl Keys for AllKeys {
     fn value(&self, name: &str) -> Option<KeyValue<'_>> {
         Some(match name {
             "aws:tagkeys" => KeyValue::Set(vec!["env".into(), "cost".into()]),
@@ -25,8 +25,11 @@ impl Keys for Everything {
     }
 }
 
-/// Reads a document as a policy of each kind and judges callers of each kind by it. Panics if a queue's policy that
-/// is taken means something else when it was stored; true if the document is a policy of any kind.
+/// Parses the input as each kind of policy and evaluates it for each kind of principal. Returns
+/// `true` if the input is a valid policy of any kind.
+///
+/// Panics if [`Policy::parse`] and [`Policy::parse_stored`] interpret a valid queue policy
+/// differently.
 pub fn policy(input: &[u8]) -> bool {
     let Ok(text) = std::str::from_utf8(input) else {
         return false;
@@ -37,8 +40,8 @@ pub fn policy(input: &[u8]) -> bool {
     if let Ok(resource) = &resource {
         assert_eq!(decisions(Some(resource), None), stored_decisions, "{text}");
         assert_eq!(
-            resource.lets_strangers_in(),
-            stored.lets_strangers_in(),
+            resource.public_statements(),
+            stored.public_statements(),
             "{text}"
         );
         assert_eq!(resource.principals(), stored.principals(), "{text}");
@@ -78,7 +81,7 @@ fn decisions(resource_policy: Option<&Policy>, own: Option<&Arc<Policy>>) -> Vec
                 resource: QUEUE,
                 resource_account: ACCOUNT,
                 resource_policy,
-                keys: &Everything,
+                keys: &AllKeys,
             }));
         }
     }
@@ -127,13 +130,13 @@ mod tests {
     use std::path::Path;
 
     #[test]
-    fn policies_that_are_kept() {
-        let corpus = Path::new(env!("CARGO_MANIFEST_DIR")).join("fuzz/corpus/policy_judged");
-        let mut taken = 0;
+    fn the_fuzz_corpus_passes() {
+        let corpus = Path::new(env!("CARGO_MANIFEST_DIR")).join("fuzz/corpus/policy_evaluation");
+        let mut valid = 0;
         for file in std::fs::read_dir(&corpus).unwrap() {
             let input = std::fs::read(file.unwrap().path()).unwrap();
-            taken += u64::from(super::policy(&input));
+            valid += u64::from(super::policy(&input));
         }
-        assert!(taken > 10, "{taken} were policies");
+        assert!(valid > 10, "only {valid} inputs were valid policies");
     }
 }

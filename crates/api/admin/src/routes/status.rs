@@ -1,33 +1,34 @@
-//! `GET /status` and `GET /status/queue`: how the cluster is, and where a queue lies, as JSON.
+//! Handlers for `GET /status` and `GET /status/queue`, which report the health of the cluster and
+//! the placement of a queue.
 
 use axum::extract::{Query, State};
 use axum::http::StatusCode;
 use axum::response::Response;
 use serde::Deserialize;
-use squorum_node::{ClusterStatus, PartitionPlace, certificate_finding};
+use squorum_admin_api::{PartitionLocation, QueueLocation};
+use squorum_node::{ClusterStatus, PartitionPlacement, certificate_finding};
 use squorum_store::Store;
 use squorum_types::service::ServiceError;
 use squorum_types::{AccountId, QueueName, Region};
 
 use super::response::{json, rejection};
-use crate::api::{PartitionLocation, QueueLocation};
 use crate::state::AdminState;
 
-/// Always 200: what is wrong with the cluster is in the answer.
+/// Returns the cluster status. The HTTP status is 200 even if the cluster is unhealthy.
 pub(crate) async fn status<S: Store>(State(state): State<AdminState<S>>) -> Response {
     let mut status = match state.running() {
         Some(running) => running.node.status(),
-        None => ClusterStatus::waiting(Some(state.waits_for())),
+        None => ClusterStatus::waiting(Some(state.startup_status())),
     };
     let certificate = state.certificate.as_ref();
-    let ends = certificate.and_then(|certificate| {
+    let expiry = certificate.and_then(|certificate| {
         certificate_finding("for client connections", certificate.seconds_left())
     });
-    ends.into_iter().for_each(|finding| status.add(finding));
+    expiry.into_iter().for_each(|finding| status.add(finding));
     json(&status)
 }
 
-/// The queue that is asked for.
+/// The query parameters that identify a queue.
 #[derive(Debug, Deserialize)]
 pub(crate) struct QueueQuery {
     name: String,
@@ -42,11 +43,11 @@ pub(crate) async fn queue<S: Store>(
     let Some((account, region, name)) = query.parse() else {
         return rejection(
             StatusCode::BAD_REQUEST,
-            "no such name, account or region can be",
+            "invalid queue name, account ID or region",
         );
     };
     let Some(running) = state.running() else {
-        return rejection(StatusCode::SERVICE_UNAVAILABLE, &state.waits_for());
+        return rejection(StatusCode::SERVICE_UNAVAILABLE, &state.startup_status());
     };
     let places = running
         .node
@@ -74,7 +75,7 @@ impl QueueQuery {
     }
 }
 
-fn location(place: &PartitionPlace) -> PartitionLocation {
+fn location(place: &PartitionPlacement) -> PartitionLocation {
     PartitionLocation {
         partition: place.partition,
         shard: place.shard.0,

@@ -1,7 +1,8 @@
-//! Finds what would go wrong with topics once authentication is on.
+//! Finds the topic policies and subscriptions that need attention before authentication is enabled.
 
 use std::error::Error;
 
+use squorum_admin_api::access::{DeniedSubscription, TopicStatement};
 use squorum_aws::may_deliver;
 use squorum_policy::Policy;
 use squorum_proto::topic::Topic;
@@ -11,7 +12,6 @@ use squorum_topics::{TopicArn, Topics, records};
 use squorum_types::QueueArn;
 use squorum_types::service::ServiceError;
 
-use crate::api::access::{DeniedSubscription, OpenTopicPolicy};
 use crate::state::Running;
 
 const PAGE_LENGTH: usize = 100;
@@ -20,7 +20,7 @@ const FINDINGS_MAX: usize = 10_000;
 
 #[derive(Debug, Default)]
 pub(super) struct TopicFindings {
-    pub(super) open_policies: Vec<OpenTopicPolicy>,
+    pub(super) public_policies: Vec<TopicStatement>,
     pub(super) denied_subscriptions: Vec<DeniedSubscription>,
 }
 
@@ -51,16 +51,16 @@ pub(super) async fn examine<S: Store>(
     let mut findings = TopicFindings::default();
     for topic in all_topics(gateway) {
         let topic = topic?;
-        let arn = TopicArn::parse(&topic.arn).ok_or("a topic cannot be read")?;
+        let arn = TopicArn::parse(&topic.arn).ok_or("a stored topic has an invalid ARN")?;
         let policy = topic
             .attributes
             .get("Policy")
             .map(|text| Policy::parse_stored(text));
-        for statement in policy.iter().flat_map(Policy::lets_strangers_in) {
+        for statement in policy.iter().flat_map(Policy::public_statements) {
             let topic = topic.arn.clone();
             findings
-                .open_policies
-                .push(OpenTopicPolicy { topic, statement });
+                .public_policies
+                .push(TopicStatement { topic, statement });
         }
         for subscription in records::subscriptions_of(gateway, &arn)? {
             let queues = [
@@ -85,7 +85,7 @@ pub(super) async fn examine<S: Store>(
                 }
             }
         }
-        findings.open_policies.truncate(FINDINGS_MAX);
+        findings.public_policies.truncate(FINDINGS_MAX);
         findings.denied_subscriptions.truncate(FINDINGS_MAX);
         tokio::task::yield_now().await;
     }

@@ -2,36 +2,36 @@ use squorum_proto::{MalformedError, meta as proto};
 use squorum_store::View;
 use squorum_types::{Attempt, Feature};
 
-use super::{attempts, kept};
+use super::{attempts, stored};
 use crate::command::{Command, RequestId, attempt};
 use crate::context::Context;
 use crate::{MetaError, MetaRejection, Outcome};
 
-/// What a command is proposed for, if it says so.
+/// The optional IDs by which a repeated command is recognized.
 pub(crate) struct Origin {
-    /// A node's call: the node proposes the command until the outcome is known.
+    /// The ID that the proposing node reuses each time it retries the proposal.
     call: Option<RequestId>,
-    /// An attempt of a client's call.
+    /// The call ID and attempt number that the client supplied.
     attempt: Option<Attempt>,
 }
 
 impl Origin {
-    /// At feature level 1 nobody knows attempts.
+    /// Reads the IDs from a command. The client's attempt is ignored at feature level 1.
     pub(crate) fn decode<V>(
         context: &Context<'_, V>,
         command: &proto::Command,
     ) -> Result<Origin, MalformedError> {
         let cluster = context.cluster.as_ref();
-        let knows_attempts =
+        let detects_retries =
             cluster.is_some_and(|cluster| cluster.feature_level.has(Feature::RetryDetection));
-        let attempt = command.attempt.as_ref().filter(|_| knows_attempts);
+        let attempt = command.attempt.as_ref().filter(|_| detects_retries);
         Ok(Origin {
             call: RequestId::decode_optional(&command.call_id)?,
             attempt: attempt.map(attempt::decode).transpose()?,
         })
     }
 
-    /// Runs the command, or answers what it came to before.
+    /// Executes the command, or returns its stored outcome if it is a duplicate.
     pub(crate) fn apply<V: View>(
         self,
         context: &mut Context<'_, V>,
@@ -39,35 +39,37 @@ impl Origin {
         run: impl FnOnce(&mut Context<'_, V>, Command) -> Result<Outcome, MetaError>,
     ) -> Result<Outcome, MetaError> {
         if let Some(call) = self.call
-            && let Some(outcome) = super::outcome_of(context, call, &command)?
+            && let Some(outcome) = super::stored_outcome(context, call, &command)?
         {
             return Ok(outcome);
         }
-        let known = match self.attempt {
-            Some(attempt) => attempts::outcome_of(context, attempt, &command)?,
+        let previous = match self.attempt {
+            Some(attempt) => attempts::stored_outcome(context, attempt, &command)?,
             None => None,
         };
-        let outcome = match known {
+        let outcome = match previous {
             Some(Outcome::Rejected(MetaRejection::LateAttempt)) => {
-                refusal_now(run(&mut context.apart(), command)?)
+                late_attempt_outcome(run(&mut context.dry_run(), command)?)
             }
             Some(outcome) => outcome,
             None => run(context, command)?,
         };
         if let Some(attempt) = self.attempt {
-            attempts::keep(context, attempt, &outcome)?;
+            attempts::store_outcome(context, attempt, &outcome)?;
         }
         if let Some(call) = self.call {
-            super::keep(context, call, &outcome)?;
+            super::store_outcome(context, call, &outcome)?;
         }
         Ok(outcome)
     }
 }
 
-/// The outcome of a late attempt: the refusal that its command gets now. The later attempt got the
-/// same one, unless other calls have changed something since.
-fn refusal_now(outcome: Outcome) -> Outcome {
-    match kept::encode(&outcome) {
+/// Returns the outcome to report for a late attempt, given the outcome of a dry run of its command.
+///
+/// If the dry run failed, its error is reported. The higher-numbered attempt received the same
+/// error, unless other calls have changed the state since then.
+fn late_attempt_outcome(outcome: Outcome) -> Outcome {
+    match stored::encode(&outcome) {
         None => outcome,
         Some(_) => Outcome::Rejected(MetaRejection::LateAttempt),
     }

@@ -1,0 +1,73 @@
+use super::PolicyKind;
+use super::principals::{PrincipalMatch, Principals};
+use crate::error::Malformed;
+use crate::json::ObjectFields;
+use crate::{Identity, Request};
+
+/// The principals that a statement applies to.
+#[derive(Clone, Debug)]
+pub(crate) enum AppliesTo {
+    /// The user or role that the policy is attached to.
+    AttachedIdentity,
+    Only(Principals),
+    AllExcept(Principals),
+    /// Everyone except the root user of the account that owns the resource.
+    EveryoneExceptRoot,
+}
+
+impl AppliesTo {
+    pub(super) fn parse(
+        fields: ObjectFields<'_>,
+        kind: PolicyKind,
+    ) -> Result<AppliesTo, Malformed> {
+        let named = (fields.get("Principal"), fields.get("NotPrincipal"));
+        match (kind, named) {
+            (PolicyKind::Identity, (None, None)) => Ok(AppliesTo::AttachedIdentity),
+            (PolicyKind::Identity, _) => Err(Malformed::PrincipalInIdentityPolicy),
+            (_, (Some(json), None)) => Principals::parse(json).map(AppliesTo::Only),
+            (_, (None, Some(json))) => Principals::parse(json).map(AppliesTo::AllExcept),
+            // AWS accepts a statement without a principal. An `Allow` then grants nothing. A `Deny`
+            // still applies, because ignoring it would expose queues that earlier versions
+            // protected.
+            (PolicyKind::Resource, (None, None)) => Ok(AppliesTo::EveryoneExceptRoot),
+            (_, (None, None)) => Err(Malformed::NoPrincipal),
+            (_, (Some(_), Some(_))) => Err(Malformed::Syntax),
+        }
+    }
+
+    /// Returns how an `Allow` statement in a resource-based policy identifies the caller, or `None`
+    /// if the statement does not apply to the caller.
+    pub(crate) fn allows(&self, request: &Request<'_>) -> Option<PrincipalMatch> {
+        match self {
+            // A statement without a `Principal` element cannot grant access to a resource.
+            AppliesTo::AttachedIdentity | AppliesTo::EveryoneExceptRoot => None,
+            AppliesTo::Only(principals) => principals.find(request.principal),
+            // Exclude the caller on any match, even on its account alone, so that the statement
+            // never grants more than intended.
+            AppliesTo::AllExcept(principals) => match principals.find(request.principal) {
+                Some(_) => None,
+                None => Some(PrincipalMatch::Caller),
+            },
+        }
+    }
+
+    /// Returns `true` if a `Deny` statement in a resource-based policy applies to the caller.
+    pub(crate) fn denies(&self, request: &Request<'_>) -> bool {
+        let caller = request.principal;
+        match self {
+            AppliesTo::AttachedIdentity => true,
+            AppliesTo::Only(principals) => principals.find(caller).is_some(),
+            // `NotPrincipal` never exempts a principal that has a permissions boundary.
+            AppliesTo::AllExcept(principals) => {
+                caller.boundary.is_some() || !principals.exempts(caller)
+            }
+            AppliesTo::EveryoneExceptRoot => !is_owner(request),
+        }
+    }
+}
+
+/// Returns `true` if the caller is the root user of the account that owns the resource.
+pub(crate) fn is_owner(request: &Request<'_>) -> bool {
+    let caller = request.principal;
+    matches!(caller.identity, Identity::Root) && caller.account == request.resource_account
+}

@@ -1,0 +1,222 @@
+//! A simple CA that issues node certificates, for clusters that do not have their own CA.
+
+use std::io;
+use std::net::IpAddr;
+use std::path::{Path, PathBuf};
+
+use rcgen::{
+    BasicConstraints, CertificateParams, DistinguishedName, DnType, ExtendedKeyUsagePurpose, IsCa,
+    Issuer, KeyPair, KeyUsagePurpose, SanType,
+};
+use thiserror::Error;
+use time::{Duration, OffsetDateTime};
+
+use crate::files::{read_certificates, read_key};
+use crate::node_identity::is_valid_node_name;
+use crate::{CertificateError, PairFiles};
+
+const CA: &str = "ca.pem";
+const CA_KEY: &str = "ca-key.pem";
+const NODE: &str = "node.pem";
+const NODE_KEY: &str = "node-key.pem";
+const CA_VALIDITY: Duration = Duration::days(3650);
+const CERTIFICATE_VALIDITY: Duration = Duration::days(365);
+/// The amount by which certificates are backdated, so that machines with slow clocks accept them.
+const CLOCK_SKEW_MAX: Duration = Duration::days(1);
+
+/// An error from creating a CA or issuing a certificate.
+#[derive(Debug, Error)]
+pub enum CaError {
+    #[error("{} contains only one of {CA} and {CA_KEY}; restore the missing file, or remove the \
+         other one to create a new CA", .0.display())]
+    Incomplete(PathBuf),
+    #[error("cannot load the CA in {}: {reason}", path.display())]
+    Invalid { path: PathBuf, reason: String },
+    #[error("{0:?} is not a valid host name or IP address")]
+    Host(String),
+    #[error(
+        "{0:?} is not a valid node name: use 1 to 63 letters, digits, hyphens, underscores or \
+         dots"
+    )]
+    Name(String),
+    #[error("cannot write {}: {source}", path.display())]
+    Write { path: PathBuf, source: io::Error },
+    #[error(transparent)]
+    Certificate(#[from] CertificateError),
+    #[error("cannot generate a certificate: {0}")]
+    Generate(#[from] rcgen::Error),
+}
+
+/// A CA that is stored in a directory. Each node's certificate is written to its own subdirectory.
+#[derive(Debug)]
+pub struct CertificateAuthority {
+    directory: PathBuf,
+    issuer: Issuer<'static, KeyPair>,
+    certificate: String,
+    pub expires_at: OffsetDateTime,
+    pub is_new: bool,
+}
+
+/// The location and expiry time of a newly issued node certificate.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct IssuedCertificate {
+    /// The directory that contains `ca.pem`, `node.pem` and `node-key.pem`.
+    pub directory: PathBuf,
+    pub expires_at: OffsetDateTime,
+}
+
+impl CertificateAuthority {
+    /// Loads the CA from `directory`, or creates a new CA there if none exists.
+    pub fn open(directory: &Path, now: OffsetDateTime) -> Result<CertificateAuthority, CaError> {
+        let files = PairFiles {
+            certificate: directory.join(CA),
+            key: directory.join(CA_KEY),
+        };
+        match (files.certificate.exists(), files.key.exists()) {
+            (false, false) => CertificateAuthority::create(directory, now),
+            (true, true) => CertificateAuthority::read(directory, &files, now),
+            _ => Err(CaError::Incomplete(directory.to_owned())),
+        }
+    }
+
+    fn create(directory: &Path, now: OffsetDateTime) -> Result<CertificateAuthority, CaError> {
+        let key = KeyPair::generate()?;
+        let mut parameters = CertificateParams::default();
+        // Clients identify a CA by its subject name, so include part of the key ID to make the name
+        // unique.
+        let id = parameters.key_identifier(&key);
+        let id: String = id
+            .iter()
+            .take(4)
+            .map(|byte| format!("{byte:02x}"))
+            .collect();
+        parameters.distinguished_name = common_name(&format!("Squorum CA {id}"));
+        parameters.not_before = now - CLOCK_SKEW_MAX;
+        parameters.not_after = now + CA_VALIDITY;
+        // A path length of 0 forbids intermediate CAs.
+        parameters.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
+        parameters.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];
+        let certificate = parameters.self_signed(&key)?.pem();
+        create_directory(directory)?;
+        // Write the key first. If the process stops before the certificate is written, the next run
+        // reports an incomplete CA.
+        write(&directory.join(CA_KEY), &key.serialize_pem())?;
+        write(&directory.join(CA), &certificate)?;
+        Ok(CertificateAuthority {
+            directory: directory.to_owned(),
+            expires_at: parameters.not_after,
+            issuer: Issuer::new(parameters, key),
+            certificate,
+            is_new: true,
+        })
+    }
+
+    fn read(
+        directory: &Path,
+        files: &PairFiles,
+        now: OffsetDateTime,
+    ) -> Result<CertificateAuthority, CaError> {
+        let pair = files.read(now)?;
+        let invalid = |reason: &dyn ToString| CaError::Invalid {
+            path: directory.to_owned(),
+            reason: reason.to_string(),
+        };
+        let key = KeyPair::try_from(&read_key(&files.key)?).map_err(|error| invalid(&error))?;
+        let bundle = squorum_encryption::secret_file::read_text(&files.certificate);
+        let bundle = bundle.map_err(|error| invalid(&error))?;
+        if !bundle.contains("-----BEGIN ") {
+            return Err(invalid(&format!("{CA} must be in PEM format")));
+        }
+        let certificates = read_certificates(&files.certificate)?;
+        let issuer = Issuer::from_ca_cert_der(&certificates[0], key);
+        Ok(CertificateAuthority {
+            directory: directory.to_owned(),
+            issuer: issuer.map_err(|error| invalid(&error))?,
+            certificate: bundle.as_str().to_owned(),
+            expires_at: pair.expires_at,
+            is_new: false,
+        })
+    }
+
+    /// Issues a certificate for a node, replacing any existing one.
+    ///
+    /// Clients verify the certificate against `hosts`. Other nodes verify the node name, which is
+    /// stored as a `squorum://` URI.
+    pub fn issue(
+        &self,
+        name: &str,
+        hosts: &[String],
+        now: OffsetDateTime,
+    ) -> Result<IssuedCertificate, CaError> {
+        if !is_valid_node_name(name) {
+            return Err(CaError::Name(name.to_owned()));
+        }
+        let key = KeyPair::generate()?;
+        let mut parameters = CertificateParams::default();
+        parameters.distinguished_name = common_name(name);
+        parameters.not_before = now - CLOCK_SKEW_MAX;
+        parameters.not_after = self.expires_at.min(now + CERTIFICATE_VALIDITY);
+        parameters.key_usages = vec![KeyUsagePurpose::DigitalSignature];
+        parameters.extended_key_usages = vec![
+            ExtendedKeyUsagePurpose::ServerAuth,
+            ExtendedKeyUsagePurpose::ClientAuth,
+        ];
+        parameters.use_authority_key_identifier_extension = true;
+        let hosts = hosts.iter().map(|host| subject_alt_name(host));
+        parameters.subject_alt_names = hosts.collect::<Result<_, _>>()?;
+        let identity = format!("squorum://{name}");
+        let identity = identity.as_str().try_into();
+        let identity = identity.map_err(|_| CaError::Name(name.to_owned()))?;
+        parameters.subject_alt_names.push(SanType::URI(identity));
+        let certificate = parameters.signed_by(&key, &self.issuer)?.pem();
+        let directory = self.directory.join(name);
+        create_directory(&directory)?;
+        write(&directory.join(CA), &self.certificate)?;
+        write(&directory.join(NODE_KEY), &key.serialize_pem())?;
+        write(&directory.join(NODE), &certificate)?;
+        Ok(IssuedCertificate {
+            directory,
+            expires_at: parameters.not_after,
+        })
+    }
+}
+
+fn common_name(name: &str) -> DistinguishedName {
+    let mut names = DistinguishedName::new();
+    names.push(DnType::CommonName, name);
+    names
+}
+
+/// Converts a host to a subject alternative name. The host is an IP address or a DNS name, which
+/// may start with `*.`.
+fn subject_alt_name(host: &str) -> Result<SanType, CaError> {
+    let invalid_host = || CaError::Host(host.to_owned());
+    if let Ok(address) = host.trim_matches(['[', ']']).parse::<IpAddr>() {
+        return Ok(SanType::IpAddress(address));
+    }
+    let is_label = |label: &str| {
+        let is_allowed = |byte: u8| byte.is_ascii_alphanumeric() || byte == b'-' || byte == b'_';
+        (1..=63).contains(&label.len()) && label.bytes().all(is_allowed)
+    };
+    let labels = host.strip_prefix("*.").unwrap_or(host);
+    match host.len() <= 253 && labels.split('.').all(is_label) {
+        true => Ok(SanType::DnsName(
+            host.try_into().map_err(|_| invalid_host())?,
+        )),
+        false => Err(invalid_host()),
+    }
+}
+
+fn create_directory(path: &Path) -> Result<(), CaError> {
+    std::fs::create_dir_all(path).map_err(|source| CaError::Write {
+        path: path.to_owned(),
+        source,
+    })
+}
+
+fn write(path: &Path, text: &str) -> Result<(), CaError> {
+    squorum_encryption::secret_file::write(path, text).map_err(|source| CaError::Write {
+        path: path.to_owned(),
+        source,
+    })
+}
