@@ -26,8 +26,8 @@ pub(crate) struct NodeMetrics {
     pub(crate) receives_rejected: Counter,
     pub(crate) polls_waiting: Gauge,
     pub(crate) checkpoints: DurationHistogram,
-    /// Numbers of discarded messages. Only the leader that proposed an entry counts its discards,
-    /// so each message is counted once across the cluster.
+    /// Counters for discarded messages. Only the leader that proposed an entry increments them, so
+    /// each message is counted once across the cluster.
     pub(crate) discards: Mutex<Discards>,
     // This lock is only taken when a group starts and when metrics are collected.
     leader_changes: Mutex<BTreeMap<GroupId, Arc<Counter>>>,

@@ -41,7 +41,7 @@ impl SnapshotThrottle {
         permit.expect("the semaphore is never closed")
     }
 
-    /// Waits until the rate limit allows another `bytes` bytes to be sent.
+    /// Waits until the rate limit permits sending the given number of bytes.
     pub(super) async fn pass(&self, bytes: u64) {
         let at = {
             let (now, mut free_at) = (Instant::now(), self.free_at.lock());

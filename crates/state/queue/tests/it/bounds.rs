@@ -77,7 +77,8 @@ fn dead_letters() -> proto::QueueSettings {
     }
 }
 
-/// Dead-letters messages whose combined size exceeds the limit for a single entry.
+/// Moves messages to a dead-letter queue when their combined size exceeds the limit for a single
+/// entry.
 #[test]
 fn an_entry_moves_a_limited_number_of_bytes() {
     for tenant in [NO_TENANT, 5] {

@@ -33,7 +33,7 @@ pub enum Fault {
         kind: LinkFault,
         for_ms: u64,
     },
-    /// All links of one node have the same fault.
+    /// The same fault affects every network link to and from a single node.
     Isolate {
         node: NodeNumber,
         kind: LinkFault,
