@@ -130,10 +130,10 @@ impl<S: Store> Checkpointer<S> {
         let indexes = indexes.map(CheckpointMark::index).collect();
         let mut purge_index = history.record(written_bytes, indexes).into_iter().flatten();
         let mut purge_index = || purge_index.next().flatten();
-        let mark = giving_up(&self.meta.group, meta_mark, purge_index(), is_low_on_space);
+        let mark = with_purge_limit(&self.meta.group, meta_mark, purge_index(), is_low_on_space);
         finish(&self.meta.group, mark).await?;
         for (shard, mark) in self.shards.iter().zip(marks) {
-            let mark = giving_up(&shard.group, mark, purge_index(), is_low_on_space);
+            let mark = with_purge_limit(&shard.group, mark, purge_index(), is_low_on_space);
             finish(&shard.group, mark).await?;
         }
         Ok(())
@@ -188,7 +188,7 @@ impl<S: Store> Checkpointer<S> {
 /// The log is always purged up to `purge_index`. When disk space is low, it is also purged up to the
 /// last entry that all reachable followers have. Purging further would force a snapshot transfer,
 /// which needs even more space.
-fn giving_up<O: Send + 'static>(
+fn with_purge_limit<O: Send + 'static>(
     group: &Group<O>,
     mark: CheckpointMark,
     purge_index: Option<u64>,
