@@ -71,7 +71,11 @@ def test_an_alert_names_the_one_queue_in_trouble(own_node, promtool, tmp_path):
         sqs.delete_message(QueueUrl=url, ReceiptHandle=message["ReceiptHandle"])
     scrapes = MINUTES * 60 // SCRAPE_SECONDS
     series = []
-    for name, value in scrape(own_node).items():
+    metrics = scrape(own_node)
+    # The result must not depend on how full the disk of the test machine is.
+    assert 0 < metrics["squorum_disk_room_bytes"] <= metrics["squorum_disk_size_bytes"]
+    metrics["squorum_disk_room_bytes"] = metrics["squorum_disk_size_bytes"] / 2
+    for name, value in metrics.items():
         grows = name.startswith("squorum_queue_oldest_message_age_seconds") and value > 0
         first = int(value) if grows else value
         step = SCRAPE_SECONDS if grows else 0
