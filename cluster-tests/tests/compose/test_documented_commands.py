@@ -34,7 +34,7 @@ def cluster(tmp_path, image):
     assert unexpected == []
 
 
-@pytest.mark.documented("make cluster")
+@pytest.mark.documented("make cluster", "scripts/compose exec -T node1 squorum queue list")
 def test_data_outlives_the_containers_until_it_is_destroyed(cluster):
     sqs = client.sqs(cluster.nodes[0].endpoint)
     url = sqs.create_queue(QueueName="kept")["QueueUrl"]
@@ -47,6 +47,8 @@ def test_data_outlives_the_containers_until_it_is_destroyed(cluster):
     url = sqs.get_queue_url(QueueName="kept")["QueueUrl"]
     (message,) = sqs.receive_message(QueueUrl=url, WaitTimeSeconds=10)["Messages"]
     assert message["Body"] == "kept"
+    list_queues = shown(COMPOSE_PAGE, "scripts/compose exec -T node1 squorum queue list")
+    assert "kept" in docker.run(*as_here(cluster, list_queues), **cluster.environment)
 
     cluster.down(make("cluster-destroy"))
     for kind in ("volume", "network"):

@@ -30,13 +30,10 @@ CLUSTERS = "docs/concepts/clusters.md"
 DOCUMENTS = (
     *("README.md", CLUSTERS, "docs/concepts/topics.md", "docs/reference/configuration.md"),
     *(f"docs/start/{path.name}" for path in ROOT.glob("docs/start/*.md")),
-    "scripts/bench-peers/README.md",
-    *(f"examples/{name}/README.md" for name in DIRECTORIES),
-)
-# Tests run only some of the commands on these pages.
-PARTLY_RUN = (
     *("docs/operate/nodes.md", "docs/operate/inspecting-queues.md", "docs/operate/upgrades.md"),
     *("docs/deploy/docker-compose.md", "CONTRIBUTING.md", "cluster-tests/README.md"),
+    "scripts/bench-peers/README.md",
+    *(f"examples/{name}/README.md" for name in DIRECTORIES),
 )
 # Commands that no test runs, by their beginnings, and why.
 NOT_RUN = {
@@ -46,6 +43,8 @@ NOT_RUN = {
     "docker run --network squorum_clients": (
         "the reader completes it; tests/compose/test_one_name.py has containers on that network"
     ),
+    "sudo systemctl start": "needs a running systemd; test_runbooks.py starts nodes directly",
+    "sudo apt install": "needs root; tests/packages/test_packages.py installs the package",
     "make test": "it runs tests, as `make test` does this one",
     "prometheus --config.file": "tests/examples/test_monitoring.py runs Prometheus on free ports",
     "make build": "what is under test was built",
@@ -152,7 +151,6 @@ def test_every_command_is_run():
     run = [text for path in files for _, texts in marked(path, "documented") for text in texts]
     known = [*run, *NOT_RUN]
     assert [command for command in found if not command.startswith(tuple(known))] == []
-    found |= {command for document in PARTLY_RUN for command in commands(document)}
     assert [text for text in known if not any(c.startswith(text) for c in found)] == []
 
 

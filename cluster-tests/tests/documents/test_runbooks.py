@@ -67,6 +67,7 @@ def member_names(node: Node) -> set[str]:
     return {member["name"] for member in node.status()["nodes"]}
 
 
+@pytest.mark.documented("squorum node add", "squorum node drain", "squorum node remove")
 def test_a_node_is_added_and_drained_then_added_again_and_removed(four_machines):
     cluster, fourth = four_machines, four_machines.nodes[3]
     add_fourth_node(cluster)
@@ -81,6 +82,7 @@ def test_a_node_is_added_and_drained_then_added_again_and_removed(four_machines)
     assert member_names(cluster.nodes[0]) == {"node1", "node2", "node3"}
 
 
+@pytest.mark.documented("sudo tar", "sudo mv", "sudo mkdir")
 def test_a_cluster_is_restored_from_its_backups(cluster):
     def on_every_machine(*beginnings: str) -> None:
         for node in cluster.nodes:
