@@ -275,7 +275,8 @@ impl Generator {
         let surplus = self.handles.len().saturating_sub(HANDLES_MAX);
         self.handles.drain(..surplus);
         for at in 0..self.gateways.len() {
-            if self.gateways[at].is_lost() {
+            let restarts = self.profile.gateways_restart && self.random.once_in(100);
+            if restarts || self.gateways[at].is_lost() {
                 self.gateways[at] = Gateway::new(self.next_session);
                 self.next_session += 1;
             }

@@ -17,6 +17,9 @@ pub(crate) struct Profile {
     pub(super) deduplication_ids: u64,
     /// Whether the run includes transfers to and from other shards.
     pub(crate) transfers: bool,
+    /// Whether gateways restart. A restarted gateway abandons its session, so the shard eventually
+    /// reaches its session limit and has to evict one.
+    pub(super) gateways_restart: bool,
     /// The relative frequency of each type of command.
     pub(super) weights: Weights,
 }
@@ -58,6 +61,7 @@ impl Profile {
             tenants: pick(random, &[0, 1, 2, 5, 30]),
             deduplication_ids: pick(random, &[4, 40, 100_000]),
             transfers: false,
+            gateways_restart: false,
             weights: Weights {
                 send: pick(random, &[15, 30, 60]),
                 receive: pick(random, &[15, 30, 60]),
@@ -74,6 +78,7 @@ impl Profile {
             profile.rules.outbox_max = pick(random, &[2, 10, 1000]);
             profile.weights.transfer = pick(random, &[2, 10, 30]);
         }
+        profile.gateways_restart = random.once_in(4);
         profile
     }
 }
