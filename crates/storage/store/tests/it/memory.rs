@@ -87,8 +87,9 @@ fn faults_trigger_once_with_or_without_effect() {
             takes_effect,
         });
         assert!(matches!(store.flush(), Err(StoreError::Io(_))));
-        let survives = (0..50).all(|_| store.contains(b"a").unwrap());
-        assert!(survives);
+        assert!(store.contains(b"a").unwrap());
+        let is_durable = (0..50).all(|seed| store.fork(seed).contains(b"a").unwrap());
+        assert_eq!(is_durable, takes_effect);
         store.flush().unwrap();
         assert!(store.crash(0).contains(b"c").unwrap());
     }
