@@ -79,7 +79,9 @@ def test_a_wiped_node_waits_until_it_is_taken_in_and_its_ghost_is_refused(cluste
     assert f"squorum node replace {lost}" in shown
     use(cluster, "meanwhile", 0, 2)
 
-    assert "still running" in refused(cluster, 0, "node", "replace", ids_of(cluster, 2))
+    running = refused(cluster, 0, "node", "replace", ids_of(cluster, 2))
+    assert "still running" in running
+    assert "drain" not in running
     assert "not a member" in refused(cluster, 0, "node", "replace", "00000000000000aa")
     assert "is not waiting" in refused(cluster, 0, "node", "add", "00000000000000aa")
     said = given(cluster, 2, "node", "replace", lost)

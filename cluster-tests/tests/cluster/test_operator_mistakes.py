@@ -104,6 +104,12 @@ def test_a_lost_member_is_replaced_by_name_after_a_restart(make_cluster):
     replaced = cluster.command(0, "node", "replace", "node3")
     assert f"({new}) is a member" in replaced.stdout, replaced.stderr
 
+    # The name now refers to the replacement, which the error must not advise to drain.
+    repeated = cluster.command(0, "node", "replace", "node3")
+    assert repeated.returncode == 1
+    assert "node node3 is still running" in repeated.stderr
+    assert "drain" not in repeated.stderr
+
 
 def test_draining_to_two_members_warns(make_cluster):
     cluster = make_cluster(arguments=("--shards", "1"))

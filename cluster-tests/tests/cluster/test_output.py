@@ -4,11 +4,12 @@ the nodes go on."""
 import dataclasses
 import fcntl
 import os
+import subprocess
 import time
 
 import pytest
 
-from squorum_tests.nodes.node import Node
+from squorum_tests.nodes.node import Node, binary
 from squorum_tests.programs.background import wait_for
 from squorum_tests.sqs import client
 from squorum_tests.workloads.probe import SendProbe
@@ -115,3 +116,12 @@ def test_at_debug_leaders_stay_and_people_can_read(make_cluster, figures):
     assert terms() == terms_before
     assert probe.failures() == []
     assert max(bytes_a_minute) <= DEBUG_BYTES_A_MINUTE_MAX
+
+
+def test_a_command_fails_if_its_output_cannot_be_written(own_node):
+    command = [binary("squorum", "SQUORUM_BINARY"), "queue", "list", "-o", "json"]
+    command += ["--admin", f"http://127.0.0.1:{own_node.admin_port}"]
+    with open("/dev/full", "w") as full:
+        done = subprocess.run(command, stdout=full, stderr=subprocess.PIPE, text=True, timeout=60)
+    assert done.returncode == 1
+    assert "cannot write to standard output" in done.stderr

@@ -88,7 +88,9 @@ def test_plain_http_can_be_refused_but_for_health(node, certificates):
     assert caught.value.response["ResponseMetadata"]["HTTPStatusCode"] == 403
     assert encrypted(node, certificates / "ca.pem").list_queues()
     assert node.admin_get("/health/ready")[0] == 200
-    assert node.admin_get("/status")[0] == 403
+    status, reason = node.admin_get("/status")
+    assert status == 403
+    assert "must start with https://" in reason
     assert status_over_tls(node, certificates / "ca.pem") == 200
 
 

@@ -59,7 +59,7 @@ impl Links {
     }
 
     /// Returns the stream of connections from other nodes. A node without seeds does not open the
-    /// cluster port.
+    /// peer port.
     pub(crate) fn incoming(
         &self,
         configuration: &Configuration,

@@ -42,7 +42,11 @@ impl Reply {
     /// HTTP Basic challenge, which prompts browsers and scrapers to authenticate.
     pub(crate) fn rejection(error: AccessError) -> Reply {
         let status = StatusCode::from_u16(error.status()).unwrap_or(StatusCode::FORBIDDEN);
-        let mut response = Reply::text(status, &error.client_message()).response;
+        let mut message = error.client_message().to_string();
+        if error == AccessError::PlainHttp {
+            message += " This node requires TLS, so its admin URL must start with https://.";
+        }
+        let mut response = Reply::text(status, &message).response;
         if error == AccessError::MissingToken {
             *response.status_mut() = StatusCode::UNAUTHORIZED;
             let challenge = HeaderValue::from_static("Basic realm=\"squorum\"");

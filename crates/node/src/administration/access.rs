@@ -3,12 +3,18 @@
 use squorum_cluster::{Finding, FindingKind};
 use squorum_identities::AccessState;
 
+/// The parts of a cluster through which someone could bypass authentication and policies.
+#[derive(Debug)]
+pub(crate) struct SecurityGaps {
+    /// Whether the peer port accepts connections without a node certificate.
+    pub(super) peer_port: bool,
+    /// Whether the data directories contain plaintext.
+    pub(super) stored_data: bool,
+}
+
 /// Returns a finding if authentication is disabled or parts of the cluster are unprotected. The
 /// finding is only informational, because an operator may run without authentication on purpose.
-///
-/// `security_gaps` contains one sentence for each part that authentication and policies do not
-/// protect.
-pub(crate) fn access_finding(access: AccessState, security_gaps: &[&str]) -> Option<Finding> {
+pub(crate) fn access_finding(access: AccessState, gaps: &SecurityGaps) -> Option<Finding> {
     match access {
         AccessState::Open => Some(Finding::new(
             FindingKind::AuthenticationDisabled,
@@ -25,13 +31,59 @@ pub(crate) fn access_finding(access: AccessState, security_gaps: &[&str]) -> Opt
             "Run `squorum secure --check` to list the clients that would be denied, then \
              run `squorum secure` to enable authentication.",
         )),
-        AccessState::Closed if security_gaps.is_empty() => None,
-        AccessState::Closed => Some(Finding::new(
-            FindingKind::SecurityIncomplete,
-            "authentication is enabled, but parts of the cluster are unprotected",
-            security_gaps.join(" "),
-            "Set --cluster-tls-directory and --master-key-file on every node. Until then, \
-             restrict the peer port and the data directories to the cluster's operators.",
-        )),
+        AccessState::Closed => incomplete_finding(gaps),
+    }
+}
+
+fn incomplete_finding(gaps: &SecurityGaps) -> Option<Finding> {
+    const PEER_PORT: &str = "The peer port accepts unauthenticated connections.";
+    const STORED_DATA: &str =
+        "Messages and secrets are stored in plaintext in the data directories.";
+    let (details, flags, exposed) = match (gaps.peer_port, gaps.stored_data) {
+        (false, false) => return None,
+        (true, false) => (
+            PEER_PORT.to_owned(),
+            "--cluster-tls-directory",
+            "the peer port",
+        ),
+        (false, true) => (
+            STORED_DATA.to_owned(),
+            "--master-key-file",
+            "the data directories",
+        ),
+        (true, true) => (
+            format!("{PEER_PORT} {STORED_DATA}"),
+            "--cluster-tls-directory and --master-key-file",
+            "the peer port and the data directories",
+        ),
+    };
+    Some(Finding::new(
+        FindingKind::SecurityIncomplete,
+        "authentication is enabled, but parts of the cluster are unprotected",
+        details,
+        format!(
+            "Set {flags} on every node. Until then, restrict {exposed} to the cluster's operators."
+        ),
+    ))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_next_step_mentions_only_the_missing_settings() {
+        let advised = |peer_port, stored_data| {
+            let finding = incomplete_finding(&SecurityGaps {
+                peer_port,
+                stored_data,
+            })?;
+            let flags = ["--cluster-tls-directory", "--master-key-file"];
+            Some(flags.map(|flag| finding.next_step.contains(flag)))
+        };
+        assert_eq!(advised(false, false), None);
+        assert_eq!(advised(true, false), Some([true, false]));
+        assert_eq!(advised(false, true), Some([false, true]));
+        assert_eq!(advised(true, true), Some([true, true]));
     }
 }

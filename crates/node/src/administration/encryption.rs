@@ -5,6 +5,7 @@ use squorum_peer::PeerTls;
 use squorum_store::Store;
 
 use super::NodeKeys;
+use super::access::SecurityGaps;
 use super::kms_findings::{self, Stage};
 use crate::node::Node;
 
@@ -129,21 +130,11 @@ impl<S: Store> Node<S> {
         self.inner.peer_tls.as_ref()
     }
 
-    /// Returns one sentence for each part of the cluster that authentication and policies do not
-    /// protect.
-    pub(crate) fn security_gaps(&self) -> Vec<&'static str> {
-        let encryption = self.inner.peer_tls.as_ref();
-        let sides = [
-            (
-                encryption.is_some_and(PeerTls::is_required),
-                "The peer port accepts unauthenticated connections.",
-            ),
-            (
-                self.encryption().is_some(),
-                "Messages and secrets are stored in plaintext in the data directories.",
-            ),
-        ];
-        let open = sides.into_iter().filter(|(is_protected, _)| !is_protected);
-        open.map(|(_, words)| words).collect()
+    /// Returns the parts of the cluster that authentication and policies do not protect.
+    pub(crate) fn security_gaps(&self) -> SecurityGaps {
+        SecurityGaps {
+            peer_port: !self.peer_tls().is_some_and(PeerTls::is_required),
+            stored_data: self.encryption().is_none(),
+        }
     }
 }

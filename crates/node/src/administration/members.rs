@@ -27,6 +27,11 @@ pub enum AdministrationError {
     SeveralWaiting(Vec<NodeId>),
     #[error("node {0} is still running; use `squorum node drain {0}` to decommission it")]
     IsAlive(NodeId),
+    #[error(
+        "node {0} is still running, and only a lost member can be replaced; if you have already \
+         run this command, check `squorum status`, because the replacement may be complete"
+    )]
+    IsNotLost(NodeId),
     #[error("node {0} is unreachable; start it, or remove it with `squorum node remove {0}`")]
     IsNotAlive(NodeId),
     #[error(
@@ -65,7 +70,9 @@ impl<S: Store> Node<S> {
         if self.inner.members.membership.get().member(lost).is_none() {
             return Err(AdmitRejection::NoSuchMember(lost).into());
         }
-        self.wait_until_unreachable(lost).await?;
+        if !self.becomes_unreachable(lost).await {
+            return Err(AdministrationError::IsNotLost(lost));
+        }
         self.admit(with, Some(lost)).await
     }
 
@@ -116,7 +123,9 @@ impl<S: Store> Node<S> {
 
     /// Removes a lost member without replacing it.
     pub async fn remove_node(&self, node: NodeId) -> Result<(), AdministrationError> {
-        self.wait_until_unreachable(node).await?;
+        if !self.becomes_unreachable(node).await {
+            return Err(AdministrationError::IsAlive(node));
+        }
         self.remove(node).await
     }
 
@@ -135,10 +144,10 @@ impl<S: Store> Node<S> {
 
     /// Waits briefly for `node` to be unreachable, because a node that has just failed is
     /// considered alive until it times out.
-    async fn wait_until_unreachable(&self, node: NodeId) -> Result<(), AdministrationError> {
-        let silent = self.inner.members.view.wait_until_unreachable(node);
-        let silent = tokio::time::timeout(2 * LIVENESS_TIMEOUT, silent).await;
-        silent.map_err(|_| AdministrationError::IsAlive(node))
+    async fn becomes_unreachable(&self, node: NodeId) -> bool {
+        let unreachable = self.inner.members.view.wait_until_unreachable(node);
+        let waited = tokio::time::timeout(2 * LIVENESS_TIMEOUT, unreachable).await;
+        waited.is_ok()
     }
 
     async fn admit(

@@ -1,6 +1,6 @@
 //! Builds the cluster status that `squorum status` displays.
 
-use squorum_cluster::{ClusterHealth, ClusterStatus};
+use squorum_cluster::{ClusterHealth, ClusterStatus, NodeNames};
 use squorum_store::Store;
 
 use crate::administration::access_finding;
@@ -26,5 +26,10 @@ impl<S: Store> Node<S> {
             status.add(finding);
         }
         status
+    }
+
+    /// Returns the names of the cluster's members, for use in messages to the operator.
+    pub fn member_names(&self) -> NodeNames {
+        self.inner.members.names()
     }
 }

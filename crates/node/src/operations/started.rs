@@ -41,7 +41,7 @@ impl<S> Default for WeakGateway<S> {
 
 impl<S> fmt::Debug for WeakGateway<S> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Started")
+        f.debug_struct("WeakGateway")
             .field("has_started", &self.gateway.get().is_some())
             .finish_non_exhaustive()
     }

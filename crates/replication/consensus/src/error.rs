@@ -46,7 +46,7 @@ pub enum InitializeError {
     #[error("the group has already been bootstrapped")]
     AlreadyInitialized,
 
-    #[error("node {} is not in the list of members", .0.0)]
+    #[error("node {0} is not in the list of members")]
     NotAMember(NodeId),
 
     #[error("the group has stopped")]
@@ -116,19 +116,19 @@ pub enum TransferError {
     #[error("this node is not the leader of the group")]
     NotLeader { leader: Option<NodeId> },
 
-    #[error("node {} is not a voter in the group", .0.0)]
+    #[error("node {0} is not a voter in the group")]
     NotAVoter(NodeId),
 
     /// The transfer was not started, because the group would have been unavailable while the target
     /// caught up.
-    #[error("node {} is unresponsive or too far behind", .0.0)]
+    #[error("node {0} is unresponsive or too far behind")]
     NotCaughtUp(NodeId),
 
     #[error("another leadership transfer is in progress")]
     Pending,
 
     /// The transfer started, but a node other than the target was elected.
-    #[error("node {} was elected instead", .0.0)]
+    #[error("node {0} was elected instead")]
     OtherNodeElected(NodeId),
 
     /// The transfer started, but no leader was elected in time. The group will hold a normal

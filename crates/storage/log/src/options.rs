@@ -69,7 +69,7 @@ impl fmt::Debug for Options {
         f.debug_struct("Options")
             .field("segment_bytes", &self.segment_bytes)
             .field("spare_segments", &self.spare_segments)
-            .field("fills_ahead", &self.preallocate_in_background)
+            .field("preallocate_in_background", &self.preallocate_in_background)
             .field("tail_bytes", &self.tail_bytes)
             .field("queue_bytes", &self.queue_bytes)
             .field("batch_bytes", &self.batch_bytes)

@@ -46,7 +46,8 @@ pub(crate) async fn change<S: Store>(
                 AdministrationError::Service(_) => StatusCode::SERVICE_UNAVAILABLE,
                 _ => StatusCode::CONFLICT,
             };
-            rejection(status, &error.to_string())
+            let names = running.node.member_names();
+            rejection(status, &names.replace_ids(&error.to_string()))
         }
     }
 }

@@ -32,7 +32,8 @@ pub(crate) async fn upgrade<S: Store>(
                 }
                 UpgradeError::Service(_) => StatusCode::SERVICE_UNAVAILABLE,
             };
-            rejection(status, &error.to_string())
+            let names = running.node.member_names();
+            rejection(status, &names.replace_ids(&error.to_string()))
         }
     }
 }

@@ -152,10 +152,9 @@ fn missing_record_reason(
     const START_OVER: &str = "restart the original node with its data directory, or stop all seeds, empty their \
          data directories and start them again";
     let member = record.member(node)?;
-    if let Some((address, create_cluster)) =
-        responses(replies).find(|(_, other)| other.node == node)
+    if let Some((address, introduction)) = responses(replies).find(|(_, other)| other.node == node)
     {
-        return match &create_cluster.record {
+        return match &introduction.record {
             Some(_) => None,
             None if node == record.bootstrap_node => Some(format!(
                 "the node at {address} has lost the cluster record; {START_OVER}"

@@ -211,7 +211,7 @@ fn signed(milliseconds: u64) -> i64 {
 
 impl fmt::Debug for ClusterClock {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_tuple("MembersClock")
+        f.debug_tuple("ClusterClock")
             .field(&*self.inner.others.lock())
             .finish()
     }

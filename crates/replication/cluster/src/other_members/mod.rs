@@ -103,7 +103,7 @@ impl AvailabilityProbe {
 
 impl fmt::Debug for AvailabilityProbe {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("OtherMembers")
+        f.debug_struct("AvailabilityProbe")
             .field("node", &self.peers.node())
             .finish_non_exhaustive()
     }

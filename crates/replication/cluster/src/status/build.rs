@@ -60,8 +60,8 @@ fn operational_status(input: &StatusInput<'_>) -> ClusterStatus {
     let groups = input.record.groups();
     let groups: Vec<_> = groups.map(|group| observed_group(input, group)).collect();
     let findings = findings(input, &groups);
-    let server = groups.iter().any(|group| group.leader.is_some());
-    let health = if !has_majority(input) || !server {
+    let has_leader = groups.iter().any(|group| group.leader.is_some());
+    let health = if !has_majority(input) || !has_leader {
         ClusterHealth::NoQuorum
     } else if findings.iter().any(|f| f.severity > Severity::Info) {
         ClusterHealth::Degraded

@@ -221,7 +221,8 @@ impl RaftLogStorage<TypeConfig> for LogStorage {
         let durable = self.reader.view.durable();
         assert!(
             Some(upto) <= durable,
-            "cannot purge the log up to {upto}: the state is only durable up to {durable:?}"
+            "cannot purge the log up to {upto}: the state is only durable up to {}",
+            durable.map_or_else(|| "the start of the log".to_owned(), |id| id.to_string())
         );
         self.reader.view.appended.purge(upto.index());
         let group = self.reader.group;

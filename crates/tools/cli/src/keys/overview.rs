@@ -7,7 +7,9 @@ use crate::table;
 
 pub(super) fn format(keys: &KeyReport) -> String {
     let mut nodes = table::plain(&["NODE", "ID", "MASTER KEYS", "CAN DECRYPT"]);
-    for node in &keys.nodes {
+    let mut by_name = Vec::from_iter(&keys.nodes);
+    by_name.sort_by_key(|node| (&node.name, &node.node));
+    for node in by_name {
         let master_keys = match node.master_keys.is_empty() {
             true => "none".to_owned(),
             false => node.master_keys.join(" "),

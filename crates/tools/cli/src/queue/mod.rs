@@ -15,7 +15,7 @@ use squorum_types::{AccountId, Region};
 use self::list::ListArguments;
 use self::peek::PeekArguments;
 use crate::client::{AdminClient, percent_encode};
-use crate::output::{OutputArguments, complain, write};
+use crate::output::{OutputArguments, print_result};
 
 #[derive(Debug, Args)]
 pub struct QueueArguments {
@@ -69,20 +69,9 @@ impl QueueNameArguments {
 
 pub(crate) fn run(arguments: &QueueArguments) -> ExitCode {
     let (admin, output) = (&arguments.admin, arguments.format.output);
-    let text = match &arguments.command {
+    print_result(match &arguments.command {
         QueueCommand::List(arguments) => list::run(admin, arguments, output),
         QueueCommand::Show(queue) => show::run(admin, queue, output),
         QueueCommand::Peek(arguments) => peek::run(admin, arguments, output),
-    };
-    match text {
-        Ok(text) => {
-            // A reader such as `head` may close the pipe early, which is not a failure.
-            let _ = write(&text);
-            ExitCode::SUCCESS
-        }
-        Err(error) => {
-            complain(format!("squorum: {error}"));
-            ExitCode::FAILURE
-        }
-    }
+    })
 }

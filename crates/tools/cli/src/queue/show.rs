@@ -53,14 +53,19 @@ fn format(queue: &QueueSummary) -> String {
 }
 
 fn activity(activity: &Activity) -> String {
-    match &activity.last {
-        None => "no requests since the nodes started".to_owned(),
-        Some(last) => format!(
-            "{} in the last minute; last request {} ago from {} by {}",
-            count(activity.messages_last_minute as usize, "message"),
-            duration(last.seconds_ago * 1000),
-            last.address,
-            last.principal,
-        ),
-    }
+    let Some(last) = &activity.last else {
+        return "no requests since the nodes started".to_owned();
+    };
+    // The count is an estimate, which can stay above zero for more than a minute after a request.
+    let messages = match last.seconds_ago < 60 {
+        true => activity.messages_last_minute,
+        false => 0,
+    };
+    format!(
+        "{} in the last minute; last request {} ago from {} by {}",
+        count(messages as usize, "message"),
+        duration(last.seconds_ago * 1000),
+        last.address,
+        last.principal,
+    )
 }
