@@ -4,8 +4,8 @@ use std::collections::HashMap;
 use std::net::{IpAddr, Ipv6Addr};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-/// Maximum number of over-limit connections per address that are kept open long enough to receive
-/// an error response.
+/// Maximum number of rejected connections that one address can have open. A rejected connection is
+/// kept open only so that we can send the client an error response.
 const REJECTED_MAX: usize = 32;
 
 /// Returns the address against which a client's connections are counted. IPv6 addresses are
@@ -17,11 +17,15 @@ pub fn client_network(address: IpAddr) -> IpAddr {
     }
 }
 
-/// Per-address connection counts. The table never has more entries than there are open connections.
+/// Tracks how many connections each client address has open.
+///
+/// The table cannot grow without bound, because it never has more entries than there are open
+/// connections.
 #[derive(Debug)]
 pub(crate) struct AddressLimit {
     connections_max: usize,
-    /// Number of connections, keyed by client network and by whether they are over the limit.
+    /// The connection counts for each client network. Admitted and rejected connections are counted
+    /// separately, and the `bool` in the key is `true` for the rejected ones.
     counts: Mutex<HashMap<(IpAddr, bool), usize>>,
 }
 

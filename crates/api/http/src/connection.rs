@@ -30,7 +30,8 @@ use super::request_body::{self, RequestBody, RequestBodyError};
 use super::response_body::{ResponseBody, ResponseMemoryExhausted};
 use super::shared::Shared;
 
-/// The maximum age of a connection when `connection_time_max` is `None`.
+/// A duration long enough that it never elapses. It is used when no maximum connection age is
+/// configured.
 const FOREVER: Duration = Duration::from_secs(100 * 365 * 24 * 3600);
 
 /// Produces responses to HTTP requests.
@@ -82,7 +83,7 @@ impl Connection {
         self.peers
     }
 
-    /// Returns the origin of the request that has the given headers.
+    /// Determines where a request came from, given its headers.
     pub fn origin(&self, headers: &HeaderMap) -> Origin {
         self.source.origin(headers, &self.shared.ingress)
     }
@@ -157,8 +158,11 @@ impl Connection {
         admission
     }
 
-    /// Disables keep-alive if the connection holds resources that other clients need. Unlike an
-    /// eviction, closing the connection this way cannot race with the client's next request.
+    /// Prepares a response for sending, and disables keep-alive if other clients need this
+    /// connection's resources.
+    ///
+    /// Closing the connection this way is safer than evicting it, because it cannot race with the
+    /// client's next request.
     fn finish(&self, response: &mut Response<ResponseBody>) {
         if response.status().is_success() {
             self.exchange.set_established();
@@ -177,8 +181,8 @@ impl Connection {
         let bytes = body.size_hint().exact();
         let bytes = bytes.unwrap_or(limits.body_bytes_max as u64).min(bytes_max);
         let transfer = Duration::from_secs(bytes / limits.body_bytes_per_second_min.max(1));
-        // The stream's timer may still be set to the header deadline, so the body deadline must not
-        // be earlier.
+        // Wait at least as long as the header timeout. The stream's timer may still be set to the
+        // header deadline, in which case it would not fire in time for an earlier one.
         limits.body_timeout.max(limits.head_timeout) + transfer
     }
 }
@@ -204,8 +208,9 @@ pub(crate) async fn serve<H: Handler>(
             Ok::<_, Infallible>(response)
         }
     });
-    // Treat a half-close as a disconnect, so that hyper cancels the pending request. The stream's
-    // deadlines replace hyper's header timeout, which would also close idle connections.
+    // Treat a half-close as a disconnect, so that hyper cancels the pending request. We also
+    // disable hyper's header timeout, because it would close idle connections too. `GuardedStream`
+    // enforces the timeouts instead.
     let http = http1::Builder::new()
         .half_close(false)
         .header_read_timeout(None)
@@ -228,8 +233,8 @@ pub(crate) async fn serve<H: Handler>(
     }
 }
 
-/// Polls the connection. This function is never inlined, so that profilers can attribute all
-/// request handling to it.
+/// Polls the connection. This is a separate, non-inlined function so that request handling shows up
+/// under a single name in profiles.
 #[inline(never)]
 fn poll_requests<F: Future>(connection: Pin<&mut F>, cx: &mut Context<'_>) -> Poll<F::Output> {
     // Prevent tail-call optimization, which would hide this call from profilers.

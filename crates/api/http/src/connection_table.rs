@@ -12,8 +12,8 @@ use super::exchange::Exchange;
 
 #[derive(Debug, Default)]
 pub(crate) struct ConnectionTable {
-    // The lock is held only to insert, remove or copy entries. Each key is the memory address of
-    // its value.
+    // Connections are keyed by the memory address of their `Exchange`. We only hold the lock long
+    // enough to insert, remove or copy entries.
     open: Mutex<HashMap<usize, Arc<Exchange>>>,
     is_crowded: AtomicBool,
 }
@@ -41,7 +41,8 @@ impl ConnectionTable {
         Slot { table, exchange }
     }
 
-    /// Returns `true` while a new connection is waiting for a slot.
+    /// Returns `true` if the server is at its connection limit and a new connection is waiting to
+    /// be admitted.
     pub(crate) fn is_crowded(&self) -> bool {
         self.is_crowded.load(Ordering::Relaxed)
     }
@@ -50,7 +51,8 @@ impl ConnectionTable {
         self.is_crowded.store(is_crowded, Ordering::Relaxed);
     }
 
-    /// Signals waiting connections to close, in order to free up to `amount` of `resource`.
+    /// Asks connections that are waiting for their clients to close, in order to free the given
+    /// amount of a resource.
     pub(crate) fn evict(&self, resource: Resource, amount: usize, limits: &Limits) {
         let open: Vec<_> = self.open().values().cloned().collect();
         let now = Instant::now();

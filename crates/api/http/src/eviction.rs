@@ -11,8 +11,9 @@ use std::net::IpAddr;
 
 use tokio::time::Instant;
 
-/// A client network is treated as a flood if it holds more than `1 / FLOOD_DIVISOR` of the
-/// resources of all waiting connections.
+/// Sets the threshold at which a client network is considered to be flooding the server. A network
+/// is flooding if it holds more than `1 / FLOOD_DIVISOR` of the resources that are held by all
+/// waiting connections.
 const FLOOD_DIVISOR: usize = 8;
 
 /// A resource that can be reclaimed by closing a connection.
@@ -23,12 +24,13 @@ pub(crate) enum Resource {
     ResponseMemory,
 }
 
-/// A waiting connection that could be evicted to free a resource.
+/// A connection that is waiting for its client and could be closed to free a resource.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Candidate {
-    /// The client's network, or `None` for a trusted proxy, which serves many clients.
+    /// The network that the client connects from. This is `None` for a trusted proxy, because a
+    /// proxy serves many different clients.
     pub(crate) network: Option<IpAddr>,
-    /// The number of slots or bytes that closing the connection frees.
+    /// How much would be freed by closing the connection, in either connection slots or bytes.
     pub(crate) amount: usize,
     pub(crate) waiting_since: Instant,
     /// Whether the connection has been waiting for longer than its grace period.
@@ -37,11 +39,12 @@ pub(crate) struct Candidate {
     pub(crate) is_established: bool,
 }
 
-/// Returns the connections to close in order to free `amount`.
+/// Chooses which connections to close in order to free the given amount of a resource.
 ///
-/// The result may free less than requested. A connection is never closed during its grace period.
-/// It is also spared while a flooding network that holds more resources has connections in their
-/// grace period.
+/// The chosen connections may free less than was requested, because a connection is never closed
+/// during its grace period. If a network is flooding the server and some of its connections are
+/// still in their grace period, we wait for those rather than close connections from networks that
+/// hold less.
 pub(crate) fn choose<T>(mut all: Vec<(Candidate, T)>, amount: usize) -> Vec<(Candidate, T)> {
     let mut held = HashMap::<IpAddr, usize>::new();
     for (candidate, _) in &all {
@@ -75,8 +78,10 @@ mod tests {
 
     use super::*;
 
-    /// Returns the indexes of the evicted rows. Each row contains a host number (0 for a trusted
-    /// proxy), an amount, `is_overdue` and `is_established`. Earlier rows have waited longer.
+    /// Runs `choose` on a table of connections and returns the indexes of the ones that it evicts.
+    ///
+    /// Each row holds a host number (0 for a trusted proxy), an amount, `is_overdue` and
+    /// `is_established`. Connections in earlier rows have been waiting for longer.
     fn chosen(rows: &[(u8, usize, bool, bool)], amount: usize) -> Vec<u64> {
         let start = Instant::now();
         let candidates = rows.iter().zip(0..).map(|(row, index)| {

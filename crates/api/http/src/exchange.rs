@@ -30,11 +30,12 @@ use super::eviction::{Candidate, Resource};
 use super::limits::{Limits, SMALL_BYTES};
 use super::memory::Lease;
 
-/// Divides the eviction grace period for connections that have not completed a successful request
-/// yet.
+/// A connection that has not yet completed a successful request can be evicted sooner. Its grace
+/// period is divided by this value.
 const NEW_CONNECTION_GRACE_DIVISOR: u32 = 4;
-/// Multiplies the eviction grace period for a request that holds a large body while it is being
-/// handled, such as a padded long poll.
+/// A connection can be evicted even while its request is being handled, if the request has a large
+/// body. One example is a long poll that was padded with extra data. In that case, the grace period
+/// is multiplied by this value.
 const HANDLING_GRACE_FACTOR: u32 = 3;
 
 /// The stage of request processing that a connection is in.
@@ -57,11 +58,11 @@ pub(super) enum Phase {
 /// A callback that runs once the whole response has been written to the socket.
 pub type OnSent = Box<dyn FnOnce() + Send>;
 
-/// The resources of a response that has not been completely sent yet.
+/// The callback and the memory that belong to a response until it has been completely sent.
 #[derive(Default)]
 pub(super) struct Outgoing {
     pub(super) on_sent: Option<OnSent>,
-    /// The memory leased for the response body. Small responses have an empty lease.
+    /// The memory reserved for the response body. This is empty for small responses.
     pub(super) lease: Lease,
 }
 
@@ -79,35 +80,38 @@ pub(super) struct Exchange {
     idle_timeout: Duration,
     head_timeout: Duration,
     is_established: AtomicBool,
-    /// Whether the connection uses memory that it could not lease. If so, it is closed after the
-    /// current response.
+    /// Whether the connection is using more memory than it was able to reserve. If so, it is closed
+    /// after the current response.
     is_overdrawn: AtomicBool,
-    /// Set together with `State::eviction`, so that checking for an eviction does not require the
-    /// lock.
+    /// Mirrors whether `State::eviction` is set, so that we can check for an eviction without
+    /// taking the lock.
     is_eviction_requested: AtomicBool,
 }
 
 #[derive(Debug)]
 struct State {
     phase: Phase,
-    /// The time by which the client must send the data that the current phase requires.
+    /// The time by which the client must send the data that we are waiting for.
     deadline: Option<Instant>,
     /// Total number of bytes written to the socket.
     written_bytes: u64,
     outgoing: Vec<(Outgoing, u64)>,
     network: Option<IpAddr>,
-    /// The start of the current wait. It is reset when the connection becomes idle, when a request
-    /// begins, and when a large body has been read.
+    /// The time at which the connection started waiting. This is reset when the connection becomes
+    /// idle, when a request begins, and when a large body has been read.
     since: Instant,
-    /// The time at which a write first blocked since the last flush.
+    /// The time at which writing to the socket first blocked. This is cleared when the stream is
+    /// flushed.
     blocked_since: Option<Instant>,
     head_bytes: usize,
-    /// The sizes of the connection's memory leases, in bytes.
+    /// The number of bytes that the connection has reserved for the request body and for its read
+    /// and write buffers.
     body_bytes: usize,
     read_buffer_bytes: usize,
     write_buffer_bytes: usize,
-    /// A pending eviction, consisting of the resource to free and the start of the wait for which
-    /// the connection was chosen.
+    /// Set when the connection has been chosen for eviction. Holds the resource to free and the
+    /// time at which the connection started waiting, so that we can tell whether it has made
+    /// progress since it was chosen.
     eviction: Option<(Resource, Instant)>,
     task: Option<Waker>,
 }
@@ -161,16 +165,16 @@ impl Exchange {
         self.state().network = network;
     }
 
-    /// Starts the idle timeout for the first request. Called after the PROXY header and the TLS
-    /// handshake.
+    /// Starts the idle timeout for the first request. This is called once the PROXY header has been
+    /// read and the TLS handshake has completed.
     pub(super) fn open(&self, idle_timeout: Duration) {
         let mut state = self.state();
         state.since = Instant::now();
         state.deadline = Some(state.since + idle_timeout);
     }
 
-    /// Describes this connection as a candidate for eviction. Returns `None` if the connection
-    /// holds none of `resource`, or if it is exempt because it is busy.
+    /// Returns the information needed to decide whether to evict this connection. Returns `None` if
+    /// the connection is not using the resource, or if it is busy and must not be evicted.
     pub(super) fn candidate(
         &self,
         resource: Resource,
@@ -206,8 +210,8 @@ impl Exchange {
         })
     }
 
-    /// Signals the connection to close, provided that it is still in the wait that began at
-    /// `waiting_since`.
+    /// Asks the connection to close. The request is ignored if the connection has made progress
+    /// since it started waiting at `waiting_since`.
     pub(super) fn evict(&self, resource: Resource, waiting_since: Instant) {
         let mut state = self.state();
         state.eviction = Some((resource, waiting_since));
@@ -286,7 +290,7 @@ impl Exchange {
         state.deadline = None;
     }
 
-    /// Records that a response body of length `bytes` has been placed in hyper's write buffer.
+    /// Records that a response body of the given size has been added to hyper's write buffer.
     pub(super) fn enqueue_response(&self, outgoing: Outgoing, bytes: u64) {
         let mut state = self.state();
         let written_bytes_min = state.written_bytes + bytes;
@@ -300,8 +304,8 @@ impl Exchange {
         (state.phase, state.deadline)
     }
 
-    /// Records a read. Returns the number of header bytes that hyper had already buffered for this
-    /// request, or 0 if the headers are complete.
+    /// Records that data has been read from the socket. Returns how many bytes of the request's
+    /// headers had been read before this call, or 0 if we are no longer reading headers.
     pub(super) fn received(&self, bytes: usize) -> usize {
         let mut state = self.state();
         if state.phase == Phase::Idle {
@@ -323,8 +327,9 @@ impl Exchange {
         self.is_overdrawn.store(true, Ordering::Relaxed);
     }
 
-    /// Records that a write of `bytes` has blocked. Returns the number of bytes that need a lease,
-    /// which is 0 if a large response already has one.
+    /// Records that a write to the socket would block. Returns the number of bytes for which the
+    /// caller must reserve memory. This is 0 for a large response, because its memory has already
+    /// been reserved.
     pub(super) fn blocked(&self, bytes: usize) -> usize {
         let mut state = self.state();
         state.blocked_since.get_or_insert_with(Instant::now);

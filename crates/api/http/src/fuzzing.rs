@@ -1,4 +1,4 @@
-//! The body of the fuzz target in `fuzz/`. A unit test also runs it on the saved corpus.
+//! Implements the fuzz target in `fuzz/`. A unit test also runs the same code on the saved corpus.
 
 use crate::proxy_header::read;
 

@@ -11,7 +11,7 @@ use super::limits::BUFFER_BYTES_MAX;
 use super::memory::Lease;
 use super::shared::Shared;
 
-/// Size of the read buffer that every connection can use without a lease.
+/// Every connection can use a read buffer of this size without reserving memory from the pool.
 const READ_BUFFER_BYTES_FREE: usize = 16 * 1024;
 
 /// A stream wrapper that enforces timeouts and memory limits.
@@ -30,8 +30,8 @@ pub(super) struct GuardedStream<IO> {
     exchange: Arc<Exchange>,
     timer: Option<Pin<Box<Sleep>>>,
     shared: Arc<Shared>,
-    /// The lease for the read buffer. It lasts as long as the connection, because hyper may never
-    /// shrink the buffer.
+    /// The memory reserved for the read buffer. It is held until the connection closes, because
+    /// hyper might never shrink the buffer.
     read_buffer: Lease,
     read_buffer_bytes: usize,
     write_buffer: Option<Lease>,
@@ -57,10 +57,10 @@ impl<IO: AsyncRead + AsyncWrite + Unpin> GuardedStream<IO> {
         }
     }
 
-    /// Leases memory for a read buffer of `bytes`.
+    /// Reserves memory for a read buffer of the given size.
     ///
-    /// If no memory is available while reading headers, the read fails. While reading a body, the
-    /// read continues, but the connection is closed after the response.
+    /// If we run out of memory while reading headers, the read fails. If we run out while reading a
+    /// body, the read continues, but the connection is closed after the response.
     #[cold]
     fn grow_read_buffer(&mut self, bytes: usize, is_head: bool) -> io::Result<()> {
         let pool = &self.shared.memory.requests;
@@ -77,7 +77,7 @@ impl<IO: AsyncRead + AsyncWrite + Unpin> GuardedStream<IO> {
         Ok(())
     }
 
-    /// Leases memory for `bytes` of output that could not be written to the socket yet.
+    /// Reserves memory for output that has to stay buffered because the socket is not ready for it.
     #[cold]
     fn grow_write_buffer(&mut self, bytes: usize) -> io::Result<()> {
         let bytes = self.exchange.blocked(bytes);
@@ -126,8 +126,8 @@ impl<IO: AsyncRead + AsyncWrite + Unpin> GuardedStream<IO> {
         Poll::Ready(Ok(bytes))
     }
 
-    /// Applies the write timeout to a pending operation. Flushes and shutdowns need the timeout
-    /// too, because TLS writes data during both.
+    /// Applies the write timeout to a pending operation. This is used for flushes and shutdowns as
+    /// well as writes, because a TLS stream writes to the socket in all three.
     fn with_write_timeout<T>(
         &mut self,
         cx: &mut Context<'_>,
@@ -167,7 +167,8 @@ impl<IO: AsyncRead + AsyncWrite + Unpin> AsyncRead for GuardedStream<IO> {
             }
             Poll::Pending => {
                 let (phase, deadline) = self.exchange.phase_and_deadline();
-                // A blocked write has its own deadline and may be using the timer.
+                // Leave the timer alone if a write is blocked, because the write may be using it
+                // for its own deadline.
                 let (Some(deadline), None) = (deadline, self.write_deadline) else {
                     return Poll::Pending;
                 };
@@ -257,7 +258,7 @@ mod tests {
             shutdown_grace: never,
         };
         let shared = Shared::new(Ingress::default(), limits);
-        // `BufWriter` buffers output in the same way as a TLS stream.
+        // Use a `BufWriter` to simulate a TLS stream, which also buffers its output.
         let mut stream = GuardedStream::new(BufWriter::new(server), exchange, shared);
         stream.write_all(b"tail").await?;
         assert!(timeout(never, stream.flush()).await?.is_err());

@@ -13,7 +13,7 @@ pub fn is_endpoint_name(name: &str) -> bool {
     (1..=63).contains(&name.len()) && name.bytes().all(is_allowed)
 }
 
-/// An address to listen on, and the properties of all connections that arrive there.
+/// An address to listen on, together with the settings for the connections that it accepts.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Listener {
     pub address: SocketAddr,
@@ -37,9 +37,11 @@ impl From<SocketAddr> for Listener {
     }
 }
 
-/// The listeners of a [`Server`](super::Server), with its TLS and proxy settings.
+/// Configures how clients reach a [`Server`](super::Server), including its listeners, its TLS
+/// settings and the proxies that it trusts.
 ///
-/// Converting a `SocketAddr` yields a single listener that trusts no proxies.
+/// A `SocketAddr` can be converted into an `Ingress` that has a single listener and trusts no
+/// proxies.
 #[derive(Clone, Default)]
 pub struct Ingress {
     pub listeners: Vec<Listener>,
@@ -48,7 +50,8 @@ pub struct Ingress {
     /// If the list is not empty, PROXY headers are accepted only from these addresses. Otherwise, a
     /// listener that requires PROXY headers accepts them from any address.
     pub trusted_proxies: Vec<IpNet>,
-    /// Maps the endpoint IDs that load balancers send in PROXY headers to network names.
+    /// Maps endpoint IDs to network names. A load balancer sends the endpoint ID in its PROXY
+    /// header.
     pub networks: BTreeMap<Arc<str>, Arc<str>>,
     /// The acceptor for clients that start a TLS handshake. If `None`, only plain HTTP is served.
     pub tls: Option<TlsAcceptor>,

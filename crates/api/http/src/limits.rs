@@ -3,14 +3,14 @@ use std::time::Duration;
 /// Resource limits and timeouts for a [`Server`](super::Server).
 #[derive(Clone, Copy, Debug)]
 pub struct Limits {
-    /// Maximum number of open connections. At the limit, a new connection either evicts a
-    /// connection that is waiting for its client or stays in the listen backlog.
+    /// Maximum number of open connections. When the limit is reached, the server tries to make
+    /// space by closing a connection that is waiting for its client. Until it succeeds, new
+    /// connections wait in the listen backlog.
     pub connections_max: usize,
-    /// Maximum number of connections from one client address. Behind a trusted proxy, each request
-    /// in progress counts as a connection of the forwarded address.
+    /// Maximum number of connections from one client address. For clients behind a trusted proxy,
+    /// the limit applies to the number of concurrent requests instead.
     pub connections_per_address_max: Option<usize>,
-    /// Minimum time for which a connection can wait for its client before it becomes eligible for
-    /// eviction.
+    /// How long a connection can wait for its client before the server is allowed to evict it.
     pub eviction_grace: Duration,
     /// Maximum size of a request body, in bytes.
     pub body_bytes_max: usize,
@@ -29,17 +29,19 @@ pub struct Limits {
     /// and `head_timeout`, plus the body size divided by `body_bytes_per_second_min`.
     pub body_timeout: Duration,
     pub body_bytes_per_second_min: u64,
-    /// Maximum time for which writing a response can make no progress.
+    /// How long the server waits for a blocked write to make progress before it gives up on the
+    /// response.
     pub write_timeout: Duration,
-    /// Maximum age of a connection. An older connection accepts no new requests, and has
-    /// `shutdown_grace` to finish the current one.
+    /// Maximum age of a connection. Once a connection reaches this age, it stops accepting
+    /// requests. The current request is given `shutdown_grace` to finish.
     pub connection_time_max: Option<Duration>,
-    /// Maximum time for which pending requests can continue after shutdown begins.
+    /// How long pending requests are given to finish after shutdown begins.
     pub shutdown_grace: Duration,
 }
 
-/// Maximum size of a buffer that can use a pool's reserve. A response of at most this size needs a
-/// lease only if it cannot be written to the socket immediately.
+/// Buffers up to this size are considered small, and can use the memory that each pool sets aside
+/// for small buffers. A small response only needs to reserve memory if it cannot be written to the
+/// socket immediately.
 pub(crate) const SMALL_BYTES: usize = 64 * 1024;
 /// Maximum size of hyper's buffer in each direction. The request line and headers must fit in this
 /// buffer.

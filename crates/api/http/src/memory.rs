@@ -1,7 +1,8 @@
-//! Memory pools for the buffers of all connections of a server.
+//! Memory pools that limit the total size of a server's connection buffers.
 //!
-//! Memory is leased for data that has arrived, not for the length that a client declares. Part of
-//! each pool is reserved for small buffers, so that large buffers cannot starve ordinary requests.
+//! Memory is leased as data arrives, rather than according to the length that the client declares.
+//! Part of each pool is reserved for small buffers, so that large buffers cannot starve ordinary
+//! requests.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -11,9 +12,10 @@ use tokio::sync::{Notify, OwnedSemaphorePermit, Semaphore};
 
 use super::limits::{BUFFER_BYTES_MAX, Limits, SMALL_BYTES};
 
-/// Maximum time for which a request body waits for memory.
+/// How long to wait for memory to become available for a request body.
 const WAIT_TIMEOUT: Duration = Duration::from_secs(5);
-/// Divisor that determines the size of a pool's reserve and of the headroom for responses.
+/// Each pool sets aside `1 / FRACTION` of its memory for small buffers. The response pool also
+/// tries to keep the same fraction of its remaining memory free.
 const FRACTION: usize = 8;
 
 #[derive(Debug)]
@@ -26,12 +28,13 @@ pub(crate) struct Memory {
 impl Memory {
     pub(crate) fn new(limits: &Limits) -> Memory {
         let shortage = Arc::new(Notify::new());
-        // The pool must be able to hold the largest body together with its connection's read
-        // buffer.
+        // Make sure that the pool is large enough for a request with the maximum body size,
+        // including its read buffer.
         let request_bytes_min = limits.body_bytes_max + BUFFER_BYTES_MAX;
         let requests = Pool::new(limits.request_bytes_max, request_bytes_min, &shortage);
         let mut responses = Pool::new(limits.response_bytes_max, 1, &shortage);
-        // A response cannot wait for memory, so eviction starts before the pool is empty.
+        // Responses cannot wait for memory to become available, so start evicting connections
+        // before the pool runs out.
         responses.headroom_bytes = responses.general_bytes / FRACTION;
         Memory {
             requests,
@@ -40,7 +43,8 @@ impl Memory {
         }
     }
 
-    /// Waits until a pool may have a [deficit](Pool::take_deficit).
+    /// Waits until one of the pools may be running low on memory. Call [`Pool::take_deficit`] to
+    /// find out how much is needed.
     pub(crate) async fn shortage(&self) {
         self.shortage.notified().await;
     }
@@ -52,7 +56,7 @@ pub(crate) struct Pool {
     reserve: Arc<Semaphore>,
     general_bytes: usize,
     headroom_bytes: usize,
-    /// Total number of bytes that waiting requests need.
+    /// The total number of bytes that requests are currently waiting for.
     wanted_bytes: AtomicUsize,
     /// The size of the largest failed allocation since the last call to `take_deficit`.
     missed_bytes: AtomicUsize,
@@ -104,8 +108,8 @@ impl Pool {
         self.general.available_permits() >= self.general_bytes / 2 + bytes
     }
 
-    /// Tries to grow `lease` to `bytes` without using the reserve. A request for more than the
-    /// pool's capacity leases the entire pool.
+    /// Tries to grow a lease to the given size, without using the memory that is set aside for
+    /// small buffers. If the size exceeds the pool's capacity, this tries to lease the entire pool.
     pub(crate) fn try_grow(&self, lease: &mut Lease, bytes: usize) -> bool {
         let missing = lease.missing(bytes.min(self.general_bytes));
         let Ok(permit) = Arc::clone(&self.general).try_acquire_many_owned(missing) else {
@@ -121,7 +125,8 @@ impl Pool {
         true
     }
 
-    /// Like [`try_grow`](Self::try_grow), but falls back to the reserve.
+    /// Like [`try_grow`](Self::try_grow), but can also use the memory that is set aside for small
+    /// buffers.
     pub(crate) fn try_grow_small(&self, lease: &mut Lease, bytes: usize) -> bool {
         self.try_grow(lease, bytes) || {
             let permit = Arc::clone(&self.reserve).try_acquire_many_owned(lease.missing(bytes));
@@ -148,8 +153,8 @@ impl Pool {
         permit.map(|permit| merge(held, permit)).is_some()
     }
 
-    /// Returns the number of bytes that eviction should free, and resets the record of failed
-    /// allocations.
+    /// Returns the number of bytes that should be freed by evicting connections. Each failed
+    /// allocation is only taken into account once.
     pub(crate) fn take_deficit(&self) -> usize {
         let missed = self.missed_bytes.swap(0, Ordering::Relaxed);
         let needed = missed.max(self.wanted_bytes.load(Ordering::Relaxed));
@@ -158,7 +163,8 @@ impl Pool {
     }
 }
 
-/// A guard that includes a waiting request in the pool's deficit until the guard is dropped.
+/// Tracks a request that is waiting for memory. The bytes that it needs count toward the pool's
+/// deficit until the guard is dropped.
 struct WaiterGuard<'a>(&'a Pool, usize);
 
 impl<'a> WaiterGuard<'a> {

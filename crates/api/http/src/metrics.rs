@@ -1,4 +1,5 @@
-//! Counters for the evictions and rejections that the server's limits cause.
+//! Counts the connections and requests that were evicted or rejected because of the server's
+//! limits.
 
 use squorum_types::measure::Counter;
 

@@ -14,12 +14,14 @@ use super::ingress::{Ingress, Listener};
 use super::proxy_header::{self, ProxyHeader, ProxyHeaderError};
 use super::stream::Stream;
 
-/// The origin of a request, determined from the socket and from trusted proxies.
+/// Describes where a request came from, based on the socket address and on information from trusted
+/// proxies.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Origin {
     /// The client's address. IPv4-mapped IPv6 addresses are converted to IPv4.
     pub address: IpAddr,
-    /// The endpoint ID that a trusted load balancer reported, or else the name of the listener.
+    /// The endpoint through which the client connected. This is the ID reported by a trusted load
+    /// balancer if there is one, and the name of the listener otherwise.
     pub endpoint: Option<Arc<str>>,
     /// The name of the network that the endpoint belongs to.
     pub network: Option<Arc<str>>,
@@ -40,7 +42,8 @@ impl Origin {
     }
 }
 
-/// The origin information that applies to every request on a connection.
+/// Describes where a connection came from. This information is shared by all requests on the
+/// connection.
 #[derive(Clone, Debug)]
 pub(crate) struct Source {
     origin: Origin,
@@ -49,8 +52,9 @@ pub(crate) struct Source {
 }
 
 impl Source {
-    /// Identifies the peer of a new connection from `address`. If the listener requires a PROXY
-    /// header, waits up to `header_timeout` for the header and consumes it.
+    /// Determines who is on the other end of a new connection. If the listener requires a PROXY
+    /// header, this reads the header from the stream, waiting up to `header_timeout` for it to
+    /// arrive.
     pub(crate) async fn identify(
         stream: &mut TcpStream,
         address: IpAddr,
@@ -69,7 +73,8 @@ impl Source {
         Ok(source.with_proxy_header(header, ingress))
     }
 
-    /// Returns the source as determined by the socket address and the listener alone.
+    /// Creates a `Source` from the socket address and the listener, without looking at any PROXY
+    /// header.
     pub(crate) fn plain(address: IpAddr, listener: &Listener, ingress: &Ingress) -> Source {
         let address = address.to_canonical();
         Source {
@@ -121,7 +126,8 @@ impl Source {
         self
     }
 
-    /// Returns the network against which the connection is counted, or `None` for a trusted proxy.
+    /// Returns the network whose connection limit applies to this connection, or `None` if the peer
+    /// is a trusted proxy.
     pub(crate) fn client_network(&self) -> Option<IpAddr> {
         (!self.is_trusted_proxy).then(|| client_network(self.origin.address))
     }
@@ -137,7 +143,7 @@ impl Source {
         (!ingress.trusts(client)).then(|| client_network(client))
     }
 
-    /// Returns the origin of the request that has the given headers.
+    /// Determines where a request came from, given its headers.
     pub(crate) fn origin(&self, headers: &HeaderMap, ingress: &Ingress) -> Origin {
         let mut origin = self.origin.clone();
         if self.is_trusted_proxy {

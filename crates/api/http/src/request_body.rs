@@ -13,7 +13,7 @@ use super::limits::{BUFFER_BYTES_MAX, SMALL_BYTES};
 use super::memory::Lease;
 use super::shared::Shared;
 
-/// A request body and the lease for its memory.
+/// A request body, together with the memory that has been reserved for it.
 #[derive(Debug, Default)]
 pub struct RequestBody {
     pub bytes: Bytes,
@@ -70,15 +70,16 @@ pub(super) async fn read(
             return Err(RequestBodyError::TooLarge(length));
         }
         if length > collected.capacity() {
-            // Allocating the declared length up front avoids copies, but is safe only while memory
-            // is plentiful.
+            // If there is plenty of memory, allocate the declared length up front to avoid copying.
+            // Otherwise, grow the buffer as the data arrives.
             let capacity = match declared {
                 Some(declared) if length == declared || pool.can_spare(declared) => declared,
                 _ => length
                     .next_power_of_two()
                     .min(declared.unwrap_or(bytes_max)),
             };
-            // If the read buffer could not get its own lease, charge it to the body.
+            // If we failed to reserve memory for the read buffer earlier, reserve it now along with
+            // the body.
             let unleased = match capacity > SMALL_BYTES && exchange.is_overdrawn() {
                 true => BUFFER_BYTES_MAX,
                 false => 0,
@@ -88,7 +89,8 @@ pub(super) async fn read(
                 return Err(RequestBodyError::OutOfMemory);
             }
             if Some(bytes.len()) == declared {
-                // Usually the whole body arrives in one piece.
+                // In the common case, the whole body arrives in one frame and we can return it
+                // without copying.
                 return Ok(RequestBody { bytes, lease });
             }
             exchange.set_body_bytes(lease.bytes());

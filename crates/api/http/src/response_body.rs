@@ -20,7 +20,8 @@ pub struct ResponseBody {
     exchange: Arc<Exchange>,
 }
 
-/// The error returned when unsent responses have used up the memory for large responses.
+/// The error returned when there is not enough memory for a large response, because too many other
+/// responses are still waiting to be sent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
 #[error("not enough memory is available for a large response")]
 pub struct ResponseMemoryExhausted;

@@ -19,13 +19,13 @@ use super::sockets::{Accepted, BindError, Sockets};
 use super::stream::Stream;
 use super::{Ingress, LimitCounts, Limits};
 
-/// Interval between two scans for connections to evict.
+/// How often to look for connections to evict while a resource is in short supply.
 const EVICTION_INTERVAL: Duration = Duration::from_millis(20);
-/// Each scan tries to free `1 / EVICTED_SLOTS_DIVISOR` of all slots. Slots are freed in batches
-/// because a scan visits every connection.
+/// When the server is full, it tries to close `1 / EVICTED_SLOTS_DIVISOR` of its connections at a
+/// time. We close them in batches because choosing them requires a scan of every connection.
 const EVICTED_SLOTS_DIVISOR: usize = 64;
-/// Time for which a connection that exceeds the per-address limit is kept open to receive an error
-/// response.
+/// How long we keep a connection open after its address has exceeded the connection limit. This
+/// gives the client time to send a request and receive the error response.
 const REJECTION_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// An HTTP server that is bound to its addresses. Call [`run`](Server::run) to start serving.

@@ -16,8 +16,8 @@ const ACCEPT_RETRY: Duration = Duration::from_millis(50);
 /// `net.core.somaxconn`.
 const BACKLOG: u32 = 65_535;
 
-/// Listens on `address`. The backlog is large enough for all clients of a failed node to reconnect
-/// at the same time.
+/// Creates a TCP listener on `address`. It uses a large backlog, because all of a failed node's
+/// clients may reconnect at the same time.
 pub fn listen(address: SocketAddr) -> io::Result<TcpListener> {
     let socket = match address {
         SocketAddr::V4(_) => TcpSocket::new_v4()?,

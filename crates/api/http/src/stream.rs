@@ -1,5 +1,5 @@
-//! A TCP stream with optional TLS. Both protocols are served on the same port and are distinguished
-//! by the first byte.
+//! A TCP stream with optional TLS. TLS and plain HTTP are served on the same port, and we tell them
+//! apart by the first byte that the client sends.
 
 use std::io;
 use std::pin::Pin;
@@ -13,7 +13,8 @@ use tokio_rustls::server::TlsStream;
 
 use super::Limits;
 
-/// The record type of a TLS handshake. No HTTP method starts with this byte.
+/// The first byte of a TLS handshake record. It cannot be confused with plain HTTP, because no HTTP
+/// method starts with this byte.
 const HANDSHAKE: u8 = 22;
 
 #[derive(Debug)]

@@ -100,7 +100,7 @@ impl Port {
 async fn read_until_closed(mut client: TcpStream) -> String {
     let mut bytes = Vec::new();
     let read = timeout(TEST_TIMEOUT, client.read_to_end(&mut bytes)).await;
-    // A connection reset also counts as a close.
+    // Ignore read errors, because the server may close the connection with a reset.
     let _ = read.expect("the server should close the connection");
     String::from_utf8(bytes).unwrap()
 }

@@ -1,5 +1,6 @@
-//! Tests that clients that hold connection slots or buffer memory cannot lock out other clients. No
-//! timeout expires in these tests, so only an eviction can free a resource.
+//! Tests that one client cannot lock out others by holding on to connection slots or buffer memory.
+//! The timeouts are set so that they never expire, which means that resources can only be freed by
+//! eviction.
 
 #![allow(clippy::unwrap_used)]
 
@@ -79,7 +80,8 @@ impl Port {
         let socket = TcpSocket::new_v4().unwrap();
         socket.bind(([127, 0, 0, host], 0).into()).unwrap();
         let mut client = socket.connect(self.0.local_address()).await.unwrap();
-        // The server may close the connection before it has read everything.
+        // Ignore write errors, because the server may close the connection before it has read
+        // everything.
         let _ = client.write_all(text.as_bytes()).await;
         client
     }
@@ -202,7 +204,8 @@ async fn every_kind_of_stalled_request_gives_up_its_memory() {
         for _ in 0..count {
             holders.push(port.send_from(2, &holder).await);
         }
-        // The first request may reach the server before the stalled requests do.
+        // Keep sending until something is evicted, because our first request may reach the server
+        // before the stalled ones do.
         let evicting = async {
             while port.0.limit_counts().evicted_for_memory == 0 {
                 sleep(LIMITS.eviction_grace).await;

@@ -74,19 +74,19 @@ async fn serve(trusted_proxies: &[&str], limits: Limits) -> [SocketAddr; 2] {
     addresses
 }
 
-/// Sends each of `parts` in a separate packet and reads until the connection closes. Returns the
-/// body of a successful response, or otherwise everything that was received.
+/// Sends each part in a separate packet, then reads until the connection closes. Returns the
+/// response body if the request succeeded, and the raw response otherwise.
 async fn response_to(address: SocketAddr, parts: impl IntoIterator<Item = &[u8]>) -> String {
     let mut client = TcpStream::connect(address).await.unwrap();
     client.set_nodelay(true).unwrap();
     for part in parts {
-        // The server may have closed the connection already.
+        // Ignore write errors, because the server may have closed the connection already.
         let _ = client.write_all(part).await;
         tokio::task::yield_now().await;
     }
     let mut bytes = Vec::new();
     let read = timeout(TEST_TIMEOUT, client.read_to_end(&mut bytes)).await;
-    // A connection reset also counts as a close.
+    // Ignore read errors, because the server may close the connection with a reset.
     let _ = read.expect("the server should close the connection");
     let text = String::from_utf8(bytes).unwrap();
     match text.split_once("\r\n\r\n") {
@@ -145,7 +145,8 @@ async fn a_connection_without_a_required_header_is_closed() {
             bytes.escape_ascii()
         );
     }
-    // The only connection slot is free again. A plain listener does not interpret PROXY headers.
+    // Check that the rejected connections have released the server's only slot. Then check that a
+    // plain listener does not accept a PROXY header.
     assert_eq!(response_to(plain, [REQUEST]).await, "127.0.0.1 plain");
     let header = [&version_1(), REQUEST].concat();
     let rejected = response_to(plain, [header.as_slice()]).await;

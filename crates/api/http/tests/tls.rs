@@ -40,7 +40,7 @@ const LIMITS: Limits = Limits {
     connection_time_max: None,
     shutdown_grace: TEST_TIMEOUT,
 };
-/// A body size that exceeds the combined socket buffers of the client and the server.
+/// The size of a body that is too large to fit in the client's and the server's socket buffers.
 const BODY_BYTES: usize = 32 << 20;
 
 /// A handler that reports whether a request was encrypted, and signals when its response has been

@@ -1,4 +1,4 @@
-//! The audit log, and rate limiting for failed signatures.
+//! Implements the audit log, and rate-limits requests that have invalid signatures.
 //!
 //! ```text
 //! log               AuditLog: accepts events without blocking

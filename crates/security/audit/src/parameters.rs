@@ -7,8 +7,8 @@ use crate::text::{TEXT_BYTES_MAX, truncate};
 /// The placeholder that CloudTrail writes instead of a secret.
 pub const HIDDEN: &str = "HIDDEN_DUE_TO_SECURITY_REASONS";
 
-/// Maximum size of a policy document in a log line, in bytes. This exceeds the size of any policy
-/// that AWS accepts.
+/// Maximum size of a policy document in a log line, in bytes. This is larger than any policy that
+/// AWS accepts.
 const POLICY_BYTES_MAX: usize = 64 * 1024;
 
 /// Lowercase names of the fields that are always redacted, because they contain message content or
@@ -29,16 +29,16 @@ const HIDDEN_NAMES: [&str; 13] = [
     "subject",
 ];
 
-/// Lowercase substrings that mark a field as secret wherever they occur in its name.
+/// A field is also redacted if its lowercased name contains any of these strings.
 const HIDDEN_PARTS: [&str; 5] = ["password", "privatekey", "secret", "signature", "token"];
 
 /// The kind of a JSON field, as determined by its name.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum FieldKind {
-    /// An ordinary field. Any nested fields have names defined by AWS.
+    /// An ordinary field. If it is an object, its keys are field names defined by AWS.
     Plain,
-    /// A map whose keys are data, such as tag keys or attribute names. The keys keep their original
-    /// case.
+    /// A map whose keys are data rather than field names, such as a map of tags or attributes. We
+    /// preserve the case of these keys.
     Map,
     Policy,
 }
@@ -72,7 +72,8 @@ fn redact_field(kind: FieldKind, value: &Value) -> Value {
             Value::String(truncate(text, bytes_max).into_owned())
         }
         Value::Array(values) => {
-            // IAM represents tags as a list of structures, whereas SQS uses a map.
+            // If tags are given as a list, as they are in IAM, each element is a structure with
+            // ordinary field names. Only SQS uses a map.
             let kind = match kind {
                 FieldKind::Map => FieldKind::Plain,
                 _ => kind,

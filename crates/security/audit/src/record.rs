@@ -138,8 +138,8 @@ impl<'a> Record<'a> {
     }
 }
 
-/// Returns the `eventSource` value, such as `sqs.amazonaws.com`. The admin API has no AWS
-/// equivalent and uses `squorum`.
+/// Returns the value of the `eventSource` field, such as `sqs.amazonaws.com`. Admin API requests
+/// use `squorum`, because that API has no AWS equivalent.
 fn event_source(service: &str) -> Text<'_> {
     match service {
         "squorum" => service.into(),

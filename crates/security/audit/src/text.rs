@@ -25,7 +25,8 @@ impl Serialize for Text<'_> {
     }
 }
 
-/// Truncates `text` and appends an ellipsis if its escaped form is longer than `bytes_max` bytes.
+/// Truncates `text` so that it takes up at most `bytes_max` bytes after JSON escaping. An ellipsis
+/// is appended if anything was removed.
 pub(crate) fn truncate(text: &str, bytes_max: usize) -> Cow<'_, str> {
     const ELLIPSIS: char = '…';
     let mut bytes = 0;

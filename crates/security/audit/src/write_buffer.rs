@@ -2,7 +2,8 @@
 /// the output of other processes.
 const CHUNK_BYTES_MAX: usize = 4096;
 
-/// The batch of lines that the writer thread is writing, and its progress through them.
+/// Holds the batch of lines that the writer thread is writing, and tracks how much of it has been
+/// written.
 #[derive(Debug, Default)]
 pub(crate) struct WriteBuffer {
     lines: Vec<u8>,
@@ -60,7 +61,8 @@ impl WriteBuffer {
 mod tests {
     use super::*;
 
-    /// Checks that output from other processes that share the pipe can only appear between lines.
+    /// If other processes write to the same pipe, their output must never end up in the middle of
+    /// one of our lines.
     #[test]
     fn chunks_end_at_line_boundaries_and_fit_in_an_atomic_write() {
         let lines = [1000, 3000, 97, 5000, 4000, 10].map(|length| "x".repeat(length - 1) + "\n");

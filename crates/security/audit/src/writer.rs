@@ -39,8 +39,8 @@ impl Writer {
         }
     }
 
-    /// Runs until the log is closed and the remaining lines have either been written or failed to
-    /// write.
+    /// Writes lines until the log is closed. Before returning, this tries to write any lines that
+    /// are still queued.
     pub(crate) fn run(mut self) {
         let mut pause = Duration::ZERO;
         loop {

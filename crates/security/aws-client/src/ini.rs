@@ -1,15 +1,16 @@
-//! Parses the INI syntax of `~/.aws/credentials` and `~/.aws/config` as the AWS CLI does.
+//! Parses `~/.aws/credentials` and `~/.aws/config` in the same way as the AWS CLI.
 //!
 //! The AWS CLI uses Python's `configparser`, which accepts indented keys and `key: value` lines.
-//! The parser in `aws-config` rejects both, so files are parsed here and passed on in normal form.
+//! The parser in `aws-config` rejects both, so we parse the files ourselves and give it a
+//! normalized version.
 
 use std::collections::BTreeMap;
 use std::fmt;
 
 use thiserror::Error;
 
-/// The name of the section whose settings all other sections inherit. This is distinct from the
-/// profile named `default`.
+/// The name of the special section that provides default settings for all other sections. This is
+/// not the same as the profile named `default`.
 const INHERITED: &str = "DEFAULT";
 
 /// A section of an INI file.
@@ -37,7 +38,8 @@ pub enum IniError {
 /// duplicate sections and keys.
 pub fn parse_ini(text: &str) -> Result<Vec<Section>, IniError> {
     let mut sections: Vec<Section> = Vec::new();
-    // The last key and its indentation. Lines that are indented further continue its value.
+    // Track the most recent key and its indentation, because any lines that are indented further
+    // are a continuation of its value.
     let mut open: Option<(String, usize)> = None;
     for (number, line) in (1..).zip(text.lines()) {
         let indentation = line.chars().take_while(|c| c.is_whitespace()).count();

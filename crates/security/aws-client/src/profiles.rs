@@ -35,8 +35,8 @@ impl Profiles {
     pub fn load() -> Result<Profiles, ProfilesError> {
         let credentials = read("AWS_SHARED_CREDENTIALS_FILE", "~/.aws/credentials")?;
         let config = match read("AWS_CONFIG_FILE", "~/.aws/config") {
-            // After `sudo -u`, `HOME` may still point to another user's directory, which is
-            // unreadable.
+            // Ignore a config file that cannot be read. This can happen under `sudo -u`, where
+            // `HOME` may still point to another user's directory.
             Err(ProfilesError::Read { .. }) => Vec::new(),
             config => config?,
         };
@@ -65,12 +65,12 @@ impl Profiles {
         }
     }
 
-    /// Returns the name of the selected profile in [`sdk_files`](Self::sdk_files).
+    /// Returns the name under which the selected profile appears in [`sdk_files`](Self::sdk_files).
     pub fn sdk_name(&self) -> String {
         escape(&self.selected)
     }
 
-    /// Returns the profiles as input for `aws-config`.
+    /// Returns the profiles in a format that `aws-config` can parse.
     pub fn sdk_files(&self) -> EnvConfigFiles {
         let mut text = String::new();
         for (name, profile) in &self.profiles {
@@ -121,13 +121,14 @@ fn merge(credentials: Vec<Section>, config: Vec<Section>) -> BTreeMap<String, Se
     let config = config.into_iter().filter(is_profile);
     for mut section in credentials.into_iter().chain(config) {
         let name = name_of(&section);
-        // The AWS CLI prefers an access key in the credentials file over `credential_process`, but
-        // `aws-config` does not.
+        // If the credentials file has an access key, the AWS CLI ignores `credential_process`.
+        // Remove the setting so that `aws-config` does the same.
         if with_keys.contains(&name) {
             section.settings.remove(PROCESS);
         }
         if let Some(earlier) = profiles.remove(&name) {
-            // A session token is only valid with the access key from the same section.
+            // Drop this section's session token if we are using an access key from an earlier
+            // section, because the token would not be valid for that key.
             if has_key(&earlier) {
                 section.settings.remove("aws_session_token");
             }

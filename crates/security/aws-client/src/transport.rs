@@ -21,7 +21,7 @@ use tokio::time::timeout;
 type BoxError = Box<dyn Error + Send + Sync>;
 
 const RESPONSE_BYTES_MAX: usize = 256 * 1024;
-/// The timeout for requests on which the SDK sets no read timeout.
+/// The timeout to use when the SDK does not specify a read timeout.
 const DEFAULT_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// An HTTP client for the SDK that opens a new connection for each request. By default it trusts
@@ -70,7 +70,8 @@ impl Transport {
     }
 }
 
-/// Splits a request with an absolute URI into the server's address and a request in origin form.
+/// Extracts the server's address from a request's absolute URI, and rewrites the URI to contain
+/// only the path and query.
 fn split(request: HttpRequest) -> Result<(Address, Request<Bytes>), BoxError> {
     let (mut head, body) = request.try_into_http1x()?.into_parts();
     let body = body.bytes().ok_or("streaming bodies are not supported")?;
@@ -79,7 +80,8 @@ fn split(request: HttpRequest) -> Result<(Address, Request<Bytes>), BoxError> {
     let default_port = |is_encrypted| if is_encrypted { 443 } else { 80 };
     let address = Address::parse(&format!("{scheme}://{authority}"), default_port)
         .ok_or("the URL must start with http:// or https://")?;
-    // SigV4 signs the host without its default port.
+    // Leave the default port out of the `Host` header, because the SigV4 signature is computed
+    // without it.
     let host = match address.port == default_port(address.is_encrypted) {
         true => address.host.clone(),
         false => address.authority(),

@@ -47,7 +47,7 @@ pub async fn environment_credentials() -> Option<Credentials> {
 pub async fn user_region(profiles: Option<&Profiles>) -> Option<String> {
     let from_environment = EnvironmentVariableRegionProvider::new().region().await;
     let from_environment = from_environment.map(|region| region.to_string());
-    // `aws-config` does not skip an empty AWS_REGION.
+    // Treat an empty `AWS_REGION` as unset, which `aws-config` does not do for us.
     let from_environment = from_environment.filter(|region| !region.is_empty());
     if let Some(region) = from_environment.or_else(|| variable("AWS_DEFAULT_REGION")) {
         return Some(region);
@@ -70,7 +70,8 @@ pub async fn profile_credentials(
     sts: &Address,
     transport: Transport,
 ) -> Result<Option<Credentials>, ProfileCredentialsError> {
-    // Environment variables override this setting, so the transport enforces the destination too.
+    // Environment variables can override this setting, so we also restrict the transport to the
+    // same address below.
     profiles.set("endpoint_url", sts.to_string());
     let config = ProviderConfig::without_region()
         .with_region(Some(Region::new(region.to_owned())))

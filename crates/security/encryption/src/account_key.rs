@@ -19,12 +19,12 @@ pub(crate) const SALT_BYTES: usize = 16;
 pub(crate) const HEADER_BYTES: usize = 1 + SALT_BYTES + NONCE_BYTES;
 /// The HKDF `info` label for deriving data keys. This string is part of the persistent format.
 const HKDF_INFO: &[u8] = b"squorum data key";
-/// Maximum number of data keys cached for decryption. Each data key covers a few minutes of writes
-/// on one node.
+/// Maximum number of data keys to cache for decryption. Each node switches to a new data key every
+/// few minutes.
 const DERIVED_MAX: usize = 1024;
 
-/// An account's encryption key. It derives the data keys that encrypt the account's messages, and
-/// it can decrypt all of those messages.
+/// An account's encryption key. The data keys that encrypt the account's messages are derived from
+/// this key, so it can be used to decrypt any of those messages.
 pub struct AccountKey {
     key: Key,
     // The lock is held only for a lookup or an insertion.
@@ -39,8 +39,8 @@ impl AccountKey {
         }
     }
 
-    /// Derives a new data key. `salt` must be random, so that no other process derives the same key
-    /// for encryption.
+    /// Derives a new data key. The salt must be random, so that no two processes ever encrypt with
+    /// the same key.
     pub fn data_key(&self, salt: [u8; SALT_BYTES]) -> DataKey {
         DataKey {
             cipher: self.derive(&salt),

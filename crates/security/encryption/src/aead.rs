@@ -7,8 +7,8 @@ use crate::Key;
 
 pub(crate) const NONCE_BYTES: usize = NONCE_LEN;
 
-/// A decryption failure. The ciphertext was modified, or it was encrypted with a different key or
-/// context.
+/// The error returned when decryption fails. Either the ciphertext was modified, or it was
+/// encrypted with a different key or context.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
 #[error("the ciphertext was modified or was encrypted with a different key")]
 pub struct DecryptError;

@@ -1,7 +1,7 @@
 use aws_lc_rs::hmac;
 
-/// A key for converting plain digests into keyed digests. Without the key, a keyed digest cannot be
-/// used to confirm a guess about the content.
+/// A secret key that is mixed into content digests. This prevents an attacker who can read a digest
+/// from using it to confirm a guess about the content.
 #[derive(Debug)]
 pub struct DigestKey(hmac::Key);
 
@@ -10,9 +10,11 @@ impl DigestKey {
         DigestKey(hmac::Key::new(hmac::HMAC_SHA256, secret))
     }
 
-    /// Returns the first 16 bytes of the HMAC-SHA-256 of `scope` and `digest`. Equal digests in
-    /// different scopes produce unrelated results. This computation is part of the persistent
-    /// format.
+    /// Computes a keyed digest, which is the first 16 bytes of the HMAC-SHA-256 of `scope` and
+    /// `digest`.
+    ///
+    /// The same digest produces unrelated results in different scopes. This computation is part of
+    /// the persistent format.
     pub fn apply(&self, scope: u128, digest: [u8; 16]) -> [u8; 16] {
         let tag = hmac::sign(&self.0, [scope.to_be_bytes(), digest].as_flattened());
         let mut keyed = [0; 16];

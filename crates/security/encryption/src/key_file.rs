@@ -39,7 +39,8 @@ pub fn add_master_key(path: &Path, id: &str) -> Result<(), MasterKeyError> {
     crate::secret_file::write(path, &text).map_err(written)
 }
 
-/// Returns `id`, with a numeric suffix if the file already contains a key with that ID.
+/// Returns a key ID that is not yet used in the key file. If `id` is already taken, a numeric
+/// suffix is added to it.
 pub fn unused_master_key_id(path: &Path, id: &str) -> String {
     let keys = MasterKeys::read(path).unwrap_or_default();
     let numbered = (2..keys.names().count() + 2).map(|number| format!("{id}-{number}"));

@@ -5,8 +5,8 @@ use parking_lot::{Mutex, RwLock};
 
 use crate::{Key, MasterKeyError, MasterKeys};
 
-/// The master keys available to a node. They come from a reloadable key file or are added
-/// individually, for example from a KMS.
+/// The master keys that are available to a node. Keys are either loaded from a key file, which can
+/// be reloaded, or added individually from another source such as a KMS.
 #[derive(Debug, Default)]
 pub struct MasterKeyRing {
     file: Option<PathBuf>,
@@ -15,7 +15,8 @@ pub struct MasterKeyRing {
     /// The keys that were added individually and are not in the key file.
     // This lock must be held while `keys` is modified.
     added: Mutex<Vec<(String, Key)>>,
-    /// The names of the keys that a reload must not remove.
+    /// The names of the keys that are needed to decrypt stored data. A reload fails if it would
+    /// remove one of them.
     needed: Mutex<Vec<String>>,
 }
 

@@ -14,8 +14,8 @@ use crate::aead::{NONCE_BYTES, cipher, decrypt, encrypt};
 use crate::{DecryptError, Key};
 
 const ID_CHARACTERS_MAX: usize = 64;
-/// The message that is authenticated to compute a key's fingerprint. The fingerprint distinguishes
-/// different keys that have the same ID on different nodes. This string is part of the persistent
+/// A key's fingerprint is computed from the HMAC of this string. The fingerprint lets us detect
+/// that two nodes have different keys with the same ID. This string is part of the persistent
 /// format.
 const FINGERPRINT_LABEL: &[u8] = b"squorum master key";
 const FINGERPRINT_BYTES: usize = 4;

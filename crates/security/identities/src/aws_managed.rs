@@ -7,10 +7,10 @@ pub struct AwsManaged {
     pub name: &'static str,
     /// The policy ID that AWS uses.
     pub id: &'static str,
-    /// The AWS policy version on which `document` is based.
+    /// The version of AWS's policy that our document is based on.
     pub version: u32,
-    /// The feature level that introduced this policy. An older node cannot authorize a principal
-    /// that has the policy attached.
+    /// The feature level that introduced this policy. Older nodes do not know the policy, so they
+    /// cannot authorize requests from a principal that it is attached to.
     pub feature_level: u32,
     pub document: &'static str,
 }
@@ -84,8 +84,8 @@ pub const AWS_MANAGED: [AwsManaged; 9] = [
         feature_level: 3,
         document: r#"{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Action":["iam:GenerateCredentialReport","iam:GenerateServiceLastAccessedDetails","iam:Get*","iam:List*","iam:SimulateCustomPolicy","iam:SimulatePrincipalPolicy"],"Resource":"*"}]}"#,
     },
-    // `squorum:*` is excluded because on AWS this policy does not allow administering the service's
-    // own servers.
+    // We add `squorum:*` to the excluded actions. On AWS, a power user cannot administer the
+    // servers that run a service, so the same should be true here.
     AwsManaged {
         name: "PowerUserAccess",
         id: "ANPAJYRXTHIB4FOVS3ZXS",

@@ -60,8 +60,9 @@ impl Credential {
         }
     }
 
-    /// Returns a dummy credential for verifying requests with an unknown access key ID. Verifying
-    /// these requests anyway prevents the response time from revealing whether the key exists.
+    /// Returns a dummy credential to use when a request has an unknown access key ID. We still
+    /// verify the signature of such a request, so that the response time does not reveal whether
+    /// the key exists.
     pub fn dummy() -> Credential {
         let account = AccountId::default();
         let principal = Principal::anonymous();
@@ -92,8 +93,8 @@ impl Credential {
         key
     }
 
-    /// Returns `true` if `text` is the secret access key. This authenticates clients that cannot
-    /// sign requests.
+    /// Returns `true` if `text` matches the secret access key. This is used to authenticate clients
+    /// that cannot sign their requests.
     pub fn has_secret(&self, text: &str) -> bool {
         !self.secret.is_empty() && is_same_secret(text, &self.secret)
     }

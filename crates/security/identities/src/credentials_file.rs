@@ -9,8 +9,9 @@ use thiserror::Error;
 const ID_CHARACTERS: std::ops::RangeInclusive<usize> = 4..=128;
 /// Minimum length of a secret access key. Shorter secrets are too easy to guess.
 const SECRET_CHARACTERS_MIN: usize = 16;
-/// Maximum number of root access keys in the file. Bootstrap writes all of them in a single
-/// command, and each key may need both an account record and an owner record.
+/// Maximum number of root access keys in the file. The limit exists because all of the keys are
+/// written in a single command when the cluster is bootstrapped, and each key can take up to two
+/// records.
 const ROOT_KEYS_MAX: usize = 31;
 
 /// A profile from the credentials file.
@@ -59,8 +60,9 @@ pub enum CredentialsFileError {
 impl Profile {
     /// Returns the account that this root access key belongs to.
     ///
-    /// The account is taken from `aws_account_id` if that is set. Otherwise it is the profile name
-    /// or the access key ID, if either is a valid account ID, or else the default account.
+    /// The `aws_account_id` setting is used if it is present. Otherwise, we use the profile name or
+    /// the access key ID if one of them is a valid account ID. As a last resort, the key belongs to
+    /// the default account.
     fn account_id(&self) -> Result<AccountId, CredentialsFileError> {
         if let Some(account) = &self.account {
             return AccountId::parse(account).ok_or_else(|| CredentialsFileError::Account {

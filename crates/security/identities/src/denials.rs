@@ -12,8 +12,7 @@ const ENTRIES_MAX: usize = 1024;
 /// so longer ones are truncated.
 const TEXT_BYTES_MAX: usize = 512;
 
-/// A group of similar requests that were served, but would be denied if authentication were
-/// enabled.
+/// Describes a group of similar requests that succeeded only because authentication is disabled.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ObservedDenial {
     /// The access key ID, or `anonymous` for unsigned requests.

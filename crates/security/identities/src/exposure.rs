@@ -12,22 +12,24 @@ use crate::key_purpose::KeyPurpose;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Exposure {
     Certain,
-    /// Encryption was enabled before feature level 6, and the secret may have been created before
-    /// that.
+    /// We cannot tell whether the secret was created before or after encryption was enabled. This
+    /// happens if encryption was enabled before feature level 6.
     Possible,
 }
 
-/// Returns the `is_always_encrypted` flag for a secret that is being generated.
+/// Returns `true` if a secret that is generated now will only ever be stored encrypted.
 ///
-/// Encryption cannot be disabled, so every later write of the secret is also encrypted. That
-/// includes rejected writes, which still reach the log. The flag must not be recomputed when a
-/// write is retried.
+/// Encryption cannot be disabled once it is enabled, so every later write of the secret is
+/// encrypted too. This includes rejected writes, which still end up in the log. When retrying a
+/// write of the same secret, the caller must reuse the original result instead of calling this
+/// function again.
 pub fn is_always_encrypted(records: &impl Records) -> Result<bool, RecordError> {
     let has_flag = Feature::ExposureTracking.is_enabled_at(records.feature_level());
     Ok(has_flag && records.read(&RecordKey::encryption())?.is_some())
 }
 
-/// Returns the record that enables encryption in a running cluster or changes its master key.
+/// Builds the encryption record for a running cluster that is enabling encryption or switching to a
+/// new master key.
 pub fn with_master_key(
     previous: Option<&Record<EncryptionRecord>>,
     master_key: &str,
@@ -67,7 +69,8 @@ fn unflagged_secret_exposure(encryption: Option<&Record<EncryptionRecord>>) -> O
     }
 }
 
-/// Returns the exposure of a cluster key, or `None` if the key has always been encrypted.
+/// Checks whether a cluster key may have been stored in plaintext. Returns `None` if it has always
+/// been encrypted.
 pub fn cluster_key_exposure(
     encryption: Option<&Record<EncryptionRecord>>,
     purpose: KeyPurpose,
@@ -75,14 +78,15 @@ pub fn cluster_key_exposure(
 ) -> Option<Exposure> {
     match purpose {
         _ if key.is_always_encrypted => None,
-        // The original receipt handle key is stored in the cluster's row, which is never encrypted.
+        // The original receipt handle key is always exposed, because it is stored in the cluster's
+        // own row, which is never encrypted.
         KeyPurpose::ReceiptHandle => Some(Exposure::Certain),
         _ => unflagged_secret_exposure(encryption),
     }
 }
 
-/// Returns the exposure of an access key's secret, or `None` if the secret has always been
-/// encrypted.
+/// Checks whether the secret of an access key may have been stored in plaintext. Returns `None` if
+/// it has always been encrypted.
 ///
 /// `owner_revision` is the revision of the key's `AccessKeyOwner` record. That record is written
 /// when the key is created and when its user is renamed.
@@ -92,7 +96,8 @@ pub fn access_key_exposure(
     owner_revision: u64,
 ) -> Option<Exposure> {
     let is_newer = |(revision, at_ms)| {
-        // Renaming a user also increases the revision, so check the creation time as well.
+        // A higher revision does not prove that the key is newer, because renaming its user also
+        // increases the revision. Check the creation time as well.
         owner_revision == revision || (owner_revision > revision && key.created_at_ms > at_ms)
     };
     match unflagged_secret_exposure(encryption)? {

@@ -4,13 +4,14 @@ use squorum_records::{RecordKey, RecordKind};
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[repr(u8)]
 pub enum KeyPurpose {
-    /// Signs session tokens and derives their secrets.
+    /// The key signs session tokens and is used to derive each session's secret access key.
     Session = 1,
-    /// Signs receipt handles.
+    /// The key signs receipt handles.
     ReceiptHandle = 2,
-    /// Signs SNS notifications.
+    /// The key signs SNS notifications.
     Sns = 3,
-    /// Computes the keyed deduplication digests of FIFO queues and topics.
+    /// The key is used to compute the digests with which FIFO queues and topics detect duplicate
+    /// messages.
     Deduplication = 4,
 }
 

@@ -40,7 +40,8 @@ pub fn bind(records: &impl Records, policy: &str) -> Result<Vec<NamedPrincipal>,
     Ok(principals)
 }
 
-/// Returns the policy with the ARNs of deleted principals replaced by their unique IDs.
+/// Returns the policy as it should currently be enforced. If a user or role in the policy has been
+/// deleted, its ARN is replaced with its old unique ID.
 pub fn effective(
     records: &impl Records,
     policy: &str,
@@ -80,8 +81,8 @@ pub fn effective_for_queue(
         .map(|PolicyPrincipal { arn, id }| NamedPrincipal { arn, id })
         .collect();
     if principals.is_empty() {
-        // For a policy that was set before feature level 6, the principals are stored in a separate
-        // record.
+        // Fall back to the separate record in which the principals were stored before feature level
+        // 6.
         let key = RecordKey::queue_principals(&queue.arn().to_string());
         let record = records.get::<QueuePrincipals>(&key)?;
         principals = record.map(|it| it.value.principals).unwrap_or_default();
@@ -89,7 +90,8 @@ pub fn effective_for_queue(
     effective(records, policy, &principals).map(Some)
 }
 
-/// Returns the strings under `AWS` in every `Principal` and `NotPrincipal` element.
+/// Returns an iterator over the `AWS` principals that appear in the policy's `Principal` and
+/// `NotPrincipal` elements.
 pub fn aws_principals(document: &mut Value) -> impl Iterator<Item = &mut String> {
     let statements = one_or_more(document.get_mut("Statement")).iter_mut();
     let elements = statements.filter_map(Value::as_object_mut).flatten();
@@ -102,7 +104,7 @@ pub fn aws_principals(document: &mut Value) -> impl Iterator<Item = &mut String>
     })
 }
 
-/// Treats a single value as a list of one element.
+/// Returns the elements of a JSON array. Any other value is treated as an array with one element.
 pub fn one_or_more(value: Option<&mut Value>) -> &mut [Value] {
     match value {
         Some(Value::Array(values)) => values,

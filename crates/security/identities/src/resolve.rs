@@ -206,8 +206,8 @@ fn attached(
     inline.chain(managed_policies).collect()
 }
 
-/// Returns the ARNs of the managed policies that still exist. A policy can be deleted while a
-/// session refers to it, and it then no longer grants the session anything.
+/// Filters out managed policies that no longer exist. A policy can be deleted while a session still
+/// refers to it, in which case it stops granting anything to that session.
 fn existing_policies(
     identities: &impl Records,
     arns: &[String],
@@ -227,8 +227,8 @@ fn existing_policies(
 
 /// Loads the default version of a managed policy.
 ///
-/// An attached policy cannot be deleted, so a missing policy is an internal error. Skipping it
-/// could allow a request that the policy denies.
+/// A policy cannot be deleted while it is attached, so we treat a missing policy as an internal
+/// error. It would not be safe to skip the policy, because it might deny the request.
 fn managed(identities: &impl Records, arn: &str) -> Result<AttachedPolicy, CredentialError> {
     let policy = match AwsManaged::find(arn) {
         Some(known) => parse(known.document)?,

@@ -17,9 +17,10 @@ pub struct Access {
 
 /// Provides access to this node's replica of the users, roles, access keys and policies.
 pub trait Identities: Records {
-    /// Returns the authentication state, after waiting until this node has applied every change
-    /// that was acknowledged more than a second ago. There is no wait unless the node is lagging or
-    /// partitioned.
+    /// Returns the cluster's authentication state.
+    ///
+    /// This first waits until the node has applied every change that was acknowledged more than a
+    /// second ago. It only has to wait if the node is lagging or partitioned.
     fn access(&self) -> impl Future<Output = Result<Access, RecordError>> + Send;
 
     /// Looks up an access key and its principal. `token` is the session token, if there is one.

@@ -13,8 +13,8 @@ use sha2::Sha256;
 use squorum_proto::identity::SessionToken;
 
 const TAG_BYTES: usize = 32;
-/// Maximum length of a token that is accepted. Session policies and tags have size limits, so every
-/// token that the cluster issues is shorter.
+/// Maximum length of a session token. The cluster never issues a longer one, because session
+/// policies and tags have their own size limits.
 const TOKEN_BYTES_MAX: usize = 16 * 1024;
 
 /// The temporary credentials that are returned to the client.
@@ -68,8 +68,8 @@ fn mac(key: &[u8], purpose: &[u8], content: &[u8]) -> [u8; 32] {
     mac.finalize().into_bytes().into()
 }
 
-/// Returns an HMAC with `purpose` as a prefix, so that a tag computed for one purpose is not valid
-/// for another.
+/// Creates an HMAC and feeds `purpose` into it first, so that a tag computed for one purpose is not
+/// valid for another.
 fn mac_for_purpose(key: &[u8], purpose: &[u8]) -> Hmac<Sha256> {
     let mut mac = Hmac::<Sha256>::new_from_slice(key).expect("HMAC accepts keys of any length");
     mac.update(purpose);

@@ -56,8 +56,8 @@ pub async fn prepare(
             keys.push(new_root_key(identities, account).await?);
         }
     }
-    // Write this record last. The new keys are not accepted until it exists, and a retry after an
-    // earlier failure creates new keys.
+    // Write the access record last, because the new keys are not accepted until it exists. If we
+    // fail before this point, a retry simply creates new keys.
     let access = Access {
         state: AccessState::Prepared.into(),
         session_key: random_secret(identities.entropy()),
@@ -67,7 +67,8 @@ pub async fn prepare(
     };
     let change = Change::default().put(&RecordKey::access(), &Record::new(access));
     match identities.commit(change).await {
-        // A concurrent request prepared the cluster first, with different keys.
+        // Another request prepared the cluster before we could, using its own keys, so do not
+        // return ours.
         Err(ChangeError::Conflict) => Ok(Vec::new()),
         changed => Ok(changed.map(|()| keys)?),
     }
@@ -131,8 +132,8 @@ fn with_root_key(identities: &impl Records, key: &RootKey) -> Result<Change, Rec
     Ok(change.put(&new, &Record::new(owner(&key.account))))
 }
 
-/// Returns a digest of the root access keys. Seeds compare digests to check that they would
-/// bootstrap the cluster with the same keys.
+/// Returns a digest of the root access keys. Before bootstrapping a cluster, the seed nodes compare
+/// their digests to check that they all have the same keys.
 pub fn root_keys_digest(keys: &[(AccountId, Profile)]) -> [u8; 32] {
     let lines = keys.iter().map(|(account, profile)| {
         let (id, secret) = (&profile.access_key_id, &profile.secret);

@@ -1,4 +1,4 @@
-//! Implements [`Identities`] for every fake service that keeps its records in memory.
+//! A blanket implementation of [`Identities`] for test services that keep their records in memory.
 
 use std::sync::Arc;
 

@@ -1,7 +1,7 @@
 //! Classifies actions by name.
 
-/// The SQS actions for which a queue policy cannot grant cross-account access. For other accounts,
-/// `sqs:*` covers only the remaining actions.
+/// The SQS actions that a queue policy can never grant to another account. They are excluded even
+/// if the policy allows `sqs:*`.
 const NEVER_CROSS_ACCOUNT: [&str; 12] = [
     "AddPermission",
     "CancelMessageMoveTask",

@@ -21,16 +21,17 @@ pub struct Budget {
 pub struct OverBudget;
 
 impl Budget {
-    /// Maximum number of steps in a budget. This is enough to match 8 KiB of patterns against the
-    /// longest possible header. A typical request takes a few hundred steps.
+    /// Maximum number of steps that an evaluation can take. This is enough to match 8 KiB of
+    /// patterns against the longest possible HTTP header. A typical request only takes a few
+    /// hundred steps.
     pub const STEPS_MAX: usize = 24_000_000;
 
     pub fn spent(&self) -> usize {
         self.spent.get()
     }
 
-    /// Charges `steps` for upcoming work. Returns `false` if the budget is exhausted, in which case
-    /// the work must be skipped.
+    /// Deducts the cost of an operation from the budget before the operation runs. If this returns
+    /// `false`, the budget is exhausted and the caller must skip the operation.
     #[must_use]
     pub(crate) fn spend(&self, steps: usize) -> bool {
         self.spent.set(self.spent().saturating_add(steps));

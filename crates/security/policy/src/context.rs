@@ -2,7 +2,8 @@ use crate::key::Key;
 use crate::values::Arn;
 use crate::{Budget, KeyValue, Request};
 
-/// The cost of looking up a condition key, and the additional cost per value of a multivalued key.
+/// The number of budget steps charged for looking up a condition key, and for each value if the key
+/// has several.
 const LOOKUP_STEPS: usize = 128;
 const ELEMENT_STEPS: usize = 8;
 

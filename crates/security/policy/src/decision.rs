@@ -7,8 +7,8 @@ use crate::action::{assumes_role, permission, sqs};
 /// The result of evaluating the policies that apply to a request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum PolicyDecision {
-    /// The request is allowed. The reason is `None` for the root user, which is allowed by default
-    /// unless a statement denies the request.
+    /// The request is allowed. No reason is given for the root user, because it does not need a
+    /// policy to allow its requests.
     Allowed(Option<Reason>),
     /// The request is explicitly denied by a statement.
     Denied(Reason),
@@ -16,7 +16,7 @@ pub enum PolicyDecision {
     NotAllowed(PolicyType),
 }
 
-/// The statement that determined a decision.
+/// Identifies the policy statement that allowed or denied a request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Reason {
     pub policy_type: PolicyType,
@@ -99,8 +99,8 @@ impl PolicyDecision {
     }
 }
 
-/// Formats an action for an access denied message. The message contains the required permission,
-/// which SQS writes in lowercase.
+/// Formats an action for use in an access denied message. The message names the permission that the
+/// action requires. For SQS, the name is converted to lowercase to match AWS.
 fn action_for_message(action: &str) -> Cow<'_, str> {
     let action = permission(action);
     match sqs(action) {

@@ -23,7 +23,7 @@ pub(crate) enum Key {
     UserId,
     UserName,
     ViaAwsService,
-    /// The lowercase name of a key whose value is supplied by [`Keys`].
+    /// Any other key, identified by its lowercase name. Its value is looked up through [`Keys`].
     Other(String),
 }
 
@@ -116,15 +116,15 @@ impl Key {
             }
             (Key::UserId, _) => principal.unique_id().into(),
             (Key::UserName, Identity::User { name, .. }) => name.into(),
-            // Squorum never makes requests on behalf of a user.
+            // This key is always `false`, because Squorum never makes requests on behalf of a user.
             (Key::ViaAwsService, _) => bool_text(false).into(),
             _ => return None,
         };
         Some(value)
     }
 
-    /// Returns `true` if the key identifies the caller or its network, so that a condition on the
-    /// key can prevent public access.
+    /// Returns `true` if the key identifies the caller or its network. A condition on such a key
+    /// can prevent a policy from granting public access.
     pub(crate) fn identifies_caller(&self) -> bool {
         match self {
             Key::PrincipalAccount

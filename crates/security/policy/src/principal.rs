@@ -10,8 +10,8 @@ pub struct Principal {
     pub identity: Identity,
     /// The principal's tags, which policies can reference as `aws:PrincipalTag/<key>`.
     pub tags: Vec<(String, String)>,
-    /// The keys of the transitive session tags, which are inherited by the next session in a role
-    /// chain.
+    /// The keys of the session tags that are marked as transitive. If this session assumes another
+    /// role, the new session inherits these tags.
     pub transitive_tag_keys: Vec<String>,
     /// The source identity of a role session (`aws:SourceIdentity`).
     pub source_identity: Option<String>,
@@ -21,8 +21,8 @@ pub struct Principal {
     /// The identity-based policies, both inline and managed.
     pub policies: Vec<AttachedPolicy>,
     pub boundary: Option<AttachedPolicy>,
-    /// The session policies that were passed when the session was created. `None` means that the
-    /// session is not restricted, whereas an empty list allows nothing.
+    /// The session policies that were passed when the session was created. If this is `None`, the
+    /// session is not restricted. An empty list, by contrast, allows nothing.
     pub session_policies: Option<Vec<AttachedPolicy>>,
 }
 

@@ -23,9 +23,10 @@ pub trait Keys {
     /// `name` is lowercase and includes the prefix, as in `aws:sourceip` or `aws:requesttag/team`.
     fn value(&self, name: &str) -> Option<KeyValue<'_>>;
 
-    /// Returns the value of a key that can differ between sessions of the same principal. By
-    /// default this is `own`, the principal's actual value. The policy simulator overrides this
-    /// method to substitute other values.
+    /// Returns the value of a condition key that can differ between sessions of the same principal.
+    ///
+    /// The default implementation returns the principal's actual value, which is passed in as
+    /// `own`. The policy simulator overrides this method to substitute other values.
     fn session_value<'a>(
         &'a self,
         _name: std::fmt::Arguments<'_>,

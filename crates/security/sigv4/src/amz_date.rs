@@ -50,7 +50,7 @@ impl AmzDate {
         let month = MONTHS
             .iter()
             .position(|name| text.get(8..11) == Some(name))?;
-        // Python writes UTC as -0000.
+        // Accept `-0000` as well, because that is how Python formats UTC.
         let is_utc = matches!(text.get(25..)?, " GMT" | " -0000" | " +0000");
         let [day, year, hour, minute, second] =
             all([5..7, 12..16, 17..19, 20..22, 23..25].map(number))?;
@@ -70,8 +70,8 @@ impl AmzDate {
         Some(AmzDate { unix_seconds })
     }
 
-    /// Returns the year, month, day, hour, minute and second. Later times are clamped to the end of
-    /// the year 9999.
+    /// Returns the year, month, day, hour, minute and second. Times after the year 9999 are clamped
+    /// to the end of that year.
     fn fields(self) -> [u64; 6] {
         let seconds = i64::try_from(self.unix_seconds).unwrap_or(i64::MAX);
         let time = UtcDateTime::from_unix_timestamp(seconds).unwrap_or(UtcDateTime::MAX);

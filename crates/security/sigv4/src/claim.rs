@@ -26,20 +26,21 @@ pub struct SignatureClaim<'a> {
     pub(crate) time_source: TimeSource,
 }
 
-/// The location of the request's timestamp. It determines which headers must be signed and how long
-/// the signature is valid.
+/// Where the request's timestamp was found. This determines which headers must be signed and how
+/// long the signature is valid.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum TimeSource {
     AmzDateHeader,
     DateHeader,
-    /// The query string of a presigned URL.
+    /// The timestamp is in the query string of a presigned URL.
     Query {
         expires_seconds: u64,
     },
 }
 
 impl SignatureClaim<'_> {
-    /// Checks that the credential scope matches `service` and the date of the request's timestamp.
+    /// Checks that the credential scope names the expected service, and that its date matches the
+    /// request's timestamp.
     pub fn check_scope(&self, service: &str) -> Result<(), SignatureError> {
         if self.terminator != TERMINATOR {
             return Err(SignatureError::Terminator);
@@ -135,8 +136,9 @@ impl SignatureClaim<'_> {
         if !has_host {
             return Err(SignatureError::HostNotSigned);
         }
-        // Comparing counts is sufficient, because the signed names are unique and building the
-        // canonical request fails if a signed header is missing.
+        // To check that every `x-amz-*` header is signed, we only need to compare the counts. The
+        // signed names are unique, and a signed header that is missing from the request is caught
+        // when we build the canonical request.
         match has_date && signed == sent.count() {
             true => Ok(()),
             false => Err(SignatureError::DoesNotMatch),

@@ -88,8 +88,8 @@ impl SignatureError {
     }
 }
 
-/// Formats the time between two timestamps. AWS always uses whole minutes, but the lifetime of a
-/// presigned URL may need seconds.
+/// Formats the time between two timestamps for an error message. AWS always reports whole minutes,
+/// but we fall back to seconds because a presigned URL can have any lifetime.
 fn span(later: AmzDate, earlier: AmzDate) -> String {
     let seconds = later.unix_seconds.saturating_sub(earlier.unix_seconds);
     match seconds % 60 {

@@ -14,7 +14,8 @@ const LINE_CHARACTERS_MAX: usize = 2_048;
 const LINES_MAX: usize = 64;
 
 impl SignatureClaim<'_> {
-    /// Returns the canonical request and the string to sign, for appending to the error message.
+    /// Describes what the server expected the client to sign, so that this can be appended to the
+    /// error message. The description includes the canonical request and the string to sign.
     ///
     /// The session token and the values of unknown headers are redacted. The query string may still
     /// contain a message body, so the result must not be logged.
@@ -62,13 +63,14 @@ fn hide_in_query(query: &str) -> String {
         Some((name, _)) if name.eq_ignore_ascii_case(TOKEN) => format!("{name}={HIDDEN}"),
         _ => pair.to_owned(),
     });
-    // Each pair takes at least one character, so any further pairs would be truncated anyway.
+    // Stop early if there are very many parameters. Each one takes up at least one character, so
+    // the rest would be truncated anyway.
     let shown: Vec<_> = pairs.take(LINE_CHARACTERS_MAX).collect();
     shown.join("&")
 }
 
-/// Redacts a header's value unless the header is known to be harmless. A client can list any header
-/// as signed, including one that a proxy adds to pass a secret.
+/// Redacts a header's value unless the header is known to be harmless. Otherwise, a client could
+/// read a secret header that is added by a proxy, simply by listing it as a signed header.
 fn hide_in_header(line: &str) -> String {
     const PREFIXES: [&str; 4] = ["accept", "amz-sdk-", "content-", "x-amz-"];
     const NAMES: [&str; 4] = ["date", "host", "user-agent", "x-amzn-query-mode"];

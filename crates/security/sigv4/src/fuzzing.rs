@@ -1,4 +1,4 @@
-//! The body of the fuzz target in `fuzz/`. The test in this module replays the saved corpus.
+//! Implements the fuzz target in `fuzz/`. A unit test also runs the same code on the saved corpus.
 //!
 //! The target panics if one signature is valid for two requests that the server would interpret
 //! differently.
@@ -31,8 +31,8 @@ struct Meaning {
     body: Vec<u8>,
 }
 
-/// Modifies one byte of a signed request and checks that verification detects any change in
-/// meaning. Returns `true` if the input contained a usable request.
+/// Changes one byte of a signed request, and checks that the request either fails verification or
+/// still means the same thing. Returns `true` if the input contained a usable request.
 ///
 /// The input consists of a two-byte offset, the replacement byte and an HTTP request. The request
 /// is signed first unless it already has a valid signature.
@@ -79,8 +79,8 @@ fn to_wire_format(head: &Parts, body: &[u8]) -> Vec<u8> {
     text
 }
 
-/// Verifies a request and returns its meaning, or `None` if it is rejected. Each access key uses
-/// its own ID as its secret.
+/// Verifies a request and returns the parts that the server would act on, or `None` if the request
+/// is rejected. The access key ID is also used as the secret.
 fn verified_meaning(head: &Parts, body: &[u8]) -> Option<Meaning> {
     let claim = read_claim(head).ok()??;
     let id = &*claim.access_key_id;

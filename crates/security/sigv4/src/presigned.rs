@@ -37,8 +37,8 @@ impl<'a> Presigned<'a> {
         if query.is_empty() {
             return presigned;
         }
-        // Store a randomly keyed hash of each name, which takes less memory than a copy of the
-        // name.
+        // To detect duplicates, remember a randomly keyed hash of each name. This uses less memory
+        // than storing the names.
         let mut seen = HashSet::new();
         for (name, value) in parameters(query) {
             let name = name.to_ascii_lowercase();

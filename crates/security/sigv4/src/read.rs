@@ -13,7 +13,7 @@ use crate::{ALGORITHM, AmzDate, SignatureClaim, SignatureError, X_AMZ_DATE, X_AM
 const FIELDS: [&str; 3] = ["Credential", "Signature", "SignedHeaders"];
 
 /// Parses the signature from a request's `Authorization` header or query string. Returns `Ok(None)`
-/// if the request is unsigned, which makes the caller anonymous.
+/// if the request is unsigned, in which case the caller is anonymous.
 pub fn read_claim(head: &Parts) -> Result<Option<SignatureClaim<'_>>, SignatureError> {
     let presigned = Presigned::read(head.uri.query().unwrap_or_default());
     match single_header(head, &AUTHORIZATION)? {
@@ -36,7 +36,8 @@ fn from_header<'a>(
     let pairs = match algorithm {
         ALGORITHM => pairs,
         _ if algorithm.starts_with("AWS") => return Err(SignatureError::Unsupported),
-        // Another scheme, such as Basic, has no signature fields and is reported as incomplete.
+        // Other schemes, such as Basic, have no signature fields. We report them as incomplete
+        // signatures.
         _ => "",
     };
     let mut fields = [None; FIELDS.len()];

@@ -43,7 +43,7 @@ impl SigningKey {
         mac.verify_slice(signature).is_ok()
     }
 
-    /// Returns the HMAC state after the string to sign has been added.
+    /// Feeds the SigV4 string to sign into an HMAC, and returns the HMAC without finalizing it.
     fn signed(
         &self,
         canonical_request: &[u8],

@@ -21,7 +21,8 @@ const NODE: &str = "node.pem";
 const NODE_KEY: &str = "node-key.pem";
 const CA_VALIDITY: Duration = Duration::days(3650);
 const CERTIFICATE_VALIDITY: Duration = Duration::days(365);
-/// The amount by which certificates are backdated, so that machines with slow clocks accept them.
+/// Certificates are backdated by this much, so that they are accepted by machines whose clocks are
+/// behind.
 const CLOCK_SKEW_MAX: Duration = Duration::days(1);
 
 /// An error from creating a CA or issuing a certificate.

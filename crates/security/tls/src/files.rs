@@ -44,8 +44,9 @@ pub(crate) fn read_certificates(
     }
 }
 
-/// Strips the OpenSSL trust settings that follow a `TRUSTED CERTIFICATE`. Returns `None` if the
-/// settings reject any purpose or do not allow server authentication.
+/// Extracts the certificate from an OpenSSL `TRUSTED CERTIFICATE` block, which also contains trust
+/// settings. Returns `None` if those settings do not allow server authentication, or if they list
+/// any rejected uses.
 fn trusted_for_servers(der: &[u8]) -> Option<CertificateDer<'static>> {
     let (settings, _) = Any::from_der(der).ok()?;
     let certificate = der[..der.len() - settings.len()].to_vec().into();

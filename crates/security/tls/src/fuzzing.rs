@@ -1,4 +1,4 @@
-//! The body of the fuzz target in `fuzz/`. The test in this module replays the saved corpus.
+//! Implements the fuzz target in `fuzz/`. A unit test also runs the same code on the saved corpus.
 
 use std::io::ErrorKind;
 use std::sync::{Arc, LazyLock};

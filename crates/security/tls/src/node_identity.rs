@@ -26,8 +26,8 @@ use crate::{CertificateError, PairFiles, provider};
 const SCHEME: &str = "squorum://";
 const ALPN: &[u8] = b"squorum";
 
-/// This node's certificate and the CA certificates for verifying its peers, all loaded from one
-/// directory.
+/// The TLS identity of this node. It consists of the node's own certificate and the CA certificates
+/// that it uses to verify its peers, all of which are loaded from one directory.
 #[derive(Debug)]
 pub struct NodeIdentity {
     directory: PathBuf,
@@ -170,15 +170,15 @@ fn node_name(certificate: &CertificateDer<'_>) -> Option<String> {
     (is_valid_node_name(name) && uris.next().is_none()).then(|| name.to_owned())
 }
 
-/// Returns `true` if `name` is valid both as a node name and as the name of its certificate
-/// directory.
+/// Returns `true` if `name` is a valid node name. The name must also be safe to use for the
+/// directory that holds the node's certificate.
 pub(crate) fn is_valid_node_name(name: &str) -> bool {
     let is_allowed = |byte: u8| byte.is_ascii_alphanumeric() || b"-_.".contains(&byte);
     (1..=63).contains(&name.len()) && name.bytes().all(is_allowed) && !matches!(name, "." | "..")
 }
 
-/// A verifier that accepts certificates that are signed by the cluster's CA and contain a node
-/// name.
+/// Verifies the certificates of other nodes. A certificate is accepted if it is signed by the
+/// cluster's CA and contains a node name.
 #[derive(Debug)]
 struct NodeVerifier {
     chain: Arc<dyn ClientCertVerifier>,
@@ -186,8 +186,8 @@ struct NodeVerifier {
 }
 
 impl NodeVerifier {
-    /// Verifies this node's own certificate chain as its peers would, both as a client and as a
-    /// server certificate.
+    /// Checks that other nodes will accept this node's certificate chain, both when it acts as a
+    /// client and when it acts as a server.
     fn check_own(&self, chain: &[CertificateDer<'_>]) -> Result<(), Error> {
         let (own, intermediates) = chain.split_first().ok_or(Error::NoCertificatesPresented)?;
         let (any_host, now) = (ServerName::from(Ipv4Addr::UNSPECIFIED), UnixTime::now());

@@ -13,9 +13,10 @@ pub(crate) struct Block<'a> {
 }
 
 impl Block<'_> {
-    /// Decodes the body as if the block had `label`.
+    /// Decodes the body, treating it as a PEM block with the given label.
     pub(crate) fn decode<T: PemObject>(&self, label: &str) -> Result<T, Error> {
-        // JSON and environment files store line breaks as escapes.
+        // Remove escaped line breaks, which appear if the PEM was stored in a JSON or environment
+        // file.
         let body = self.body.replace("\\r", "").replace("\\n", "");
         let body: String = body.split_whitespace().collect();
         let block = format!("{BEGIN}{label}{DASHES}\n{body}\n-----END {label}{DASHES}\n");

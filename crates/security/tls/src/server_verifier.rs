@@ -1,12 +1,13 @@
-//! Verifies server certificates, including the two forms that `openssl req -x509` produces by
-//! default and that the Web PKI rules reject:
+//! Verifies server certificates, with two exceptions to the Web PKI rules. These allow the
+//! certificates that `openssl req -x509` produces by default:
 //!
-//! - The certificate is marked as a CA. It is accepted if it is one of the trusted certificates, or
+//! - A certificate that is marked as a CA is accepted if it is one of the trusted certificates, or
 //!   if one of them signed it directly.
-//! - The certificate has no subject alternative names. Its common name is then used as a DNS name.
+//! - If a certificate has no subject alternative names, its common name is used as a DNS name.
 //!
 //! The validity period, the extended key usage and the host name are always checked. Neither
-//! exception applies under a CA with name constraints, which only the Web PKI path enforces.
+//! exception applies if the CA has name constraints, because only the standard Web PKI verification
+//! enforces them.
 
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::client::{verify_server_cert_signed_by_trust_anchor, verify_server_name};

@@ -38,7 +38,7 @@ fn forwarded_addresses_are_accepted_only_from_trusted_proxies() {
         ("10.0.0.1", &["198.51.100.7"], "198.51.100.7"),
         ("::ffff:10.0.0.1", &["198.51.100.7"], "198.51.100.7"),
         ("fd00::1", &["::ffff:198.51.100.7"], "198.51.100.7"),
-        // Entries that the client supplied come first in the list and are ignored.
+        // The client can put its own entries at the start of the list, so those must be ignored.
         ("10.0.0.1", &["192.0.2.9, 198.51.100.7"], "198.51.100.7"),
         ("10.0.0.1", &["192.0.2.9", "198.51.100.7"], "198.51.100.7"),
         (
@@ -111,7 +111,7 @@ fn a_proxy_header_overrides_the_socket_address() {
             Some("office"),
             false,
         ),
-        // The client is unknown and could have forged `X-Forwarded-For`.
+        // `X-Forwarded-For` is ignored here, because the unknown client could have forged it.
         (
             ProxyHeader::Unknown,
             "10.0.0.1",

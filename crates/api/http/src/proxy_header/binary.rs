@@ -14,9 +14,9 @@ pub(super) const SIGNATURE: &[u8; 12] = b"\r\n\r\n\0\r\nQUIT\n";
 /// length of the remainder.
 const START_BYTES: usize = 16;
 
-/// The type of the TLV that describes the client's TLS connection to the load balancer.
+/// The TLV type that a load balancer uses to describe the client's TLS connection.
 const ENCRYPTION: u8 = 0x20;
-/// The flag in that TLV that is set if the client used TLS.
+/// The flag in the [`ENCRYPTION`] TLV that indicates that the client used TLS.
 const IS_ENCRYPTED: u8 = 0x01;
 /// The TLV type that AWS load balancers use. The value contains a VPC endpoint ID if its first byte
 /// is `AWS_ENDPOINT`.
@@ -35,8 +35,8 @@ pub(super) fn read(bytes: &[u8]) -> Result<Option<(ProxyHeader, usize)>, ProxyHe
     let Some(bytes) = bytes.get(..length) else {
         return Ok(None);
     };
-    // The specification requires a receiver to ignore the addresses of a local connection, but `ppp`
-    // validates them.
+    // Handle local connections ourselves. The specification says that their addresses must be
+    // ignored, but the `ppp` crate would validate them.
     if command == Version::Two | Command::Local {
         return Ok(Some((ProxyHeader::Local, length)));
     }

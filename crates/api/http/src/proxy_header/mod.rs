@@ -1,5 +1,5 @@
-//! The PROXY protocol, with which a load balancer identifies the original client at the start of a
-//! connection.
+//! Support for the PROXY protocol. A load balancer uses this protocol to send the original client's
+//! address at the start of a connection.
 //!
 //! The protocol is specified in `doc/proxy-protocol.txt` in the HAProxy distribution.
 

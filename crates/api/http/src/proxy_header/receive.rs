@@ -21,7 +21,8 @@ async fn receive_whole(stream: &mut TcpStream) -> Result<ProxyHeader, ProxyHeade
     let mut buffer = vec![0; BYTES_MAX];
     let mut consumed_bytes = 0;
     loop {
-        // The peeked bytes are consumed below, so the next peek waits for new data.
+        // Peek first, so that we never read past the end of the header. The header bytes are
+        // consumed below, which makes the next peek wait for new data.
         let peeked_bytes = stream.peek(&mut buffer[consumed_bytes..]).await?;
         if peeked_bytes == 0 {
             return Err(io::Error::from(io::ErrorKind::UnexpectedEof).into());

@@ -24,7 +24,8 @@ pub(super) fn read(bytes: &[u8]) -> Result<Option<(ProxyHeader, usize)>, ProxyHe
 }
 
 fn header(line: &str) -> Option<ProxyHeader> {
-    // The specification allows any text after `UNKNOWN`, but `ppp` accepts only a few words.
+    // Handle `UNKNOWN` ourselves. The specification allows any text to follow it, but the `ppp`
+    // crate only accepts a few words.
     if line.starts_with("PROXY UNKNOWN ") && line.ends_with("\r\n") {
         return Some(ProxyHeader::Unknown);
     }

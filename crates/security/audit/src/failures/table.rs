@@ -1,10 +1,10 @@
 //! Tracks recent signature failures and computes the delay for each error response.
 //!
-//! Each failure from a network is assigned a time slot, one interval after the previous slot.
-//! Failures whose slots fall within the next second are reported immediately, so a client with a
-//! wrong key sees its error without delay. Later failures are delayed, by a few seconds at most. As
-//! a result, a client that retries in a loop gets ten responses per second, and a client that opens
-//! many connections has to wait on all of them.
+//! Each failure from a network is assigned a time slot, which is at least one interval after that
+//! network's previous slot. If the slot falls within the next second, the error is returned
+//! immediately, so a client with a wrong key sees it without delay. Otherwise, the response is
+//! delayed by up to a few seconds. As a result, a client that retries in a loop gets ten responses
+//! per second, and a client that opens many connections has to wait on all of them.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BinaryHeap, HashMap};
@@ -15,14 +15,15 @@ use ipnet::Ipv6Net;
 
 #[derive(Clone, Copy, Debug)]
 struct Limits {
-    /// The time between two consecutive slots.
+    /// The time between error responses to a client that is being throttled.
     interval_ms: u64,
-    /// Number of failures in a burst that are reported without delay. Must be at least 1.
+    /// The number of failures that a client can have in a burst before its responses are delayed.
+    /// Must be at least 1.
     burst_failures: u64,
     /// Maximum delay of a response. This is shorter than the timeout of any AWS SDK.
     delay_ms_max: u64,
-    /// Maximum number of tracked networks. The network whose last failure is oldest is evicted
-    /// first.
+    /// Maximum number of networks to track. When the table is full, we evict the network that has
+    /// gone the longest without a failure.
     networks_max: usize,
     /// Maximum number of responses that can be delayed concurrently.
     waiting_max: usize,
@@ -40,17 +41,18 @@ const LIMITS: Limits = Limits {
 pub(super) struct Table {
     limits: Limits,
     networks: HashMap<IpAddr, Network>,
-    /// The tracked networks, keyed by the sequence number of their most recent failure.
+    /// The tracked networks, ordered by their most recent failure. The key is that failure's
+    /// sequence number.
     by_failure: BTreeMap<u64, IpAddr>,
     failures: u64,
-    /// The times at which the currently delayed responses are due.
+    /// The time at which each delayed response is due to be sent.
     waiting: BinaryHeap<Reverse<u64>>,
 }
 
 #[derive(Clone, Copy, Debug)]
 struct Network {
-    /// The slot assigned to the network's most recent failure. A failure is reported immediately if
-    /// its slot falls within the burst window.
+    /// The time slot that the rate limiter assigned to this network's most recent failure. The
+    /// response is only delayed if the slot is beyond the end of the burst window.
     slot_ms: u64,
     last_failure: u64,
 }
@@ -104,8 +106,8 @@ impl Table {
         slot_ms
     }
 
-    /// Returns the length of the burst window. Failures with a slot at most this far in the future
-    /// are not delayed.
+    /// Returns how far in the future a failure's time slot can be before we start delaying the
+    /// response.
     fn burst_window_ms(&self) -> u64 {
         (self.limits.burst_failures - 1) * self.limits.interval_ms
     }

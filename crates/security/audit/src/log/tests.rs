@@ -13,7 +13,7 @@ use super::*;
 use crate::UserIdentity;
 use crate::testing::{event, node};
 
-/// A generous timeout that only a failing test reaches.
+/// A generous timeout that expires only if a test fails.
 const TIMEOUT: Duration = Duration::from_secs(60);
 
 fn write(log: &AuditLog, request_id: &str) {

@@ -57,8 +57,8 @@ fn events_use_the_cloudtrail_format() {
     assert_eq!(String::from_utf8(line(&event, &node())).unwrap(), expected);
 }
 
-/// Generates strings with lengths around the size limits. They include characters that have a
-/// special meaning to terminals and line-based parsers.
+/// Generates strings that are close to the size limits and contain characters that could confuse a
+/// terminal or a line-based parser.
 fn text() -> impl Strategy<Value = String> {
     let character = prop_oneof![
         any::<char>(),

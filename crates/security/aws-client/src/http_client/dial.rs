@@ -12,8 +12,8 @@ use tokio::time::timeout;
 const ATTEMPT_DELAY: Duration = Duration::from_millis(250);
 const ADDRESSES_MAX: usize = 16;
 
-/// Resolves `host` and returns the first connection that succeeds. The caller is responsible for
-/// the timeout.
+/// Resolves `host` and connects to whichever of its addresses responds first. This function has no
+/// timeout, so the caller must apply one.
 pub(super) async fn dial(host: &str, port: u16) -> io::Result<TcpStream> {
     let addresses: Vec<SocketAddr> = lookup_host((host, port)).await?.collect();
     first_to_connect(addresses, TcpStream::connect).await

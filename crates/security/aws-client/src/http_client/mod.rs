@@ -30,8 +30,8 @@ pub struct Address {
 impl Address {
     /// Parses an `http` or `https` URL that has no path or query string.
     ///
-    /// If the URL has no port, `port` is called to get the default. Its argument is `true` for
-    /// HTTPS.
+    /// If the URL does not specify a port, the `port` closure is called to choose one. The
+    /// closure's argument is `true` if the URL uses HTTPS.
     pub fn parse(url: &str, port: impl FnOnce(bool) -> u16) -> Option<Address> {
         let uri: Uri = url.parse().ok()?;
         let is_encrypted = match uri.scheme_str()? {
@@ -108,7 +108,8 @@ pub async fn exchange(
     let mut round_trip = std::pin::pin!(round_trip);
     tokio::select! {
         result = &mut round_trip => result,
-        // The connection can close before the buffered response has been read.
+        // The connection may close before we have read the buffered response, so keep waiting for
+        // it.
         _ = connection => round_trip.await,
     }
 }

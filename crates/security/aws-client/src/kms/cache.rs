@@ -12,7 +12,7 @@ use crate::kms::KmsError;
 
 /// Maximum number of cached keys.
 const KEYS_MAX: usize = 4096;
-/// The period after a KMS failure during which expired keys are returned without calling the KMS
+/// After a KMS call fails, we keep using expired keys for this long before trying to refresh them
 /// again.
 const OUTAGE_PAUSE: Duration = Duration::from_secs(30);
 
@@ -90,8 +90,8 @@ impl<K: Clone> State<K> {
 
     /// Returns the in-flight call for this key, or registers a new one.
     fn call(&mut self, name: &str) -> Call<K> {
-        // Remove the calls whose callers have all been cancelled, because those calls will never
-        // complete.
+        // Clean up any calls that no task is waiting for. Their callers were cancelled, so they
+        // will never complete.
         self.calls.retain(|_, call| Arc::strong_count(call) > 1);
         Arc::clone(self.calls.entry(name.to_owned()).or_default())
     }

@@ -1,7 +1,7 @@
-//! Builds the SDK client, and rebuilds it to pick up new credentials.
+//! Creates the AWS SDK client, and recreates it when necessary to pick up new credentials.
 //!
-//! The SDK refreshes credentials that state their expiry, but it reads the shared credentials file only
-//! once. Agents that rewrite that file therefore need a new client.
+//! The SDK refreshes credentials that have an expiry time, but it only reads the shared credentials
+//! file once. If an agent rewrites that file, we need a new client to see the change.
 
 use std::time::Duration;
 
@@ -17,7 +17,7 @@ use tokio::time::Instant;
 
 use crate::kms::region;
 
-/// Minimum age of a client before a failure causes it to be rebuilt.
+/// A failed call only causes the client to be recreated if the client is at least this old.
 const AGE_MIN: Duration = Duration::from_secs(1);
 const AGE_MAX: Duration = Duration::from_secs(15 * 60);
 /// The delay before the first retry. The SDK's default of one second would use up most of a call's
@@ -71,19 +71,20 @@ impl Connection {
                 loader = loader.profile_files(profiles.sdk_files());
                 loader = loader.profile_name(profiles.sdk_name());
             }
-            // Continue, because the environment may provide credentials. Otherwise the SDK reports
-            // an error for the same files.
+            // This is not fatal, because the credentials may come from the environment. If they do
+            // not, the SDK will fail on the same files and report the error.
             Err(error) => tracing::debug!(%error, "cannot read the AWS profiles"),
         }
-        // Unlike the SDK's default region chain, this chain never queries the instance metadata
-        // service.
+        // Build our own region chain, because the SDK's default one would query the instance
+        // metadata service.
         let region = RegionProviderChain::first_try(self.implied_region.clone())
             .or_else(EnvironmentVariableRegionProvider::new())
             .or_else(profile_region)
             .or_else(DEFAULT_REGION);
         let config = Builder::from(&loader.region(region).load().await)
             .endpoint_url(&self.endpoint)
-            // The SDK rejects these options in combination with an explicit endpoint.
+            // Turn off FIPS and dual-stack mode, because the SDK does not allow them with an
+            // explicit endpoint.
             .use_fips(false)
             .use_dual_stack(false)
             .retry_config(RetryConfig::standard().with_initial_backoff(INITIAL_BACKOFF));

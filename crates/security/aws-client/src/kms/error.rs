@@ -106,8 +106,8 @@ impl<E: ProvideErrorMetadata + Error + 'static> From<SdkError<E, HttpResponse>> 
     }
 }
 
-/// Formats the source chain of an SDK error, skipping the outer errors that only describe its
-/// category.
+/// Formats the underlying causes of an SDK error. The outermost errors are skipped, because they
+/// only say what kind of failure occurred.
 fn causes(error: &(dyn Error + 'static)) -> String {
     let chain = std::iter::successors(Some(error), |error| (*error).source());
     let chain: Vec<String> = chain.take(CAUSES_MAX).map(ToString::to_string).collect();

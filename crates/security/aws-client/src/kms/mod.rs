@@ -1,7 +1,8 @@
 //! A client for any KMS that implements the AWS KMS API.
 //!
-//! The KMS generates a data key and returns it twice: in plaintext for immediate use, and wrapped, to be
-//! stored with the data that it encrypts. Any caller with access to the KMS key can unwrap it later.
+//! When the KMS generates a data key, it returns both a plaintext copy and an encrypted (wrapped)
+//! copy. We use the plaintext copy right away, and store the wrapped copy with the data that it
+//! protects. Any caller with access to the KMS key can unwrap it later.
 
 mod cache;
 mod connection;
@@ -25,15 +26,16 @@ use self::connection::Connection;
 use self::error::Failure;
 pub use self::error::{KmsDenial, KmsError};
 
-/// The timeout for a KMS call, including retries. It is shorter than the time that clients wait for
-/// a send to complete.
+/// The timeout for a KMS call, including retries. This is kept shorter than the time that a client
+/// will wait for its message to be sent.
 const TIMEOUT: Duration = Duration::from_secs(3);
-/// Maximum number of concurrent KMS calls. Each call uses a file descriptor, so the limit keeps
-/// descriptors available for storage.
+/// Maximum number of concurrent KMS calls. Each call uses a file descriptor, and we need to leave
+/// enough of them for storage.
 const CONCURRENT_CALLS_MAX: usize = 32;
 const LOG_INTERVAL: Duration = Duration::from_secs(10);
-/// The encryption context key that binds a wrapped data key to its cluster. It also appears in the
-/// KMS's audit log. This string is part of the persistent format.
+/// The name under which the cluster is identified in the KMS encryption context. This ties each
+/// wrapped data key to its cluster, and also shows up in the KMS's audit log. This string is part
+/// of the persistent format.
 const CLUSTER_CONTEXT: &str = "squorum:cluster";
 
 /// A data key that the KMS has decrypted.
@@ -44,7 +46,8 @@ pub struct DecryptedKey {
     pub kms_key_arn: Option<String>,
 }
 
-/// A newly generated data key. This node has verified that it can decrypt the wrapped copy.
+/// A newly generated data key, in both plaintext and wrapped form. We have already checked that
+/// this node can decrypt the wrapped form.
 #[derive(Clone, Debug)]
 pub struct GeneratedKey {
     pub plaintext: DecryptedKey,

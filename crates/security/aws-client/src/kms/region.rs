@@ -1,7 +1,7 @@
-//! Derives the signing region from the KMS settings.
+//! Determines which region to use when signing KMS requests.
 
-/// Returns the region from the key's ARN, falling back to the region in the host name of an AWS
-/// endpoint.
+/// Returns the region that is named in the key's ARN. If there is none and the host is an AWS
+/// endpoint, returns the region from the host name instead.
 pub(crate) fn implied_by<'a>(key_id: &'a str, host: &'a str) -> Option<&'a str> {
     let from_arn = key_id
         .strip_prefix("arn:")

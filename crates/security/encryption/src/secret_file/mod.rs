@@ -1,5 +1,5 @@
-//! Reads and replaces the files that operators provide: keys, certificates, credentials and
-//! configuration.
+//! Reads and writes files that are provided by the operator, such as keys, certificates,
+//! credentials and configuration.
 
 mod encoding;
 mod read;

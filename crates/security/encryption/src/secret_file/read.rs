@@ -1,4 +1,5 @@
-//! Reads text files in the encodings that editors, shells and secret managers produce.
+//! Reads text files, accepting the various encodings that editors, shells and secret managers may
+//! use.
 
 use std::fs::File;
 use std::io::{self, ErrorKind, Read};
@@ -8,8 +9,8 @@ use zeroize::Zeroizing;
 
 use super::encoding::Encoding;
 
-/// Maximum file size, which is far larger than a bundle of all public CAs. The limit protects
-/// against endless files such as `/dev/zero`.
+/// Maximum size of a file. This prevents us from reading forever from a file such as `/dev/zero`,
+/// while leaving plenty of space for a bundle of all public CAs.
 const FILE_BYTES_MAX: u64 = 16 << 20;
 const BYTE_ORDER_MARK: char = '\u{feff}';
 /// The end-of-file character that DOS commands such as `copy a+b` append.
@@ -49,7 +50,8 @@ pub fn decode(bytes: &[u8]) -> Zeroizing<String> {
     let mut characters = content.chars().peekable();
     while let Some(character) = characters.next() {
         match character {
-            // A concatenated file can have a byte order mark at the start of each part.
+            // Remove byte order marks wherever they appear, because the file may have been
+            // concatenated from several files that each had one.
             BYTE_ORDER_MARK => {}
             '\r' if matches!(characters.peek(), Some('\r' | '\n')) => {}
             '\r' => text.push('\n'),

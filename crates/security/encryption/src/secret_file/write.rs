@@ -45,7 +45,7 @@ mod tests {
         write(&neighbour, "other")?;
         write(&file, "old")?;
         symlink(&file, &link)?;
-        // Changing the owner succeeds only when the test runs as root.
+        // Ignore the result, because we can only change the owner if the test is running as root.
         let _ = chown(&file, Some(4711), Some(4712));
         let old = fs::metadata(&file)?;
         assert_eq!(old.mode() & 0o777, 0o600);

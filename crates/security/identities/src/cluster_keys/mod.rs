@@ -19,10 +19,11 @@ pub use self::rotation::{RotationError, activate, stage};
 use crate::exposure::is_always_encrypted;
 pub use crate::key_purpose::KeyPurpose;
 
-/// Loads the key ring for a purpose. The ring is empty if the cluster has not needed such a key
-/// yet.
+/// Loads the key ring for the given purpose. The ring is empty if the cluster has not needed this
+/// kind of key yet.
 ///
-/// The original receipt handle key is not stored as a record, so the caller has to add it.
+/// The cluster's original receipt handle key is not stored as a record, so the caller has to add
+/// that key to the ring.
 pub fn load(records: &impl Records, purpose: KeyPurpose) -> Result<Record<KeyRing>, RecordError> {
     let stored = records.get::<KeyRing>(&purpose.record_key())?;
     let mut ring = stored.unwrap_or_else(|| Record::new(KeyRing::default()));
@@ -52,7 +53,7 @@ fn original_key(
     })
 }
 
-/// Returns the first key of a ring, which has the number 1.
+/// Creates the first key for a key ring. Keys are numbered starting from 1.
 pub fn first_key(secret: Bytes, is_always_encrypted: bool) -> ClusterKey {
     ClusterKey {
         number: 1,
@@ -95,8 +96,10 @@ pub fn valid_until(key: &ClusterKey) -> Timestamp {
     }
 }
 
-/// Returns the number of the deduplication key that a new FIFO queue or topic should use, creating
-/// the first key if necessary. Returns 0 if the cluster cannot store the key encrypted.
+/// Returns the number of the deduplication key to use for a new FIFO queue or topic. If the cluster
+/// has no such key yet, one is created.
+///
+/// Returns 0 if the cluster is not able to store the key in encrypted form.
 pub async fn current_deduplication_key(records: &impl Records) -> Result<u32, ChangeError> {
     if !is_always_encrypted(records)? {
         return Ok(0);

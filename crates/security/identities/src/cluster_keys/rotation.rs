@@ -12,8 +12,8 @@ use thiserror::Error;
 use super::{KeyPurpose, valid_until};
 
 const HOUR_MS: u64 = 60 * 60 * 1000;
-/// Extra lifetime for a retired key. Nodes continue to sign with the old key until they have
-/// applied the rotation.
+/// How much longer a retired key stays valid, beyond the lifetime of its tokens. This margin is
+/// needed because each node keeps signing with the old key until it has applied the rotation.
 const MARGIN_MS: u64 = 60 * 1000;
 /// Maximum number of valid signing keys in a ring. This limits the number of keys that a token is
 /// checked against.
@@ -50,21 +50,22 @@ impl From<RecordError> for RotationError {
     }
 }
 
-/// Returns the maximum lifetime of a token signed for this purpose, or `None` if there is no limit.
+/// Returns how long a token that was signed with this kind of key can remain in use, or `None` if
+/// there is no limit.
 fn token_lifetime_ms(purpose: KeyPurpose) -> Option<u64> {
     match purpose {
         KeyPurpose::Session => Some(36 * HOUR_MS),
         // A standard queue accepts a receipt handle for as long as it retains the message.
         KeyPurpose::ReceiptHandle => Some(14 * 24 * HOUR_MS),
-        // A notification can be kept for the maximum retention period twice: in its original
-        // queue, and again after it is moved.
+        // Allow twice the maximum retention period. A notification can spend the full period in its
+        // original queue, and then the same time again in a queue that it is moved to.
         KeyPurpose::Sns => Some(28 * 24 * HOUR_MS),
         KeyPurpose::Deduplication => None,
     }
 }
 
-/// Makes `key` the pending key and removes expired keys. A pending key left by an interrupted
-/// rotation is replaced.
+/// Starts a rotation by adding `key` to the ring as its pending key. This replaces any pending key
+/// from an interrupted rotation, and also removes expired keys.
 pub fn stage(
     ring: &mut KeyRing,
     purpose: KeyPurpose,
@@ -87,8 +88,8 @@ pub fn stage(
         }
         _ => {}
     }
-    // Never reuse the number of an abandoned pending key, because it may already have appeared in a
-    // report.
+    // If an earlier rotation was abandoned, skip the number of its key, because that number may
+    // already have been reported.
     let abandoned = ring.pending.as_ref().map_or(0, |key| key.number);
     ring.pending = Some(ClusterKey {
         number: next_number(ring).max(abandoned.saturating_add(1)),
@@ -97,7 +98,8 @@ pub fn stage(
     Ok(())
 }
 
-/// Makes the staged `key` the current key, and retires or revokes the older keys.
+/// Completes a rotation by making the pending key the current key. The older keys are either
+/// retired or revoked.
 pub fn activate(
     ring: &mut KeyRing,
     purpose: KeyPurpose,
@@ -107,7 +109,8 @@ pub fn activate(
 ) -> Result<(), RotationError> {
     let pending = ring.pending.take_if(|pending| pending.secret == key.secret);
     let mut pending = pending.ok_or(RotationError::Superseded)?;
-    // The ring's first key may have been created after this key was staged.
+    // Make sure that the key's number is still unused. If the ring was empty when the key was
+    // staged, another key may have been added since then.
     pending.number = pending.number.max(next_number(ring));
     if revoke {
         ring.keys.clear();

@@ -5,11 +5,13 @@ use crate::json::Json;
 use crate::pattern::{ArnPattern, Case, Pattern, Syntax};
 use crate::values::{Arn, Date, Network, parse_address, parse_number};
 
-/// The cost of preparing a request value, and the cost of comparing it with one policy value.
+/// The number of budget steps charged for each value in the request, and for each comparison with a
+/// value in the policy.
 const VALUE_STEPS: usize = 32;
 const COMPARISON_STEPS: usize = 4;
 
-/// The values that a condition lists for a key, parsed into the type that its operator compares.
+/// The values that a condition compares against. They are parsed in advance into the type that the
+/// condition's operator needs.
 #[derive(Clone, Debug)]
 pub(super) enum Expected {
     Text(Vec<Pattern>),
@@ -66,10 +68,10 @@ impl Expected {
         })
     }
 
-    /// Returns whether a request value matches any of the policy values.
+    /// Checks whether a value from the request matches any of the values in the policy.
     ///
-    /// Returns `None` if the request value has the wrong type. In that case the condition is false,
-    /// even if its operator is negated.
+    /// Returns `None` if the request's value has the wrong type. In that case the condition is
+    /// false, even if its operator is negated.
     pub(super) fn matches(&self, value: &str, context: &Context<'_>) -> Option<bool> {
         context.budget.spend(self.steps(value)).then_some(())?;
         Some(match self {
@@ -108,8 +110,8 @@ impl Expected {
         })
     }
 
-    /// Returns the cost of [`Expected::matches`], excluding pattern matching, which is charged
-    /// separately.
+    /// Returns the number of budget steps to charge for a call to [`Expected::matches`]. This does
+    /// not include pattern matching, which is charged separately.
     fn steps(&self, value: &str) -> usize {
         let (comparisons, parsed_bytes) = match self {
             Expected::Text(_) | Expected::TextIgnoringCase(_) | Expected::Like(_) => (0, 0),
@@ -123,8 +125,8 @@ impl Expected {
         VALUE_STEPS + comparisons * COMPARISON_STEPS + parsed_bytes
     }
 
-    /// Returns `true` if the values restrict the caller, meaning that no value is broad enough to
-    /// match everyone.
+    /// Returns `true` if these values limit who can make a request. This is not the case if any
+    /// value is broad enough to match every caller.
     pub(super) fn restricts_caller(&self) -> bool {
         match self {
             Expected::Text(_) | Expected::TextIgnoringCase(_) | Expected::Binary(_) => true,

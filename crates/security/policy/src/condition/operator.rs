@@ -14,7 +14,8 @@ pub(super) struct Operator {
 /// The set operator, which determines how many of a key's values must match.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Quantifier {
-    /// No set operator. The key must be single-valued.
+    /// The operator has no `ForAllValues` or `ForAnyValue` prefix, so it only matches keys that
+    /// have a single value.
     One,
     All,
     Any,
@@ -93,7 +94,8 @@ impl Operator {
     }
 }
 
-/// Parses a base operator name. Returns the comparison and whether it is negated.
+/// Parses an operator name after its prefix and suffix have been removed. Returns the comparison
+/// and whether it is negated.
 fn comparison(name: &str) -> Option<(Comparison, bool)> {
     let plain = match name {
         "StringEquals" => Comparison::Text,

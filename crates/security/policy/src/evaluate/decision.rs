@@ -1,8 +1,8 @@
 use crate::policy::Statement;
 use crate::{AttachedPolicy, PolicyDecision, PolicyType, Reason};
 
-/// A borrowed form of [`PolicyDecision`]. It avoids copying the reason, because most decisions are
-/// checked once and then dropped.
+/// A borrowed form of [`PolicyDecision`]. Most decisions are checked once and then dropped, so this
+/// saves us from copying the reason.
 #[derive(Clone, Debug)]
 pub(crate) enum DecisionRef<'a> {
     Allowed(Option<MatchedStatement<'a>>),

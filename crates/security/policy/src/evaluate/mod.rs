@@ -33,7 +33,8 @@ pub fn evaluate(request: &Request<'_>) -> PolicyDecision {
         .unwrap_or(PolicyDecision::NotAllowed(PolicyType::Identity))
 }
 
-/// Like [`evaluate`], with a budget that several evaluations can share.
+/// Like [`evaluate`], but takes the budget as an argument so that it can be shared between several
+/// evaluations.
 pub fn evaluate_within(
     request: &Request<'_>,
     budget: &Budget,
@@ -75,8 +76,10 @@ fn decide<'a>(context: &Context<'a>) -> Result<DecisionRef<'a>, MatchedStatement
     })
 }
 
-/// Evaluates the resource-based policy. Returns the matching `Allow` statement that identifies the
-/// caller most specifically, or a matching `Deny` statement as `Err`.
+/// Evaluates the resource-based policy.
+///
+/// If a `Deny` statement matches, it is returned as `Err`. If several `Allow` statements match,
+/// this returns the one that identifies the caller most specifically.
 fn evaluate_resource_policy<'a>(
     context: &Context<'a>,
 ) -> Result<Option<(PrincipalMatch, MatchedStatement<'a>)>, MatchedStatement<'a>> {
@@ -114,8 +117,10 @@ fn evaluate_resource_policy<'a>(
     Ok(found)
 }
 
-/// Evaluates policies attached to the caller. Returns the first matching `Allow` statement, or a
-/// matching `Deny` statement as `Err`.
+/// Evaluates policies that are attached to the caller.
+///
+/// If a `Deny` statement matches, it is returned as `Err`. Otherwise, this returns the first
+/// `Allow` statement that matches.
 fn evaluate_attached<'a>(
     policy_type: PolicyType,
     policies: &'a [AttachedPolicy],

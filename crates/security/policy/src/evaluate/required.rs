@@ -19,8 +19,11 @@ pub(super) enum Required {
 }
 
 impl Required {
-    /// Determines which other policies must allow the request. Returns `None` if none of them could
-    /// allow it, for example because a required grant in the resource-based policy is missing.
+    /// Determines which policies must allow the request, other than the resource-based policy.
+    ///
+    /// Returns `None` if the request cannot be allowed no matter what those policies say. For
+    /// example, this happens if the request needs a grant in the resource-based policy and there is
+    /// none.
     pub(super) fn new(context: &Context<'_>, granted: Option<PrincipalMatch>) -> Option<Required> {
         let request = context.request;
         let caller = request.principal;

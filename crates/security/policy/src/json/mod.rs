@@ -76,7 +76,8 @@ impl Json {
         self.one_or_more().iter().map(Json::text).collect()
     }
 
-    /// Returns one or more strings, numbers or booleans, all converted to strings.
+    /// Returns a scalar value, or each value in a list, as a string. Strings, numbers and booleans
+    /// are accepted.
     pub(crate) fn scalars(&self) -> Result<Vec<&str>, Malformed> {
         let values = self.one_or_more().iter();
         let values = values.map(|value| match value {

@@ -43,7 +43,8 @@ impl ArnPattern {
     }
 }
 
-/// Returns the offset of the first colon that is not inside a policy variable.
+/// Finds the end of the first ARN component. This is the first colon that is not inside a policy
+/// variable.
 fn end_of_part(text: &str, syntax: Syntax) -> Option<usize> {
     let (mut at, mut scanner) = (0, VariableScanner::new(text));
     // The loop terminates because every iteration consumes at least one byte.

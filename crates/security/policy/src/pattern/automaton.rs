@@ -6,14 +6,15 @@
 use super::{Case, MANY, ONE, is_continuation};
 use crate::Budget;
 
-/// The approximate total size of the patterns matched in one pass, in bytes. The limit keeps the
-/// transition table in the CPU cache.
+/// Patterns are matched in batches of roughly this many bytes, so that the transition table fits in
+/// the CPU cache.
 pub(super) const BATCH_BYTES: usize = 4_096;
 
 const WORD_BITS: usize = u64::BITS as usize;
-/// The cost of building the transition table, per 64-bit word of states.
+/// The number of budget steps charged for building the transition table, for every 64 states.
 const BUILD_STEPS: usize = 512;
-/// The fixed cost per input byte. Each word of states adds one more step per byte.
+/// The number of budget steps charged for each byte of input. One more step per byte is added for
+/// every 64 states.
 const BYTE_STEPS: usize = 2;
 
 /// The bit masks for a group of 64 states.
@@ -21,9 +22,11 @@ const BYTE_STEPS: usize = 2;
 struct Word {
     active: u64,
     accepting: u64,
-    /// The states for `?`, which are entered on the first byte of any character.
+    /// The states that match a `?` wildcard. They can be entered on the first byte of any
+    /// character.
     any: u64,
-    /// The states that precede a `*`, which stay active on any byte.
+    /// The states that are followed by a `*` wildcard. Once active, they stay active for the rest
+    /// of the input.
     looping: u64,
 }
 
@@ -56,10 +59,10 @@ pub(super) fn any_matches(
     words.iter().any(|word| word.active & word.accepting != 0)
 }
 
-/// Builds the automaton. Returns the state masks and the transition table, which has one row of
-/// `width` words for each of the 256 byte values.
+/// Builds the automaton, and returns its state masks and its transition table.
 ///
-/// No byte leads to a start state, so a match cannot continue from one pattern into the next.
+/// The table has one row of `width` words for each of the 256 byte values. It has no transitions
+/// into a start state, so a match cannot continue from one pattern into the next.
 fn build(patterns: &[impl AsRef<[u8]>], width: usize, case: Case) -> (Vec<Word>, Vec<u64>) {
     let (mut words, mut entered) = (vec![Word::default(); width], vec![0; 256 * width]);
     let locate = |state: usize| (state / WORD_BITS, 1_u64 << (state % WORD_BITS));

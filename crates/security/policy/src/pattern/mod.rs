@@ -23,7 +23,8 @@ const ONE: u8 = 0xfe;
 /// The placeholder for a policy variable.
 const VARIABLE: u8 = 0xfd;
 
-/// The fixed cost of matching a pattern.
+/// The number of budget steps charged for matching a pattern, in addition to the cost of its
+/// length.
 const PATTERN_STEPS: usize = 16;
 /// Case folding changes the length of a string by at most this factor.
 const FOLDING_FACTOR: usize = 12;
@@ -55,8 +56,9 @@ impl Pattern {
         Pattern::any_matches(std::slice::from_ref(self), text, case, context)
     }
 
-    /// Returns `true` if any of the patterns matches the entire text. Patterns that require a
-    /// search are batched, so that they share a pass over the text.
+    /// Returns `true` if any of the patterns matches the entire text. Patterns that cannot be
+    /// decided from their prefix and suffix alone are matched in batches, so that the text is only
+    /// scanned once per batch.
     pub(crate) fn any_matches(
         patterns: &[Pattern],
         text: &str,
@@ -105,8 +107,11 @@ impl Pattern {
             })
     }
 
-    /// Replaces the variables with their values, which are never interpreted as wildcards. Returns
-    /// `None` if a variable has no value, or if the values have more than `bytes_max` bytes in total.
+    /// Substitutes values for the variables in the pattern. Wildcard characters in a value are
+    /// matched literally.
+    ///
+    /// Returns `None` if a variable has no value, or if the combined length of the values exceeds
+    /// `bytes_max`.
     fn expand(&self, mut bytes_max: usize, context: &Context<'_>) -> Option<Cow<'_, [u8]>> {
         if self.variables.is_empty() {
             return Some(Cow::Borrowed(&self.bytes));
@@ -124,8 +129,8 @@ impl Pattern {
         Some(Cow::Owned(expanded))
     }
 
-    /// Returns `true` if the pattern consists only of wildcards and includes a `*`, so that it
-    /// matches almost any string.
+    /// Returns `true` if the pattern matches almost any string. This is the case if it contains
+    /// only wildcards and at least one of them is `*`.
     pub(crate) fn matches_anything(&self) -> bool {
         self.bytes.contains(&MANY) && self.bytes.iter().all(|byte| matches!(*byte, MANY | ONE))
     }

@@ -1,7 +1,7 @@
 use super::variable::{Variable, VariableScanner};
 use super::{MANY, ONE, Pattern, VARIABLE};
 
-/// The special syntax that is recognized when a pattern is parsed.
+/// Controls whether wildcards and variables are recognized when parsing a pattern.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Syntax {
     pub(crate) wildcards: bool,

@@ -40,15 +40,16 @@ impl Variable {
     }
 }
 
-/// Finds the closing brace of each variable in a string, in linear total time. A brace inside
-/// quotes does not close a variable.
+/// Finds the closing brace of each policy variable in a string, ignoring braces inside quotes.
+/// Scanning the whole string takes linear time.
 pub(super) struct VariableScanner<'a> {
     text: &'a [u8],
-    /// The offset up to which quotes have been counted.
+    /// The position in the text up to which we have counted quotes.
     counted: usize,
     quotes: usize,
-    /// The result of the most recent search, cached separately for searches that start after an
-    /// even and an odd number of quotes.
+    /// The position of the last closing brace that we found. Which braces are quoted depends on
+    /// whether the search starts after an even or an odd number of quotes, so we cache one result
+    /// for each case.
     ends: [usize; 2],
 }
 

@@ -1,10 +1,10 @@
-//! Matches the prefix and suffix of a pattern. This is sufficient for patterns with at most one
-//! `*`.
+//! A fast path that only compares the start and end of a pattern. This is all that is needed if the
+//! pattern has at most one `*`.
 
 use super::{Case, MANY, ONE, is_continuation};
 
-/// Matches the parts of a pattern before the first `*` and after the last `*`. Returns `None` if
-/// both parts match and the middle of the pattern still requires a search.
+/// Compares the text with the parts of the pattern before the first `*` and after the last `*`.
+/// Returns `None` if both parts match but the rest of the pattern still needs to be checked.
 pub(super) fn match_ends(mut pattern: &[u8], mut text: &[u8], case: Case) -> Option<bool> {
     let is_same = |expected: u8, found: u8| {
         expected == found || (case == Case::Insensitive && expected.eq_ignore_ascii_case(&found))
@@ -52,8 +52,8 @@ mod tests {
         variables: false,
     };
 
-    /// Matches with the automaton, and asserts that `match_ends` agrees whenever it returns a
-    /// result.
+    /// Matches a pattern using the automaton. Also checks that the `match_ends` fast path gives the
+    /// same answer, if it gives one.
     fn matches(pattern: &str, text: &str, case: Case) -> bool {
         let (bytes, budget) = (parse(pattern, WILDCARDS).bytes, Budget::default());
         let searched = automaton::any_matches(&[&*bytes], text.as_bytes(), case, &budget);
@@ -93,7 +93,8 @@ mod tests {
 
     #[test]
     fn short_patterns_agree_with_a_backtracking_matcher() {
-        // The two non-ASCII characters end with the same byte in UTF-8.
+        // These two non-ASCII characters were chosen because their UTF-8 encodings end with the
+        // same byte.
         let texts = strings("aì€", 3);
         for pattern in strings("*?a€", 5) {
             for text in &texts {

@@ -7,11 +7,12 @@ use crate::{Identity, Request};
 /// The principals that a statement applies to.
 #[derive(Clone, Debug)]
 pub(crate) enum AppliesTo {
-    /// The user or role that the policy is attached to.
+    /// The statement applies to the user or role that the policy is attached to.
     AttachedIdentity,
     Only(Principals),
     AllExcept(Principals),
-    /// Everyone except the root user of the account that owns the resource.
+    /// The statement applies to everyone except the root user of the account that owns the
+    /// resource.
     EveryoneExceptRoot,
 }
 
@@ -26,24 +27,24 @@ impl AppliesTo {
             (PolicyKind::Identity, _) => Err(Malformed::PrincipalInIdentityPolicy),
             (_, (Some(json), None)) => Principals::parse(json).map(AppliesTo::Only),
             (_, (None, Some(json))) => Principals::parse(json).map(AppliesTo::AllExcept),
-            // AWS accepts a statement without a principal. An `Allow` then grants nothing. A `Deny`
-            // still applies, because ignoring it would expose queues that earlier versions
-            // protected.
+            // AWS accepts a statement that has no principal. If it is an `Allow`, it grants
+            // nothing. If it is a `Deny`, we still enforce it, because ignoring it would expose
+            // queues that were protected in earlier versions.
             (PolicyKind::Resource, (None, None)) => Ok(AppliesTo::EveryoneExceptRoot),
             (_, (None, None)) => Err(Malformed::NoPrincipal),
             (_, (Some(_), Some(_))) => Err(Malformed::Syntax),
         }
     }
 
-    /// Returns how an `Allow` statement in a resource-based policy identifies the caller, or `None`
-    /// if the statement does not apply to the caller.
+    /// Checks whether an `Allow` statement in a resource-based policy applies to the caller. If it
+    /// does, returns whether it matched the caller itself, its role or its account.
     pub(crate) fn allows(&self, request: &Request<'_>) -> Option<PrincipalMatch> {
         match self {
             // A statement without a `Principal` element cannot grant access to a resource.
             AppliesTo::AttachedIdentity | AppliesTo::EveryoneExceptRoot => None,
             AppliesTo::Only(principals) => principals.find(request.principal),
-            // Exclude the caller on any match, even on its account alone, so that the statement
-            // never grants more than intended.
+            // Exclude the caller even if `NotPrincipal` only matches its account, so that the
+            // statement never grants more than was intended.
             AppliesTo::AllExcept(principals) => match principals.find(request.principal) {
                 Some(_) => None,
                 None => Some(PrincipalMatch::Caller),

@@ -5,11 +5,11 @@ use crate::error::Malformed;
 use crate::json::Json;
 use crate::{Identity, Principal};
 
-/// The way in which a statement identifies the caller, from least to most specific. This determines
-/// which other policies must also allow the request.
+/// Describes how a statement matched the caller. This determines which other policies must also
+/// allow the request. The variants are ordered from least to most specific.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum PrincipalMatch {
-    /// The statement specifies the caller's account, which delegates the decision to that account's
+    /// The statement names the caller's account. This leaves the decision to that account's own
     /// policies.
     Account,
     /// The statement specifies the role that the caller has assumed.
@@ -59,8 +59,8 @@ impl Principals {
         Ok(principals)
     }
 
-    /// Returns the most specific way in which this element identifies the caller, or `None` if it
-    /// does not match the caller.
+    /// Checks whether this element matches the caller. If it matches in more than one way, returns
+    /// the most specific match.
     pub(super) fn find(&self, caller: &Principal) -> Option<PrincipalMatch> {
         if self.everyone {
             return Some(PrincipalMatch::Caller);

@@ -1,9 +1,10 @@
 use super::{AppliesTo, Effect, Policy, Statement};
 
 impl Policy {
-    /// Returns the statements that grant public access, meaning that they allow all principals and
-    /// have no condition that restricts the caller. Each statement is identified by its `Sid`, or
-    /// by its one-based position if it has no `Sid`.
+    /// Returns the statements that grant public access. A statement is public if it allows all
+    /// principals and has no condition that restricts the caller.
+    ///
+    /// Each statement is identified by its `Sid`, or by its one-based position if it has no `Sid`.
     pub fn public_statements(&self) -> Vec<String> {
         self.names_of(|statement| allows_everyone(statement) && !has_caller_condition(statement))
     }

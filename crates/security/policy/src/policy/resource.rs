@@ -6,7 +6,8 @@ use crate::values::ARN_PARTS;
 
 #[derive(Clone, Debug)]
 pub(super) enum ResourcePattern {
-    /// The pattern `*`. It also matches requests without a resource ARN, such as list operations.
+    /// The `*` pattern, which matches every resource. It also matches requests that have no
+    /// resource ARN, such as list operations.
     All,
     Arn(ArnPattern),
 }

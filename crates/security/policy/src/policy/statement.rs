@@ -82,8 +82,8 @@ impl Statement {
         }
     }
 
-    /// Returns a statement that has no effect. It replaces an invalid statement, so that later
-    /// statements keep their indexes.
+    /// Returns a statement that has no effect. This is used as a placeholder for an invalid
+    /// statement, so that the statements after it keep their indexes.
     pub(super) fn no_op() -> Statement {
         Statement {
             sid: None,

@@ -2,8 +2,8 @@ use super::{ELEMENTS, Policy, PolicyKind, Statement, read_version};
 use crate::json::{Json, ObjectFields};
 
 impl Policy {
-    /// Parses a stored queue policy that may be invalid. Versions that did not enforce policies
-    /// accepted any JSON object.
+    /// Parses a queue policy that has already been stored. The policy may be invalid, because older
+    /// versions of Squorum did not enforce policies and accepted any JSON object.
     ///
     /// An invalid statement never allows anything. If it may have been intended as a `Deny`, it
     /// denies all actions to everyone except the root user of the account that owns the queue. A
@@ -23,7 +23,8 @@ impl Policy {
         };
         let mut statements = match json.fields() {
             Ok(fields) => read_statements(fields),
-            // The document has duplicate fields, so its meaning is ambiguous.
+            // Duplicate fields make the document ambiguous, so treat all of it as one invalid
+            // statement.
             Err(_) => vec![replace_invalid(&json)],
         };
         let others = fields.iter();

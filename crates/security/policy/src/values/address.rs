@@ -2,8 +2,8 @@ use std::net::IpAddr;
 
 use ipnet::IpNet;
 
-/// The longest prefix for which a network is considered public, because it is too large to restrict
-/// access. The private IPv6 range is a `/7`, so it is not considered public.
+/// A network whose prefix is this length or shorter is so large that allowing it is considered
+/// public access. The limit is just short of the private IPv6 range, which is a `/7`.
 const PUBLIC_PREFIX_MAX: u8 = 6;
 
 /// A CIDR block in a policy condition.
@@ -18,7 +18,8 @@ impl Network {
         };
         let written: IpAddr = address.parse().ok()?;
         let address = written.to_canonical();
-        // `::ffff:192.0.2.0/120` is the same network as `192.0.2.0/24`.
+        // Adjust the prefix length of an IPv4-mapped address. For example, `::ffff:192.0.2.0/120`
+        // is the same network as `192.0.2.0/24`.
         let mapped_bits = if address == written { 0 } else { 96 };
         let prefix = parse_prefix(prefix)?.checked_sub(mapped_bits)?;
         IpNet::new(address, prefix).ok().map(Network)

@@ -61,14 +61,15 @@ impl Date {
 impl fmt::Display for Date {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Ok(date) = OffsetDateTime::from_unix_timestamp(self.seconds) else {
-            // The `time` crate cannot represent dates after the year 9999.
+            // Fall back to the number of seconds, because the `time` crate cannot represent dates
+            // after the year 9999.
             return write!(f, "{}", self.seconds);
         };
         f.write_str(&calendar::iso_8601(date))
     }
 }
 
-/// Parses a calendar date and returns the Unix timestamp of its midnight in UTC.
+/// Parses a calendar date and returns the Unix timestamp for the start of that day in UTC.
 fn parse_day(text: &str) -> Option<i64> {
     let mut parts = text.split('-');
     let year = number(parts.next()?, 4)?;

@@ -2,9 +2,11 @@ use squorum_policy::PolicyDecision;
 
 use crate::notation::Policies;
 
-/// Test cases in the notation of the `notation` module. Each row lists policies, followed by
-/// requests and their expected decisions: `yes` for allow, `no` for implicit deny and `deny` for
-/// explicit deny. `same` reuses the policies of the previous row.
+/// A table of test cases, written in the format that the `notation` module describes.
+///
+/// Each row lists policies, followed by requests and their expected decisions: `yes` for allow,
+/// `no` for implicit deny and `deny` for explicit deny. `same` reuses the policies of the previous
+/// row.
 const CASES: &str = "
                                                      | U Send: no
 i: Allow * on *                                      | U Send: yes
@@ -158,9 +160,11 @@ fn the_owner_can_replace_a_policy_that_denies_everything() {
     }
 }
 
-/// A trust policy that specifies a caller in the same account is sufficient. If it specifies only
-/// the account, or if the caller is in another account, an identity-based policy must also allow
-/// the request. An identity-based policy alone is never sufficient.
+/// Checks which policies are needed to assume a role.
+///
+/// The trust policy is enough if it names a caller in the same account. If it only names the
+/// account, or if the caller is in another account, an identity-based policy must also allow the
+/// request. An identity-based policy alone is never enough.
 #[test]
 fn assuming_a_role_requires_its_trust_policy() {
     let own = " + i: Allow sts:AssumeRole on *";

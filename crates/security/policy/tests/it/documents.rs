@@ -5,8 +5,8 @@ use squorum_policy::{Policy, PolicyKind};
 
 use crate::notation::{OWNER, Policies};
 
-/// Returns a policy with one valid statement, after applying `changes` to that statement. A `null`
-/// value removes an element.
+/// Builds a policy from a single valid statement with `changes` merged into it. Setting an element
+/// to `null` removes it.
 fn document(kind: PolicyKind, changes: Value) -> String {
     let mut statement = match kind {
         PolicyKind::Identity => json!({"Action": "sqs:*", "Resource": "*"}),
@@ -28,8 +28,8 @@ fn rejection(text: &str, kind: PolicyKind) -> String {
     parsed.map_or_else(|error| error.to_string(), |_| String::new())
 }
 
-/// Changes to a valid statement, each followed by the expected error message. A row without a
-/// message must be accepted.
+/// Test cases for identity-based policies. Each row contains a change to make to a valid statement,
+/// followed by the expected error message. If there is no message, the policy must be accepted.
 const IDENTITY: &str = r#"
 {}
 {"Resource": "arn:aws:sqs", "Sid": ""}
@@ -117,9 +117,11 @@ fn duplicates_and_deep_nesting_are_rejected() {
     }
 }
 
-/// Policies that earlier versions stored without validation, and the callers that each policy
-/// allows. The callers are the owning account's root user, a user with full permissions, and an
-/// anonymous caller. `ALLOW` is replaced with a statement that allows everyone.
+/// Examples of policies that older versions may have stored without validating them, each with the
+/// callers that it should allow.
+///
+/// The callers are the owning account's root user, a user with full permissions, and an anonymous
+/// caller. `ALLOW` is replaced with a statement that allows everyone.
 const STORED: [(&str, &str); 13] = [
     (r#"{}"#, "root user"),
     (r#"{"Statement":"odd"}"#, "root user"),

@@ -126,7 +126,8 @@ fn principals(random: &mut Random) -> Value {
     json!({"AWS": names})
 }
 
-/// Groups of compatible condition operators, keys and values.
+/// The building blocks for random conditions. Each entry lists operators, keys and values that can
+/// be used together.
 const CONDITIONS: [[&[&str]; 3]; 6] = [
     [
         &[

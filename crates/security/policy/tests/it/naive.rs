@@ -93,7 +93,8 @@ fn list(value: &Value) -> Vec<String> {
     }
 }
 
-/// Returns all the ways in which a principal element identifies the caller.
+/// Returns every way in which a `Principal` or `NotPrincipal` element matches the caller, such as
+/// by account or by role.
 fn names_in(element: &Value, call: &Call) -> Vec<&'static str> {
     let mut names = Vec::new();
     let aws = list(&element["AWS"]);
@@ -128,8 +129,8 @@ fn names_in(element: &Value, call: &Call) -> Vec<&'static str> {
     names
 }
 
-/// Returns how an `Allow` statement in a resource-based policy identifies the caller, or `None` if
-/// it does not apply to the caller.
+/// Checks whether an `Allow` statement in a resource-based policy applies to the caller. If it
+/// does, returns whether it matched the caller itself, its role or its account.
 fn granted_to(statement: &Value, call: &Call) -> Option<&'static str> {
     if let Some(exempted) = statement.get("NotPrincipal") {
         return names_in(exempted, call).is_empty().then_some("caller");
@@ -258,7 +259,7 @@ fn glob(pattern: &[Token], text: &str) -> bool {
     }
 }
 
-/// Looks up a condition key. Returns whether the key is multivalued, and its values.
+/// Looks up the values of a condition key. The returned flag is `true` if the key is multivalued.
 fn value(name: &str, call: &Call) -> Option<(bool, Vec<String>)> {
     let caller = &call.caller;
     let name = name.to_lowercase();
@@ -390,7 +391,8 @@ fn seconds(text: &str) -> Option<i64> {
     })
 }
 
-/// Converts one of the generator's numbers to tenths.
+/// Parses one of the numbers that the generator produces. The result is multiplied by ten, so that
+/// it is an integer.
 fn tenths(text: &str) -> Option<i64> {
     Some(match text {
         "5" | "5.0" | "+5" | "05" => 50,

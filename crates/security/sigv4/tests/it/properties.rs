@@ -16,8 +16,8 @@ use crate::verify;
 const MINUTE_MS: u64 = 60_000;
 const EXPIRES_SECONDS: u64 = 3_600;
 
-/// Returns a configuration that runs `short` cases, or 100 times as many if `SQUORUM_LONG` is set.
-/// A failing case is shrunk and printed.
+/// Returns the proptest configuration. `short` is the number of cases to run, and is multiplied by
+/// 100 if `SQUORUM_LONG` is set. A failing case is shrunk and printed.
 fn runs(short: u32) -> ProptestConfig {
     ProptestConfig {
         cases: match std::env::var_os("SQUORUM_LONG") {
@@ -38,7 +38,8 @@ struct Case {
     now_ms: u64,
 }
 
-/// Derives the secret from the access key ID, so that a modified ID refers to a different key.
+/// Derives a secret from the access key ID, so that changing the ID also changes the key that is
+/// used for verification.
 fn secret_of(access_key_id: &str) -> String {
     format!("secret of {access_key_id}")
 }
@@ -151,7 +152,8 @@ impl Case {
     }
 }
 
-/// Returns a different byte that changes the meaning of a request at any position.
+/// Returns a replacement for `byte` that will change the meaning of a request, no matter where in
+/// the request the byte appears.
 fn other(byte: u8) -> u8 {
     match byte {
         b'0'..=b'8' | b'a'..=b'y' | b'A'..=b'Y' => byte + 1,
@@ -159,8 +161,8 @@ fn other(byte: u8) -> u8 {
     }
 }
 
-/// Returns modified copies of a request. Each copy has one byte of the URI or of a header changed,
-/// or one header removed or added.
+/// Returns many copies of a request, each with one small change. The changes include replacing a
+/// byte of the URI or of a header, removing a header and adding a header.
 fn changed(head: &Parts) -> Vec<Parts> {
     let mut all = Vec::new();
     let uri = head.uri.to_string().into_bytes();

@@ -108,7 +108,8 @@ fn unusual_but_valid_requests_are_accepted() {
 
 #[test]
 fn signing_adds_a_missing_host_header() {
-    // Control characters in the credentials must not cause a failure either.
+    // The trailing newlines check that control characters in the credentials do not make signing
+    // fail.
     let credentials = Credentials {
         access_key_id: "AKIAIOSFODNN7EXAMPLE\n".to_owned(),
         secret: SECRET.to_owned(),

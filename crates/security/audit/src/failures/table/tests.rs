@@ -23,9 +23,9 @@ fn failures_beyond_ten_per_second_are_delayed() {
             vec![5_000; 100],
             after_ten(slots(30).chain([3_000; 60]).collect()),
         ),
-        // Four seconds without failures restore the full burst allowance.
+        // After four seconds without failures, the client is allowed a full burst again.
         ("192.0.2.3", vec![9_000; 11], after_ten(slots(1).collect())),
-        // All addresses in an IPv6 /64 share one allowance.
+        // All addresses in the same IPv6 /64 network share a rate limit.
         ("2001:db8::1", vec![5_000; 10], vec![0; 10]),
         ("2001:db8::ffff:0:0:1", vec![5_000; 2], vec![100, 200]),
         ("2001:db8:0:1::1", vec![5_000], vec![0]),
@@ -86,8 +86,8 @@ proptest! {
         }
     }
 
-    /// Checks that a client never gets more than the initial burst plus one response per interval.
-    /// Responses that reach the maximum delay are excluded.
+    /// Checks that after its initial burst, a client never gets more than one response per
+    /// interval. Responses that were capped at the maximum delay are not counted.
     #[test]
     fn no_failure_pattern_exceeds_the_rate_limit(pauses_ms in prop::collection::vec(0..250_u64, 1..200)) {
         let mut table = Table::new(LIMITS);
