@@ -37,7 +37,7 @@ pub enum Mode {
     Send,
     /// Send, receive and delete concurrently, with a bounded backlog
     Pipeline,
-    /// Receive and delete the messages in --queue, or a backlog that is sent first
+    /// Receive and delete the messages in --queue, or fill a temporary queue and then empty it
     Drain,
     /// Run a pipeline on a FIFO queue with many message groups and verify the order
     Fifo,
@@ -177,7 +177,7 @@ pub struct Arguments {
     #[arg(help_heading = TOPICS)]
     pub without_topic: bool,
 
-    /// Stop waiting for missing messages when none has arrived for this long
+    /// Stop waiting for missing messages if nothing is received for this long
     ///
     /// The default is the visibility timeout plus 5s, or 3s when draining a queue of unknown size.
     #[arg(long = "idle-timeout", alias = "idle")]
@@ -259,8 +259,8 @@ impl Arguments {
         let groups = match (mode, self.groups) {
             (_, Some(groups)) => groups,
             (Mode::Fifo, None) => 1_000,
-            // Draining only needs to know that the queue is FIFO. Each message carries its own
-            // group.
+            // The group count is arbitrary here. Any nonzero value marks the queue as FIFO, and a
+            // drain reads the actual group from each message.
             (Mode::Drain, None) if named_fifo == Some(true) => 1_000,
             _ => 0,
         };
@@ -336,8 +336,10 @@ impl Arguments {
         Ok(())
     }
 
-    /// Returns the number of producers. Each message group has a single producer so that its order
-    /// is unambiguous, which limits the producers to the number of groups.
+    /// Returns the number of producers to start.
+    ///
+    /// On a FIFO queue there are never more producers than message groups. Each group must be
+    /// written by a single producer, because its order would otherwise be ambiguous.
     fn producer_count(&self, mode: Mode, groups: u64) -> u64 {
         let producers = match mode {
             Mode::Send | Mode::Drain => self.producers.unwrap_or(self.connections),

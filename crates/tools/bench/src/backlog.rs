@@ -2,7 +2,9 @@ use std::cell::Cell;
 
 use tokio::sync::Notify;
 
-/// Counts and limits the messages that have been sent, or are being sent, but are not yet deleted.
+/// Limits how far the producers can get ahead of the consumers.
+///
+/// A message counts toward the backlog from the time its send starts until it is deleted.
 #[derive(Debug)]
 pub(crate) struct Backlog {
     messages: Cell<u64>,
@@ -22,8 +24,8 @@ impl Backlog {
         }
     }
 
-    /// Waits until `messages` more messages fit in the backlog and adds them. Returns `false` if
-    /// sending has stopped.
+    /// Waits until there is space in the backlog, and then reserves it for the given number of
+    /// messages. Returns `false` if sending has stopped.
     pub(crate) async fn reserve(&self, messages: u64) -> bool {
         while let Some(max) = self.messages_max
             && self.messages.get() + messages > max.max(messages)
@@ -35,7 +37,8 @@ impl Backlog {
             return false;
         }
         self.messages.set(self.messages.get() + messages);
-        // Each waiter wakes the next one. This avoids waking every producer on every delete.
+        // If there is still space, pass the wakeup on to the next waiting producer. This is cheaper
+        // than waking every producer on every delete.
         if self
             .messages_max
             .is_some_and(|max| self.messages.get() < max)

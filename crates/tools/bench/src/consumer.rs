@@ -113,8 +113,8 @@ impl<R: Receiver> Consumer<R> {
                             done(message);
                             false
                         }
-                        // Do not retry a permanently rejected handle. The message will be
-                        // redelivered with a new one.
+                        // Don't retry if the server rejected the receipt handle permanently. The
+                        // message will be redelivered later with a new handle.
                         Some(failure) => !failure.is_permanent,
                     }
                 });

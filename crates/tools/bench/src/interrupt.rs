@@ -3,8 +3,10 @@ use std::future::Future;
 
 use tokio::sync::Notify;
 
-/// Tracks Ctrl-C signals. The first signal ends the measurement, and the second also skips the wait
-/// for outstanding messages.
+/// Counts how many times the user has pressed Ctrl-C.
+///
+/// The first press ends the measurement. A second press also stops waiting for outstanding
+/// messages.
 #[derive(Debug, Default)]
 pub(crate) struct Interrupt {
     count: Cell<u32>,

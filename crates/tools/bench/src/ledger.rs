@@ -18,8 +18,8 @@ use std::time::{Duration, Instant};
 use crate::message_window::{Mark, MessageWindow};
 use crate::tag::{GROUPS_MAX, TAG_BYTES, Tag, is_filler};
 
-/// Maximum number of runs whose messages a drain tracks. Messages from additional runs are counted
-/// as foreign.
+/// Maximum number of earlier benchmark runs that we track when draining a queue. Messages from any
+/// further runs are treated as if another application had sent them.
 const RUNS_MAX: usize = 16;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -37,13 +37,13 @@ pub(crate) struct LedgerOptions {
 pub(crate) struct Ledger {
     options: LedgerOptions,
     runs: HashMap<u32, RunState>,
-    /// The start time of the receive request for each message that has been received but not yet
-    /// deleted.
+    /// The messages that have been received but not yet deleted, each with the time at which its
+    /// receive request started.
     in_flight: HashMap<(u32, u64), Instant>,
     pub(crate) acknowledged_count: u64,
     pub(crate) received_count: u64,
     pub(crate) deleted_count: u64,
-    /// Number of messages that have been acknowledged but not yet deleted.
+    /// Number of messages that were sent successfully but have not been deleted yet.
     pub(crate) outstanding_count: u64,
     pub(crate) duplicates: u64,
     pub(crate) resent_duplicates: u64,
@@ -57,7 +57,8 @@ pub(crate) struct Ledger {
 #[derive(Debug)]
 struct RunState {
     window: MessageWindow,
-    /// The highest message number received in each group, plus one. Empty for a standard queue.
+    /// For each message group, the lowest message number that can still arrive in order. This is
+    /// one more than the highest number received so far. The list is empty for a standard queue.
     next_by_group: Vec<u64>,
 }
 
@@ -105,7 +106,8 @@ impl Ledger {
         }
     }
 
-    /// Records a received message and returns its tag, or `None` if the message is foreign.
+    /// Records a received message and returns its tag. Returns `None` for a message that we don't
+    /// track, such as one sent by another application.
     ///
     /// `called_at` is the time at which the receive request started.
     pub(crate) fn receive(&mut self, body: &[u8], called_at: Instant, now: Instant) -> Option<Tag> {
@@ -143,7 +145,8 @@ impl Ledger {
         Some(tag)
     }
 
-    /// Records a successful delete. `tag` is `None` for a foreign message.
+    /// Records a successful delete. `tag` is `None` if the message was sent by another run or
+    /// application.
     pub(crate) fn delete(&mut self, tag: Option<Tag>) {
         self.deleted_count += 1;
         let Some(tag) = tag else { return };
@@ -159,8 +162,8 @@ impl Ledger {
 
     /// Returns the number of messages that were never received.
     ///
-    /// If another process sent the messages, `expected` gives their number. Otherwise the
-    /// acknowledged sends are used.
+    /// If another process sent the messages, the caller passes the total in `expected`. Otherwise,
+    /// we compare against the sends that the server acknowledged.
     pub(crate) fn lost(&self, expected: Option<u64>) -> u64 {
         match expected {
             Some(expected) => expected.saturating_sub(self.received_count),
@@ -185,8 +188,8 @@ impl Ledger {
 }
 
 impl RunState {
-    /// Advances the position of the message's group. Returns `false` if a later message of that
-    /// group was already received.
+    /// Records that a message was received, and checks that it arrived in order. Returns `false` if
+    /// a later message in the same group was received first.
     fn advance(&mut self, tag: &Tag) -> bool {
         let group = tag.group.min(GROUPS_MAX) as usize;
         if self.next_by_group.len() <= group {

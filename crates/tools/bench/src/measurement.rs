@@ -27,7 +27,8 @@ impl Measurement {
     }
 }
 
-/// The failed requests of a run, including batch requests in which only some entries failed.
+/// Counts the requests that failed during a run. A batch request is counted even if only some of
+/// its entries failed.
 #[derive(Debug, Default)]
 pub(crate) struct Errors {
     pub(crate) count: u64,

@@ -1,8 +1,8 @@
-//! A sliding window that stores four status bits per message, starting at the oldest message that
-//! is still outstanding.
+//! Tracks the status of each message in a sliding window, using four bits per message. The window
+//! starts at the oldest message that is still outstanding.
 //!
 //! Invariants:
-//! 1. Every message below the window has either been acknowledged, received and deleted, or been
+//! 1. Every message that has left the window was either acknowledged, received and deleted, or
 //!    counted as lost.
 //! 2. The window spans at most `WORDS_MAX` words (32 MiB), regardless of the length of the run.
 //! 3. A word that contains a resent message stays in the window, so that a second copy of the
@@ -63,8 +63,8 @@ impl MessageWindow {
         }
     }
 
-    /// Sets a mark on a message and returns `true` if it was not already set. Always returns
-    /// `false` for a message below the window.
+    /// Sets a status bit for a message and returns `true` if the bit was not already set. Always
+    /// returns `false` if the window has already moved past the message.
     pub(crate) fn mark(&mut self, number: u64, mark: Mark) -> bool {
         let (word, bit) = (number / WORD_BITS, 1 << (number % WORD_BITS));
         if word < self.first_word {

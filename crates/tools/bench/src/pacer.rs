@@ -62,13 +62,14 @@ impl Drop for Pacer {
 }
 
 fn release(schedule: Schedule, due: &Semaphore) {
-    // A failure only delays each request by about 50 microseconds, so it is ignored.
+    // Ignore any error. With the default timer slack, each request is only about 50 microseconds
+    // late.
     _ = set_current_timer_slack(NonZeroU64::new(1));
     let mut released = 0;
     while !due.is_closed() {
         let now_due = schedule.due_by(Instant::now(), released);
-        // Unused permits accumulate. Cap them at the semaphore's limit, although reaching it would
-        // take hours.
+        // Permits pile up if the producers fall behind, so make sure that we never exceed the
+        // semaphore's limit. In practice it would take hours to reach it.
         let capacity = Semaphore::MAX_PERMITS.saturating_sub(due.available_permits());
         let calls = usize::try_from(now_due - released)
             .unwrap_or(capacity)

@@ -10,8 +10,8 @@ const RETRY_PAUSE: Duration = Duration::from_millis(20);
 /// Producers stop if no send has succeeded for this long.
 const NO_PROGRESS_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// Sends messages until all of the producer's tags are used or the run stops sending. Failed sends
-/// are retried unless the failure is permanent.
+/// Sends messages until this producer has sent its share or the run stops sending. Failed sends are
+/// retried unless the failure is permanent.
 pub(crate) async fn produce(
     shared: Rc<Shared>,
     mut sender: impl Sender,

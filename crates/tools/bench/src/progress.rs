@@ -71,8 +71,8 @@ async fn show(shared: Rc<Shared>, bar: ProgressBar) {
     }
 }
 
-/// Returns the length of the bar, in messages if their number is known and in milliseconds
-/// otherwise.
+/// Returns the length of the progress bar. The unit is messages if we know how many there will be,
+/// and milliseconds otherwise.
 fn length(shared: &Shared) -> u64 {
     let workload = &shared.workload;
     let messages = workload.messages_to_send().filter(|messages| *messages > 0);

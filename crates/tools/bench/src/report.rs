@@ -25,8 +25,8 @@ pub struct Report {
     pub interrupted: bool,
     /// Length of the measurement window.
     pub seconds: f64,
-    /// Number of messages in the window. This counts acknowledged sends in `send` mode and deletes
-    /// in the other modes.
+    /// Number of messages processed during the measurement window. In `send` mode we count
+    /// successful sends, and in the other modes we count deletes.
     pub messages: u64,
     pub messages_per_second: f64,
     pub send_ms: Option<Latency>,
@@ -42,18 +42,19 @@ pub struct Report {
     pub sent: u64,
     pub received: u64,
     pub deleted: u64,
-    /// Number of lost messages, or `None` if the run only sent, was cut short, or drained a queue
-    /// of unknown size.
+    /// Number of lost messages, or `None` if loss could not be checked. That is the case when the
+    /// run had no consumers, was interrupted early, or drained a queue of unknown size.
     pub lost: Option<u64>,
     pub duplicates: u64,
     pub disordered: u64,
     pub damaged: u64,
-    /// Number of messages sent by another run or application. These count as violations only in a
-    /// temporary queue.
+    /// Number of received messages that were sent by another run or application. They only fail the
+    /// benchmark if it uses a temporary queue.
     pub foreign: u64,
     /// Number of legitimate redeliveries after the visibility timeout expired.
     pub redelivered: u64,
-    /// Number of legitimate duplicates caused by retrying a send with an unknown outcome.
+    /// Number of duplicates that are expected, because we retried a send without knowing whether
+    /// the first attempt had succeeded.
     pub resent_duplicates: u64,
     pub violations: u64,
     pub errors: u64,
@@ -148,7 +149,8 @@ fn server_cpu_us(window: &Window) -> Vec<Option<u64>> {
 
 fn lost(shared: &Shared) -> Option<u64> {
     let workload = &shared.workload;
-    // If an interrupt skipped the wait for outstanding messages, they cannot be counted as lost.
+    // If the user interrupted the run before the outstanding messages could arrive, we can't tell
+    // whether they were lost.
     let interrupts_max = if workload.mode == Mode::Drain { 1 } else { 2 };
     if workload.consumers == 0 || shared.interrupt.count() >= interrupts_max {
         return None;

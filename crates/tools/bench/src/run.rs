@@ -24,7 +24,7 @@ use crate::timeline::Timeline;
 use crate::workload::Workload;
 
 const TICK: Duration = Duration::from_millis(10);
-/// Maximum time for which consumers keep receiving unexpected messages at the end of a run.
+/// How long consumers may keep receiving after the run has ended, if the queue still isn't empty.
 const LAST_RECEIVES_MAX: Duration = Duration::from_secs(2);
 
 /// State shared by the producers and consumers of a run, which all execute on the same thread.
@@ -68,8 +68,8 @@ impl Shared {
         self.consumers_end_at.get().is_some()
     }
 
-    /// Returns `true` if consumers must stop even though the queue is not empty. A named queue may
-    /// contain messages from outside this run.
+    /// Returns `true` if consumers must stop even though the queue is not empty. This is needed
+    /// because a queue given with `--queue` may also hold messages that this run did not send.
     pub(crate) fn consumers_overdue(&self) -> bool {
         let end_at = self.consumers_end_at.get();
         end_at.is_some_and(|end_at| end_at.elapsed() > LAST_RECEIVES_MAX)
@@ -87,7 +87,8 @@ impl Shared {
         Snapshot::take(&self.ledger.borrow(), &self.workload.server_pids)
     }
 
-    /// Closes the measurement window that began at `start`. Later latencies are not included in it.
+    /// Ends the measurement that began at `start` and returns its results. Latencies recorded after
+    /// this call are not included.
     fn window_since(&self, start: Snapshot) -> Window {
         Window {
             start,
@@ -290,7 +291,8 @@ async fn wait_until_consumed(shared: &Shared) {
 
 async fn wait_until(shared: &Shared, is_reached: impl Fn() -> bool) {
     let began = Instant::now();
-    // A drain has no separate measurement phase, so the first interrupt stops it.
+    // Normally the first Ctrl-C ends the measurement and the second ends this wait. In drain mode
+    // the wait is the measurement, so the first one is enough.
     let interrupts_max = if shared.workload.mode == Mode::Drain {
         1
     } else {

@@ -22,8 +22,8 @@ impl Schedule {
         self.start + Duration::from_secs_f64(call as f64 / self.calls_per_second)
     }
 
-    /// Returns the total number of requests that are due at `now`. `before` is the result of the
-    /// previous call.
+    /// Returns the total number of requests that should have started by `now`. Pass the result of
+    /// the previous call as `before`.
     pub(crate) fn due_by(&self, now: Instant, before: u64) -> u64 {
         let passed = now.saturating_duration_since(self.start).as_secs_f64();
         let mut due = before.max((passed * self.calls_per_second) as u64);

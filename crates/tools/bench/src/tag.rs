@@ -3,8 +3,8 @@ use std::str;
 /// Length of an encoded tag. Every field has a fixed width so that a tag can be overwritten in
 /// place.
 pub(crate) const TAG_BYTES: usize = 8 + 1 + 8 + 1 + 16 + 1 + 16 + 1;
-/// Maximum number of message groups. A group number must fit in eight digits, and the ledger keeps
-/// an entry per group in memory.
+/// Maximum number of message groups. The limit exists because a group number must fit in eight
+/// digits, and because we keep some state in memory for every group.
 pub(crate) const GROUPS_MAX: u64 = 1_000_000;
 /// The byte that pads a message body after the tag.
 pub(crate) const FILLER: u8 = b'x';
@@ -17,8 +17,10 @@ pub struct Tag {
     /// The ID of the run that sent the message.
     pub(crate) run: u32,
     pub(crate) group: u64,
-    /// The message number, which is unique within the run and increases within a group. The number
-    /// modulo the producer count is the index of the producer.
+    /// The message number. It is unique within the run and increases within each message group.
+    ///
+    /// Dividing it by the number of producers leaves the index of the sending producer as the
+    /// remainder.
     pub(crate) number: u64,
     /// The scheduled time of the send, in microseconds since the start of the run.
     pub(crate) due_us: u64,

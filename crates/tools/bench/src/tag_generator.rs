@@ -2,8 +2,9 @@ use crate::tag::Tag;
 
 /// Generates the message tags for one producer.
 ///
-/// A producer owns the message numbers and the groups that are congruent to its index modulo the
-/// number of producers. Within a group, messages are therefore sent in the order of their numbers.
+/// Message numbers and groups are assigned to the producers round-robin: with `n` producers,
+/// producer `i` uses `i`, `i + n`, `i + 2n` and so on. Each group therefore has a single producer,
+/// and its messages are sent in numerical order.
 #[derive(Debug)]
 pub(crate) struct TagGenerator {
     run: u32,

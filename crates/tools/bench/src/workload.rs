@@ -46,7 +46,8 @@ pub struct Workload {
 }
 
 const DRAIN_BACKLOG_DEFAULT: u64 = 100_000;
-/// Time added to the idle timeout, because a server may hold requests during a leader election.
+/// Extra time added to the default idle timeout, because a server may delay requests during a
+/// leader election.
 const IDLE_MARGIN: Duration = Duration::from_secs(5);
 const UNKNOWN_BACKLOG_IDLE_TIMEOUT: Duration = Duration::from_secs(3);
 
@@ -67,8 +68,8 @@ impl Workload {
         self.queue.clone().unwrap_or_else(own)
     }
 
-    /// Returns `true` if the run drains messages that are already in a named queue. Without a named
-    /// queue, a drain sends its own backlog first.
+    /// Returns `true` if the run drains messages that are already in the queue given with
+    /// `--queue`. Without that flag, a drain first fills a temporary queue.
     pub(crate) fn drains_existing_messages(&self) -> bool {
         self.mode == Mode::Drain && self.queue.is_some()
     }
@@ -88,10 +89,11 @@ impl Workload {
         matches!(self.mode, Mode::Pipeline | Mode::Fifo)
     }
 
-    /// Returns the time without receives after which missing messages are considered lost.
+    /// Returns the idle timeout. If nothing is received for this long, any messages that are still
+    /// missing are considered lost.
     ///
-    /// The default includes the visibility timeout, because a message whose receive response was
-    /// lost reappears only after that time.
+    /// The default includes the visibility timeout. If the response to a receive is lost, its
+    /// messages do not reappear until that timeout expires.
     pub(crate) fn idle(&self) -> Duration {
         let is_unknown = self.drains_existing_messages() && self.messages.is_none();
         self.idle.unwrap_or(if is_unknown {

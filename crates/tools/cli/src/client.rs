@@ -20,8 +20,10 @@ pub(crate) use crate::transport::{NodeResponse, RequestError};
 const PORT_DEFAULT: u16 = 9325;
 const SQS_PORT_DEFAULT: u16 = 9324;
 
-/// The default request timeout. It is longer than the time that a node waits for a leader, so that the
-/// user sees the node's own error message.
+/// The default request timeout.
+///
+/// This is longer than a node waits for a leader to be elected. That way the node times out first,
+/// and the user sees its error message instead of a generic timeout.
 pub(crate) const TIMEOUT: Duration = Duration::from_secs(15);
 
 /// A client for one node's admin port, configured by the connection flags.
@@ -94,8 +96,8 @@ impl AdminClient {
         self.parse(&self.get_raw(path, timeout)?)
     }
 
-    /// Sends a GET request and returns the response unparsed. Only the statuses 401 and 403 are
-    /// treated as errors.
+    /// Sends a GET request and returns the response without parsing it. An error status is returned
+    /// like any other response, except for 401 and 403.
     pub(crate) fn get_raw(
         &self,
         path: &str,
@@ -150,7 +152,8 @@ impl AdminClient {
         let mut request = request.body(body).map_err(|error| {
             RequestError::Other(format!("cannot build the request to {address}: {error}"))
         })?;
-        // A failure to load credentials is reported only if the node turns out to require them.
+        // The node may not require authentication. If we can't load the credentials, save the error
+        // and report it only if the node responds with 401.
         let mut credentials_error = None;
         if !path.starts_with("/health/") {
             let signer = self.signer().unwrap_or_else(|error| {
@@ -174,8 +177,9 @@ impl AdminClient {
 
     /// Loads the user's credentials.
     ///
-    /// The admin port does not serve STS. If the profile specifies a role, the role is assumed at the
-    /// configured STS endpoint, or else at the default SQS port of the same host.
+    /// If the profile specifies a role, we need STS to assume it, but the admin port does not serve
+    /// STS. We use the configured STS endpoint if there is one, and otherwise the default SQS port
+    /// on the same host.
     fn signer(&self) -> Result<Option<Signer>, CredentialsError> {
         let sts = configured_sts().unwrap_or_else(|| Address {
             port: SQS_PORT_DEFAULT,
@@ -191,7 +195,8 @@ impl AdminClient {
         signer: Option<&Signer>,
     ) -> Result<Request<Bytes>, RequestError> {
         let (mut head, body) = request.into_parts();
-        // A token that was found implicitly must never be sent to another machine.
+        // Only fall back to the token in the local data directory when connecting to localhost. We
+        // must not send it to another machine unless the user asked us to.
         let is_local = matches!(
             self.address().host.as_str(),
             "localhost" | "127.0.0.1" | "[::1]"
@@ -209,8 +214,9 @@ impl AdminClient {
     }
 }
 
-/// Percent-encodes a path segment or query value. Valid queue names and account IDs are unchanged,
-/// but user input may contain any character.
+/// Percent-encodes a path segment or query value.
+///
+/// Valid queue names and account IDs don't need encoding, but the user may have typed anything.
 pub(crate) fn percent_encode(text: &str) -> String {
     let mut encoded = String::with_capacity(text.len());
     for byte in text.bytes() {
@@ -242,8 +248,8 @@ pub(crate) mod tests {
         }
     }
 
-    /// Starts a server that sends each of `responses` verbatim on its own connection. The thread
-    /// returns the request lines that it received.
+    /// Starts a mock server that accepts one connection for each of the given responses and sends
+    /// it verbatim. Joining the thread returns the request lines that the server received.
     pub(crate) fn serve(responses: &[&str]) -> (AdminClient, JoinHandle<Vec<String>>) {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let url = format!("http://{}", listener.local_addr().unwrap());
@@ -321,7 +327,8 @@ pub(crate) mod tests {
 
     #[test]
     fn a_request_to_a_hung_node_times_out() {
-        // Like a stopped process, the listener queues connections but never responds.
+        // Simulate a suspended process. The kernel accepts the connection, but nothing ever
+        // responds.
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let admin = client(&format!("http://{}", listener.local_addr().unwrap()));
         let start = Instant::now();

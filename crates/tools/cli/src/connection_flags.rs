@@ -13,10 +13,10 @@ use crate::Command;
 /// The connection flags, each of which takes one value.
 const FLAGS: [&str; 4] = ["--admin", "--ca", "--data-dir", "--endpoint-url"];
 
-/// Moves any connection flags that precede the subcommand to just after it.
+/// Reorders the command line so that any connection flags come after the subcommand.
 ///
-/// The first element of `arguments` is the name of the binary. The arguments are returned unchanged
-/// if the subcommand of `root` that they select is implemented in another crate.
+/// The first argument must be the name of the binary. Subcommands that are implemented in other
+/// crates, such as `serve`, are left unchanged.
 pub fn move_connection_flags(
     root: &clap::Command,
     arguments: impl IntoIterator<Item = OsString>,
@@ -29,7 +29,8 @@ pub fn move_connection_flags(
             Some((flag, _)) if FLAGS.contains(&flag) => index += 1,
             None if FLAGS.contains(&word.as_str()) => index += 2,
             _ => {
-                // An unknown word is moved too, so that clap reports the typo and not the flag.
+                // Also reorder if the subcommand is unknown. Otherwise clap would complain about
+                // the flag instead of the misspelled subcommand.
                 if Command::has_subcommand(&word) || root.find_subcommand(&word).is_none() {
                     arguments[1..=index].rotate_right(1);
                 }
@@ -59,7 +60,7 @@ mod tests {
         root().try_get_matches_from(move_connection_flags(&root(), words.map(OsString::from)))
     }
 
-    /// Inserts `flags` at each position of `command`, and checks that `value` is always parsed.
+    /// Checks that the given flags are parsed correctly wherever they appear in the command.
     fn assert_any_position(command: &str, flags: &str, value: &str) {
         let words = Vec::from_iter(command.split(' '));
         for position in 0..=words.len() {

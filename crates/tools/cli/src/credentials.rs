@@ -20,8 +20,8 @@ use crate::transport::block_on;
 /// Temporary credentials are refreshed when they have less than this much time left.
 const REFRESH_MARGIN: Duration = Duration::from_secs(60);
 
-/// The most recently loaded credentials. Without this cache, every request could run a credential
-/// process or assume a role again.
+/// A cache of the most recently loaded credentials. It saves us from running a credential process
+/// or assuming a role again for every request.
 static CACHED: Mutex<Option<Signer>> = Mutex::new(None);
 
 #[derive(Debug, Error)]

@@ -9,12 +9,13 @@ use squorum_aws_client::parse_ini;
 
 const STANDARD_OUTPUT: &str = "/proc/self/fd/1";
 
-/// The profile names that already exist in the file to which standard output is redirected.
+/// The profile names that are already taken in the credentials file, if standard output is
+/// redirected to one.
 pub(crate) struct ProfileNames(BTreeSet<String>);
 
 impl ProfileNames {
-    /// Reads the profile names from the file. The set is empty if standard output is not a regular
-    /// file.
+    /// Reads the existing profile names from the file that standard output is redirected to.
+    /// Returns an empty set if standard output is not a regular file.
     pub(crate) fn from_standard_output() -> ProfileNames {
         let path = Path::new(STANDARD_OUTPUT);
         let text = path
@@ -43,16 +44,18 @@ pub(crate) fn section(name: &str, access_key_id: &str, secret: &str) -> String {
     format!("\n[{name}]\naws_access_key_id = {access_key_id}\naws_secret_access_key = {secret}\n")
 }
 
-/// Formats a note for the user as a newline followed by INI comment lines.
+/// Formats a note for the user as a comment, so that the output is still a valid credentials file.
+/// The comment is preceded by a newline.
 pub(crate) fn comment(note: &str) -> String {
     let lines: String = note.lines().map(|line| format!("# {line}\n")).collect();
     format!("\n{lines}")
 }
 
-/// Prints text in the same encoding as the file to which standard output is redirected.
+/// Prints text to standard output. If the output is redirected to a file, the text is written in
+/// that file's encoding.
 ///
-/// A closed pipe is reported as an error, because a secret that is not delivered cannot be shown
-/// again.
+/// A closed pipe is reported as an error, because the text may contain a secret that cannot be
+/// shown again.
 pub(crate) fn print(text: &str) -> io::Result<()> {
     let path = Path::new(STANDARD_OUTPUT);
     let mut start = [0; 2];

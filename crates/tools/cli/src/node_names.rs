@@ -8,7 +8,8 @@ use squorum_types::printable;
 
 use crate::client::AdminClient;
 
-/// The timeout for looking up names. It is short because the output is still correct without them.
+/// The timeout for looking up node names. We keep it short, because we can always fall back to
+/// showing node IDs.
 const TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The display name of each member, keyed by node ID.
@@ -16,8 +17,10 @@ const TIMEOUT: Duration = Duration::from_secs(2);
 pub(crate) struct NodeNames(BTreeMap<String, String>);
 
 impl NodeNames {
-    /// Collects the names that are unambiguous. Names default to the host name, so nodes on the same
-    /// machine often share one.
+    /// Collects the node names from the cluster status, skipping any name that is not unique.
+    ///
+    /// Duplicates are common when several nodes run on one machine, because the name defaults to
+    /// the host name.
     pub(crate) fn new(status: &ClusterStatus) -> NodeNames {
         let names = status.nodes.iter().filter_map(|node| {
             let name = node.name.as_deref().filter(|name| !name.is_empty())?;

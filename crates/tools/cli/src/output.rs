@@ -23,7 +23,7 @@ use squorum_types::printable;
 /// The format in which a command prints its result.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub(crate) enum Output {
-    // Some commands were released with `table` as the name of this format.
+    // Keep accepting `table`, which is what some commands called this format in earlier releases.
     #[value(alias = "table")]
     Text,
     Json,
@@ -54,8 +54,8 @@ pub(crate) fn count(count: usize, noun: &str) -> String {
     format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
 }
 
-/// Writes text to standard output. The encoding is inferred from `start`, the first bytes of the
-/// destination file.
+/// Writes text to standard output, matching the encoding of the file that it is redirected to. Pass
+/// the first bytes of that file in `start`.
 pub(crate) fn write_encoded(text: &str, start: &[u8]) -> io::Result<()> {
     let mut output = io::stdout().lock();
     output.write_all(&squorum_encryption::secret_file::encode_like(
@@ -80,7 +80,8 @@ pub(crate) fn render<T: Serialize + DeserializeOwned>(
 ) -> String {
     match serde_json::to_value(response).and_then(|it| serde_json::from_value(escape_strings(it))) {
         Ok(escaped) => format(&escaped),
-        // The output is escaped again when it is written, so it is still safe for a terminal.
+        // Fall back to the unescaped response. This is still safe for the terminal, because control
+        // characters are also escaped when the output is written.
         Err(_) => format(response),
     }
 }
@@ -116,7 +117,8 @@ pub fn complain(line: impl Display) {
     let _ = writeln!(io::stderr(), "{}", printable::lines(&line.to_string()));
 }
 
-/// Prints a command's output, without trailing blank lines, or its error. Returns the exit code.
+/// Prints the result of a command and returns the exit code. Trailing blank lines are removed from
+/// the output, and errors go to standard error.
 pub(crate) fn print_result(result: Result<String, impl Display>) -> ExitCode {
     match result {
         Ok(text) if text.is_empty() || say(text.trim_end()) => ExitCode::SUCCESS,

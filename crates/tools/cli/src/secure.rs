@@ -18,7 +18,8 @@ use crate::owner::read_owner_token;
 use crate::table;
 use crate::transport::CONNECTION_HEADING;
 
-/// Longer than the default timeout, because the node creates a key for each account that has queues.
+/// The request timeout for this command. It is longer than the default, because the node has to
+/// create a key for every account that has queues.
 const TIMEOUT: Duration = Duration::from_secs(60);
 /// Maximum number of denied requests in the text output. The JSON output includes all of them.
 const ROWS_MAX: usize = 20;
@@ -112,7 +113,8 @@ fn secure(arguments: &SecureArguments) -> Result<String, RequestError> {
     let should_enable = !arguments.prepare && !arguments.new_root_key;
     if should_enable {
         admin.post::<RootKeys>("/access", &AccessStep::Enable, TIMEOUT)?;
-        // Authentication is already enabled, so a failure to fetch the report is not an error.
+        // Authentication has been enabled at this point, so don't fail the command if we can't
+        // fetch the report.
         let report = admin.get("/access", TIMEOUT);
         let denied = report.map(|report| render(&report, denied_subscriptions));
         if let Some(text) = denied.ok().filter(|text| !text.is_empty()) {
@@ -120,7 +122,8 @@ fn secure(arguments: &SecureArguments) -> Result<String, RequestError> {
         }
     }
     if output == Output::Text && !arguments.new_root_key {
-        // The note is optional, and the reader may have closed the pipe after the keys.
+        // Ignore write errors. The note is not essential, and the reader may have closed the pipe
+        // as soon as it had the keys.
         let _ = print(&comment(if should_enable { ENABLED } else { PREPARED }));
     }
     Ok(String::new())

@@ -16,7 +16,7 @@ use squorum_tls::{CertificateError, client_config};
 use squorum_types::printable;
 use thiserror::Error;
 
-/// Maximum size of a response body. The status of even the largest cluster is smaller.
+/// Maximum size of a response body. This is enough for the status of even the largest cluster.
 const RESPONSE_BYTES_MAX: usize = 16 << 20;
 
 /// The help section that lists the connection flags.
@@ -78,7 +78,7 @@ pub(crate) enum RequestError {
     /// The credentials were unusable or the caller lacks a permission.
     #[error("{}", indented(.0))]
     AccessDenied(String),
-    /// The node returned any other error.
+    /// The node responded with an error that is not related to authentication or permissions.
     #[error("{}", indented(.message))]
     Rejected { status: u16, message: String },
     /// The command failed for a reason other than the connection or an error response.
@@ -92,7 +92,8 @@ impl RequestError {
     }
 }
 
-/// Indents continuation lines, so that client text quoted in an error cannot imitate our own output.
+/// Indents every line after the first. An error may quote text from a client, and the indentation
+/// prevents that text from being mistaken for our own output.
 fn indented(message: &str) -> String {
     message.replace('\n', "\n  ")
 }
@@ -104,8 +105,8 @@ fn ca_hint(error: &io::Error) -> &'static str {
     }
 }
 
-/// Sends a request to any port of a node. Returns within `timeout` even if the node or the resolver
-/// hangs.
+/// Sends an HTTP request to a node and returns the response. The timeout applies even if the node
+/// or the DNS lookup hangs.
 pub(crate) fn exchange(
     address: &Address,
     tls: &TlsArguments,
@@ -147,7 +148,8 @@ pub(crate) fn block_on<T>(future: impl Future<Output = T>) -> io::Result<T> {
         .enable_all()
         .build()?;
     let output = runtime.block_on(future);
-    // Dropping the runtime would wait for a DNS lookup that is still blocked.
+    // Shut down in the background, because dropping the runtime would block if a DNS lookup is
+    // stuck.
     runtime.shutdown_background();
     Ok(output)
 }

@@ -1,5 +1,6 @@
-//! The channel through which simulated clients call a node. Each call is a message to the node's
-//! process, which either responds or crashes.
+//! The channel that simulated clients use to call a node.
+//!
+//! Each call is sent as a message to the node's process, which may crash before it responds.
 
 use std::fmt;
 use std::future::Future;
@@ -13,7 +14,7 @@ use tokio::time::timeout;
 /// Maximum number of queued calls. Further calls are rejected.
 const CALLS_MAX: usize = 256;
 
-/// An endpoint for calling the process that is currently running on a machine. Clones refer to the
+/// A handle for calling whichever process is currently running on a machine. Clones refer to the
 /// same endpoint.
 pub(crate) struct Endpoint<C> {
     slot: Arc<Mutex<Option<mpsc::Sender<C>>>>,
@@ -32,15 +33,18 @@ pub(crate) enum CallResult<T> {
 }
 
 impl<C> Endpoint<C> {
-    /// Directs all future calls to a new process and returns the receiver for them.
+    /// Connects a newly started process to this endpoint. All future calls are delivered to the
+    /// returned receiver.
     pub(crate) fn open(&self) -> mpsc::Receiver<C> {
         let (sender, receiver) = mpsc::channel(CALLS_MAX);
         *self.slot.lock() = Some(sender);
         receiver
     }
 
-    /// Sends a call and waits for the response. `make` builds the call from the sender for the
-    /// response.
+    /// Sends a call and waits for the response.
+    ///
+    /// The `make` closure builds the call. It is passed the channel on which the node should
+    /// respond.
     pub(crate) async fn call<T>(
         &self,
         time_limit: Duration,
@@ -68,7 +72,7 @@ pub(crate) async fn respond<T>(mut to: oneshot::Sender<T>, work: impl Future<Out
     tokio::select! {
         biased;
         result = work => {
-            // The client may have just stopped waiting.
+            // Ignore the error if the client has just stopped waiting.
             let _ = to.send(result);
         }
         () = to.closed() => {}

@@ -1,5 +1,7 @@
-//! The complete record of client operations and their results. Apart from a comparison of the
-//! replicas, the history is the only input to the correctness checks.
+//! A record of every operation that the clients performed, and its result.
+//!
+//! The correctness checks rely only on this history, except for the check that compares the
+//! replicas.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -7,8 +9,8 @@ use std::sync::Arc;
 use parking_lot::Mutex;
 use squorum_types::MessageId;
 
-/// The start and end of a call, in milliseconds of simulated time. Any effect of the call happened
-/// within this closed interval.
+/// The start and end of a call, in milliseconds of simulated time. If the call had any effect, it
+/// happened between these two times, inclusive.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Interval {
     pub began_ms: u64,
@@ -49,19 +51,21 @@ pub enum SendOutcome {
     Rejected,
 }
 
-/// The publication of one message to a topic.
+/// A record of one message being published to a topic.
 ///
-/// The history also has a [`Sent`] record for each subscribed queue. Those records are never
-/// acknowledged, because the publisher learns neither when a copy arrives nor its sequence number.
+/// The history also has a [`Sent`] record for each subscribed queue. Those records are never marked
+/// as acknowledged, because the publisher isn't told when a copy arrives in a queue or what
+/// sequence number it gets there.
 #[derive(Clone, Debug)]
 pub struct Published {
     pub tag: Tag,
     pub queues: Vec<QueueNumber>,
-    /// The outcome, with the message ID and sequence number that the topic assigned.
+    /// The outcome of the publish. On success, it includes the message ID and sequence number that
+    /// the topic assigned.
     pub outcome: SendOutcome,
 }
 
-/// A message in a response that reached the client.
+/// A message that a client successfully received.
 #[derive(Clone, Debug)]
 pub struct Received {
     /// The queue from which the message was received.
@@ -124,7 +128,8 @@ pub struct Counted {
     pub interval: Interval,
 }
 
-/// A receive whose outcome is unknown, so it may have made any message invisible.
+/// A receive request with an unknown outcome. The server may have executed it, so any message in
+/// the queue could now be in flight.
 #[derive(Clone, Copy, Debug)]
 pub struct ReceiveUnknown {
     pub queue: QueueNumber,
@@ -143,7 +148,7 @@ pub struct History {
     pub unknown_receives: Vec<ReceiveUnknown>,
     /// The queues that have a redrive policy.
     pub redrive_sources: BTreeSet<QueueNumber>,
-    /// Descriptions of invalid responses, which clients record as soon as they see them.
+    /// The invalid responses that clients noticed while the simulation was running.
     pub faults: Vec<String>,
 }
 
@@ -174,8 +179,8 @@ pub struct Message<'a> {
     pub receives: Vec<&'a Received>,
     /// The deletes and visibility changes, grouped by receipt handle and sorted by start time.
     pub changes: BTreeMap<&'a str, Vec<&'a Changed>>,
-    /// Whether the message can be dead-lettered. Once it has been, a delete with a receipt handle
-    /// from the source queue has no effect.
+    /// Whether the message's queue has a dead-letter queue. This matters because a receipt handle
+    /// from the source queue can no longer delete the message once it has been moved.
     pub can_be_dead_lettered: bool,
 }
 
@@ -189,14 +194,15 @@ impl<'a> Message<'a> {
         acknowledged.map(|sent| sent.interval.ended_ms).min()
     }
 
-    /// Returns the earliest time at which the message certainly existed, because it had been
-    /// acknowledged or received.
+    /// Returns the earliest time at which we know that the message existed, either because its send
+    /// was acknowledged or because a consumer received it.
     pub fn existed_ms(&self) -> Option<u64> {
         let received = self.receives.iter().map(|r| r.interval.ended_ms).min();
         self.acknowledged_ms().into_iter().chain(received).min()
     }
 
-    /// Returns the time at which the first send began. The message cannot have existed earlier.
+    /// Returns the time at which the first attempt to send this message started. The message cannot
+    /// have existed before then.
     pub fn first_attempt_ms(&self) -> Option<u64> {
         self.sends.iter().map(|sent| sent.interval.began_ms).min()
     }
@@ -224,8 +230,7 @@ impl<'a> Message<'a> {
         deletes.min()
     }
 
-    /// Returns the earliest time at which the message was certainly deleted, allowing for a clock
-    /// skew of up to `clock_skew_ms`.
+    /// Returns the time by which the message had definitely been deleted, allowing for clock skew.
     pub fn deleted_ms(&self, clock_skew_ms: u64) -> Option<u64> {
         let done = self
             .deletes()
@@ -235,8 +240,8 @@ impl<'a> Message<'a> {
         sure.map(|delete| delete.interval.ended_ms).min()
     }
 
-    /// Returns `true` if the visibility timeout of the deleting client lasted for the whole delete
-    /// call.
+    /// Returns `true` if the delete finished before the consumer's visibility timeout could have
+    /// expired. In that case, the message cannot have been dead-lettered first.
     fn was_held(&self, delete: &Changed, clock_skew_ms: u64) -> bool {
         let handle = delete.handle.as_str();
         let changes = self.changes.get(handle).into_iter().flatten();
@@ -258,8 +263,8 @@ impl<'a> Message<'a> {
 }
 
 impl History {
-    /// Groups the history by message. The map is keyed by source queue and tag, and it includes
-    /// messages that were received but never sent.
+    /// Groups the recorded operations by message, keyed by source queue and tag. A message that was
+    /// received but never sent also gets an entry.
     pub fn messages(&self) -> BTreeMap<(QueueNumber, Tag), Message<'_>> {
         let mut messages: BTreeMap<_, Message<'_>> = BTreeMap::new();
         for sent in &self.sends {

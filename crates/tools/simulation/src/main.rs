@@ -46,7 +46,7 @@ struct Arguments {
 
 #[derive(Clone, Copy, Debug, ValueEnum)]
 enum Layer {
-    /// The consensus layer only, replicating test ledgers
+    /// Only the consensus layer, with a test state machine
     Groups,
     /// Complete nodes with queue clients
     Queues,
@@ -104,8 +104,8 @@ fn run_many(seeds: &Seeds, arguments: &Arguments) -> anyhow::Result<()> {
 /// Runs one seed in this process. The run is deterministic only if the process has not run anything
 /// else.
 fn run(seed: u64, arguments: &Arguments) -> anyhow::Result<()> {
-    // Seed everything that gets randomness from the kernel. This includes hash maps, election
-    // timeouts, and the order in which Tokio polls the branches of `select!`.
+    // Seed every source of randomness that would normally come from the kernel. This affects hash
+    // maps, election timeouts, and the order in which Tokio polls the branches of `select!`.
     mad_turmoil::rand::set_rng(StdRng::seed_from_u64(seed));
     let _clocks = mad_turmoil::time::SimClocksGuard::init();
     tracing_subscriber::fmt()

@@ -14,7 +14,7 @@ use crate::oracle::{Rule, Violation};
 
 const CHECK_INTERVAL_MS: u64 = 500;
 
-/// Inspects every replica in a run twice per second.
+/// Compares the replicas of each Raft group twice per simulated second.
 pub(crate) struct Replicas {
     groups: Vec<GroupId>,
     /// The log ID of the last snapshot installed for each machine and group.
@@ -24,11 +24,11 @@ pub(crate) struct Replicas {
     terms: BTreeSet<(GroupId, u64)>,
 }
 
-/// The state of one group on one machine.
+/// The state of one machine's replica of a Raft group.
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Replica {
-    /// The applied position as encoded by `squorum-consensus`. Two positions are equal if their
-    /// encodings are equal.
+    /// The applied log position, in the encoding that `squorum-consensus` uses. We can compare
+    /// these bytes directly without decoding them.
     applied: Bytes,
     position: Position,
     digest: u64,
@@ -44,8 +44,8 @@ impl Replicas {
         }
     }
 
-    /// Returns `true` if all replicas of each group are at the same position. Always returns
-    /// `false` between the periodic checks.
+    /// Returns `true` if the replicas of every Raft group have reached the same log position. The
+    /// check only runs periodically, and calls in between return `false`.
     ///
     /// # Errors
     ///

@@ -5,7 +5,7 @@ use std::fmt;
 use crate::Trace;
 use crate::oracle::Violation;
 
-/// The result of one seed.
+/// The result of running the simulation with one seed.
 #[derive(Clone, Debug)]
 pub struct Report {
     pub seed: u64,
@@ -13,7 +13,8 @@ pub struct Report {
     pub events: u64,
     pub simulated_ms: u64,
     pub violations: Vec<Violation>,
-    /// Counts of the events in the run. They show whether the run exercised anything.
+    /// How often each kind of event occurred. We use these counts to confirm that the run actually
+    /// tested something.
     pub stats: Vec<(&'static str, u64)>,
 }
 

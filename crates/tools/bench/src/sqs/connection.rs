@@ -20,8 +20,8 @@ use super::transport::Transport;
 use crate::endpoint::Endpoint;
 use crate::workload::Workload;
 
-/// The request timeout. It is longer than a long poll and than the time for which any server holds
-/// a request.
+/// The request timeout. It is chosen to be longer than a long poll, and longer than any server
+/// should take to respond.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(30);
 const RESPONSE_BYTES_MAX: usize = 16 << 20;
 const READ_BYTES: usize = 16 << 10;
@@ -46,8 +46,8 @@ impl Client {
     }
 }
 
-/// A request that received no valid response. Its outcome is unknown unless the connection could
-/// not be established.
+/// The error returned when a request gets no valid response. The server may still have executed the
+/// request, unless we failed to connect.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum CallError {
     #[error("cannot connect to {authority}: {source}")]

@@ -26,7 +26,8 @@ struct FailedEntry<'a> {
 }
 
 impl Outcome {
-    /// Classifies a response. The ID of each batch entry must be its index in the batch.
+    /// Determines the outcome of a request from its response. This assumes that batch entries use
+    /// their index as their ID.
     pub(crate) fn from_response(response: Result<Response, CallError>, action: &str) -> Outcome {
         let response = match response {
             Ok(response) => response,
@@ -94,7 +95,8 @@ impl Outcome {
     }
 }
 
-/// Formats an error and its sources, omitting any source that the message already ends with.
+/// Formats an error together with its chain of sources. A source is skipped if its text already
+/// appears at the end of the message.
 pub(crate) fn chain(error: &dyn std::error::Error) -> String {
     let mut text = error.to_string();
     let mut source = error.source();

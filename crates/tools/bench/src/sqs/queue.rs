@@ -63,7 +63,8 @@ async fn create(
     parse_url(Action::CreateQueue, &body)
 }
 
-/// Sends a request, trying each endpoint once until one responds.
+/// Sends a request, failing over to the next endpoint if there is no response. Each endpoint is
+/// tried at most once.
 ///
 /// The inner result holds the body of a successful response or a description of an error response.
 pub(super) async fn call(

@@ -85,7 +85,8 @@ fn malformed_responses_are_rejected() {
         let mut received = BytesMut::from(chunk);
         assert!(head.take_body(&mut received, false).is_err(), "{chunk}");
     }
-    // A huge chunk simply never completes. The connection enforces the limit on response size.
+    // A huge chunk size is not a parse error, and the parser just waits for more data. Limiting the
+    // size of a response is the connection's job.
     let mut received = BytesMut::from("ffffffffffffffff\r\nx");
     assert!(head.take_body(&mut received, false).unwrap().is_none());
 }

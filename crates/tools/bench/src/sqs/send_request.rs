@@ -28,8 +28,8 @@ struct EntryPositions {
 }
 
 impl SendRequest {
-    /// Creates a builder that uses `SendMessage` if `batch` is 1. Otherwise it always uses
-    /// `SendMessageBatch`, even for a single remaining message.
+    /// Creates a request builder. It uses `SendMessage` if the batch size is 1 and
+    /// `SendMessageBatch` otherwise, even when only one message is left to send.
     pub(crate) fn new(queue_url: &str, batch: u64, size: usize, is_fifo: bool) -> SendRequest {
         SendRequest {
             queue_url: json!(queue_url).to_string(),
@@ -92,7 +92,8 @@ impl SendRequest {
         self.body.push(b'}');
     }
 
-    /// Appends the members of one message and records the offsets of the parts that change.
+    /// Appends the JSON fields for one message, and remembers where the variable parts are so that
+    /// they can be patched later.
     fn write_message(&mut self) {
         let body = &mut self.body;
         body.extend_from_slice(b",\"MessageBody\":\"");

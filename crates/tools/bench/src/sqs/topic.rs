@@ -18,8 +18,8 @@ pub(crate) struct Topic {
     client: Rc<Client>,
     arn: String,
     queue_urls: Vec<String>,
-    /// Number of successful publishes. Every queue must contain at least this many messages at the
-    /// end.
+    /// Number of messages that were published successfully. At the end of the run, we check that
+    /// every subscribed queue holds at least this many.
     published: Rc<Cell<u64>>,
 }
 

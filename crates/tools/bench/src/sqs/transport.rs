@@ -55,8 +55,10 @@ impl Transport {
         }
     }
 
-    /// Returns `true` if neither data nor an end of stream has arrived since the last response.
-    /// Tokio tracks readiness, so this normally needs no system call.
+    /// Returns `true` if the server has neither sent data nor closed the connection since the last
+    /// response.
+    ///
+    /// Tokio tracks the socket's readiness, so this normally needs no system call.
     pub(crate) fn is_quiet(&self) -> bool {
         let stream = match self {
             Transport::Plain(stream) => stream,

@@ -24,8 +24,8 @@ mod signature_check;
 pub(crate) const SECRET: &str = "bench";
 const POLL: Duration = Duration::from_millis(2);
 
-/// The faults to inject. A numeric value `n` triggers the fault on every `n`th opportunity, and 0
-/// disables it.
+/// The faults that the fake server injects. Setting a numeric field to `n` injects that fault once
+/// every `n` times, and 0 disables it.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Faults {
     /// Acknowledges a send but discards the message.
@@ -46,12 +46,12 @@ pub(crate) struct Faults {
     pub(crate) unavailable: u64,
     /// Returns 400 for every send.
     pub(crate) reject_sends: bool,
-    /// Stalls all requests. The values are the delay after the first send and the length of the
-    /// stall.
+    /// Stalls all requests for a while. The first value is how long after the first send the stall
+    /// begins, and the second is how long it lasts.
     pub(crate) stall: Option<(Duration, Duration)>,
 }
 
-/// Counts the opportunities for a fault and decides when to inject it.
+/// A counter that fires on every `n`th call, used to decide when to inject a fault.
 #[derive(Debug, Default)]
 pub(crate) struct Trigger {
     count: u64,

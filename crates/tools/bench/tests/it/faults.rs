@@ -26,7 +26,8 @@ fn redeliveries_after_a_delete_are_caught() {
             redeliver_deleted,
             ..Faults::default()
         });
-        // The last duplicates may arrive after the run has ended, but at least one arrives in time.
+        // We can't expect an exact count, because the last duplicates may arrive after the run has
+        // ended. At least one will arrive in time.
         let report = bench(&fake, line);
         assert!((1..=4).contains(&report.duplicates), "{report:?}");
         assert_eq!((report.lost, report.passed()), (Some(0), false));

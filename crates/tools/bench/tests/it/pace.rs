@@ -8,13 +8,15 @@ fn a_fixed_rate_is_kept() {
     let fake = Fake::start(Faults::default());
     let line = "send --rate 200 --batch 2 --duration 2s --warm-up 0s --connections 4";
     let report = bench(&fake, line);
-    // The rate must never be exceeded, but an overloaded machine may fall short of it.
+    // Only the upper bound is strict, because a busy machine may not reach the target rate.
     assert!(report.messages <= 404, "{report:?}");
     assert!(report.messages > 0);
 }
 
-/// A stall must add to the latency of every request that was scheduled during it, not only of the
-/// requests in flight. In this test, 100 of 400 requests are due during a half-second stall.
+/// Checks that a server stall shows up in the latency of every request that it delays, including
+/// those that had not been sent yet.
+///
+/// The server stalls for half a second, which affects 100 of the 400 requests.
 #[test]
 fn a_stall_adds_latency_to_every_delayed_request() {
     let stall = Some((Duration::from_millis(500), Duration::from_millis(500)));

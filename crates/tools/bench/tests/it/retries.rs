@@ -36,9 +36,11 @@ fn rejected_requests_are_retried_without_duplicates() {
     assert_eq!(report.deleted, MESSAGES);
 }
 
-/// The server executes requests but the responses are lost. A retried send then creates a duplicate
-/// in a standard queue but not in a FIFO queue. Messages from a lost receive response reappear
-/// after their visibility timeout.
+/// Checks that the benchmark still passes when the server executes requests but the responses are
+/// lost.
+///
+/// Retrying a send then creates a duplicate in a standard queue, but not in a FIFO queue. If the
+/// response to a receive is lost, its messages reappear after their visibility timeout.
 #[test]
 fn lost_responses_are_not_reported_as_violations() {
     let hang_up = 9;

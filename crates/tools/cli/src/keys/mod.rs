@@ -17,7 +17,8 @@ use time::OffsetDateTime;
 use crate::client::{AdminClient, RequestError, TIMEOUT};
 use crate::output::{Output, OutputArguments, complain, json_pretty, print_result, render};
 
-/// The timeout for rotating cluster keys. A rotation may wait twice for an unreachable member.
+/// The request timeout for rotating cluster keys. It is longer than the default, because a rotation
+/// may have to wait twice for a member that is unreachable.
 const ROTATION_TIMEOUT: Duration = Duration::from_secs(45);
 
 const AFTER_HELP: &str = "\
@@ -169,8 +170,8 @@ fn rotate_cluster_keys(
     }
 }
 
-/// Fetches the current keys, or returns `None` on failure. A caller that is allowed to rotate keys
-/// is not necessarily allowed to list them.
+/// Fetches the current keys, or returns `None` if the request fails. Failure is not an error,
+/// because the caller may have permission to rotate keys but not to list them.
 fn keys_if_allowed(arguments: &KeysArguments) -> Option<KeyReport> {
     arguments.admin.get("/keys", TIMEOUT).ok()
 }

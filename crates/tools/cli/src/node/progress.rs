@@ -28,7 +28,8 @@ pub(super) fn wait(admin: &AdminClient, node: &str, goal: Goal) -> Result<(), Re
     let mut last_response = Instant::now();
     let mut is_polling_leaving_node = false;
     let mut was_member = false;
-    // The label is remembered because the status no longer lists a node once it has left.
+    // Keep the node's name across iterations, because it disappears from the status once the node
+    // has left.
     let mut label = node.to_owned();
     loop {
         match status::fetch(admin) {
@@ -55,7 +56,8 @@ pub(super) fn wait(admin: &AdminClient, node: &str, goal: Goal) -> Result<(), Re
                 was_member |= member.is_some();
                 is_polling_leaving_node = is_leaving && status.this_node.as_deref() == Some(node);
             }
-            // A decommissioned node exits, so it cannot report its own removal.
+            // We were polling the node that is being decommissioned. It exits when it is done, so
+            // it will never report its own removal.
             Err(_) if goal == Goal::Removed && is_polling_leaving_node => {
                 say(format!(
                     "Node {label} has stopped. Run `squorum status` on another member to confirm that it \
@@ -92,7 +94,8 @@ fn progress(status: &ClusterStatus, node: &str, label: &str, goal: Goal) -> (Str
             format!("Node {label} is leaving. It still votes in {votes} of {all} Raft groups."),
             false,
         ),
-        // A node that is starting reports no members, which does not mean that any have left.
+        // The node that we are polling is still starting and doesn't list any members yet. Don't
+        // mistake that for a completed removal.
         (Goal::Removed, None) if status.nodes.is_empty() => (
             "Waiting for the node at the admin URL to finish starting.".to_owned(),
             false,

@@ -84,8 +84,8 @@ fn now() -> Timestamp {
     Timestamp(since_epoch.unwrap_or_default().as_millis() as u64)
 }
 
-/// Fetches pages until the limit is reached, the queue is exhausted, or time runs out. With a
-/// filter, most pages may be empty.
+/// Fetches pages until we have enough messages, reach the end of the queue, or run out of time. A
+/// filtered search may need many pages, because most of them can be empty.
 fn fetch_messages(
     admin: &AdminClient,
     arguments: &PeekArguments,

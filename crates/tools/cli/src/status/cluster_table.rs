@@ -1,4 +1,5 @@
-//! Formats the cluster status as text: the conclusion first, then the findings, then the tables.
+//! Formats the cluster status as text. The output starts with a one-line summary, followed by any
+//! findings and the tables of nodes and Raft groups.
 
 use comfy_table::{CellAlignment, Table};
 use squorum_admin_api::status::{
@@ -54,7 +55,7 @@ fn conclusion(status: &ClusterStatus) -> String {
     text + "\n"
 }
 
-/// Returns a clause that describes which Raft groups have no leader.
+/// Describes which Raft groups have no leader, for use in the summary line.
 fn leadership(groups: &[GroupStatus]) -> String {
     let leaderless = Vec::from_iter(groups.iter().filter(|group| group.leader.is_none()));
     match leaderless[..] {

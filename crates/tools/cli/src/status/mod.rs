@@ -33,7 +33,7 @@ pub struct StatusArguments {
     #[command(flatten)]
     format: OutputArguments,
 
-    /// Show the shard and leader of each partition of this queue instead
+    /// Instead of the cluster status, show the shard and leader of each partition of this queue
     #[arg(long, value_name = "NAME")]
     queue: Option<String>,
 
@@ -86,7 +86,8 @@ pub(crate) fn run(arguments: &StatusArguments) -> ExitCode {
         None => report(arguments),
     };
 
-    // The exit code describes the cluster, so a closed pipe must not affect it.
+    // Ignore write errors such as a closed pipe, because the exit code must reflect only the health
+    // of the cluster.
     let _ = write(&text);
     condition.into()
 }
@@ -108,8 +109,10 @@ fn report(arguments: &StatusArguments) -> (String, Condition) {
     (text, status.health.into())
 }
 
-/// Returns both the original body and the parsed response, so that JSON output can include fields that
-/// this version does not recognize.
+/// Sends a GET request and returns both the raw body and the parsed response.
+///
+/// JSON output prints the raw body, which preserves any fields that this version does not
+/// recognize.
 fn get_with_body<T: DeserializeOwned>(
     admin: &AdminClient,
     path: &str,
@@ -140,7 +143,8 @@ fn failure_report(arguments: &StatusArguments, error: &RequestError) -> (String,
             "check that the node is running and read its log, or use --admin to query another node",
         ),
     };
-    // `verdict` is the released predecessor of `health`.
+    // The `health` field replaces `verdict`, but we print both for compatibility with earlier
+    // releases.
     let (label, health, verdict) = match error {
         RequestError::Unauthenticated(_) | RequestError::AccessDenied(_) => {
             ("ACCESS DENIED", "access-denied", "refused")

@@ -44,7 +44,8 @@ fn partitions_with_leader(queue: &QueueLocation) -> usize {
         .count()
 }
 
-/// Returns the condition of a queue, which is degraded if only some of its partitions have a leader.
+/// Returns the health of a queue. The queue is degraded if some of its partitions have no leader,
+/// and unavailable if none has one.
 pub(super) fn condition(queue: &QueueLocation) -> Condition {
     match partitions_with_leader(queue) {
         0 => Condition::Unavailable,

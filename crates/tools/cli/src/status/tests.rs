@@ -30,7 +30,8 @@ fn finding(severity: &str, what: &str, why: &str, next_step: &str) -> Finding {
     serde_json::from_value(finding).unwrap()
 }
 
-/// Returns a healthy status. It is parsed from the JSON of version 0.2.0, which must remain readable.
+/// Returns the status of a healthy cluster. The JSON deliberately uses the format of version 0.2.0,
+/// to check that we can still parse it.
 pub(crate) fn healthy() -> ClusterStatus {
     let status = json!({
         "cluster_id": "0123456789abcdef0123456789abcdef", "this_node": IDS[0], "version": "0.1.0",

@@ -57,7 +57,8 @@ impl FromStr for QueuePattern {
     }
 }
 
-/// Returns a policy that allows `actions` on the account's matching queues in every region.
+/// Builds a policy that allows the given actions on the account's queues whose names match
+/// `pattern`. The policy applies in every region.
 pub(super) fn policy(actions: &[GrantedAction], pattern: &QueuePattern, account: &str) -> Value {
     // `ListQueues` does not apply to a particular queue, so it needs a separate statement that is
     // not restricted by the pattern.

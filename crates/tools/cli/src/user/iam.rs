@@ -14,8 +14,8 @@ use crate::credentials::{CredentialsError, Signer, endpoint_address};
 use crate::transport::{Address, TlsArguments, exchange};
 
 const VERSION: &str = "2010-05-08";
-/// Maximum number of pages to fetch for one list. At `PAGE_LENGTH` items per page, this exceeds
-/// what an account can contain.
+/// Maximum number of pages to fetch when listing items. No account can hold enough items to reach
+/// this limit.
 const PAGES_MAX: usize = 100;
 const PAGE_LENGTH: &str = "1000";
 

@@ -23,7 +23,8 @@ pub(super) fn remove(iam: &Iam, id: &str) -> Result<String, IamError> {
 /// first looked up with `GetAccessKeyLastUsed`.
 fn change(iam: &Iam, action: &str, id: &str, status: Option<&str>) -> Result<(), IamError> {
     let used = iam.call("GetAccessKeyLastUsed", &[("AccessKeyId", id)]);
-    // IAM reports a nonexistent key as an access denial, which would mislead the user.
+    // IAM returns "access denied" if the key does not exist. That would mislead the user, so
+    // replace the message.
     let used = used.map_err(|error| match error {
         IamError::Rejected { code, message } if message.ends_with(id) => IamError::Rejected {
             code,

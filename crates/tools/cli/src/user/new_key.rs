@@ -44,8 +44,10 @@ fn create_access_key(iam: &Iam, user: &str) -> Result<NewKey, IamError> {
 }
 
 impl NewKey {
-    /// Formats the key for standard output. The text format can be appended to
-    /// `~/.aws/credentials`, so the accompanying note is printed to standard error.
+    /// Formats the key for standard output.
+    ///
+    /// The text format is meant to be appended to `~/.aws/credentials`, so the instructions for the
+    /// user are printed to standard error instead.
     fn format(&self, output: Output) -> Result<String, IamError> {
         if output == Output::Json {
             return Ok(json_pretty(self)?);

@@ -1,4 +1,4 @@
-//! Runs a campaign, which is a set of seeds for one simulation layer.
+//! Runs a campaign, which repeats one kind of simulation with many different seeds.
 
 mod run;
 mod seeds;
@@ -13,8 +13,10 @@ use anyhow::{bail, ensure};
 use self::run::{SeedResult, run};
 pub(crate) use self::seeds::{Seeds, regressions};
 
-/// Number of seeds at which a campaign must exercise every counted event at least once. A campaign
-/// that never injects a type of fault provides no evidence about it.
+/// Campaigns with at least this many seeds fail if any event counter stays at zero.
+///
+/// This catches gaps in coverage. If a type of fault is never injected, a passing campaign tells us
+/// nothing about it.
 const FULL_COVERAGE_SEEDS: usize = 100;
 
 #[derive(Debug)]
@@ -27,8 +29,8 @@ pub(crate) struct Campaign {
 type Results = BTreeMap<u64, SeedResult>;
 
 impl Campaign {
-    /// Runs all seeds, and then reruns up to `replays` of them to check that they are
-    /// deterministic.
+    /// Runs every seed, and then runs some of them a second time to check that the simulation is
+    /// deterministic. `replays` limits how many are repeated.
     pub(crate) fn run(self, replays: usize) -> anyhow::Result<()> {
         let results = self.run_all(&self.seeds, |_| false)?;
         let failed: Vec<_> = results
@@ -89,8 +91,8 @@ impl Campaign {
         )
     }
 
-    /// Reruns an evenly spaced sample of the seeds. Returns the number that produced a different
-    /// trace.
+    /// Runs an evenly spaced selection of the seeds again, and returns how many of them produced a
+    /// different trace the second time.
     fn replay(&self, results: &Results, replays: usize) -> anyhow::Result<usize> {
         let stride = results.len().div_ceil(replays);
         let seeds: Vec<u64> = results.keys().copied().step_by(stride).collect();

@@ -6,7 +6,7 @@ use std::process::{Command, Stdio};
 use std::thread;
 use std::time::Duration;
 
-/// Wall-clock timeout for one seed. A seed that runs this long is assumed to have hung.
+/// How long one simulation may run, in real time, before we assume that it has hung.
 const SEED_SECONDS_MAX: u64 = 600;
 /// Number of trailing log lines to show if the process exits without a report.
 const LINES_KEPT: usize = 8;
@@ -57,8 +57,8 @@ pub(super) fn run(layer: &str, seed: u64) -> anyhow::Result<SeedResult> {
         .stdout(Stdio::piped())
         .stderr(Stdio::piped())
         .spawn()?;
-    // Drain stderr in a thread, because the logs can fill the pipe. The report on stdout is much
-    // smaller than the pipe's buffer.
+    // Read stderr on a separate thread, because the child would block if its logs filled the pipe.
+    // There is no such risk for stdout, since the report is much smaller than the pipe's buffer.
     let stderr = child.stderr.take();
     let log = thread::spawn(move || stderr.map(last_lines).unwrap_or_default());
     for _ in 0..SEED_SECONDS_MAX * 1_000 / POLL_INTERVAL.as_millis() as u64 {

@@ -35,7 +35,8 @@ impl FromStr for Seeds {
     }
 }
 
-/// Reads the seeds for `layer` from a file of seeds that have found bugs.
+/// Reads the regression file, which lists seeds that have found bugs in the past, and returns the
+/// seeds for the given layer.
 ///
 /// Each line contains a layer, a seed and a description. Lines that start with `#` are comments.
 pub(crate) fn regressions(path: &Path, layer: &str) -> anyhow::Result<Vec<u64>> {

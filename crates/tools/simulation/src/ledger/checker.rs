@@ -1,4 +1,4 @@
-//! Checks the correctness of a ledger run.
+//! Checks the results of a simulation of the consensus layer.
 
 use std::collections::BTreeMap;
 
@@ -10,8 +10,10 @@ use super::{GROUPS, LedgerError, LedgerHistory, Proposed, entry};
 use crate::machine::Machine;
 use crate::oracle::{Rule, Violation};
 
-/// Checks the clients' observations against each other and against the final state of each machine.
-/// All replicas must be at the same log position.
+/// Checks that the results the clients saw are consistent with each other and with the final state
+/// of each machine.
+///
+/// All replicas must have reached the same log position before this is called.
 pub(super) fn check(ledgers: &LedgerHistory, machines: &[Machine]) -> Vec<Violation> {
     let mut violations = stale_reads(ledgers);
     for machine in machines {
@@ -29,7 +31,8 @@ pub(super) fn check(ledgers: &LedgerHistory, machines: &[Machine]) -> Vec<Violat
     violations
 }
 
-/// Finds reads that began after an entry was acknowledged but did not include that entry.
+/// Finds stale reads. A read is stale if it misses an entry that was acknowledged before the read
+/// started.
 fn stale_reads(ledgers: &LedgerHistory) -> Vec<Violation> {
     let stale = ledgers.reads.iter().filter_map(|read| {
         let missed = ledgers.proposals.iter().find(|proposed| {
@@ -55,10 +58,11 @@ fn stale_reads(ledgers: &LedgerHistory) -> Vec<Violation> {
     stale.collect()
 }
 
-/// Returns the entries of a group that a machine has applied, keyed by index.
+/// Reads the entries that a machine has applied for one Raft group, keyed by log index.
 fn rows(machine: &Machine, group: usize) -> Result<BTreeMap<u64, Bytes>, String> {
     let range = group_key_range(GROUPS[group]);
-    // The entries are in table 1 of the ledger. See `squorum_consensus::testing::Ledger`.
+    // The test state machine stores its entries in table 1. See
+    // `squorum_consensus::testing::Ledger` for the key layout.
     let start = [&range.start[..], &[squorum_consensus::FIRST_STATE_BYTE + 1]].concat();
     let store = machine.store();
     let mut rows = BTreeMap::new();

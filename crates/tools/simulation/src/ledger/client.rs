@@ -1,4 +1,4 @@
-//! Simulated clients that write to and read from the ledgers.
+//! Simulated clients that propose entries to the Raft groups and read from them.
 
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -15,7 +15,8 @@ use crate::world::NODE_NAMES;
 
 const CLIENTS: u64 = 6;
 const TIMEOUT: Duration = Duration::from_secs(5);
-/// Delay between retries of the final proposals, which must eventually succeed.
+/// Delay between attempts when a client commits its final entries. These are retried until they
+/// succeed.
 const RETRY_PAUSE: Duration = Duration::from_millis(50);
 
 struct Client {
@@ -28,8 +29,8 @@ struct Client {
     next: u64,
 }
 
-/// Runs the clients until all faults have been healed and each client has committed one more entry
-/// to every group.
+/// Runs the clients. Once all faults have been healed, each client commits one last entry to every
+/// Raft group and exits.
 pub(super) async fn run(shared: Shared, seed: u64, trace: Trace) -> turmoil::Result {
     let mut random = Random::new(seed);
     let mut clients = JoinSet::new();

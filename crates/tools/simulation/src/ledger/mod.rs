@@ -1,8 +1,9 @@
-//! Simulates the consensus layer on its own. Groups of three nodes replicate ledgers using the real
-//! write-ahead log, transport and snapshots.
+//! Simulates the consensus layer on its own, using the real write-ahead log, transport and
+//! snapshots.
 //!
-//! A ledger exposes any replication error, because it stores each entry as a separate row and
-//! chains all entries into one digest.
+//! Each three-node Raft group replicates a *ledger*, which is a simple state machine for tests. A
+//! ledger stores every entry as a separate row and keeps a running digest of all entries, so any
+//! replication error shows up in its state.
 
 mod checker;
 mod client;
@@ -37,12 +38,13 @@ enum Call {
         number: u64,
         respond: oneshot::Sender<Result<Outcome, LedgerError>>,
     },
-    /// Returns the applied index if the node is allowed to serve reads from its local state.
+    /// Asks for the node's applied index. The response is `None` if the node is not currently
+    /// allowed to serve reads from its local state.
     ReadLocally {
         group: usize,
         respond: oneshot::Sender<Option<u64>>,
     },
-    /// Returns a read index that a quorum has confirmed.
+    /// Asks the node to confirm its leadership with a quorum and return the read index.
     ReadByQuorum {
         group: usize,
         respond: oneshot::Sender<Option<u64>>,
@@ -149,8 +151,8 @@ fn drive(
                 .store(true, std::sync::atomic::Ordering::Relaxed);
             healed_ms = Some(now_ms);
         }
-        // Check at every step, because the replicas must agree after the last entry rather than at
-        // some earlier point.
+        // Use a fresh result on every step. It isn't enough that the replicas agreed at some
+        // earlier point, because they must still agree after the last entry.
         let is_converged = replicas.have_converged(world.machines(), now_ms)?;
         if done && is_converged {
             return Ok(());

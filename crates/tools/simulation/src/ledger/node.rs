@@ -1,4 +1,4 @@
-//! A simulated node that replicates ledgers.
+//! A simulated node that runs only the consensus layer, with a test state machine on top.
 
 use std::future::pending;
 use std::sync::Arc;
@@ -20,8 +20,8 @@ use crate::machine::{Machine, write_log};
 use crate::world::{NODE_NAMES, SimDialer, address_of, listen};
 
 const READ_TIMEOUT: Duration = Duration::from_secs(2);
-/// Minimum delay between checkpoints. Checkpoints are frequent so that logs are purged and
-/// followers need snapshots.
+/// Minimum delay between checkpoints. We checkpoint often so that the log gets purged, which forces
+/// lagging followers to catch up from a snapshot.
 const CHECKPOINT_PAUSE_MS_MIN: u64 = 200;
 const CHECKPOINT_PAUSE_MS_MAX: u64 = 2_000;
 
@@ -109,8 +109,8 @@ async fn take(mut calls: mpsc::Receiver<Call>, groups: Vec<Group<Outcome>>) {
             } => {
                 let group = groups[group].clone();
                 tokio::spawn(respond(done, async move {
-                    // The transfer fails if this node is not the leader, which does not matter for
-                    // this test.
+                    // The transfer fails if this node is not the leader. That's fine here, so
+                    // ignore the result.
                     let _ = group.transfer_leadership(node_id(to)).await;
                 }));
             }

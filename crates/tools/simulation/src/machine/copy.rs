@@ -30,7 +30,8 @@ impl Machine {
         }
     }
 
-    /// Returns the last log index of each group. The machine must not have a running process.
+    /// Returns the index of the last log entry in each Raft group. This must not be called while a
+    /// process is running on the machine.
     pub fn log_ends(&self, groups: impl Iterator<Item = GroupId>) -> Vec<(GroupId, u64)> {
         let Ok(process) = self.boot() else {
             return Vec::new();

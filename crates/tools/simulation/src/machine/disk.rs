@@ -8,10 +8,12 @@ use squorum_log::Space;
 
 use super::Machine;
 
-/// Minimum disk capacity. It is more than a new log needs for its sync marker.
+/// Minimum capacity of a simulated disk. This leaves enough space for a new log to create its sync
+/// marker file.
 const LOG_BYTES_MIN: u64 = 1 << 20;
 
-/// The current minimum duration of a sync. Clones refer to the same disk.
+/// A shared setting that slows down a simulated disk by making every sync take a minimum amount of
+/// time. Clones refer to the same setting.
 #[derive(Clone, Debug, Default)]
 pub struct SlowSyncs {
     ms: Arc<AtomicU64>,

@@ -6,8 +6,11 @@ use tokio::time::sleep;
 
 use super::SlowSyncs;
 
-/// Maximum sync durations for a fast disk, a typical disk and a shared disk. The duration of a sync
-/// is the window in which a prematurely acknowledged entry can be lost.
+/// The longest that a sync normally takes on a fast disk, a typical disk and a shared disk,
+/// respectively.
+///
+/// Sync time matters because an entry that is acknowledged too early can only be lost while its
+/// sync is still in progress.
 const SYNC_MS_MAX: [u64; 3] = [1, 5, 25];
 /// On average, one in this many syncs is much slower than usual.
 const SLOW_SYNC_ONCE_IN: u64 = 200;

@@ -1,10 +1,11 @@
-//! A simulated machine, which holds the state that outlives a process.
+//! A simulated machine. It holds the state that survives when a process crashes, such as the
+//! contents of the disk.
 //!
 //! A machine maintains these invariants:
 //!
-//! 1. Data that a process has synced is available to the next process. A kill also preserves all
-//!    unsynced log data and an arbitrary prefix of the unflushed state batches. A power cut can
-//!    additionally lose any of the log's unsynced sectors.
+//! 1. Data that a process has synced is available to the next process. If the process is killed,
+//!    all unsynced log data also survives, and so does an arbitrary prefix of the unflushed writes
+//!    to the state store. A power cut can also lose any of the log's unsynced sectors.
 //! 2. Losing the disk destroys all data, including the node ID. The next process starts as a new
 //!    node.
 //! 3. After a process stops, all of its handles return errors, even if they are still referenced.
@@ -41,8 +42,8 @@ pub enum CrashKind {
     PowerCut,
 }
 
-/// Size of a segment of the simulated log. Segments are small so that runs exercise rotation and
-/// recycling.
+/// Size of each log segment. We use small segments so that even a short simulation rotates and
+/// recycles them.
 const SEGMENT_BYTES: u64 = 256 << 10;
 
 /// A simulated machine. Clones refer to the same machine.
@@ -64,7 +65,8 @@ struct Inner {
     starts: u64,
     disk: SimDisk,
     store: SimStore,
-    /// Whether the machine loses power when the injected store fault triggers.
+    /// Whether a power cut has been scheduled for a state store operation. If so, we treat the
+    /// store's injected fault as a loss of power.
     is_store_cut_pending: bool,
     /// The fatal errors that processes on this machine have reported.
     failures: Vec<Violation>,
@@ -72,13 +74,13 @@ struct Inner {
 
 pub type SimStore = Buffered<MemoryStore>;
 
-/// Wraps a store in a write buffer. The three machines use different buffer sizes, to check that
-/// replicas stay identical however often they spill.
+/// Wraps a store in a write buffer. Each machine gets a different buffer size, to check that the
+/// replicas stay identical no matter how often the buffer is written out.
 fn buffered(base: MemoryStore, machine: usize) -> SimStore {
     Buffered::new(base, [0, 8 << 10, 1 << 20][machine % 3], SpillOn::Caller)
 }
 
-/// The resources of one process, from its start until it stops.
+/// The resources that a simulated process uses while it is running.
 pub struct Process {
     pub log: Log,
     pub stepper: Stepper,
@@ -180,8 +182,8 @@ impl Machine {
         inner.is_store_cut_pending = false;
     }
 
-    /// Returns the state store of the running process, or the store that the next process will
-    /// open.
+    /// Returns the machine's state store. If no process is running, this is the store that the next
+    /// process will open.
     pub fn store(&self) -> SimStore {
         self.inner.lock().store.clone()
     }

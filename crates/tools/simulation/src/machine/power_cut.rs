@@ -6,9 +6,11 @@ use super::Machine;
 /// The disk operation during which a machine loses power.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum PowerCutPoint {
-    /// During an operation on the log's disk, after `operations` others have completed.
+    /// The power fails during a disk operation of the write-ahead log, once the given number of
+    /// operations have completed.
     Log { operations: u64 },
-    /// During a store operation, either before it has any effect or just after it completes.
+    /// The power fails during a state store operation, either just before or just after the
+    /// operation takes effect.
     Store {
         operation: Operation,
         after: u32,

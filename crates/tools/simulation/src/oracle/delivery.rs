@@ -26,8 +26,8 @@ pub(super) fn check(
         }
         for earlier in &message.receives[..position] {
             if earlier.handle == later.handle {
-                // A retry of the same call may return the same delivery, but two different calls
-                // must not.
+                // The same receipt handle may be returned again when a receive is retried, but it
+                // must never be returned by two different receives.
                 if earlier.call != later.call {
                     let text = format!(
                         "one delivery of message {tag} of queue {queue} went to two consumers, the \
@@ -40,7 +40,8 @@ pub(super) fn check(
                 }
                 continue;
             }
-            // Overlapping calls may have been executed in either order.
+            // If the two receives overlapped, we don't know which one the server executed first.
+            // Report a violation only if both orders would be invalid.
             let earlier_ms = earlier.interval.ended_ms;
             let end_ms = earliest_end_ms(earlier, message, later_ms);
             let other_end_ms = earliest_end_ms(later, message, earlier_ms);

@@ -61,10 +61,11 @@ pub(super) fn check(
     violations
 }
 
-/// Returns `true` if the lifetimes of two IDs of the same message overlap.
+/// Returns `true` if a message existed under two different IDs at the same time.
 ///
-/// A move task replaces the ID, so an overlap proves that there are two copies. The ID returned by
-/// the send is treated as the earliest.
+/// A redrive gives the message a new ID, so seeing several IDs is not an error in itself. If their
+/// lifetimes overlap, however, there must have been two copies. The ID returned by the send is
+/// treated as the earliest.
 fn has_concurrent_ids(message: &Message<'_>) -> bool {
     // Maps each ID to the earliest and latest times at which it is known to have existed.
     let mut lifetimes = BTreeMap::new();
@@ -90,7 +91,8 @@ fn identities(message: &Message<'_>) -> Vec<(MessageId, Option<u128>)> {
         SendOutcome::Acknowledged { id, sequence } => Some((id, sequence)),
         _ => None,
     });
-    // A dead-letter queue assigns its own sequence numbers, so substitute the original one.
+    // A dead-letter queue assigns its own sequence numbers, so use the number from the source queue
+    // instead.
     let received = message.receives.iter().map(|r| match r.is_dead_letter() {
         true => (r.id, message.sequence()),
         false => (r.id, r.sequence),

@@ -7,7 +7,7 @@ use crate::history::{Message, QueueNumber, Received, Tag};
 
 type Messages<'a> = BTreeMap<(QueueNumber, Tag), Message<'a>>;
 
-/// A message whose sequence number is known.
+/// A message in a FIFO message group, together with its sequence number.
 struct Member<'m, 'a> {
     tag: u64,
     sequence: u128,
@@ -38,13 +38,14 @@ pub(super) fn check(messages: &Messages<'_>) -> Vec<Violation> {
     violations
 }
 
-/// Checks that a send that began after another was acknowledged has a higher sequence number.
+/// Checks that sequence numbers follow the order of the sends. If one send was acknowledged before
+/// another began, the first must have the lower number.
 fn sends_out_of_order(members: &[Member<'_, '_>]) -> impl Iterator<Item = (Rule, String)> {
     let mut latest_begin: Option<(u64, u64)> = None;
     let mut found = Vec::new();
     for member in members {
-        // The messages are sorted by sequence number. A message must not have been acknowledged
-        // before one of its predecessors was first sent.
+        // We visit the messages in sequence order. It's a violation if this message was
+        // acknowledged before a message with a lower sequence number had even been sent.
         if let (Some((tag, began_ms)), Some(acknowledged_ms)) =
             (latest_begin, member.message.acknowledged_ms())
             && acknowledged_ms < began_ms
@@ -64,8 +65,8 @@ fn sends_out_of_order(members: &[Member<'_, '_>]) -> impl Iterator<Item = (Rule,
     found.into_iter()
 }
 
-/// Checks that when a message is delivered, each of its predecessors has been deleted or appears
-/// earlier in the same response.
+/// Checks that the messages in a group are delivered in order. Before a message is delivered, every
+/// earlier message must either have been deleted or come before it in the same response.
 fn deliveries_out_of_order<'m>(
     members: &'m [Member<'_, '_>],
 ) -> impl Iterator<Item = (Rule, String)> + 'm {

@@ -1,4 +1,5 @@
-//! Checks a history against the guarantees that a queue must provide regardless of faults.
+//! Checks the recorded client operations against the guarantees that a queue must provide, whatever
+//! faults occur.
 //!
 //! Each guarantee is a [`Rule`]. When the outcome of an operation is unknown, the checks accept
 //! every possible outcome, so there are no false positives.
@@ -38,19 +39,20 @@ impl fmt::Display for Violation {
     }
 }
 
-/// The parameters of a run that the oracle needs.
+/// Settings that describe a simulation run to the correctness checks.
 #[derive(Clone, Copy, Debug)]
 pub struct OracleOptions {
-    /// Maximum error that is tolerated in delays and timeouts.
+    /// How far a delay or timeout may be off before we report a violation.
     pub clock_skew_ms: u64,
-    /// Maximum time that a waiting receive may take to find an available message.
+    /// Maximum time that a long poll may take to notice that a message is available.
     pub find_ms: u64,
     /// The longest visibility timeout used in the run.
     pub visibility_timeout_ms_max: u64,
     /// Whether the queues were drained at the end of the run. If so, any message that was never
     /// deleted has been lost.
     pub is_drained: bool,
-    /// The queue to which move tasks return dead-lettered messages. Those messages get new IDs.
+    /// The queue that dead-lettered messages are redriven to, if any. Messages in this queue may
+    /// change their ID, because a redrive assigns a new one.
     pub redriven_queue: Option<QueueNumber>,
 }
 
@@ -77,11 +79,12 @@ pub fn check(history: &History, rules: &OracleOptions) -> Vec<Violation> {
 
 const VIOLATIONS_MAX: usize = 20;
 
-/// Returns the earliest time at which a delivery's visibility timeout can expire. This accounts for
-/// all visibility changes that may have been applied by `until_ms`.
+/// Returns the earliest time at which a received message could become visible again. This takes
+/// into account every visibility change that may have been applied by `until_ms`.
 fn earliest_end_ms(received: &Received, message: &Message<'_>, until_ms: u64) -> u64 {
     let mut end_ms = received.interval.began_ms + received.visibility_timeout_ms;
-    // A change with an unknown outcome may take effect after changes that were requested later.
+    // If the outcome of a change is unknown, it may be applied late and override a newer change.
+    // Track the earliest expiry that such changes could cause.
     let mut uncertain_end_ms = u64::MAX;
     let changes = message.changes.get(received.handle.as_str());
     for changed in changes.into_iter().flatten() {
@@ -104,9 +107,10 @@ fn earliest_end_ms(received: &Received, message: &Message<'_>, until_ms: u64) ->
     end_ms.min(uncertain_end_ms).min(others.unwrap_or(u64::MAX))
 }
 
-/// Returns the earliest expiry that another consumer may have caused. A standard queue accepts
-/// receipt handles from earlier deliveries, so a previous consumer can shorten the current
-/// visibility timeout.
+/// Returns the earliest time at which another consumer could have made the message visible again.
+///
+/// A standard queue accepts receipt handles from earlier deliveries, so a previous consumer can
+/// shorten the current visibility timeout.
 fn end_by_others_ms(received: &Received, message: &Message<'_>, until_ms: u64) -> Option<u64> {
     let changes = message.changes.iter();
     let others = changes.filter(|(handle, _)| **handle != received.handle);

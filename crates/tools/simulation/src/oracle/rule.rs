@@ -9,7 +9,7 @@ pub enum Rule {
     Lost,
     /// A message is never delivered if it was not sent or if its send was rejected
     Invented,
-    /// A send creates one message, and so do all sends with the same deduplication ID
+    /// A send creates only one message, even if it is repeated with the same deduplication ID
     Duplicated,
     /// A deleted message is never delivered again
     Returned,
@@ -23,9 +23,9 @@ pub enum Rule {
     Miscounted,
     /// Clients receive valid responses within the timeout
     Client,
-    /// A leader's local read includes every entry that was acknowledged before it
+    /// A local read on the leader sees every entry that was acknowledged before the read began
     StaleLocalRead,
-    /// A quorum read includes every entry that was acknowledged before it
+    /// A quorum read sees every entry that was acknowledged before the read began
     StaleQuorumRead,
     /// Replicas at the same log position have identical state
     Replicas,

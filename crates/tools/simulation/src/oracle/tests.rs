@@ -1,5 +1,7 @@
-//! Tests each rule with a history that violates it, and with a similar history that is valid
-//! because an outcome is uncertain.
+//! Tests for the correctness checks.
+//!
+//! Each rule is tested with a history that violates it. It is also tested with a similar history
+//! that must be accepted because the outcome of an operation is uncertain.
 
 use squorum_types::MessageId;
 
@@ -39,7 +41,7 @@ fn sent(tag: u64, at_ms: u64, group: Option<&str>) -> Sent {
     }
 }
 
-/// Builds a record of call `call` returning only the message `tag`.
+/// Builds the record of a receive that returned a single message.
 fn received(tag: u64, call: u64, at_ms: u64, group: Option<&str>) -> Received {
     Received {
         queue: 0,
@@ -196,8 +198,8 @@ fn a_message_is_with_one_consumer_at_a_time() {
     history.receives[1].interval = interval(2_070);
     assert_eq!(broken(&history), NONE);
 
-    // A successful visibility change must be honoured. A change with an unknown outcome allows
-    // either timeout.
+    // Once a visibility change has succeeded, the new timeout applies. If the outcome of the change
+    // is unknown, both the old and the new timeout are acceptable.
     let longer = Change::VisibilityTimeout { ms: 5_000 };
     let change = changed(&first, 500, longer, ChangeOutcome::Done);
     history.changes.push(change);
@@ -226,7 +228,8 @@ fn a_previous_consumer_may_end_the_visibility_timeout() {
 
 #[test]
 fn overlapping_calls_may_execute_in_either_order() {
-    // The first call waits until the visibility timeout of the second call has expired.
+    // The first receive is a long poll. It gets the message only after the second receive has taken
+    // it and let the visibility timeout expire.
     let (mut first, second) = (received(1, 1, 100, None), received(1, 2, 500, None));
     first.interval.ended_ms = 2_600;
     let delete = deleted(&first, 2_700);
@@ -269,14 +272,15 @@ fn a_group_is_delivered_in_order() {
     let sends = vec![sent(1, 0, group), sent(2, 100, group)];
     let mut history = history(sends, vec![first, second], deletes);
     assert_eq!(broken(&history), [Rule::Order]);
-    // Both messages may arrive in one response if they are in order.
+    // It's valid to return both messages in one response, as long as they are in order.
     history.receives[0].call = CallNumber(2);
     history.receives[0].interval = interval(300);
     history.receives[1].position_in_response = 1;
     assert_eq!(broken(&history), NONE);
     history.receives[0].position_in_response = 2;
     assert_eq!(broken(&history), [Rule::Order]);
-    // The first message may never have existed.
+    // If the outcome of the first send is unknown, that message may never have existed, so it's
+    // valid to skip it.
     history.receives.remove(0);
     history.sends[0].outcome = SendOutcome::Unknown;
     assert_eq!(broken(&history), NONE);
@@ -341,10 +345,10 @@ fn a_dead_letter_is_checked_as_the_same_message() {
     let mut history = history(sends, vec![first, next, dead], deletes);
     history.redrive_sources = [0].into();
     assert_eq!(broken(&history), NONE);
-    // The message was dead-lettered while it was still in flight.
+    // It's a violation to dead-letter a message while it is still in flight.
     history.receives[2].interval = interval(1_000);
     assert_eq!(broken(&history), [Rule::Early]);
-    // The message exists in both queues.
+    // It's also a violation if the message is still in the source queue after being dead-lettered.
     history.receives[2].interval = interval(2_500);
     history.receives.push(received(1, 4, 5_000, group));
     assert_eq!(broken(&history), [Rule::Returned]);

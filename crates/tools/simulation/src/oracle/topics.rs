@@ -8,8 +8,10 @@ use crate::history::{History, Message, Published, QueueNumber, SendOutcome, Tag}
 
 type Messages<'a> = BTreeMap<(QueueNumber, Tag), Message<'a>>;
 
-/// Returns the copies that must be delivered but have not been received. A copy must be delivered
-/// if its publish was acknowledged or if another queue received the message.
+/// Finds published messages that have not yet been received from every subscribed queue, and
+/// returns the missing copies.
+///
+/// A copy is expected only if the publish was acknowledged or another queue received the message.
 pub(crate) fn missing_copies(
     history: &History,
     messages: &Messages<'_>,
@@ -41,8 +43,8 @@ pub(crate) fn missing_copies(
 pub(super) fn check(history: &History, messages: &Messages<'_>) -> Vec<Violation> {
     let mut violations = Vec::new();
     let mut identities = BTreeMap::new();
-    // For each queue and message group, maps the topic's sequence numbers to the queue's sequence
-    // numbers.
+    // For each queue and message group, record which sequence number the queue gave to each of the
+    // topic's messages. We check below that the two orders agree.
     let mut orders = BTreeMap::<_, BTreeMap<_, _>>::new();
     for Published {
         tag,

@@ -1,4 +1,5 @@
-//! Checks empty receives and message counts.
+//! Checks that a receive is empty only when no message is available, and that queues report correct
+//! message counts.
 
 use std::collections::BTreeMap;
 
@@ -28,9 +29,11 @@ pub(super) fn check(
     hidden.chain(miscounted).collect()
 }
 
-/// Checks an empty receive. It is a violation if some message had not been received by any other
-/// consumer and already existed when the call began. For a long poll, it is enough that the message
-/// existed `find_ms` before the call ended.
+/// Checks whether a receive came back empty even though a message was available.
+///
+/// A message counts as available if it existed when the call began and no other consumer had
+/// received it. For a long poll, we also count messages that arrived at least `find_ms` before the
+/// call ended.
 fn hidden(
     nothing: &EmptyReceive,
     history: &History,
@@ -39,7 +42,8 @@ fn hidden(
 ) -> Option<Violation> {
     let Interval { began_ms, ended_ms } = nothing.interval;
     let known_ms = began_ms.max(ended_ms.saturating_sub(rules.find_ms));
-    // A receive with an unknown outcome may be holding any of the messages.
+    // Skip the check if a recent receive had an unknown outcome, because that receive could have
+    // hidden any of the messages.
     let doubt_ms = rules.visibility_timeout_ms_max + rules.clock_skew_ms + PENDING_MS_MAX;
     let in_doubt = history.unknown_receives.iter().any(|unknown| {
         unknown.queue == nothing.queue
@@ -80,7 +84,8 @@ fn miscounted(
 ) -> Option<Violation> {
     let Interval { began_ms, ended_ms } = counted.interval;
     let of_queue = (counted.queue, Tag(0))..(counted.queue + 1, Tag(0));
-    // A receive with an unknown outcome may have dead-lettered any of the messages.
+    // A receive with an unknown outcome could have moved any message to the dead-letter queue,
+    // which would lower the count.
     let in_doubt = history
         .unknown_receives
         .iter()

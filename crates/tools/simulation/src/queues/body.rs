@@ -1,11 +1,12 @@
-//! Generates message bodies that identify their message.
+//! Generates message bodies. Each body contains a tag, so that we can identify the message when it
+//! is received.
 
 use bytes::Bytes;
 
 use crate::history::Tag;
 
-/// Returns the body for `tag`, which consists of the tag followed by padding of a length derived
-/// from it.
+/// Builds the body of a message. The body is the tag followed by padding, and the tag determines
+/// the length of the padding.
 pub(super) fn for_tag(tag: Tag) -> Bytes {
     let mut body = format!("{} ", tag.0);
     let padding = (tag.0.wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 53) as usize;

@@ -32,7 +32,7 @@ pub(super) enum Call {
     },
     Publish {
         topic_id: u128,
-        /// The publication. Its recipients are filled in from `queues` on the node.
+        /// The message to publish. The node fills in its recipients from `queues`.
         publication: Box<Publication>,
         queues: Vec<QueueName>,
         respond: ReplySender<Vec<SentMessage>>,
@@ -40,8 +40,8 @@ pub(super) enum Call {
     Receive {
         queue: QueueName,
         request: ReceiveRequest,
-        /// Whether the connection breaks while the response is being written, so that the client
-        /// receives nothing.
+        /// Whether to simulate a connection that breaks while the response is being written. The
+        /// client then receives nothing.
         is_disconnected: bool,
         respond: ReplySender<Vec<ReceivedMessage>>,
     },
@@ -228,7 +228,7 @@ async fn receive(
                 }
             }
             Err(error) => {
-                // The client may have stopped waiting.
+                // Ignore the error if the client has stopped waiting.
                 let _ = to.send(Err(error));
             }
         },

@@ -8,15 +8,18 @@ use super::{SHARDS, Shared, node};
 use crate::machine::Machine;
 use crate::world::World;
 
-/// Delay between the original advancing past its copy and the copy starting. By then the other
-/// members have recorded the original's progress on disk. Before that, they could not distinguish
-/// the two if the original were down.
+/// How long to wait before starting the copy, counted from when the original node gets ahead of it.
+///
+/// This gives the other members time to record the original's progress on disk. Until they have,
+/// they could not tell the two apart if the original were down.
 const START_DELAY_MS: u64 = 4_000;
-/// Time that the original needs to report its progress to the other members. If it crashes sooner,
-/// the copy is indistinguishable from it, so the simulation does not start the copy.
+/// How long the original node needs to report its progress to the other members.
+///
+/// If it crashes before then, the cluster has no way to detect the copy, so we don't start the copy
+/// at all.
 const REPORT_MS: u64 = 1_500;
 
-/// The time at which to copy a machine's disks, and the machine to copy.
+/// Specifies which machine's disks to copy, and when.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct CopyPlan {
     pub(super) at_ms: u64,
@@ -31,12 +34,13 @@ pub(super) enum Copy {
         machine: Machine,
         log_ends: Vec<(GroupId, u64)>,
     },
-    /// The original has applied entries that the copy does not have.
+    /// The copy is now out of date, because the original node has applied newer entries.
     Old {
         machine: Machine,
         since_ms: u64,
     },
-    /// The copy has been started, or the run has no copy.
+    /// There is nothing left to do, either because the copy has been started or because this run
+    /// doesn't use one.
     Done,
 }
 
@@ -53,7 +57,8 @@ impl Copy {
             }
             Copy::Taken { machine, log_ends } => {
                 let member = &world.machines()[machine.number()];
-                // The original has lost its disk and is now a different node.
+                // Abandon the copy if the original machine has lost its disk, since it is now a
+                // different node.
                 if member.node_id() != machine.node_id() {
                     return Copy::Done;
                 }

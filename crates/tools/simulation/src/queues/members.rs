@@ -6,8 +6,8 @@ use squorum_meta::{MemberState, read};
 
 use crate::machine::Machine;
 
-/// Returns `true` if the members are exactly the nodes on `machines` and all of them are active. In
-/// that case every node has a full replica.
+/// Returns `true` if every machine is an active member and the cluster has no other members. When
+/// this holds, every node has a full replica.
 pub(super) fn are_all_active(machines: &[Machine]) -> bool {
     let memberships = machines
         .iter()

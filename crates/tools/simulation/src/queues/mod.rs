@@ -32,10 +32,11 @@ use crate::world::World;
 const SHARDS: u16 = 3;
 /// Maximum time for the cluster to bootstrap and create the queues.
 const BOOTSTRAP_MS_MAX: u64 = 20_000;
-/// Maximum time without a delete while the queues drain after faults are healed. The longest
-/// visibility timeout is added to this limit.
+/// How long the final drain of the queues may go without deleting a message before we consider it
+/// stuck. The longest visibility timeout is added to this limit.
 const DELIVERY_MS_MAX: u64 = 10_000;
-/// Maximum total time to drain the queues, as a multiple of the limit on time without progress.
+/// Limits the total time for draining the queues. The drain may take this many times as long as it
+/// is allowed to stall.
 const DRAIN_LIMITS_MAX: u64 = 5;
 /// Time for which the queues must stay empty before they are considered drained.
 const EMPTY_MS: u64 = 2_000;
@@ -141,8 +142,8 @@ enum Phase {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Drain {
     since_ms: u64,
-    /// The lowest number of remaining messages seen so far. `stuck_since_ms` is the time at which
-    /// it was reached.
+    /// The smallest backlog that we have seen so far. `stuck_since_ms` records when the backlog
+    /// last shrank to a new low.
     left: usize,
     stuck_since_ms: u64,
     empty_since_ms: Option<u64>,
@@ -210,8 +211,10 @@ fn drive(
     }
 }
 
-/// Injects the next disk loss that is due. It waits until every member has a full replica, because
-/// the cluster cannot survive losing two of three disks.
+/// Erases the next disk in the plan, if it is due.
+///
+/// The fault is postponed until every member has a full replica, because the cluster cannot survive
+/// losing two of its three disks.
 fn lose_disks(world: &mut World, losses: &mut VecDeque<DiskLoss>) {
     let now_ms = world.now_ms();
     let Some(loss) = losses.front().filter(|loss| loss.at_ms <= now_ms) else {
@@ -273,7 +276,7 @@ fn next_phase(
     }
 }
 
-/// Returns the queue and tag of every message that certainly exists and has not been deleted.
+/// Returns the queue and tag of every message that is known to exist and has not been deleted.
 fn undelivered(shared: &Shared) -> Vec<(usize, u64)> {
     shared.recorder.read(|history| {
         let messages = history.messages();

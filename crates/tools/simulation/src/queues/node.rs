@@ -39,8 +39,8 @@ pub(super) async fn run(machine: Machine, shared: Shared) -> turmoil::Result {
     Ok(())
 }
 
-/// Runs a copy of a member until the simulation kills it. The cluster is expected to reject the
-/// copy during startup.
+/// Runs a node from a copy of a member's disks, until the simulation kills it. The cluster is
+/// expected to reject this node during startup.
 pub(super) async fn run_copy(machine: Machine, shared: Shared) -> turmoil::Result {
     let _node = start(&machine, &shared, FEATURE_LEVEL).await;
     std::future::pending().await

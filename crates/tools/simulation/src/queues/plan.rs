@@ -12,7 +12,7 @@ use crate::history::QueueNumber;
 use crate::oracle::OracleOptions;
 use crate::world::{self, NODE_NAMES, Planned};
 
-/// Maximum error that users should see in a delay or timeout when wall clocks jump.
+/// When wall clocks jump, delays and timeouts should be off by no more than this amount.
 const DURATION_OFF_MS_MAX: u64 = 1_000;
 
 /// The configuration of one queue in a run.
@@ -20,7 +20,8 @@ const DURATION_OFF_MS_MAX: u64 = 1_000;
 pub(super) struct QueuePlan {
     pub(super) name: QueueName,
     pub(super) attributes: QueueAttributes,
-    /// For a dead-letter queue, its only source queue.
+    /// If this is a dead-letter queue, the queue that its messages come from. There is only one
+    /// such queue.
     pub(super) source: Option<QueueNumber>,
 }
 
@@ -29,11 +30,11 @@ pub(super) struct Plan {
     pub(super) queues: Vec<QueuePlan>,
     pub(super) producers: u64,
     pub(super) consumers: u64,
-    /// Maximum delay between two sends of one producer.
+    /// Maximum time that a producer pauses between sends.
     pub(super) send_pause_ms_max: u64,
     pub(super) checkpoint_interval: Duration,
-    /// Amount of log that all groups together retain before a checkpoint. It is usually zero, so
-    /// that lagging members need snapshots.
+    /// Number of log bytes to retain after a checkpoint, across all Raft groups. Most runs use
+    /// zero, which forces lagging members to catch up from a snapshot.
     pub(super) log_bytes_kept: u64,
     /// Duration of the phase in which faults are injected.
     pub(super) fault_phase_ms: u64,
@@ -117,9 +118,10 @@ impl Plan {
         losses
     }
 
-    /// Plans a copy of a node early in the run, so that the copy has time to become stale. Runs
-    /// that start with the previous version have no copy, because that version may mistake a copy
-    /// for the original.
+    /// Decides whether to copy a node's disks during this run, and when.
+    ///
+    /// The copy is taken early, so that it has time to become stale. We skip it in runs that start
+    /// on the previous version, because that version may mistake the copy for the original.
     pub(super) fn copy(&self, random: &mut Random, begin_ms: u64) -> Option<CopyPlan> {
         let is_known = self.has_copy && !self.starts_with_old_version;
         is_known.then(|| CopyPlan {
@@ -172,8 +174,8 @@ fn queue(random: &mut Random, name: &str, scope: Option<DeduplicationScope>) -> 
     }
 }
 
-/// Plans a dead-letter queue for `source` and gives `source` a redrive policy with a low receive
-/// limit.
+/// Creates the configuration of a dead-letter queue, and adds a redrive policy with a low receive
+/// limit to its source queue.
 fn dead_letters_of(random: &mut Random, number: QueueNumber, source: &mut QueuePlan) -> QueuePlan {
     let scope = source.attributes.fifo.as_ref();
     let scope = scope.map(|fifo| fifo.deduplication_scope);

@@ -1,5 +1,5 @@
-//! Chooses the version that each machine runs. This simulates rolling upgrades and rollbacks
-//! concurrently with other faults.
+//! Chooses which version each machine runs, in order to simulate rolling upgrades and rollbacks
+//! while other faults are being injected.
 
 use std::sync::Arc;
 
@@ -24,7 +24,7 @@ struct Inner {
     levels: [Option<u32>; NODE_NAMES.len()],
     /// Whether the cluster is bootstrapped with the previous version.
     starts_with_old_version: bool,
-    /// Whether every process now starts with the new version.
+    /// Whether rollbacks have been disabled, so that every process starts with the new version.
     is_settled: bool,
     changes: u64,
     finished: u64,
@@ -68,15 +68,15 @@ impl Versions {
         inner.starts_with_old_version && inner.finished == 0
     }
 
-    /// Disallows rollbacks if every machine runs the new version. Returns `true` if rollbacks are
-    /// disallowed.
+    /// Disables rollbacks if every machine is running the new version. Returns whether rollbacks
+    /// are now disabled.
     pub(super) fn settle_if_new(&self) -> bool {
         let mut inner = self.inner.lock();
         inner.is_settled |= inner.levels == [Some(FEATURE_LEVEL); NODE_NAMES.len()];
         inner.is_settled
     }
 
-    /// Disallows rollbacks and returns the machines that still run the previous version.
+    /// Disables rollbacks and returns the machines that are still running the previous version.
     pub(super) fn settle(&self) -> Vec<usize> {
         let mut inner = self.inner.lock();
         inner.is_settled = true;

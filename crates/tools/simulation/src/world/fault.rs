@@ -45,11 +45,11 @@ pub enum Fault {
         kind: DiskFaultKind,
         for_ms: u64,
     },
-    /// All disks become slow or full. This is realistic because they have the same load and store
-    /// the same entries.
+    /// All disks become slow or full at the same time. This can happen in practice, because every
+    /// node has the same load and stores the same entries.
     AllDisks { kind: DiskFaultKind, for_ms: u64 },
-    /// A wall clock jumps to the simulated time plus `offset_ms`. Only one node's clock ever jumps,
-    /// so the median of the three clocks stays correct.
+    /// A node's wall clock jumps, so that it differs from the simulated time by `offset_ms`. This
+    /// always happens to the same node, so the median of the three clocks stays correct.
     ClockStep { node: NodeNumber, offset_ms: i64 },
 }
 
@@ -84,17 +84,19 @@ pub struct Planned {
 
 /// Maximum size of a clock jump.
 const CLOCK_OFFSET_MS_MAX: i64 = 3_600_000;
-/// Maximum size of a small clock jump. About half of all jumps are small enough for the cluster to
-/// follow.
+/// Maximum size of a small clock jump, meaning one that the cluster's clock will follow. About half
+/// of all jumps are small.
 const SMALL_CLOCK_OFFSET_MS_MAX: i64 = 400;
 
-/// The slowest sync that the groups are required to tolerate.
+/// The longest sync that we inject. The Raft groups must keep working with a disk this slow.
 const SYNC_MS_MAX: u64 = 500;
-/// Maximum free space on a full disk. It is enough for a few log segments.
+/// Maximum free space to leave when simulating a full disk. This is enough for a few log segments.
 const FREE_BYTES_MAX: u64 = 1 << 20;
 
-/// Chooses the duration of the fault phase. Many short runs find more bugs than a few long ones,
-/// but some bugs need a sequence of faults.
+/// Chooses how long to keep injecting faults.
+///
+/// This is a compromise. Many short runs find more bugs than a few long ones, but some bugs only
+/// appear after several faults in a row.
 pub fn fault_phase_ms(random: &mut Random) -> u64 {
     4_000 + random.below(12_000)
 }
@@ -219,8 +221,8 @@ fn disk_fault(random: &mut Random) -> DiskFaultKind {
     }
 }
 
-/// Chooses a duration that is either short, about as long as an election, or longer than any
-/// timeout.
+/// Chooses how long a fault lasts. A fault may be brief, last about as long as an election, or
+/// outlast every timeout.
 fn duration(random: &mut Random) -> u64 {
     match random.below(3) {
         0 => 10 + random.below(200),

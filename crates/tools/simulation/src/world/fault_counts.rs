@@ -72,7 +72,8 @@ impl FaultCounts {
         self.copies
     }
 
-    /// Returns the counts of the fault types that both simulation layers use.
+    /// Returns the counts for the statistics report. This covers only the types of fault that are
+    /// injected in both the consensus and the queue simulations.
     pub(super) fn stats(&self) -> [(&'static str, u64); 11] {
         [
             ("kills", self.kills),

@@ -55,7 +55,7 @@ impl Links {
         true
     }
 
-    /// Heals the faults that have expired and returns their links.
+    /// Heals the faults that have expired and returns the links that they affected.
     pub(super) fn end(
         &mut self,
         sim: &Sim<'_>,
@@ -69,8 +69,8 @@ impl Links {
         for ((from, to), active) in &over {
             let (a, b) = (names[*from], names[*to]);
             match active.kind {
-                // Repair both directions, because a power cut may have cut the other direction in
-                // the meantime.
+                // Repair both directions even if the fault was one-way, because a power cut may
+                // have cut the other direction in the meantime.
                 LinkFault::Cut | LinkFault::CutTo | LinkFault::CutFrom => sim.repair(a, b),
                 LinkFault::Hold => sim.release(a, b),
                 LinkFault::Slow { .. } => {

@@ -31,7 +31,7 @@ pub const NODE_NAMES: [&str; 3] = ["node1", "node2", "node3"];
 /// Maximum duration of a run, in simulated time.
 const SIMULATED_MAX: Duration = Duration::from_secs(600);
 
-/// Delay before restarting a node that lost power without a planned downtime.
+/// How long a node stays down after a power cut, if the fault didn't specify a downtime.
 const RESTART_PAUSE_MS: u64 = 100;
 
 /// The exit result of a simulated process.
@@ -44,11 +44,11 @@ pub struct World {
     disks: Disks,
     /// The restart time of each node that is down.
     down: Vec<Option<u64>>,
-    /// The planned downtime of each node that has a power cut scheduled.
+    /// For each node that has a power cut scheduled, how long the node will stay down afterwards.
     pending_power_cuts: Vec<Option<u64>>,
     /// The faults that have not been injected yet, in time order.
     faults: VecDeque<Planned>,
-    /// The host names of the running node copies.
+    /// The host names of any cloned nodes that are currently running.
     copies: Vec<&'static str>,
     trace: Trace,
     fault_counts: FaultCounts,
@@ -71,7 +71,8 @@ impl World {
             .simulation_duration(SIMULATED_MAX)
             .min_message_latency(Duration::from_millis(1))
             .max_message_latency(Duration::from_millis(LATENCY_MS_MAX))
-            // Turmoil reports a full buffer as an error instead of applying backpressure.
+            // Use a large buffer, because turmoil returns an error when the buffer is full instead
+            // of applying backpressure.
             .tcp_capacity(1 << 16)
             .enable_random_order()
             .build();
@@ -89,8 +90,8 @@ impl World {
                     let Err(error) = process.await else {
                         return Ok(());
                     };
-                    // The error may be caused by a power cut. `check_node` determines whether it is
-                    // a real failure.
+                    // Just record the error for now, since it may have been caused by a simulated
+                    // power cut. `check_node` decides later whether it is a real failure.
                     machine.fail_to_start(error.to_string());
                     pending().await
                 }
@@ -206,7 +207,7 @@ impl World {
         self.fault_counts.lost_disk();
     }
 
-    /// Heals all faults immediately and cancels the remaining ones.
+    /// Heals all active faults immediately and cancels any that are still scheduled.
     pub fn heal(&mut self) {
         event!(self.trace, self.now_ms(), "healing all faults");
         self.faults.clear();
@@ -312,7 +313,8 @@ impl World {
             return;
         }
         let machine = &self.machines[node];
-        // Stop the disk first, so that the destructors of the process cannot write to it.
+        // Stop the disk before crashing the process, so that destructors cannot write anything to
+        // it.
         machine.end(crash_kind);
         self.pending_power_cuts[node] = None;
         if crash_kind == CrashKind::PowerCut {
@@ -323,8 +325,8 @@ impl World {
         self.fault_counts.crash_kind(crash_kind);
     }
 
-    /// Partitions a machine that has lost power, so that its connections die without sending any
-    /// packets.
+    /// Cuts the network links of a machine that has lost power. Its peers then get no notification
+    /// that the connections have closed.
     fn silence(&self, node: NodeNumber) {
         let others = (0..self.machines.len()).filter(|other| *other != node);
         for other in others.filter(|other| !self.links.has_fault_between(node, *other)) {
@@ -348,7 +350,8 @@ impl World {
     fn check_node(&mut self, node: NodeNumber) -> Result<(), Violation> {
         let name = NODE_NAMES[node];
         if self.down[node].is_some() {
-            // Discard the failures caused by crashing the process.
+            // We crashed this process on purpose, so ignore any errors that it reported as a
+            // result.
             self.machines[node].take_failures();
             return Ok(());
         }

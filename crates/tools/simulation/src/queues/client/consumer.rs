@@ -16,7 +16,8 @@ use crate::history::{
 use crate::queues::body;
 use crate::queues::plan::{arn_of, visibility_timeout_seconds};
 
-/// Maximum number of attempts for a delete, or for a receive that has an attempt ID.
+/// Maximum number of times to try a delete. The same limit applies to receives that can be retried
+/// with a `ReceiveRequestAttemptId`.
 const ATTEMPTS_MAX: u64 = 4;
 const WAIT_SECONDS_MAX: u64 = 3;
 
@@ -207,8 +208,8 @@ impl Consumer {
         received
     }
 
-    /// Checks the dead-letter source of a message, which must be set only if the message was
-    /// dead-lettered. Returns a description of any mismatch.
+    /// Checks that a message from a dead-letter queue reports the correct source queue, and that
+    /// other messages report none. Returns a description of the problem if the check fails.
     fn wrong_source(&self, queue: QueueNumber, message: &ReceivedMessage) -> Option<String> {
         let plan = &self.client.shared.plan;
         let expected = plan.queues[queue]

@@ -31,8 +31,8 @@ use crate::history::{Interval, QueueNumber};
 use crate::trace::event;
 use crate::world::NODE_NAMES;
 
-/// Timeout for a call. A node must respond within its own proposal timeout, so reaching this
-/// timeout is a violation.
+/// How long a client waits for a response. A node should always respond sooner, because its own
+/// proposal timeout is shorter, so reaching this limit fails the run.
 const TIMEOUT: Duration = Duration::from_secs(12);
 const RETRY_PAUSE_MS: u64 = 100;
 
@@ -90,7 +90,8 @@ pub(super) async fn run(shared: Shared, seed: u64) -> turmoil::Result {
 struct Client {
     shared: Shared,
     random: Random,
-    /// The node that this client sends to. The client picks a node again when a call fails.
+    /// The node that this client sends its requests to. After a failure, the client picks a node at
+    /// random.
     node: usize,
 }
 
@@ -166,7 +167,8 @@ impl Client {
         };
         let call_outcome = match respond {
             CallResult::Response(Ok(value)) => return (CallOutcome::Done(value), interval),
-            // A rejected retry may still have restarted visibility timeouts in other partitions.
+            // Treat a rejected receive retry as unknown too. Even though one partition rejected it,
+            // it may have restarted visibility timeouts in the other partitions.
             CallResult::Response(Err(
                 ServiceError::Unavailable { .. } | ServiceError::AttemptNotRetryable,
             ))

@@ -1,5 +1,7 @@
-//! A simulated producer. On FIFO queues, it retries sends whose outcome is unknown with the same
-//! deduplication ID. Occasionally it also repeats an acknowledged send.
+//! A simulated producer.
+//!
+//! If the outcome of a send to a FIFO queue is unknown, the producer retries with the same
+//! deduplication ID. Occasionally it also repeats a send that has already succeeded.
 
 use squorum_types::service::{MessageError, SendEntry};
 

@@ -1,8 +1,8 @@
-//! A simulated publisher that uses one FIFO topic and one standard topic. All queues subscribe to
-//! the FIFO topic.
+//! A simulated client that publishes to one FIFO topic and one standard topic. Every queue except
+//! the dead-letter queues subscribes to the FIFO topic.
 //!
-//! On the FIFO topic, it retries publishes whose outcome is unknown with the same deduplication ID.
-//! Occasionally it also repeats an acknowledged publish.
+//! If the outcome of a publish to the FIFO topic is unknown, the client retries with the same
+//! deduplication ID. Occasionally it also repeats a publish that has already succeeded.
 
 use squorum_proto::topic::Notification;
 use squorum_topics::Publication;
@@ -12,8 +12,8 @@ use super::{Call, CallOutcome, Client, TIMEOUT};
 use crate::history::{Published, SendOutcome, Sent, Tag};
 use crate::queues::body;
 
-/// The first tag that the publisher uses. Its tags never collide with those of a producer and do
-/// not map to a tenant.
+/// The tag of the first published message. The publisher's tags are chosen so that they never
+/// collide with a producer's tags, and so that its messages have no tenant.
 const FIRST_TAG: u64 = 99;
 const TAG_STEP: usize = 500;
 const GROUPS: u64 = 4;
