@@ -1,4 +1,5 @@
-//! Types for `/access`, which enables authentication and reports the clients that it would affect.
+//! Types for the `/access` endpoint. It is used to enable authentication, and to find out
+//! beforehand which clients would be denied.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -11,7 +12,8 @@ pub enum AccessStep {
     /// without valid credentials.
     Prepare,
     /// Enables authentication. The `prepare` step must have been completed.
-    // Released nodes accept only the name `close`.
+    // We still send this step as `close`, because released versions do not accept the name
+    // `enable`.
     #[serde(rename = "close", alias = "enable")]
     #[schemars(rename = "enable")]
     Enable,
@@ -82,7 +84,7 @@ pub struct AccessReport {
     pub unreachable_nodes: Vec<String>,
 }
 
-/// A series of similar requests that would be denied with authentication enabled.
+/// A group of similar requests that would have been denied if authentication had been enabled.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct DeniedRequest {
     /// The access key ID that the client sent.
@@ -119,7 +121,8 @@ pub struct TopicStatement {
     pub statement: String,
 }
 
-/// A subscription whose queue does not allow the topic to call `sqs:SendMessage`.
+/// A subscription that cannot deliver messages, because the queue's policy does not allow the topic
+/// to call `sqs:SendMessage`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct DeniedSubscription {
     /// The ARN of the subscription.

@@ -1,4 +1,5 @@
-//! Types for `/keys`, which lists and rotates encryption keys. They never contain key material.
+//! Types for the `/keys` endpoint, which lists and rotates encryption keys. None of these types
+//! contain secret key material.
 
 use std::collections::BTreeSet;
 
@@ -81,23 +82,25 @@ pub struct ClusterKey {
     pub expires_at_ms: Option<u64>,
 }
 
-/// Data that can be read from disk without the master key.
+/// A report of the data that someone with access to the disk could read without the master key.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct KeyExposure {
     /// Whether the cluster ever stored messages without encrypting them.
     pub plaintext_messages: Plaintext,
-    /// Up to 1,000 secrets that are still valid and were, or may have been, stored in plaintext.
+    /// Secrets that may have been written to disk in plaintext and are still valid. At most 1,000
+    /// are listed.
     pub secrets: Vec<ExposedSecret>,
     /// The total number of exposed secrets, including any that are not listed.
     pub secret_count: usize,
-    /// The ARNs of up to 1,000 FIFO queues and topics whose deduplication digests are not keyed. An
-    /// attacker can use such a digest to confirm a guessed message body or deduplication ID.
+    /// The ARNs of FIFO queues and topics whose deduplication digests are computed without a secret
+    /// key. At most 1,000 are listed. An attacker can use such a digest to confirm a guess about a
+    /// message body or deduplication ID.
     pub unkeyed_digests: Vec<String>,
     /// The total number of queues and topics with unkeyed digests, including any that are not listed.
     pub unkeyed_digest_count: usize,
 }
 
-/// A secret that is still valid and was, or may have been, stored in plaintext.
+/// A secret that may have been written to disk in plaintext, and that is still valid.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct ExposedSecret {
     /// Either `access-key` or the kind of a cluster key.
@@ -130,12 +133,14 @@ pub struct KmsKey {
     pub messages: Option<u64>,
 }
 
-/// The result of scanning stored messages for the KMS keys that they depend on.
+/// The result of scanning the stored messages to find out which KMS keys are needed to decrypt
+/// them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct KmsMessageScan {
     /// Whether every message was scanned.
     pub is_complete: bool,
-    /// The number of messages whose KMS key is unknown because the KMS did not unwrap their data key.
+    /// The number of messages whose KMS key could not be identified, because the KMS did not
+    /// decrypt their data key.
     pub unidentified: u64,
 }
 
@@ -163,7 +168,7 @@ pub struct AccountKey {
     pub created_at_ms: u64,
 }
 
-/// The number of records whose secrets are encrypted with one master key.
+/// A count of the stored records whose secrets are encrypted with a particular master key.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct SecretRecords {
     /// The master key. Null for records that are stored in plaintext.

@@ -25,10 +25,10 @@ pub struct Explanation {
     /// The statement that determined the decision. Null if no statement applies. An account's root
     /// user does not need an `Allow` statement.
     pub decided_by: Option<DecidingStatement>,
-    /// Condition keys that a policy tests but that the simulated request did not set. A real
+    /// Condition keys that appear in a policy but were not set in the simulated request. A real
     /// request may set them.
     pub missing_keys: Vec<String>,
-    /// Condition keys that the simulated request set but that no policy tested.
+    /// Condition keys that were set in the simulated request but were not tested by any policy.
     pub unused_keys: Vec<String>,
     /// The cluster's authentication mode. Decisions are enforced only when it is `enabled`.
     #[serde(flatten, with = "crate::renamed::authentication")]

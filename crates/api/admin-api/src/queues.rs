@@ -103,7 +103,7 @@ impl QueueSummary {
     }
 }
 
-/// Recent requests of one kind to a queue.
+/// Statistics about a queue's recent sends, receives or deletes.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Activity {
     /// The number of messages in the last minute.
@@ -112,7 +112,7 @@ pub struct Activity {
     pub last: Option<LastRequest>,
 }
 
-/// The time and origin of a queue's most recent request of one kind.
+/// The time and origin of the most recent send, receive or delete request for a queue.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct LastRequest {
     /// The number of seconds since the request.
@@ -170,7 +170,8 @@ pub enum Order {
 }
 
 impl Order {
-    /// Returns a value of the `order` parameter that nodes of every version accept.
+    /// Returns the value to send in the `order` query parameter. We use the old name for a renamed
+    /// value, so that nodes of every version accept it.
     pub fn parameter(self) -> &'static str {
         match self {
             Order::Problem => "trouble",

@@ -45,7 +45,8 @@ renamed! {
     verdict => decision,
 }
 
-/// The adapter for `authentication`, which was released as `access` with different values.
+/// The adapter for the `authentication` field. Released versions call this field `access` and use
+/// different names for its values.
 pub(crate) mod authentication {
     use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
@@ -106,8 +107,8 @@ mod tests {
     use crate::queues::{QueueList, QueueSummary};
     use crate::topics::{SubscriptionDetails, TopicSummary};
 
-    /// Parses a response of version 0.2.0, and checks that it is written back with all of its
-    /// `released` fields and with the `added` ones.
+    /// Parses a response from version 0.2.0 and serializes it again. The output must contain all of
+    /// the original fields, as well as the fields in `added`.
     fn assert_compatible<T: Serialize + DeserializeOwned>(released: Value, added: Value) {
         let parsed: T = serde_json::from_value(released.clone()).unwrap();
         let written = serde_json::to_value(parsed).unwrap();

@@ -33,7 +33,7 @@ pub(crate) struct RouteCall<'a, S> {
     pub(crate) matched: Matched<'a, S>,
     pub(crate) head: &'a Parts,
     pub(crate) body: &'a Bytes,
-    /// Whether the request arrived over plain HTTP at a node that requires TLS.
+    /// Whether the request was sent over plain HTTP even though this node requires TLS.
     pub(crate) lacks_tls: bool,
     /// The method and path, which the audit log uses as the event name.
     pub(crate) name: String,
@@ -50,7 +50,8 @@ impl From<AccessError> for RouteError {
     }
 }
 
-/// The target of a request, with the account and region that are used to authorize it.
+/// The resource that a request refers to, along with the account and region in which the request is
+/// authorized.
 pub(crate) struct Loaded {
     target: Target,
     account: AccountId,
@@ -58,8 +59,8 @@ pub(crate) struct Loaded {
 }
 
 impl<S: Store> RouteCall<'_, S> {
-    /// Handles a request during startup, when the pipeline does not exist yet and access keys
-    /// cannot be verified.
+    /// Handles a request that arrives while the node is still starting. The request pipeline does
+    /// not exist yet at that point, so access keys cannot be verified.
     pub(crate) async fn respond_during_startup(&self) -> Reply {
         match self.matched.route.rule {
             Rule::Public => self.handle(Authorized::new(Target::default())).await,
@@ -114,8 +115,8 @@ impl<S: Store> Port for RouteCall<'_, S> {
                 return Ok(Authentication::Owner);
             }
             Rule::Owner => false,
-            // Use the local replica instead of waiting for a quorum, so that monitoring keeps
-            // working during an outage.
+            // Check the local replica to see whether authentication is disabled. Waiting for a
+            // quorum here would break monitoring during an outage.
             Rule::Status(_) | Rule::Metrics(_)
                 if gateway.access_now().is_ok_and(|it| !is_enabled(it)) =>
             {
@@ -140,7 +141,7 @@ impl<S: Store> Port for RouteCall<'_, S> {
 }
 
 impl<S: Store> Operation<Gateway<S>> for RouteCall<'_, S> {
-    /// The input is empty because each handler decodes its own parameters.
+    /// The pipeline has nothing to decode, because each handler parses its own parameters.
     type Input = ();
     type Target = Loaded;
     type Output = Reply;
@@ -172,13 +173,14 @@ impl<S: Store> Operation<Gateway<S>> for RouteCall<'_, S> {
         loaded.account = account.clone().unwrap_or_default();
         loaded.region = self.region().unwrap_or_default();
         let name = QueueName::parse(&loaded.target.name).ok();
-        // The handler reports an invalid name once the caller is authorized.
+        // If the account, region or name is invalid, skip the lookup. The handler will report the
+        // error after the caller has been authorized.
         let (Some(account), Some(region), Some(name)) = (account, self.region(), name) else {
             return Ok(loaded);
         };
         let found = match rule {
             Rule::Messages(_) => call.backend.confirmed_queue(account, region, name).await,
-            // This reads the local replica, so it works without a quorum.
+            // This lookup only reads the local replica, so it works without a quorum.
             _ => {
                 call.backend
                     .recipient(&QueueArn {

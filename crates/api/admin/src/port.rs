@@ -14,7 +14,8 @@ use crate::handler::AdminHandler;
 use crate::state::AdminState;
 
 /// Connection limits for the admin port, which has few clients and a low request rate. A stalled
-/// client is evicted when its slot is needed, and cannot block shutdown.
+/// client is disconnected when another client needs its connection slot, and it cannot block
+/// shutdown.
 const LIMITS: Limits = Limits {
     connections_max: 64,
     // Health checks must never hit a per-address limit or wait long for a connection slot.
@@ -24,8 +25,8 @@ const LIMITS: Limits = Limits {
     discarded_bytes_max: 1 << 20,
     request_bytes_max: 16 << 20,
     response_bytes_max: 256 << 20,
-    // This value differs from the common polling intervals, so that a connection is not closed just
-    // as the client sends its next request.
+    // Avoid the common polling intervals here. If the timeout matched a client's interval, we could
+    // close the connection just as the client sends its next request.
     idle_timeout: Duration::from_secs(20),
     head_timeout: Duration::from_secs(20),
     body_timeout: Duration::from_secs(20),
@@ -40,7 +41,8 @@ const LIMITS: Limits = Limits {
 pub struct AdminPort(Server);
 
 impl AdminPort {
-    /// Maximum number of connections, unless the open-file limit requires a lower one.
+    /// Default maximum number of connections. A lower value is used if the limit on open files does
+    /// not allow this many.
     pub const CONNECTIONS_MAX: usize = LIMITS.connections_max;
 
     pub async fn bind(ingress: Ingress, connections_max: usize) -> Result<AdminPort, BindError> {

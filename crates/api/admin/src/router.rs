@@ -19,7 +19,8 @@ pub(crate) struct Router<S> {
     unknown_write: Route<S>,
 }
 
-/// The `Allow` header value for a request whose path exists but does not support its method.
+/// The methods that a path supports. They are sent in the `Allow` header if a request uses any
+/// other method.
 #[derive(Clone, Debug)]
 pub(crate) struct Allowed(String);
 

@@ -27,8 +27,8 @@ pub struct Running<S> {
 pub struct AdminState<S> {
     /// The running node, or `None` before startup completes and after shutdown.
     pub running: watch::Receiver<Option<Running<S>>>,
-    /// A description of what startup is waiting for, or `None` while the node is loading its data
-    /// from disk.
+    /// A message that explains what the node is waiting for during startup, or `None` while it is
+    /// loading its data from disk.
     pub progress: watch::Receiver<Option<String>>,
     /// The version of the running binary.
     pub version: &'static str,
@@ -45,7 +45,8 @@ impl<S: Store> AdminState<S> {
         self.running.borrow().clone()
     }
 
-    /// Returns whether the node can serve reads and writes and, if it cannot, the reason.
+    /// Returns the node's readiness to serve reads and writes. If the node is not ready, the result
+    /// includes the reason.
     pub fn health(&self) -> Health {
         match self.running() {
             Some(running) => running.node.health(),
@@ -56,7 +57,7 @@ impl<S: Store> AdminState<S> {
         }
     }
 
-    /// Describes what a node that is still starting is doing or waiting for.
+    /// Returns a message that explains why the node has not finished starting yet.
     pub fn startup_status(&self) -> String {
         let progress = self.progress.borrow().clone();
         progress.unwrap_or_else(|| "the node is loading its data from disk".to_owned())

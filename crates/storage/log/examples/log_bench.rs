@@ -145,8 +145,8 @@ fn run(directory: &Path, submitters: u32, bytes: usize, time: Duration) -> Outco
     Ok(())
 }
 
-/// Runs several submitters on the current thread, each with one append in flight. They share a
-/// thread because the submitters in a real node are async tasks.
+/// Runs several submitters on the current thread, each with one append in flight. Sharing a thread
+/// mimics a real node, where the submitters are async tasks.
 fn submit(load: &Load, submitters: impl Iterator<Item = u32>) -> Outcome<Histogram<u64>> {
     let mut latencies_us = Histogram::new(3)?;
     let (sender, receiver) = mpsc::channel();

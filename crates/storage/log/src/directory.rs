@@ -1,5 +1,5 @@
-//! Access to the log directory, including file naming and I/O errors that identify the file
-//! involved.
+//! A wrapper around the log directory. It defines the file names and adds the affected path to I/O
+//! errors.
 
 use std::fmt;
 use std::io;

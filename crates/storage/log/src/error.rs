@@ -18,8 +18,9 @@ pub enum LogError {
     /// A payload or vote exceeds the maximum record size. Nothing was written.
     #[error("a record of {bytes} bytes exceeds the limit of {limit_bytes} bytes")]
     TooLarge { bytes: usize, limit_bytes: usize },
-    /// The operation would add more groups than fit into a segment's head record and the marker.
-    /// Nothing was written.
+    /// The operation would exceed the maximum number of groups, so nothing was written. The limit
+    /// exists because every group must fit into the marker file and into the first record of a
+    /// segment.
     #[error("the log cannot hold more than {limit} groups")]
     TooManyGroups { limit: usize },
     /// An entry could not be read from disk. This is fatal for the group that owns the entry.
@@ -45,7 +46,8 @@ pub enum LogError {
 /// [`Options::accept_loss`](crate::Options::accept_loss).
 #[derive(Debug, Error)]
 pub enum OpenError {
-    /// The log ends before the last record that the marker lists as synced.
+    /// The log is shorter than it should be. The marker file shows that a later record had already
+    /// been synced.
     #[error(
         "the log ends at record {found} (segment {segment}, byte {offset}), but record {marker} was \
          synced: this node has lost part of its log"
@@ -56,7 +58,7 @@ pub enum OpenError {
         segment: u64,
         offset: u64,
     },
-    /// Synced data that is still needed is corrupt or missing.
+    /// Some data that had been synced, and that the log still needs, is corrupt or missing.
     #[error("the log is corrupt: {detail}")]
     Corrupt { detail: String },
     /// Log segments exist, but the marker file is missing or both of its slots are corrupt.

@@ -11,8 +11,10 @@ use bytes::Bytes;
 
 use crate::entry::LogId;
 
-/// The vote and log boundaries of one group. Submission, the writer and recovery each maintain
-/// their own copy, and all of them update it through the same methods.
+/// The vote and log boundaries of one group.
+///
+/// Separate copies are kept by the code that accepts operations, by the writer and by recovery. All
+/// three use the same methods to update their copy.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct GroupRecord {
     pub(crate) vote: Option<Bytes>,
@@ -37,7 +39,8 @@ impl GroupRecord {
         self.last = Some(id);
     }
 
-    /// Removes the entries after `kept`, or all live entries if `kept` is `None`.
+    /// Truncates the log so that it ends at the given entry. Passing `None` removes all live
+    /// entries.
     pub(crate) fn truncate_after(&mut self, kept: Option<LogId>) {
         let below_purged = |id: LogId| self.purged.is_some_and(|purged| id.index <= purged.index);
         match kept {
@@ -54,8 +57,8 @@ impl GroupRecord {
         }
     }
 
-    /// Removes the entries up to and including `upto`, which may be past the last entry. Does
-    /// nothing if the log has already been purged that far.
+    /// Removes all entries up to and including the given ID, which may be past the end of the log.
+    /// Does nothing if the log has already been purged that far.
     pub(crate) fn purge(&mut self, upto: LogId) {
         if self.purged.is_some_and(|purged| purged.index >= upto.index) {
             return;

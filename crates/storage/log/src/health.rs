@@ -7,7 +7,7 @@ use crate::error::LogError;
 /// A point-in-time view of the log's status, which is cheap to obtain.
 #[derive(Clone, Debug, Default)]
 pub struct Health {
-    /// The elapsed time of the current write and sync, or `None` if the writer is idle.
+    /// How long the current write and sync have been running, or `None` if the writer is idle.
     pub sync_in_progress: Option<Duration>,
     /// Time that the writer has spent waiting for free disk space. While it waits, no data is lost
     /// and no operation is acknowledged.

@@ -35,8 +35,8 @@ impl Sampler {
         }
     }
 
-    /// Returns `true` if the entry at `offset` in `segment` should be indexed, and if so records it
-    /// as the group's latest sample.
+    /// Decides whether to add the entry at the given position to the sparse index. If this returns
+    /// `true`, the position is remembered as the group's most recently indexed entry.
     pub(crate) fn should_index(&mut self, group: GroupId, segment: u64, offset: u64) -> bool {
         let near = |(newest, start): &(u64, u64)| {
             *newest == segment && offset < start + self.interval_bytes
@@ -71,7 +71,8 @@ impl Positions {
         }
     }
 
-    /// Removes the positions that are not needed to locate entries at or after index `first`.
+    /// Removes the positions that are no longer needed after a purge. `first` is the index of the
+    /// oldest entry that must remain readable.
     pub(crate) fn purge(&mut self, first: u64) {
         while self.0.get(1).is_some_and(|second| second.index <= first) {
             self.0.pop_front();
@@ -84,8 +85,9 @@ impl Positions {
         }
     }
 
-    /// Returns the last position at or before `index`, along with the log index of the following
-    /// position.
+    /// Finds the position from which to start scanning for the entry at `index`. Returns the
+    /// nearest indexed entry at or before it, along with the log index of the next indexed entry,
+    /// if any.
     pub(crate) fn floor(&self, index: u64) -> Option<(Position, Option<u64>)> {
         let after = self.0.partition_point(|position| position.index <= index);
         let floor = self.0.get(after.checked_sub(1)?)?;

@@ -134,7 +134,8 @@ impl Log {
         self.submit(group, Operation::Append { group, entries }, done)
     }
 
-    /// Removes a group's entries after `kept`, or all of its unpurged entries if `kept` is `None`.
+    /// Truncates a group's log so that it ends at the given entry. Passing `None` removes all
+    /// entries that have not been purged yet.
     pub fn truncate_after(
         &self,
         group: GroupId,
@@ -144,11 +145,11 @@ impl Log {
         self.submit(group, Operation::TruncateAfter { group, kept }, done)
     }
 
-    /// Removes a group's entries up to and including `upto`. The caller must ensure that the
+    /// Removes a group's entries up to and including the given ID. The caller must ensure that the
     /// entries are no longer needed.
     ///
-    /// If `upto` is past the last entry, the next append must continue from `upto`. If the group
-    /// has already been purged that far, the call has no effect.
+    /// If the ID is past the end of the log, the next append must start at the index that follows
+    /// it. If the group has already been purged that far, the call has no effect.
     pub fn purge(&self, group: GroupId, upto: LogId, done: Completion) -> Result<(), LogError> {
         self.submit(group, Operation::Purge { group, upto }, done)
     }
@@ -232,8 +233,9 @@ impl Log {
         self.handle.shared.state.lock().submitted
     }
 
-    /// Returns `true` if the first `operations` operations are durable. A failed operation never
-    /// becomes durable.
+    /// Returns `true` if at least the given number of operations have become durable since the log
+    /// was opened. Operations become durable in submission order, and a failed operation never
+    /// does.
     pub fn has_synced(&self, operations: u64) -> bool {
         self.handle.shared.state.lock().durable >= operations
     }
@@ -244,8 +246,8 @@ impl Log {
         self.handle.shared.directory.space()
     }
 
-    /// Returns a histogram of the time taken to write and sync each batch, including the marker
-    /// update for a vote. Failed batches are not recorded.
+    /// Returns a histogram of the time taken to write and sync each batch. If a batch contains a
+    /// vote, the time includes updating the marker file. Failed batches are not recorded.
     pub fn sync_times(&self) -> DurationCounts {
         self.handle.shared.sync_times.read()
     }

@@ -93,8 +93,8 @@ impl MarkerFile {
         &self.newest
     }
 
-    /// Rewrites and syncs the most recent slot in place. If the previous process exited after a
-    /// failed sync, the slot may exist only in the page cache.
+    /// Writes the most recent slot again and syncs it. This is necessary because the slot may exist
+    /// only in the page cache if the previous process exited after a failed sync.
     pub(crate) fn refresh(&self) -> Result<(), IoFailure> {
         self.put(&self.newest)
     }
@@ -142,7 +142,8 @@ mod tests {
         Ok(MarkerFile::open(&directory, &names)?.expect("the marker file should exist"))
     }
 
-    /// Returns a marker that spans several sectors, so that writing it can be torn.
+    /// Returns a marker that spans several disk sectors, so that a power cut can leave it partially
+    /// written.
     fn marker(sequence: u64) -> Marker {
         let votes = (0..16).map(|group| (GroupId(group), Bytes::from(vec![sequence as u8; 100])));
         Marker {
@@ -152,8 +153,9 @@ mod tests {
         }
     }
 
-    /// Simulates a process that exits after a failed marker sync, followed by a process that loses
-    /// power while writing the other slot. Returns `true` if the last acknowledged marker survives.
+    /// Simulates two failures in a row, and returns `true` if the last acknowledged marker survives
+    /// them. The first process exits after failing to sync the marker. The second loses power while
+    /// it is writing the other slot.
     fn survives(seed: u64, refreshes: bool) -> bool {
         let disk = SimDisk::new(seed);
         let mut file =

@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use crate::error::{LogError, OpenError};
 
-/// A callback for the failure that poisons the log. It is called once, on the writer thread, before
-/// any completion receives the error.
+/// A callback that is invoked when an I/O failure poisons the log. It is called once, on the writer
+/// thread, before any completion receives the error.
 pub type OnFatal = Arc<dyn Fn(&LogError) + Send + Sync>;
 
 /// Options for opening a log.
@@ -28,8 +28,9 @@ pub struct Options {
     pub queue_bytes: usize,
     /// Maximum number of bytes to write in a single batch.
     pub batch_bytes: usize,
-    /// Distance between two indexed entries of a group, in bytes of log. This bounds how much data
-    /// a read has to skip. Each indexed entry uses 24 bytes of memory.
+    /// Spacing of the sparse index, in bytes. A group's entries are indexed at roughly this
+    /// interval, which limits how much data a read has to scan. Each indexed entry uses 24 bytes of
+    /// memory.
     pub index_interval_bytes: u64,
     /// Maximum time by which the marker may lag behind the log, in milliseconds. Votes update the
     /// marker immediately.
@@ -90,14 +91,14 @@ impl Options {
     /// Maximum size of a vote, in bytes.
     pub const VOTE_BYTES_MAX: usize = 128;
 
-    /// Returns the maximum payload size of an entry, in bytes. The limit is half a segment, so that
-    /// a segment can always hold its head record and one entry.
+    /// Returns the maximum payload size of an entry, in bytes. The limit is half a segment, which
+    /// leaves the other half for the group state that is written at the start of every segment.
     pub fn payload_bytes_max(&self) -> usize {
         (self.segment_bytes / 2) as usize
     }
 
-    /// Returns the maximum number of groups, which is limited because the head record must fit into
-    /// half a segment.
+    /// Returns the maximum number of groups for this segment size. Each segment starts with the
+    /// state of all groups, and that state must fit into half a segment.
     pub(crate) fn groups_max(&self) -> usize {
         let head_bytes = self.segment_bytes as usize / 2 - 1024;
         (head_bytes / crate::format::head::GROUP_BYTES_MAX).clamp(1, Self::GROUPS_MAX)

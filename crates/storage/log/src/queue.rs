@@ -12,11 +12,12 @@ use crate::operation::{Completion, Operation};
 struct Submission {
     operation: Operation,
     bytes: usize,
-    /// The ticket of the most recent entry at the time of submission.
+    /// The ticket of the newest cached entry when this operation was submitted. Tickets number the
+    /// entries of all groups in submission order.
     ticket: u64,
     done: Completion,
-    /// The latest committed ID of each group that was saved between this submission and the next
-    /// one.
+    /// Committed IDs that were saved after this operation was submitted, but before the next one.
+    /// Only the latest ID is kept for each group.
     committed: BTreeMap<GroupId, LogId>,
 }
 
@@ -24,11 +25,12 @@ struct Submission {
 pub(crate) struct Batch {
     pub(crate) operations: Vec<Operation>,
     pub(crate) done: Vec<Completion>,
-    /// The highest entry ticket that is durable once this batch has been synced.
+    /// The ticket of the newest entry that this batch makes durable. Tickets number the entries of
+    /// all groups in submission order.
     pub(crate) ticket: u64,
-    /// The number of operations that the writer has fully encoded. Together with `encoded_entries`,
-    /// the progress within the next operation, this lets the writer resume after running out of
-    /// disk space.
+    /// The number of operations that the writer has fully encoded. If the disk fills up, the writer
+    /// uses this to resume where it stopped. `encoded_entries` tracks its progress within the next
+    /// operation.
     pub(crate) encoded: usize,
     pub(crate) encoded_entries: usize,
 }
@@ -78,8 +80,8 @@ impl Queue {
         });
     }
 
-    /// Queues a committed ID behind all earlier submissions, so that it never becomes durable
-    /// before the entry that it refers to.
+    /// Queues a committed ID after all operations submitted so far. This ensures that the ID never
+    /// becomes durable before the entry that it refers to.
     pub(crate) fn commit(&mut self, group: GroupId, committed: LogId) {
         let last = self.submissions.back_mut();
         let place = last.map_or(&mut self.committed, |last| &mut last.committed);

@@ -17,8 +17,8 @@ use crate::state::State;
 
 const CHUNK_BYTES: usize = 64 << 10;
 
-/// A region of a segment that starts at `offset` and contains a group's entries up to, but not
-/// including, index `until`.
+/// The part of a segment that a read has to scan. The scan starts at byte `offset` and stops before
+/// the entry with log index `until`.
 struct Region {
     file: Arc<dyn File>,
     segment: u64,
@@ -26,8 +26,8 @@ struct Region {
     until: u64,
 }
 
-/// The entries read so far and the remaining byte budget. The first entry is accepted even if it
-/// exceeds the budget.
+/// The progress of a read, consisting of the entries collected so far and the number of bytes that
+/// may still be added. The first entry is always accepted, even if it exceeds that limit.
 struct Collected {
     next: u64,
     end: u64,

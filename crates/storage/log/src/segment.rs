@@ -34,7 +34,8 @@ impl Segment {
         self.entries.entry(group).or_insert((index, index)).1 = index;
     }
 
-    /// Removes the entries of `group` after index `kept` from the segment's metadata.
+    /// Updates the segment's metadata after a group's log was truncated. `kept` is the index of the
+    /// last remaining entry, if any.
     pub(crate) fn truncate_after(&mut self, group: GroupId, kept: Option<u64>) {
         let Some((first, last)) = self.entries.get_mut(&group) else {
             return;

@@ -35,7 +35,8 @@ pub(crate) struct State {
     pub(crate) groups: BTreeMap<GroupId, Group>,
     pub(crate) files: BTreeMap<u64, Arc<dyn File>>,
     pub(crate) tails: Tails,
-    /// The ticket of the last entry that has been synced.
+    /// The ticket of the last entry that has been synced. Tickets number the entries of all groups
+    /// in submission order.
     pub(crate) synced: u64,
     /// The number of operations submitted since the log was opened.
     pub(crate) submitted: u64,
@@ -85,8 +86,8 @@ impl State {
         }
     }
 
-    /// Returns the error with which new operations must be rejected, if the log is poisoned or
-    /// closed.
+    /// Returns the error for new operations if the log is poisoned or closed, or `None` if it still
+    /// accepts them.
     pub(crate) fn rejection(&self) -> Option<LogError> {
         if self.failure.is_some() {
             return self.failure.clone();

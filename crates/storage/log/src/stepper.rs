@@ -1,5 +1,5 @@
-//! Drives the writer one batch at a time. In production the writer thread does this, whereas tests
-//! and simulations step the log manually.
+//! Runs the writer one batch at a time. In production, the writer thread calls the stepper in a
+//! loop. Tests and simulations call it directly.
 
 use std::sync::Arc;
 
@@ -63,7 +63,7 @@ impl Stepper {
         self.waiting.is_some()
     }
 
-    /// Fails the batch that is waiting for disk space, if there is one, which poisons the log.
+    /// Gives up on the batch that is waiting for disk space, if there is one. This poisons the log.
     pub(crate) fn abort_pending_batch(&mut self) {
         if let Some(batch) = self.waiting.take() {
             fail(
@@ -74,12 +74,12 @@ impl Stepper {
         }
     }
 
-    /// Returns `true` if there are synced records that the marker does not cover yet.
+    /// Returns `true` if records have been synced since the marker file was last updated.
     pub fn marker_is_behind(&self) -> bool {
         self.shared.state.lock().failure.is_none() && self.writer.marker_is_behind()
     }
 
-    /// Advances the marker to the last synced record.
+    /// Updates the marker file to point to the last synced record.
     pub fn sync_marker(&mut self) {
         if !self.marker_is_behind() {
             return;

@@ -69,7 +69,8 @@ impl Tails {
         self.next_ticket += 1;
     }
 
-    /// Removes the entries of `group` after index `kept`.
+    /// Removes a group's cached entries after the given index, or all of them if the index is
+    /// `None`.
     pub(crate) fn truncate_after(&mut self, group: GroupId, kept: Option<u64>) {
         let Some(tail) = self.groups.get_mut(&group) else {
             return;
@@ -84,15 +85,15 @@ impl Tails {
         }
     }
 
-    /// Removes the entries of `group` up to and including index `upto`.
+    /// Removes a group's cached entries up to and including the given index.
     pub(crate) fn purge(&mut self, group: GroupId, upto: u64) {
         while self.first_index(group).is_some_and(|first| first <= upto) {
             self.pop_front(group);
         }
     }
 
-    /// Evicts the oldest entries until the cache is within its budget. Entries whose ticket is
-    /// greater than `synced` are never evicted.
+    /// Evicts the oldest entries until the cache is within its budget. Unsynced entries are never
+    /// evicted. `synced` is the ticket of the last entry that has been synced.
     pub(crate) fn evict(&mut self, synced: u64) {
         while self.bytes > self.budget_bytes {
             match self.fronts.first_key_value() {
@@ -116,8 +117,8 @@ impl Tails {
         tail.get(at).map(|kept| kept.entry.id.index)
     }
 
-    /// Returns an iterator over the entries of `group` starting at index `from`, which must be
-    /// cached.
+    /// Returns an iterator over a group's cached entries, starting at the given index. The entry at
+    /// that index must be in the cache.
     pub(crate) fn from(&self, group: GroupId, from: u64) -> impl Iterator<Item = &Entry> {
         let tail = self.groups.get(&group);
         let first = self.first_index(group).unwrap_or(from);

@@ -1,5 +1,5 @@
-//! The main loop of the writer thread. This is the only part of the log whose behavior depends on
-//! time, which it uses to schedule marker updates.
+//! The main loop of the writer thread. It uses the clock to decide when to update the marker file,
+//! and is the only part of the log whose behavior depends on time.
 
 use std::thread;
 use std::time::{Duration, Instant};

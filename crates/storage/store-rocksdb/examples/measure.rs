@@ -137,7 +137,8 @@ fn churn(path: &Path, backlog: u64) {
     });
 }
 
-/// Measures tail latency of commits at a steady 50 MB/s while another thread flushes periodically.
+/// Measures the tail latency of commits at a steady write rate of 50 MB/s, while another thread
+/// flushes the store periodically.
 fn paced(path: &Path) {
     let store = RocksStore::open(path, &Options::default()).unwrap();
     let mut random = Random::new(4);

@@ -24,8 +24,8 @@ enum Position {
 }
 
 impl<'a> RocksCursor<'a> {
-    /// Creates a cursor over `range`. `open` is called to create the iterator on either the
-    /// database or a snapshot.
+    /// Creates a cursor over `range`. The `open` callback creates the underlying iterator, which
+    /// may read from either the database or a snapshot.
     pub(crate) fn new(
         database: &'a Database,
         range: Range<&[u8]>,

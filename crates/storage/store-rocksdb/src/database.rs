@@ -16,8 +16,8 @@ use crate::Damage;
 static OPEN: Mutex<usize> = Mutex::new(0);
 static CLOSED: Condvar = Condvar::new();
 
-/// A RocksDB database that is counted as open from the moment it starts opening until it is fully
-/// closed.
+/// A wrapper that includes a RocksDB database in the process-wide count of open databases. The
+/// count is incremented before the database is opened, and decremented after it has fully closed.
 pub(crate) struct Database {
     db: DB,
     pub(crate) damage: Damage,
@@ -57,8 +57,11 @@ impl Deref for Database {
     }
 }
 
-/// Waits until every database in this process has been closed, which requires dropping all handles
-/// and flushing the memtables. Returns `false` if `timeout` elapses first.
+/// Waits until every database in this process has been closed. Returns `false` if `timeout` elapses
+/// first.
+///
+/// A database is closed once all of its handles have been dropped and its memtables have been
+/// flushed.
 pub fn wait_until_closed(timeout: Duration) -> bool {
     let deadline = Instant::now() + timeout;
     let mut open = OPEN.lock();

@@ -11,7 +11,8 @@ use crate::Options;
 use crate::error::store_error;
 use crate::reclaim::{Table, choose};
 
-/// Returns the worst-case free space that a database with these options needs.
+/// Returns the amount of free disk space that a database with these options needs in the worst
+/// case.
 pub(crate) fn max_needs(options: &Options) -> DiskNeeds {
     DiskNeeds {
         flush_bytes: options.memtable_bytes as u64,
@@ -19,8 +20,8 @@ pub(crate) fn max_needs(options: &Options) -> DiskNeeds {
     }
 }
 
-/// Returns the free space that the database currently needs, given the worst-case estimate
-/// `max_needs`.
+/// Estimates how much free disk space the database needs right now, by adjusting the worst-case
+/// estimate for its current state.
 pub(crate) fn needs(db: &DB, max_needs: DiskNeeds) -> DiskNeeds {
     let number = |name: &str| db.property_int_value(name).ok().flatten().unwrap_or(0);
     let live_bytes = number("rocksdb.live-sst-files-size");
@@ -33,8 +34,8 @@ pub(crate) fn needs(db: &DB, max_needs: DiskNeeds) -> DiskNeeds {
     let rewrite_bytes = max_needs
         .compaction_bytes
         .min(live_bytes + max_needs.flush_bytes);
-    // A large batch can push a memtable past its configured size, and retrying a failed flush
-    // writes all memtables.
+    // The next flush may be larger than the configuration suggests. A large batch can push a
+    // memtable past its size limit, and the retry of a failed flush writes all memtables at once.
     let memtable_bytes = number("rocksdb.cur-size-all-mem-tables");
     DiskNeeds {
         flush_bytes: max_needs.flush_bytes.max(memtable_bytes),

@@ -24,8 +24,8 @@ fn io_error(message: String) -> StoreError {
     StoreError::Io(message)
 }
 
-/// Converts an error from opening a database. Some errors have a more specific meaning in this
-/// context.
+/// Converts an error that RocksDB returned while opening a database. This recognizes a few extra
+/// cases, such as a locked directory or a missing file.
 pub(crate) fn open_error(path: &Path, error: rocksdb::Error) -> StoreError {
     let kind = error.kind();
     let message = error.to_string();
@@ -37,8 +37,8 @@ pub(crate) fn open_error(path: &Path, error: rocksdb::Error) -> StoreError {
             reason: message,
         };
     }
-    // The directory and its `CURRENT` file exist, so the missing file must be one that the database
-    // refers to.
+    // Treat a missing file as corruption. We know that the directory and its `CURRENT` file exist,
+    // so the database must be referring to a file that has been lost.
     if kind == ErrorKind::IOError && message.contains("No such file or directory") {
         return StoreError::Corruption(message);
     }

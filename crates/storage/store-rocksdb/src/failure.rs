@@ -9,12 +9,12 @@ const MIN_TIMEOUT_MICROSECONDS: u64 = 1;
 /// Returns the background error that prevents the database from writing SST files, if any. The
 /// database can recover if the error was caused by a full disk.
 ///
-/// The error is obtained from `wait_for_compact`, because probing with a write would be recorded as
-/// another error.
+/// We get the error by calling `wait_for_compact`. Attempting a write would reveal it too, but
+/// RocksDB would record the failed write as another error.
 pub(crate) fn failure(db: &DB) -> Option<StoreError> {
     let number = |name: &str| db.property_int_value(name).ok().flatten().unwrap_or(0);
-    // This is the fast path for a healthy database. The counter is cumulative, so a nonzero value
-    // may refer to an error that has since been resolved.
+    // Return early if there has never been a background error. The counter is cumulative, so a
+    // nonzero value does not prove that the database is still failing.
     if number("rocksdb.background-errors") == 0 {
         return None;
     }
@@ -26,8 +26,8 @@ pub(crate) fn failure(db: &DB) -> Option<StoreError> {
     }
     match store_error(error) {
         StoreError::Closed => None,
-        // No flush is pending, so the error came from a compaction. RocksDB retries it, and other
-        // operations are unaffected.
+        // If no flush is pending, it was a compaction that ran out of space. We can ignore that,
+        // because RocksDB retries the compaction and other operations are unaffected.
         StoreError::NoSpace(_) if number("rocksdb.num-immutable-mem-table") == 0 => None,
         error => Some(error),
     }

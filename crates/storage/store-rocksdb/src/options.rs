@@ -6,15 +6,18 @@ use rocksdb::{
 const KIB: usize = 1 << 10;
 const MIB: usize = 1 << 20;
 
-/// Maximum number of memtables. One accepts writes while the other is being flushed. With more
-/// memtables, each would be smaller, so fewer messages would be deleted before they are flushed.
+/// Maximum number of memtables. One accepts writes while the other is being flushed.
+///
+/// Dividing the memory among more memtables would make each one fill up sooner, so more messages
+/// would be written to disk before they are deleted.
 const MEMTABLES: usize = 2;
-/// SST files are the same size as a memtable, clamped to the range from `FILE_BYTES_MIN` to
-/// `FILE_BYTES_MAX`.
+/// Bounds on the target size of an SST file. Within these bounds, a file is as large as a memtable.
 const FILE_BYTES_MIN: usize = 4 * MIB;
 const FILE_BYTES_MAX: usize = 64 * MIB;
-/// Maximum number of input files for one compaction, which matches RocksDB's default. A store with
-/// small memtables is assumed to have a small disk and uses `COMPACTION_FILES_SMALL` instead.
+/// Maximum number of input files for one compaction. This is the same as RocksDB's default.
+///
+/// If the memtables are small, we assume that the disk is small too, and use the lower limit
+/// `COMPACTION_FILES_SMALL`.
 const COMPACTION_FILES: u64 = 25;
 const COMPACTION_FILES_SMALL: u64 = 8;
 /// Size of a memtable's Bloom filter, as a fraction of the memtable size.
@@ -28,8 +31,8 @@ const MEMTABLE_BYTES_MIN: usize = 64 * KIB;
 /// compaction buffers and SST file metadata.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Options {
-    /// Combined size of all memtables, in bytes. A row that is deleted before half of this amount
-    /// has been written may never reach the disk.
+    /// Combined size of all memtables, in bytes. Each memtable gets half of this amount. A row that
+    /// is deleted before its memtable fills up may never reach the disk.
     pub memtable_bytes: usize,
     /// Size of the block cache in bytes, including index and filter blocks.
     pub block_cache_bytes: usize,
@@ -55,8 +58,9 @@ impl Options {
         (self.memtable_bytes / MEMTABLES).clamp(FILE_BYTES_MIN, FILE_BYTES_MAX)
     }
 
-    /// Returns the maximum input size of one compaction. This is also the most that it writes
-    /// before the old files are deleted, although RocksDB may exceed the limit slightly.
+    /// Returns the maximum number of bytes that one compaction reads. This also limits how much the
+    /// compaction writes before it deletes the old files, although RocksDB may exceed the limit
+    /// slightly.
     pub(crate) fn compaction_bytes(&self) -> u64 {
         let file_bytes = self.file_bytes();
         let files = match file_bytes {
@@ -67,7 +71,8 @@ impl Options {
     }
 
     pub(crate) fn block_cache(&self) -> Cache {
-        // An estimated entry size of zero makes the cache size its table automatically.
+        // Passing zero as the estimated entry size tells the cache to size its hash table
+        // automatically.
         Cache::new_hyper_clock_cache(self.block_cache_bytes, 0)
     }
 
@@ -155,8 +160,8 @@ pub(crate) fn check_options() -> ReadOptions {
     options
 }
 
-/// Forwards RocksDB's log messages at debug level or below, because errors are also returned to the
-/// store's callers.
+/// Forwards a RocksDB log message to `tracing`. Even errors are only logged at debug level, because
+/// they are also returned to the store's callers.
 fn log(level: LogLevel, message: &str) {
     match level {
         LogLevel::Warn | LogLevel::Error | LogLevel::Fatal => tracing::debug!(message),

@@ -34,14 +34,16 @@ impl From<LiveFile> for Table {
     }
 }
 
-/// Returns the key range whose compaction frees the most space per byte read, among those that read
-/// at most `bytes_max` bytes. Returns `None` if no compaction is worthwhile.
+/// Chooses the key range to compact next, or returns `None` if no compaction is worthwhile.
+///
+/// The best range is the one that frees the most space per byte read. Ranges that would require
+/// reading more than `bytes_max` bytes are not considered.
 pub(crate) fn choose(tables: &[Table], bytes_max: u64) -> Option<(Vec<u8>, Vec<u8>)> {
     let rows: u64 = tables.iter().map(|table| table.rows).sum();
     let bytes: u64 = tables.iter().map(|table| table.bytes).sum();
     let row_bytes = bytes / rows.max(1);
-    // Files in the bottommost level have no older rows below them, and RocksDB removes their
-    // tombstones automatically.
+    // We skip files in the bottommost level. There are no older rows below them to delete, and
+    // RocksDB removes their tombstones automatically.
     let deepest = tables.iter().map(|table| table.level).max()?;
     let mut best = None;
     for table in tables {
@@ -64,8 +66,9 @@ pub(crate) fn choose(tables: &[Table], bytes_max: u64) -> Option<(Vec<u8>, Vec<u
         }
     }
     let (_, table) = best?;
-    // Level 0 files overlap and are compacted together, so a single key is enough to select all of
-    // them. A narrow range also limits how many files are selected from the lower levels.
+    // For level 0, return a range with just one key. That is enough to select all level 0 files,
+    // because they overlap and are compacted together. A wider range would select more files from
+    // the lower levels.
     let end = if table.level == 0 {
         &table.start
     } else {
@@ -74,8 +77,10 @@ pub(crate) fn choose(tables: &[Table], bytes_max: u64) -> Option<(Vec<u8>, Vec<u
     Some((table.start.clone(), end.clone()))
 }
 
-/// Returns the input files of a compaction of `table`. These are the file itself (or all of level
-/// 0, for a level 0 file) and the overlapping files in the next non-empty level.
+/// Returns the files that RocksDB would read in order to compact `table`.
+///
+/// These are the file itself and any overlapping files in the next non-empty level. If the file is
+/// in level 0, all other level 0 files are included too.
 fn inputs<'a>(tables: &'a [Table], table: &'a Table) -> Vec<&'a Table> {
     let mut inputs: Vec<&Table> = match table.level {
         0 => tables.iter().filter(|other| other.level == 0).collect(),
@@ -118,7 +123,7 @@ mod tests {
             table(6, 1_000, 100, 0, [30, 39]),
         ];
         assert_eq!(choose(&tables, 2_000), Some((vec![20], vec![29])));
-        // Every candidate exceeds the size limit.
+        // With a lower limit, every possible compaction is too large.
         assert_eq!(choose(&tables, 1_000), None);
     }
 

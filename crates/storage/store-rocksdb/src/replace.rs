@@ -118,8 +118,8 @@ impl Tables {
         options.set_move_files(true);
         options.set_snapshot_consistency(true);
         options.set_allow_global_seqno(true);
-        // The memtable may contain commits to other ranges made since the flush. Allow a blocking
-        // flush so that they cannot make the ingestion fail.
+        // Other key ranges may have been written since we flushed, so the memtable may not be
+        // empty. Let RocksDB flush it again if necessary, rather than fail the ingestion.
         options.set_allow_blocking_flush(true);
         let files = self.files.iter().collect();
         db.ingest_external_file_opts(&options, files)
@@ -143,8 +143,9 @@ mod tests {
     use super::*;
     use crate::{Options, RocksStore};
 
-    /// Builds one file per row. Together, the tombstones must delete every old row, including those
-    /// between two new rows, without deleting a new row from another file.
+    /// Replaces a range using a separate SST file for each new row. The files' range tombstones
+    /// must delete all of the old rows, including those that fall between two files, but none of
+    /// the new rows.
     #[test]
     fn parts_cover_the_range_without_a_gap() {
         let directory = tempfile::tempdir().unwrap();

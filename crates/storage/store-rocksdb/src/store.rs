@@ -26,7 +26,7 @@ const BATCH_HEADER_BYTES: usize = 12;
 /// The state store of a node, backed by RocksDB.
 ///
 /// Clones share one database, which is closed when the last clone and the last snapshot are
-/// dropped. Closing flushes the memtables, so that final drop blocks.
+/// dropped. Dropping the last of them blocks, because closing the database flushes the memtables.
 #[derive(Clone)]
 pub struct RocksStore {
     db: Arc<Database>,
@@ -39,7 +39,7 @@ struct Shared {
     /// The database options, which are also used to build the SST files for
     /// [`Store::replace_range`].
     options: rocksdb::Options,
-    /// The worst-case free disk space that the store needs.
+    /// The amount of free disk space that the store needs in the worst case.
     disk_needs: DiskNeeds,
 }
 

@@ -1,7 +1,8 @@
-//! Waits out RocksDB write stalls without blocking inside RocksDB.
+//! Waits for RocksDB write stalls to end, so that a commit never blocks inside RocksDB.
 //!
-//! A writer that stalls inside RocksDB holds the write queue. If the flush that it is waiting for
-//! fails because the disk is full, RocksDB's error recovery needs that queue, and the two deadlock.
+//! Blocking there can deadlock. A stalled writer holds RocksDB's write queue while it waits for a
+//! flush. If that flush fails because the disk is full, error recovery needs the same queue and can
+//! never run.
 
 use std::time::Duration;
 
@@ -11,10 +12,10 @@ use crate::options::write_options;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(1);
 
-/// Blocks until writes are no longer stopped. Returns an error if a flush has failed.
+/// Blocks while RocksDB has stopped accepting writes. Returns an error if a flush has failed.
 ///
-/// A stall begins when RocksDB switches a full memtable, so this function sends an empty write to
-/// trigger the switch. It does not wait if writes are merely delayed, because such a delay is
+/// A stall only begins when RocksDB replaces a full memtable, so we first send an empty write to
+/// trigger that. We do not wait if RocksDB is merely slowing writes down, because such a delay is
 /// always temporary.
 pub(crate) fn wait_until_writable(db: &DB) -> Result<(), rocksdb::Error> {
     let mut options = write_options();

@@ -6,8 +6,8 @@ use crate::Key;
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Change {
     Put(Bytes),
-    /// A put of a row that is known not to exist. A later delete cancels the insert, so neither has
-    /// to be written.
+    /// Writes a row that is known not to exist yet. If the row is deleted again while this change
+    /// is still pending, the two changes cancel out and nothing has to be written.
     Insert(Bytes),
     Delete,
 }

@@ -34,18 +34,19 @@ use self::spill::{Failures, Spills};
 use crate::{DiskNeeds, Replacement, Store, StoreError, View, WriteBatch, wait_for_space};
 
 const ALL_PARTS: RangeInclusive<usize> = 0..=PARTS - 1;
-/// Number of rows in a single part that triggers a spill. Lookups and copies become slower as a
-/// part grows.
+/// The buffer is written to the base store when any one of its parts reaches this number of rows.
+/// The limit exists because lookups and copies become slower as a part grows.
 const PART_ROWS_MAX: usize = 64 * 1024;
 /// Maximum size of the buffer while the disk is full. Beyond this size, commits block until space
 /// is available.
 const POSTPONED_BYTES_MAX: usize = 1 << 30;
-/// Number of times a reader retries after racing with a spill. After that, it blocks spills while
-/// it opens its view.
+/// Number of attempts that a reader makes to open a consistent view without blocking spills (writes
+/// of the buffer to the base store). If a spill interferes with every attempt, the reader takes the
+/// spill lock.
 const OPEN_TRIES_MAX: usize = 3;
 
-/// A [`Store`] with a write buffer in front of it. Clones share the same buffer, which is spilled
-/// when the last clone is dropped.
+/// A [`Store`] with a write buffer in front of it. Clones share the same buffer, which is written
+/// to the underlying store when the last clone is dropped.
 #[derive(Clone, Debug)]
 pub struct Buffered<S: Store>(Arc<Shared<S>>);
 
@@ -53,7 +54,8 @@ pub struct Buffered<S: Store>(Arc<Shared<S>>);
 struct Shared<S: Store> {
     base: S,
     parts: [Mutex<Part>; PARTS],
-    /// The total size of all active layers. It is only modified while a part is locked.
+    /// The total size of the buffered writes that have not been spilled yet. This is only modified
+    /// while holding the lock of at least one part.
     active_bytes: AtomicUsize,
     spill_bytes: usize,
     spill_on: SpillOn,
@@ -64,8 +66,9 @@ struct Shared<S: Store> {
 }
 
 impl<S: Store> Buffered<S> {
-    /// Wraps `base` in a buffer that spills when it reaches `spill_bytes` bytes. Memory use can be
-    /// twice that amount, because the most recently spilled rows are kept for readers.
+    /// Adds a write buffer in front of `base`. The buffer is written to `base` whenever it reaches
+    /// `spill_bytes` bytes. Memory use can be twice that amount, because the rows that were written
+    /// last time remain in memory for readers.
     pub fn new(base: S, spill_bytes: usize, spill_on: SpillOn) -> Self {
         let failures = Arc::<Failures>::default();
         Self(Arc::new(Shared {
@@ -117,7 +120,8 @@ impl<S: Store> Shared<S> {
         spills.begin(&self.base, self.take_active(), on)
     }
 
-    /// Spills the buffer, or lets it keep growing if the disk is full.
+    /// Writes the buffer to the base store. If the disk is full, the write is postponed and the
+    /// buffer keeps growing.
     fn spill_or_postpone(&self, spills: &mut Spills) -> Result<(), StoreError> {
         let bytes = self.active_bytes.load(Ordering::Relaxed);
         if bytes >= POSTPONED_BYTES_MAX {
@@ -135,13 +139,17 @@ impl<S: Store> Shared<S> {
         }
     }
 
-    /// Spills synchronously, so that the base store contains everything committed before the call.
+    /// Writes the buffer to the base store on the current thread. On success, the base store
+    /// contains everything that was committed before the call.
     fn spill_now(&self) -> Result<(), StoreError> {
         self.spill(&mut self.spills.lock(), SpillOn::Caller)
     }
 
-    /// Replaces each part's spilled layer with its active layer and starts a new active layer.
-    /// Returns the previous contents of the parts.
+    /// Takes the buffered writes out of every part so that they can be spilled, and returns the
+    /// parts as they were before the call.
+    ///
+    /// Each part starts a new, empty active layer. Its old active layer becomes the spilled layer,
+    /// where readers can still find it.
     fn take_active(&self) -> Vec<Part> {
         let mut parts = self.lock(ALL_PARTS);
         self.active_bytes.store(0, Ordering::Relaxed);
@@ -154,8 +162,8 @@ impl<S: Store> Shared<S> {
         parts.iter_mut().map(take).collect()
     }
 
-    /// Captures the given parts together with a view of the base store that is no newer than they
-    /// are.
+    /// Opens a consistent view of the store, consisting of copies of the given buffer parts and a
+    /// view of the base store. The base view never contains writes that are newer than the copies.
     fn open<T>(&self, parts: RangeInclusive<usize>, open_base: impl Fn() -> T) -> (Vec<Part>, T) {
         let open = || {
             let locked = self.lock(parts.clone()).into_iter();
@@ -208,7 +216,8 @@ impl<S: Store> Store for Buffered<S> {
         let begun = self.0.spills_started.load(Ordering::SeqCst);
         if self.0.write(batch) {
             let mut spills = self.0.spills.lock();
-            // Skip the spill if another group started one while we were waiting for the lock.
+            // Another group may have started a spill while we were waiting for the lock, in which
+            // case we don't need another.
             if self.0.spills_started.load(Ordering::SeqCst) == begun {
                 self.0.spill_or_postpone(&mut spills)?;
             }
@@ -235,8 +244,8 @@ impl<S: Store> Store for Buffered<S> {
         let replacement = self.base().prepare_range(range, rows, scratch)?;
         let shared = Arc::clone(&self.0);
         Ok(Replacement::new(move || {
-            // Buffered rows in the range would shadow the new rows. Spill twice to clear both the
-            // active and the spilled layer.
+            // Empty the buffer first, because its rows would hide the new rows in the range. This
+            // takes two spills, since the buffer keeps the most recently spilled rows in memory.
             wait_for_space(|| shared.spill_now())?;
             wait_for_space(|| shared.spill_now())?;
             replacement.replace()

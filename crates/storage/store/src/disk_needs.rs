@@ -1,5 +1,5 @@
-/// The free disk space that must be reserved for a store's flushes and compactions, regardless of
-/// future commits.
+/// The amount of disk space that must be kept free for a store's flushes and compactions. This is
+/// needed even if nothing more is committed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct DiskNeeds {
     /// Maximum number of bytes that a flush can write.

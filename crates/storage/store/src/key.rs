@@ -6,8 +6,8 @@ use std::ops::Deref;
 
 use bytes::Bytes;
 
-/// Maximum length of a key that is stored inline. This covers every message key unless it includes
-/// a long message group ID.
+/// Maximum length of a key that is stored inline. All message keys fit, except for those that
+/// contain a long message group ID.
 const INLINE_BYTES: usize = 48;
 
 /// The key of a row. Short keys are stored inline, which avoids an allocation and a pointer

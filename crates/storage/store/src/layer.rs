@@ -1,4 +1,4 @@
-//! An in-memory set of changes that shadows the rows of an underlying view.
+//! An in-memory set of changes that take precedence over the rows of an underlying view.
 
 mod cursor;
 mod table;
@@ -12,8 +12,8 @@ pub use self::cursor::LayerCursor;
 use self::table::Table;
 use crate::{Key, Write};
 
-/// Length of the key prefix that identifies a table, consisting of a four-byte group ID and a
-/// one-byte table ID.
+/// Length of the key prefix that identifies a table. The prefix consists of a four-byte group ID
+/// and a one-byte table ID.
 const TABLE_PREFIX_BYTES: usize = 5;
 /// Initial capacity of a small layer, which is enough for the rows of a few commands.
 const SMALL_ROWS: usize = 28;
@@ -70,7 +70,7 @@ impl Layer {
         self.size.bytes
     }
 
-    /// Returns the change with the lowest key between `start` and the exclusive bound `end`.
+    /// Returns the first change in the given key range. The end of the range is exclusive.
     fn first(&self, start: Bound<&Key>, end: &Key) -> Option<Write> {
         let numbers = match start {
             Bound::Included(key) | Bound::Excluded(key) => self.table_of(key)..=self.table_of(end),

@@ -97,8 +97,8 @@ pub trait Store: View + Clone + Send + Sync + 'static {
     fn memory_bytes(&self) -> u64;
 
     /// Returns the error that prevents the store from writing its in-memory data to disk, if any.
-    /// This is the only way to detect such an error while nothing is being committed.
-    /// Implementations must not block.
+    /// An idle store has no commits that could return the error, so polling this method is the only
+    /// way to detect it. Implementations must not block.
     fn failure(&self) -> Option<StoreError> {
         None
     }

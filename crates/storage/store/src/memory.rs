@@ -53,8 +53,9 @@ impl MemoryStore {
         }
     }
 
-    /// Simulates a crash and returns the recovered store. It contains all flushed batches and a
-    /// prefix of the later batches, chosen by `seed`. This handle and its clones are closed.
+    /// Simulates a crash and returns the recovered store. All flushed batches survive, and `seed`
+    /// determines how many of the later batches survive, in commit order. This handle and its
+    /// clones are closed.
     pub fn crash(&self, seed: u64) -> Self {
         Self {
             state: Arc::new(Mutex::new(self.state.lock().crash(seed))),
@@ -62,8 +63,8 @@ impl MemoryStore {
         }
     }
 
-    /// Returns an independent copy of the store as [`crash`](Self::crash) would recover it with
-    /// `seed`, without closing this store. This simulates copying the files of a running store.
+    /// Simulates copying the files of a running store. The copy contains what would survive a
+    /// [`crash`](Self::crash) with the same `seed`, but this store remains open.
     pub fn fork(&self, seed: u64) -> Self {
         Self {
             state: Arc::new(Mutex::new(self.state.lock().clone().crash(seed))),
@@ -92,8 +93,8 @@ impl MemoryStore {
         self.state.lock().fault.is_some()
     }
 
-    /// Blocks [`prepare_range`](Store::prepare_range) while `is_held` is set, to simulate a very
-    /// large snapshot.
+    /// Pauses or resumes calls to [`prepare_range`](Store::prepare_range). Tests use this to
+    /// simulate a very large snapshot that takes a long time to install.
     pub fn hold_preparing(&self, is_held: bool) {
         self.preparing.set_closed(is_held);
     }

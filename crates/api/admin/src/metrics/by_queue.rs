@@ -7,8 +7,9 @@ use squorum_node::{QueueCounts, QueueKey, QueuesByName};
 
 use super::encoder::MetricsEncoder;
 
-/// The label value of the aggregate series. It is not a valid queue or topic name, so it cannot
-/// collide with one.
+/// The label value for the series that combines all queues or topics that are not tracked
+/// individually. The value is not a valid queue or topic name, so it cannot collide with a real
+/// one.
 pub(super) const OTHERS: &str = "(others)";
 
 type Counter = (&'static str, &'static str, fn(&QueueCounts) -> u64);

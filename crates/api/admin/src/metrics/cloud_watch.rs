@@ -12,12 +12,15 @@ use squorum_node::{QueueOverview, QueuesOverview};
 
 use super::encoder::MetricsEncoder;
 
-/// Maximum number of queues in one response. The queues with the oldest messages are included.
+/// Maximum number of queues in one response. If there are more, we keep the queues with the oldest
+/// messages.
 const QUEUES_MAX: usize = 1_000;
 
 type Gauge = (&'static str, &'static str, fn(&QueueOverview) -> u64);
 
-/// Instantaneous values. There is only one sample, so every statistic has the same value.
+/// Metrics that report a queue's current state. CloudWatch provides an average, minimum, maximum
+/// and sum for each of them, but we only have one measurement, so we report the same value for all
+/// four.
 const LEVELS: [Gauge; 4] = [
     (
         "approximate_number_of_messages_visible",
@@ -42,7 +45,7 @@ const LEVELS: [Gauge; 4] = [
 ];
 const STATISTICS: [&str; 4] = ["average", "maximum", "minimum", "sum"];
 
-/// Totals for the last minute.
+/// Metrics that count the messages sent, received and deleted in the last minute.
 const SUMS: [Gauge; 3] = [
     (
         "number_of_messages_sent",

@@ -61,7 +61,8 @@ fn to_text(open_metrics: &str) -> String {
     let mut help = "";
     for line in open_metrics.lines() {
         if let Some(described) = line.strip_prefix("# HELP ") {
-            // The suffix depends on the metric's type, which is on the next line.
+            // Save the help text for later. We can't write this line yet, because the name's suffix
+            // depends on the metric type, which is on the next line.
             help = described.split_once(' ').map_or("", |(_, help)| help);
         } else if let Some((name, kind)) = line
             .strip_prefix("# TYPE ")

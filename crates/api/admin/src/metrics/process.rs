@@ -4,8 +4,8 @@ use std::fmt;
 
 use super::encoder::MetricsEncoder;
 
-/// The unit of the times in `/proc/self/stat` (`USER_HZ`). The Linux ABI fixes it at 100 on every
-/// supported architecture.
+/// Number of clock ticks per second for the times in `/proc/self/stat`. Linux calls this `USER_HZ`,
+/// and its ABI fixes the value at 100 on every architecture that we support.
 const TICKS_PER_SECOND: f64 = 100.0;
 
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -65,7 +65,7 @@ impl ProcessMetrics {
     }
 }
 
-/// Returns the first number on the line of `file` that starts with `label`.
+/// Finds the line in `file` that starts with `label`, and returns the first number after the label.
 fn number_after(label: &str, file: &str) -> Option<u64> {
     let text = std::fs::read_to_string(file).ok()?;
     let line = text.lines().find_map(|line| line.strip_prefix(label))?;

@@ -1,5 +1,5 @@
-//! Generates `docs/reference/metrics.md` from a scrape in which every optional metric is present, and
-//! checks that the committed page is current.
+//! Generates `docs/reference/metrics.md` and checks that the committed page is up to date. The page
+//! is built from a sample scrape that includes every optional metric.
 #![allow(clippy::unwrap_used)]
 
 use squorum_aws::ResponseClass;
@@ -21,8 +21,9 @@ Counters start at zero when the process starts. While a node is starting, it exp
 sections \"Process\" and \"TLS for clients\".
 ";
 
-/// The first metric, heading and introduction of each section. A section extends to the start of the
-/// next one, in scrape order.
+/// The sections of the page. Each is described by the name of its first metric, its heading and its
+/// introduction. Metrics are listed in scrape order, so a section includes every metric until the
+/// next section begins.
 #[rustfmt::skip]
 const SECTIONS: &[(&str, &str, &str)] = &[
     ("squorum_build_info", "Process", ""),
@@ -63,7 +64,8 @@ const SECTIONS: &[(&str, &str, &str)] = &[
          Each series has the labels `account_id`, `region`, `queue_name` and `dimension_QueueName`."),
 ];
 
-/// Labels that have a fixed set of values, which the page lists.
+/// Labels that have a fixed set of values. For these labels, the page also lists the possible
+/// values.
 const ENUMERATED_LABELS: &[&str] = &["answer", "limit", "operation", "port", "reason", "state"];
 
 fn complete_scrape() -> Scrape {
@@ -87,7 +89,8 @@ fn complete_scrape() -> Scrape {
     limits.quotas.stored_bytes_max = Some(1);
     limits.quotas.stored_bytes = vec![(AccountId::default(), 1)];
     let counts = |reasons: [&'static str; 4]| reasons.map(|reason| (reason, 0)).into();
-    // Every field is listed, so that a new group of metrics cannot be left out of the page.
+    // List every field explicitly, so that adding a new group of metrics causes a compile error
+    // here until the group is included in the page.
     Scrape {
         version: "",
         ready: true,

@@ -258,7 +258,8 @@ fn a_starting_node_exports_only_process_level_metrics() {
     assert!(!series.contains_key("squorum_log_disk_bytes"));
 }
 
-/// A metric without a series would be advertised to users but never report a value.
+/// Checks that every metric with a description also has at least one series. Otherwise, we would be
+/// advertising a metric that never reports a value.
 #[test]
 fn every_described_metric_has_a_series() {
     let encoded = text(sample_scrape(), Format::OpenMetrics).unwrap();

@@ -56,7 +56,8 @@ pub(super) fn fields<'a>(path: &str, schema: &'a Value) -> Vec<(String, &'a Valu
         return fields(&format!("{path}.NAME"), values);
     }
     let mut properties = Vec::from_iter(schema["properties"].as_object().into_iter().flatten());
-    // The properties are sorted by name, but `required` preserves the order of declaration.
+    // List the fields in the order in which they were declared. `properties` is sorted by name, so
+    // we take the order from `required` instead.
     let required = schema["required"].as_array().cloned().unwrap_or_default();
     properties.sort_by_key(|(name, _)| {
         let position = required.iter().position(|required| required == *name);
@@ -89,14 +90,16 @@ fn description(schema: &Value) -> String {
     Vec::from_iter(words.split_whitespace()).join(" ")
 }
 
-/// Returns the schema of `T` given the schema of `Option<T>`. Other schemas are returned unchanged.
+/// If the schema describes an `Option<T>`, returns the schema of `T`. Other schemas are returned
+/// unchanged.
 fn non_null(schema: &Value) -> &Value {
     schema["anyOf"].get(0).unwrap_or(schema)
 }
 
 fn type_name(field: &Value) -> String {
     let schema = non_null(field);
-    // A nullable type is written as `[TYPE, "null"]`, and an enum has a type only in its variants.
+    // The type name can be in one of three places. It is usually in `type`, but a nullable type is
+    // written as `[TYPE, "null"]`, and an enum only specifies the type in its variants.
     let types = [
         &schema["type"],
         &schema["type"][0],

@@ -1,7 +1,7 @@
-//! The documented schema of `GET /status`.
+//! Copies of the `GET /status` response types, which are only used to generate the documentation.
 //!
-//! The real types are defined in `squorum-cluster`, which does not depend on `schemars`. A test checks
-//! that the types in this module cover every field of the real response.
+//! The real types are defined in `squorum-cluster`, which does not depend on `schemars`. A test
+//! checks that the types in this module cover every field of the real response.
 #![allow(dead_code, reason = "the types exist only to generate a schema")]
 
 use schemars::JsonSchema;
@@ -10,7 +10,8 @@ use squorum_admin_api::status::ClusterStatus;
 
 use super::schema::{fields, schema};
 
-/// Fields that are still sent for compatibility, but are documented only under their new names.
+/// Old field names that are still sent for compatibility. The documentation only lists the new
+/// names of these fields.
 const LEGACY_FIELDS: [&str; 5] = [
     "verdict",
     "nodes[].last_heard_ms",

@@ -154,7 +154,8 @@ pub(crate) async fn report<S: Store>(State(state): State<AdminState<S>>) -> Resp
     })
 }
 
-/// Applies `select` to the policy of every queue and collects the statements that it returns.
+/// Collects policy statements from all queues. The `select` function chooses the statements to
+/// include from each policy.
 fn statements(
     overview: &QueuesOverview,
     select: fn(&Policy) -> Vec<String>,

@@ -20,7 +20,7 @@ use crate::state::AdminState;
 
 #[derive(Debug, Deserialize)]
 pub(crate) struct KeysQuery {
-    /// Whether to scan stored messages for the KMS keys that they depend on.
+    /// Whether to scan the stored messages to find out which KMS keys are needed to decrypt them.
     #[serde(default)]
     messages: bool,
 }

@@ -32,8 +32,8 @@ pub(crate) async fn change<S: Store>(
             let warning = redundancy_warning(&status.nodes, &node).filter(|_| leaves);
             json(&NodeChanged { node, warning })
         }
-        // The original error may suggest another membership change, which would also fail without a
-        // quorum.
+        // Report the missing quorum instead of the original error. That error may suggest another
+        // membership change, which would fail as well.
         Err(NodeChangeError::Rejected(_)) if status.health == ClusterHealth::NoQuorum => {
             rejection(StatusCode::SERVICE_UNAVAILABLE, NO_MAJORITY)
         }
@@ -51,7 +51,8 @@ pub(crate) async fn change<S: Store>(
     }
 }
 
-/// Returns a warning if the cluster cannot tolerate a failure once the member `leaving` is gone.
+/// Returns a warning if removing the given member would leave the cluster unable to tolerate a
+/// failure.
 fn redundancy_warning(members: &[NodeStatus], leaving: &str) -> Option<String> {
     let remaining = members.iter().filter(|member| {
         let is_replacement = member.replaces.as_ref().is_some_and(|id| id != leaving);
@@ -99,10 +100,11 @@ async fn apply_change<S: Store>(
     result.map_err(NodeChangeError::Rejected)
 }
 
-/// Resolves a member's name or ID to its ID.
+/// Looks up a member by name or ID, and returns its ID.
 ///
-/// A replacement that is still joining is ignored. If it has the same name as the lost member, the
-/// name still refers to the lost member, so the command can safely be repeated.
+/// The lookup by name ignores a node that is still joining as a replacement. Such a node may have
+/// the same name as the member that it replaces. The name then continues to refer to the old
+/// member, which makes it safe to repeat the command.
 fn member(members: &[NodeStatus], text: &str) -> Result<NodeId, String> {
     if let Ok(id) = parse_node_id(text) {
         return Ok(id);

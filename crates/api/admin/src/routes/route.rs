@@ -17,7 +17,8 @@ use squorum_types::service::QueueInfo;
 
 use crate::state::AdminState;
 
-/// The access rule of a route. The string in a variant is the permission that the caller needs.
+/// Determines who may call a route. Where a variant contains a string, it is the name of the
+/// permission that the caller needs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Rule {
     /// Allows any caller, even over plain HTTP on a node that requires TLS.
@@ -25,16 +26,16 @@ pub(crate) enum Rule {
     /// Requires the owner token from the node's data directory. The token also grants access to
     /// every other route.
     Owner,
-    /// Requires the permission on the cluster.
+    /// The caller must have the given permission for the cluster as a whole.
     Cluster(&'static str),
-    /// Like `Cluster`, but the route also works during startup. While authentication is disabled,
-    /// it works without a quorum as well.
+    /// Like `Cluster`, but the route is also available while the node is starting. If
+    /// authentication is disabled, the route does not need a quorum either.
     Status(&'static str),
-    /// Like `Status`, and also accepts HTTP Basic authentication.
+    /// Like `Status`, but the route also accepts HTTP Basic authentication.
     Metrics(&'static str),
-    /// Requires the permission on the queue that the path identifies.
+    /// The caller must have the given permission for the queue that is named in the path.
     Queue(&'static str),
-    /// Like `Queue`, for a route that returns message content.
+    /// Like `Queue`, but used for a route that returns the contents of messages.
     Messages(&'static str),
 }
 
@@ -46,7 +47,8 @@ pub(crate) struct Target {
     /// such segments.
     pub(crate) account: String,
     pub(crate) name: String,
-    /// The queue, if the route's rule applies to a queue and the queue exists.
+    /// The queue that is named in the path. This is `None` if the route does not operate on a queue
+    /// or if the queue does not exist.
     pub(crate) queue: Option<Arc<QueueInfo>>,
 }
 
@@ -93,7 +95,8 @@ impl<S: Store> Route<S> {
         }
     }
 
-    /// Describes the route to the request pipeline. `name` is the event name for the audit log.
+    /// Returns the description of this route that the request pipeline needs to authorize and audit
+    /// a request. `name` is the event name for the audit log.
     pub(crate) fn action<'a>(&self, name: &'a str) -> Action<'a> {
         use Rule::{Cluster, Messages, Metrics, Owner, Public, Queue, Status};
         let (signature, category) = match self.rule {

@@ -1,4 +1,4 @@
-//! Corruption of synced data, injected into a copy of the simulated disk.
+//! Checks how recovery handles corrupted data, by damaging a copy of the simulated disk.
 
 use std::path::{Path, PathBuf};
 
@@ -8,8 +8,8 @@ use crate::sim::SimDisk;
 use crate::{Log, OpenError, Options};
 
 impl Driver {
-    /// Corrupts a copy of the disk. The log must then either fail to open or still contain every
-    /// record that the marker covers.
+    /// Corrupts a copy of the disk and tries to open the log on it. Opening must either fail or
+    /// recover every record that the marker file lists as synced.
     pub(super) fn damage(&mut self) -> Result<(), String> {
         let disk = self.disk.fork();
         let Some(what) = self.corrupt_random_file(&disk) else {
@@ -27,8 +27,8 @@ impl Driver {
                 self.check_recovery_is_stable(&disk, &observed)
                     .map_err(context)?;
                 if k < self.oracle.acknowledged() {
-                    // Damage after the last marked record cannot be distinguished from a torn
-                    // write, so this loss is expected.
+                    // Losing these actions is expected. They come after the last record in the
+                    // marker file, where recovery cannot tell corruption from a torn write.
                     self.stats.lost_actions += 1;
                 }
                 Ok(())
@@ -44,7 +44,8 @@ impl Driver {
         }
     }
 
-    /// Checks that repeated recovery yields the same state, so truncated records never reappear.
+    /// Checks that recovering again after a power cut gives the same state. In particular, records
+    /// that were truncated must not reappear.
     fn check_recovery_is_stable(&mut self, disk: &SimDisk, expected: &Model) -> Result<(), String> {
         for _ in 0..2 {
             disk.power_cut();

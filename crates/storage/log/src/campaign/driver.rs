@@ -1,4 +1,5 @@
-//! Runs a single seed, which opens, uses and crashes the log several times.
+//! Runs the crash test for one random seed. A run repeatedly opens the log, submits random
+//! operations and simulates a crash.
 
 use super::model::{Action, Model};
 use super::oracle::Oracle;
@@ -25,8 +26,10 @@ pub(super) struct Driver {
     /// are not tested in this mode, because the model cannot predict which batch would include
     /// them.
     has_small_batches: bool,
-    /// Whether the disk occasionally fills up. This requires `has_small_batches`, because a batch
-    /// that is waiting for space does not include the latest submissions either.
+    /// Whether the disk occasionally fills up.
+    ///
+    /// This is only enabled together with `has_small_batches`. A batch that is waiting for disk
+    /// space leaves newer operations in the queue, just as a small batch does.
     has_small_disk: bool,
     /// Whether to corrupt synced data as well.
     corrupts_data: bool,
@@ -160,7 +163,7 @@ impl Driver {
         }
     }
 
-    /// Submits random operations until a fault occurs or the round is over.
+    /// Submits a random number of random operations, stopping early if a fault occurs.
     fn work(&mut self, log: Log, mut stepper: Stepper) -> Result<(), String> {
         self.repeat(&log)?;
         if self.random.percent(70) {
@@ -271,7 +274,8 @@ impl Driver {
         }
         if !stepper.step() && stepper.is_out_of_space() {
             self.stats.waits_for_space += 1;
-            // An injected fault only fires once, so the retry can succeed.
+            // If the failure came from an injected fault, retry. Such a fault only fires once, so
+            // the second attempt can succeed.
             if !self.has_small_disk {
                 stepper.step();
             }

@@ -28,7 +28,7 @@ fn number(variable: &str) -> Option<u64> {
         .map(|value| value.parse().expect("the variable should be a number"))
 }
 
-/// Runs one seed. Invariant violations and panics are returned as errors.
+/// Runs the crash test for one seed. Invariant violations and panics are returned as errors.
 fn run(seed: u64, corrupts_data: bool) -> Result<Stats, String> {
     let driver = || Driver::new(seed, corrupts_data).run();
     catch_unwind(AssertUnwindSafe(driver)).unwrap_or_else(|panic| {
@@ -67,7 +67,8 @@ fn nothing_synced_is_lost_unnoticed() {
     }
 }
 
-/// Without corruption, the check is stricter, because the log must always open successfully.
+/// Runs the crash test without corrupting any data. This allows a stricter check, because the log
+/// must then always open successfully.
 #[test]
 fn nothing_is_lost_on_an_undamaged_disk() {
     run_seeds(100, false);

@@ -15,7 +15,7 @@ use crate::{Completion, LogError};
 struct Acknowledged {
     /// The number of actions that are known to be durable.
     actions: usize,
-    /// The number of actions that the marker must cover.
+    /// The number of actions that the marker file should list as synced.
     marked: usize,
     failed: bool,
     violation: Option<String>,
@@ -119,7 +119,8 @@ impl Oracle {
         })
     }
 
-    /// Returns `true` if no group's vote is older than the vote it had at the last marked action.
+    /// Checks that recovery did not roll back any votes. Returns `true` if every group's vote is at
+    /// least as recent as the vote stored in the marker file.
     pub(super) fn votes_are_preserved(&self, observed: &Model) -> bool {
         let least = self.acknowledged.lock().marked;
         let mut models = vec![self.base.clone()];

@@ -16,7 +16,8 @@ use squorum_types::GroupId;
 use super::{Malformed, put_id, put_short, take_id, take_short};
 use crate::group::GroupRecord;
 
-/// Maximum encoded size of one group in a head record or in the marker.
+/// Maximum number of bytes needed to encode the state of one group, whether in a segment's first
+/// record or in the marker file.
 pub(crate) const GROUP_BYTES_MAX: usize = 4 + 1 + 8 + 2 + crate::Options::VOTE_BYTES_MAX + 3 * 16;
 
 const VOTE: u8 = 1;

@@ -30,11 +30,12 @@ const PREFIX_BYTES: usize = 16;
 const VERSION: u8 = 1;
 const MAGIC: &[u8; 8] = b"SQUOMARK";
 
-// Check that the votes of the maximum number of groups fit into one slot.
+// Check that a slot is large enough to hold a vote for every group, even at the group limit.
 const _: () =
     assert!(crate::Options::GROUPS_MAX * (6 + crate::Options::VOTE_BYTES_MAX) + 64 < SLOT_BYTES);
 
-/// The last record that is known to be synced, and the votes of all groups as of that record.
+/// The contents of a marker slot. It identifies the last record that is known to be synced, and
+/// stores each group's vote at that point.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Marker {
     pub(crate) counter: u64,

@@ -37,7 +37,7 @@ pub(crate) struct SegmentHeader {
 
 /// The result of decoding a segment header.
 pub(crate) enum Decoded {
-    /// A valid header and the seed for the segment's checksum chain.
+    /// The header is valid. The second field is the initial value of the segment's checksum chain.
     Valid(SegmentHeader, u32),
     Unsupported(u8),
     Invalid,

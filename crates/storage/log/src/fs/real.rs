@@ -14,8 +14,11 @@ use rustix::io::{Errno, retry_on_intr};
 
 use super::{DirectoryLock, File, FileSystem, Space};
 
-/// The buffer used to zero-fill files. It is kept small because Linux sizes page cache folios to
-/// match each write, and every later sync has to scan a whole folio.
+/// The buffer used to fill files with zeros.
+///
+/// The buffer is deliberately small. Linux allocates page cache folios to match the size of each
+/// write, and every later sync has to scan a whole folio, so large writes would slow down those
+/// syncs.
 static ZEROS: [u8; 64 << 10] = [0; 64 << 10];
 
 /// A [`FileSystem`] that is backed by the operating system.
@@ -49,9 +52,9 @@ impl File for RealFile {
         let length = self.0.metadata()?.len();
         // `fallocate` can be interrupted by signals repeatedly, so retry on `EINTR`.
         match retry_on_intr(|| fallocate(&self.0, FallocateFlags::empty(), 0, length_bytes)) {
-            // If `fallocate` is not supported, writing zeros below allocates the space. On a full
-            // disk, XFS fails the call even if the file already has the space, so ignore `ENOSPC`
-            // too and let the writes report it.
+            // Two errors are safe to ignore. If `fallocate` is not supported, the zeros written
+            // below allocate the space instead. If the disk is full, XFS returns `ENOSPC` even when
+            // the file already has the space, so we rely on the writes to report a real shortage.
             Ok(()) | Err(Errno::OPNOTSUPP | Errno::NOSPC) => {}
             Err(error) => return Err(error.into()),
         }
@@ -150,8 +153,8 @@ impl FileSystem for RealFileSystem {
 
     fn space(&self, directory: &Path) -> io::Result<Space> {
         let stat = statvfs(directory)?;
-        // Some FUSE and network file systems report zero blocks, which does not mean that they are
-        // full.
+        // Some FUSE and network file systems report a size of zero blocks. Treat that as unknown
+        // rather than as a full disk.
         if stat.f_blocks == 0 {
             return Err(io::ErrorKind::Unsupported.into());
         }

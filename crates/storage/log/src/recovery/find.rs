@@ -76,7 +76,8 @@ fn open_segment(directory: &Directory, number: u64) -> Result<Option<SegmentFile
             file,
             file_bytes,
         })),
-        // A recycled segment keeps its old header until it is first overwritten.
+        // A valid header with the wrong number is not an error. It comes from a recycled file that
+        // has not been overwritten yet.
         Decoded::Valid(..) | Decoded::Invalid => Ok(None),
         Decoded::Unsupported(version) => Err(OpenError::Unsupported {
             what: "a log segment",

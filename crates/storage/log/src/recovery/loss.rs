@@ -6,8 +6,9 @@ use crate::error::OpenError;
 use crate::format::marker::Marker;
 use crate::options::Options;
 
-/// Recovers the longest intact history that starts at the oldest readable segment. If the marker is
-/// ahead of that history, its votes are used, so that no vote is ever rolled back.
+/// Recovers as much of the log as possible, from the oldest readable segment up to the first gap.
+/// If the marker file is newer than the recovered records, the votes are taken from the marker so
+/// that no vote is ever rolled back.
 pub(super) fn accept(
     found: &DirectoryScan,
     marker: &Marker,

@@ -167,8 +167,8 @@ fn start(
 struct LastRecord {
     sequence: u64,
     checksum: u32,
-    /// Whether later records were lost. The loss leaves a gap in the sequence numbers, so the
-    /// marker cannot be written until the new segment exists.
+    /// Whether any records after this one were lost. If so, we skip a sequence number to record the
+    /// loss, and the marker cannot be written until the new segment exists.
     has_loss: bool,
 }
 
@@ -214,8 +214,9 @@ struct Cleanup<'a> {
 }
 
 impl Cleanup<'_> {
-    /// Removes leftover files on the first call. Every call also frees unused segments, because
-    /// more of them may have become free.
+    /// Removes leftover files and frees unused segments. The leftovers are only removed on the
+    /// first call, but the segments are checked every time because more of them may have become
+    /// free.
     fn clear(&mut self, writer: &mut Writer) -> Result<(), IoFailure> {
         if !std::mem::replace(&mut self.is_done, true) {
             remove_leftovers(writer, self.found, self.lost, self.leftovers)?;
@@ -251,8 +252,8 @@ fn recovered(mut writer: Writer, mut positions: BTreeMap<GroupId, Positions>) ->
     }
 }
 
-/// Rewrites and syncs the records after the marker (recovery rule 4). Only the last segment can
-/// contain unsynced records.
+/// Writes the records that are newer than the marker to disk again and syncs them (recovery rule
+/// 4). Only the last segment can contain unsynced records.
 fn rewrite_beyond_marker(directory: &Directory, replay: &Replay) -> Result<(), IoFailure> {
     const CHUNK_BYTES: u64 = 1 << 20;
     let Some(segment) = replay.segments.last() else {
@@ -302,8 +303,8 @@ fn open_spares(
     Ok(spares)
 }
 
-/// Removes segment files that were never synced, and segments that recovery has shown to be unused.
-/// If any segments were lost, unreadable files are kept.
+/// Removes segment files that were never synced, and segments that turned out to be unused. If
+/// recovery had to give up any segments, files without a valid header are not removed.
 fn remove_leftovers(
     writer: &mut Writer,
     found: &DirectoryScan,
@@ -318,8 +319,8 @@ fn remove_leftovers(
         writer.directory.remove(&segment_name(number))?;
     }
     if found.names.iter().any(|name| name == TEMPORARY_NAME) {
-        // List the directory again, because creating a new marker has already renamed the temporary
-        // file.
+        // The temporary file may be gone by now, because creating a new marker renames it. List the
+        // directory again to check.
         let names = writer.directory.list()?;
         if names.iter().any(|name| name == TEMPORARY_NAME) {
             writer.directory.remove(TEMPORARY_NAME)?;

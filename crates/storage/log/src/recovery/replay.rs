@@ -25,12 +25,12 @@ pub(super) struct Replay {
     pub(super) segments: Vec<Segment>,
     pub(super) positions: BTreeMap<GroupId, Positions>,
     pub(super) sampler: Sampler,
-    /// The sequence number of the last valid record. `checksum` belongs to the same record.
+    /// The sequence number of the last valid record, whose checksum is in the next field.
     pub(super) sequence: u64,
     pub(super) checksum: u32,
     /// The offset just past the last valid record in the last segment.
     pub(super) end_offset: u64,
-    /// The offset just past the last record in the last segment that the marker covers.
+    /// The offset in the last segment up to which the marker file shows that records were synced.
     pub(super) marker_offset: u64,
     /// Segments that precede a gap in the log. They can be removed if all live entries were found
     /// elsewhere.
@@ -39,7 +39,8 @@ pub(super) struct Replay {
     pub(super) lost: Vec<u64>,
     /// Whether data loss was accepted during this recovery.
     pub(super) has_loss: bool,
-    /// Whether a head record has been read, which establishes the state of all groups.
+    /// Whether the initial state of all groups has been loaded from the first record of a segment
+    /// (the head record).
     pub(super) has_head: bool,
 }
 
@@ -99,8 +100,8 @@ impl Replay {
         (header.previous_sequence, header.previous_checksum) == (self.sequence, self.checksum)
     }
 
-    /// Discards the replayed state, so that replay restarts from the head record of the next
-    /// segment.
+    /// Discards the state that has been replayed so far. Replay then starts over from the group
+    /// state stored at the beginning of the next segment.
     fn restart(&mut self) {
         self.leftovers
             .extend(self.segments.drain(..).map(|segment| segment.number));
@@ -224,8 +225,9 @@ impl Replay {
         Ok(())
     }
 
-    /// Tracks progress towards the marker's record. On reaching that record, verifies its checksum
-    /// and the votes.
+    /// Compares the record that was just replayed with the marker file, and updates
+    /// `marker_offset`. If this is the record that the marker refers to, its checksum and the
+    /// groups' votes must match the marker.
     fn check_marker(&mut self, marker: &Marker, number: u64) -> Result<(), OpenError> {
         if self.sequence > marker.sequence {
             return Ok(());
@@ -255,11 +257,12 @@ impl Replay {
 /// The relationship between a segment and its predecessor.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Link {
-    /// The segment does not continue its predecessor, so replay restarts from its head record.
+    /// The segment does not follow on from the previous one, so replay starts over from the group
+    /// state in its first record.
     None,
     Contiguous,
-    /// The segment follows a gap in the sequence numbers, where data loss was accepted. Its head
-    /// record describes the entries that survived.
+    /// Data loss was accepted just before this segment, leaving a gap in the sequence numbers. The
+    /// segment's first record lists the entries that survived.
     AfterLoss,
 }
 

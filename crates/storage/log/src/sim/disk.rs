@@ -106,8 +106,8 @@ impl SimDisk {
         self.state.lock().powered
     }
 
-    /// Injects `fault` after another `operations` operations have completed. Each call to a
-    /// [`FileSystem`](crate::FileSystem) or [`File`](crate::File) method is one operation,
+    /// Schedules a fault to occur after the given number of further operations. Each call to a
+    /// [`FileSystem`](crate::FileSystem) or [`File`](crate::File) method counts as one operation,
     /// including reads.
     pub fn fault_after(&self, operations: u64, fault: Fault) {
         let mut state = self.state.lock();
@@ -209,7 +209,8 @@ impl SimDisk {
 }
 
 impl State {
-    /// Counts an operation by the process `boot` and returns the fault to inject into it, if any.
+    /// Registers the start of an operation and returns the fault to inject into it, if any. `boot`
+    /// identifies the simulated process that is performing the operation.
     pub(super) fn begin(&mut self, boot: u64) -> io::Result<Option<Fault>> {
         if !self.powered || boot != self.boot {
             return Err(io::Error::other("the simulated disk is powered off"));
@@ -269,8 +270,8 @@ impl State {
     /// files open.
     fn drop_unlinked_inodes(&mut self) {
         let names = self.names.values().chain(self.durable_names.values());
-        // Also keep files whose creation is unsynced, because a power cut may persist the creation
-        // but not the removal.
+        // Also keep the inodes of files whose creation has not been synced. Even if such a file was
+        // removed again, a power cut may persist the creation and lose the removal.
         let created = self
             .unsynced_names
             .iter()
@@ -333,8 +334,8 @@ impl NameChange {
         }
     }
 
-    /// Applies this change to the directory entries in `names`. It may have no effect if an earlier
-    /// change was lost.
+    /// Applies this change to a set of directory entries. The change may have no effect if it
+    /// depends on an earlier change that was lost.
     fn apply(&self, names: &mut BTreeMap<PathBuf, u64>) {
         match self {
             NameChange::Create { path, inode } => {

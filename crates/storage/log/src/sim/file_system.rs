@@ -232,8 +232,8 @@ impl File for SimFile {
                 return Err(fail(Fault::NoSpace));
             }
             let inode = inode(state, file)?;
-            // The new length only becomes durable at the next sync. This is deliberately weaker
-            // than the contract, to check that recovery does not depend on it.
+            // `File::preallocate` promises to sync the new length, but we deliberately leave it
+            // unsynced. This checks that recovery does not depend on that promise.
             if fault.is_none() && (inode.cache.len() as u64) < length_bytes {
                 inode.set_len(length_bytes);
             }

@@ -140,12 +140,12 @@ impl Writer {
         &self.directory
     }
 
-    /// Returns `true` if there are records that the marker does not cover yet.
+    /// Returns `true` if records have been added since the marker file was last updated.
     pub(crate) fn marker_is_behind(&self) -> bool {
         self.marker.newest().sequence < self.sequence
     }
 
-    /// Advances the marker to the last synced record.
+    /// Updates the marker file to point to the last synced record.
     pub(crate) fn write_marker(&mut self) -> Result<(), IoFailure> {
         assert!(
             self.buffer.is_empty(),

@@ -32,8 +32,8 @@ pub(crate) struct NextFile {
 
 #[derive(Debug)]
 struct Filling {
-    /// Sends target file lengths to the thread, at most [`STEPS`] times. The thread exits when this
-    /// sender is dropped.
+    /// The channel that tells the background thread how large to make the file. It carries at most
+    /// [`STEPS`] messages, and the thread exits when this sender is dropped.
     lengths: Sender<u64>,
     thread: JoinHandle<Result<Spare, IoFailure>>,
 }
@@ -111,8 +111,11 @@ fn fill(directory: &Directory, lengths: &Receiver<u64>) -> Result<Spare, IoFailu
 }
 
 impl Writer {
-    /// Advances preallocation after a write that started at offset `from`. Preallocation starts
-    /// when the active segment is one eighth full and completes when it is seven eighths full.
+    /// Preallocates more of the next segment file as the active segment fills up. This is called
+    /// after each write, and `from` is the offset at which that write started.
+    ///
+    /// Preallocation starts when the active segment is one eighth full and completes when it is
+    /// seven eighths full.
     pub(super) fn advance_preallocation(&mut self, from: u64) {
         let eighth = self.end.div_ceil(8);
         let is_time = (from..self.position).contains(&eighth);

@@ -1,4 +1,4 @@
-//! Segment rotation and recycling. A segment is started in a spare file or a new file, and segments
+//! Segment rotation and recycling. A new segment reuses a spare file if one is available. Segments
 //! are freed oldest first.
 
 use std::sync::Arc;
@@ -29,8 +29,8 @@ impl Writer {
         self.begin_segment(self.sequence, self.checksum, record_bytes)
     }
 
-    /// Starts a new segment after the record with the given sequence number and checksum, and adds
-    /// its header and head record to the buffer.
+    /// Starts a new segment and adds its header and head record to the buffer. The sequence number
+    /// and checksum identify the last record of the previous segment.
     ///
     /// The directory is synced before anything is written to the file. Otherwise, a stale file with
     /// the same number could be mistaken for this segment after a crash.
@@ -84,8 +84,8 @@ impl Writer {
         let name = segment_name(number);
         let free_bytes = self.directory.free_bytes();
         let bytes = segment_file_bytes(&self.options, free_bytes, needed_bytes);
-        // Skip spares that a reader still has open, because they must not be overwritten during the
-        // read.
+        // Skip any spare file that a reader still has open, so that we don't overwrite it in the
+        // middle of a read.
         let idle = self.spares.iter().position(|spare| {
             let is_idle = Arc::strong_count(&spare.file) == 1;
             is_idle && spare.file_bytes >= needed_bytes && is_large_enough(spare.file_bytes, bytes)
@@ -94,8 +94,8 @@ impl Writer {
         if let Some(spare) = spare.or_else(|| self.next_file.take()?.finish()) {
             match self.directory.rename(&spare.name, &name) {
                 Ok(()) => return Ok((spare.file, spare.file_bytes)),
-                // There is no space to extend the directory. Removing the spare frees enough space
-                // for both the directory entry and a new file.
+                // The rename failed because the directory needed more space. Delete the spare file
+                // instead, which frees enough space for both the directory entry and a new file.
                 Err(failure) if failure.is_no_space() => self.directory.remove(&spare.name)?,
                 Err(failure) => return Err(failure.into()),
             }

@@ -13,19 +13,20 @@ use super::segments::Spare;
 use crate::directory::{IoFailure, spare_name};
 use crate::options::Options;
 
-/// A new segment uses at most `1 / SEGMENT_SHARE` of the free space.
+/// Limits the size of a new segment relative to the free disk space. The segment may use at most
+/// the free space divided by this number.
 const SEGMENT_SHARE: u64 = 32;
-/// Lower bound on the size of a segment that is shrunk because disk space is low.
+/// Segments are made smaller when disk space is low, but never smaller than this.
 const SEGMENT_BYTES_SMALL: u64 = 1 << 20;
 const BLOCK_BYTES: u64 = 4096;
 
-/// A freed segment is only kept for reuse if its size is at most `1 / SPARE_SHARE` of the free
-/// space.
+/// Limits the size of the freed segments that are kept for reuse. A segment is deleted instead if
+/// it is larger than the free disk space divided by this number.
 const SPARE_SHARE: u64 = 16;
 
 const RESERVE_BYTES: u64 = 8 << 20;
-/// The number used in the reserve's file name. Segment numbers start at 1, so it cannot collide
-/// with a spare.
+/// The number in the name of the reserve file. The file is named like a spare segment, but cannot
+/// collide with one because segment numbers start at 1.
 const RESERVE_NUMBER: u64 = 0;
 
 /// Returns the file size for a new segment, which is at least `needed_bytes`.
@@ -36,20 +37,22 @@ pub(super) fn segment_file_bytes(options: &Options, free_bytes: u64, needed_byte
     share.clamp(min_bytes, nominal).max(needed_bytes)
 }
 
-/// Returns `true` if a file of `file_bytes` bytes is small enough to keep as a spare.
+/// Returns `true` if a file is small enough, compared with the free disk space, to be kept for
+/// reuse.
 pub(super) fn may_keep_spare(file_bytes: u64, free_bytes: u64) -> bool {
     file_bytes <= free_bytes / SPARE_SHARE
 }
 
-/// Returns `true` if a file of `file_bytes` bytes is large enough to reuse in place of a new file
-/// of `wanted_bytes` bytes.
+/// Returns `true` if an existing file is large enough to be reused when we need a new segment of
+/// `wanted_bytes` bytes.
 pub(super) fn is_large_enough(file_bytes: u64, wanted_bytes: u64) -> bool {
     file_bytes >= wanted_bytes / 2
 }
 
 impl Writer {
-    /// Creates the reserve if it does not exist and there is enough free space. Errors are not
-    /// fatal, because the log can operate without a reserve.
+    /// Creates the file that reserves disk space for one more segment, unless it already exists or
+    /// there is too little free space. Errors are not fatal, because the log can operate without
+    /// this file.
     pub(crate) fn ensure_reserve(&mut self) {
         let bytes = RESERVE_BYTES.min(self.options.segment_bytes);
         if self.reserve.is_some() || bytes > self.directory.free_bytes() / 2 {
@@ -69,14 +72,15 @@ impl Writer {
             Ok(reserve) => self.reserve = Some(reserve),
             Err(error) => {
                 tracing::debug!(%error, "could not reserve disk space for the log");
-                // Any leftover file is negligibly small, and recovery removes it at the next
-                // startup.
+                // Ignore errors here. A leftover file takes up almost no space, and recovery
+                // removes it at the next startup.
                 let _ = self.directory.remove(&name);
             }
         }
     }
 
-    /// Takes the reserve if it is at least `needed_bytes` bytes long.
+    /// Takes the reserve file for use as the next segment. Returns `None` if there is no reserve
+    /// file or if it is smaller than `needed_bytes`.
     pub(super) fn take_reserve(&mut self, needed_bytes: u64) -> Option<Spare> {
         self.reserve
             .take_if(|reserve| reserve.file_bytes >= needed_bytes)

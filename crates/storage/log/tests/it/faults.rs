@@ -62,7 +62,8 @@ fn losing_synced_records_fails_recovery() {
     assert!(error.is_data_loss());
     assert!(matches!(error, OpenError::BehindMarker { found, marker, .. } if found < marker));
 
-    // `accept_loss` keeps the intact prefix, and the option is not needed again on the next open.
+    // Opening with `accept_loss` keeps the entries before the damage. After that, the log opens
+    // normally without the option.
     let loss = Options {
         accept_loss: true,
         ..options()
@@ -74,8 +75,8 @@ fn losing_synced_records_fails_recovery() {
     assert_eq!(read_all(&log, GROUP).len(), 4);
 }
 
-/// Even if the first record is unreadable, the vote is restored from the marker and the corrupt
-/// file is preserved.
+/// Corrupts the very first record of the log. Recovery must still restore the vote from the marker
+/// file, and must not delete the corrupt segment.
 #[test]
 fn votes_survive_the_loss_of_all_segments() {
     let disk = SimDisk::new(8);
@@ -125,8 +126,8 @@ fn damage_after_opening_is_found_by_the_reader() {
     assert_eq!(log.read(GROUP, 0..2, usize::MAX).unwrap().len(), 2);
 }
 
-/// A failure is reported exactly once, before any completion runs, and nothing is acknowledged
-/// afterwards.
+/// After a failed sync, the log must not acknowledge any more operations. It must also call
+/// `on_fatal` exactly once, before any completion receives the error.
 #[test]
 fn a_failed_sync_poisons_the_log() {
     for fault in [Fault::Io, Fault::NoSpace] {
@@ -164,8 +165,8 @@ fn a_failed_sync_poisons_the_log() {
     }
 }
 
-/// An idle group's vote is copied into each new head record, so it does not prevent old segments
-/// from being freed.
+/// An idle group must not prevent old segments from being freed. Its vote is not lost with them,
+/// because every new segment starts with a copy of each group's state.
 #[test]
 fn an_idle_group_does_not_pin_segments() {
     let disk = SimDisk::new(5);
@@ -196,8 +197,8 @@ fn an_idle_group_does_not_pin_segments() {
     );
 }
 
-/// An entry that replaces a synced but truncated entry must not be reported as synced until it has
-/// been written.
+/// Truncates a synced entry and appends a different one at the same index. The new entry must not
+/// be reported as synced until it has been written too.
 #[test]
 fn a_replacement_entry_needs_its_own_sync() {
     let disk = SimDisk::new(6);

@@ -60,7 +60,8 @@ fn the_log_waits_for_disk_space_without_losing_data() {
     assert_eq!(read_all(&open(&disk).0, GROUP).len(), 100);
 }
 
-/// A purge frees disk space, but the purge record itself must be written first.
+/// Purging must work on a full disk. Although a purge frees space, its own record has to be written
+/// first, so the log must use its reserved space.
 #[test]
 fn the_reserve_allows_purging_on_a_full_disk() {
     let (disk, durable) = (SimDisk::new(2), Arc::default());
@@ -84,8 +85,11 @@ fn the_reserve_allows_purging_on_a_full_disk() {
     assert!(log.health().segments <= 2);
 }
 
-/// Opens a log in the state left by a version without full-disk handling. Its segments are full,
-/// each failed restart has left an empty segment file, and there is no reserve or free space.
+/// Checks that we can open a log that was left on a full disk by a version that did not handle this
+/// case.
+///
+/// The segments are full, each failed restart has left an empty segment file behind, and there is
+/// neither reserved nor free space.
 #[test]
 fn a_log_on_a_full_disk_opens() {
     let (disk, durable) = (SimDisk::new(3), Arc::default());
@@ -117,7 +121,8 @@ fn a_log_on_a_full_disk_opens() {
     );
 }
 
-/// Each restart starts a new segment, until both the free space and the reserve are exhausted.
+/// Restarts the log repeatedly on a full disk. Every restart needs a new segment, so the log
+/// eventually runs out of both free and reserved space.
 #[test]
 fn a_log_can_be_reopened_repeatedly_on_a_full_disk() {
     let (disk, durable) = (SimDisk::new(4), Arc::default());

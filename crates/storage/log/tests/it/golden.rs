@@ -93,7 +93,8 @@ fn from_hex(text: &str) -> Vec<(u64, Vec<u8>)> {
     text.lines().map(parse_line).collect()
 }
 
-/// Returns a disk that contains the golden files, after applying `change` to each of them.
+/// Returns a simulated disk that contains the golden files. The `change` callback can modify each
+/// file before it is written.
 fn golden_disk(change: impl Fn(&str, &mut Vec<u8>)) -> SimDisk {
     let disk = SimDisk::new(1);
     let fs = disk.boot();

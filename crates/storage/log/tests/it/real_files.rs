@@ -161,7 +161,8 @@ fn restarts_waste_no_space_and_an_idle_log_updates_its_marker() {
         let log = open(directory.path(), options.clone()).unwrap();
         let marker = std::fs::read(directory.path().join("marker")).unwrap();
         append(&log, GROUP, vec![entry(1, index, "x")]).unwrap();
-        // The marker must catch up even though nothing else is submitted.
+        // Wait for the marker file to be updated. This must happen even if no more operations are
+        // submitted.
         let deadline = Instant::now() + Duration::from_secs(20);
         while std::fs::read(directory.path().join("marker")).unwrap() == marker {
             assert!(Instant::now() < deadline, "the marker was not updated");

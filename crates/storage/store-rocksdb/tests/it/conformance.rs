@@ -41,8 +41,9 @@ impl Subject for Real {
         self.directory.path()
     }
 
-    /// Simulates a crash by copying the database files while no background work is running, before
-    /// the store can shut down cleanly.
+    /// Simulates a crash by copying the files of the open database and continuing with the copy,
+    /// which has not had a clean shutdown. We wait for background work to finish first, so that the
+    /// files do not change while they are being copied.
     fn crash(&mut self, _seed: u64) {
         wait_for_background_work(self.store());
         let (old, _) = (self.path(), self.crashes += 1);

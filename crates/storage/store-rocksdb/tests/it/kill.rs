@@ -38,7 +38,8 @@ fn a_killed_process_leaves_a_prefix() {
     let mut found = [0; THREADS];
     let mut replaced = 0;
     for round in 0..crate::size(12, 300) {
-        // Mix in short lifetimes, so that some kills occur during opening and recovery.
+        // Sometimes kill the child very early, so that it dies while it is still opening or
+        // recovering the store.
         let lifetime =
             Duration::from_millis(1 + random.below(if round % 4 == 0 { 40 } else { 400 }));
         let mut child = Command::new(std::env::current_exe().unwrap())
@@ -86,7 +87,8 @@ fn a_killed_process_leaves_a_prefix() {
 }
 
 /// Waits until the child has flushed a batch from every thread and replaced the range at least
-/// once. On a slow disk, the random lifetimes might otherwise all be too short.
+/// once. Without this wait, a slow disk could cause every child to be killed before it gets that
+/// far.
 fn wait_for_acknowledgements(directory: &Path) {
     let started = Instant::now();
     loop {
@@ -140,8 +142,8 @@ fn check_batches(store: &RocksStore) -> Numbers {
     last
 }
 
-/// Asserts that the replaced range contains exactly one complete generation, and returns its
-/// number.
+/// Asserts that the replaced range contains all of the rows from a single replacement and no
+/// others. Returns the generation number of that replacement.
 fn check_replaced(store: &RocksStore) -> u64 {
     let mut cursor = store.scan(&replaced_key(0)..&[0xff]).unwrap();
     let mut generations = Vec::new();
@@ -214,8 +216,8 @@ fn flush_forever(store: &RocksStore, committed: &[AtomicU64; THREADS], directory
             *number = committed[thread].load(Ordering::SeqCst);
         }
         store.flush().unwrap();
-        // Use a single write, so that a kill leaves either a complete record or a partial one that
-        // is ignored.
+        // Append the record with a single write. If the process is killed, the record is then
+        // either complete or cut short, and the parent ignores a partial record.
         file.write_all(&encode(numbers)).unwrap();
         std::thread::sleep(Duration::from_millis(5));
     }
@@ -278,8 +280,8 @@ fn appended(path: &Path) -> File {
         .unwrap()
 }
 
-/// Returns the last flushed batch numbers and the last range generation that a child process
-/// acknowledged.
+/// Reads the progress that the child processes have reported. Returns the last flushed batch number
+/// of each thread, and the generation number of the last completed range replacement.
 fn read_acknowledged(directory: &Path) -> (Numbers, u64) {
     let flushed = std::fs::read(directory.join("flushed")).unwrap_or_default();
     let replaced = std::fs::read(directory.join("replaced")).unwrap_or_default();

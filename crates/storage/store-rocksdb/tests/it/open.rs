@@ -42,8 +42,8 @@ fn a_missing_file_fails_the_open_and_nothing_is_deleted() {
         assert!(!tables.is_empty());
         std::fs::remove_file(&names(directory.path(), damaged)[0]).unwrap();
         if damaged == "CURRENT" {
-            // Remove the WAL file too, because RocksDB's own check only prevents creating a new
-            // database if one exists.
+            // RocksDB refuses to create a new database if it finds a WAL file. Remove that file
+            // too, so that we test our own check instead.
             std::fs::remove_file(&names(directory.path(), ".log")[0]).unwrap();
         }
         let error = RocksStore::open(directory.path(), &small()).unwrap_err();
@@ -95,8 +95,8 @@ fn a_flipped_bit_is_found_when_the_row_is_read() {
     assert!(matches!(error, StoreError::Corruption(_)), "{error:?}");
 }
 
-/// The bindings are always generated from the bundled headers, so a prebuilt library must have the
-/// same version.
+/// Checks that a prebuilt RocksDB library has the version that we expect. A mismatch is possible
+/// because the Rust bindings are always generated from the bundled headers.
 #[test]
 fn the_linked_library_has_the_version_of_the_bindings() {
     let directory = tempfile::tempdir().unwrap();

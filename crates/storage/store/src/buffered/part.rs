@@ -13,13 +13,16 @@ pub(super) const PARTS: usize = 65;
 
 pub(super) type BufferedCursor<C> = LayerCursor<Arc<Layer>, LayerCursor<Arc<Layer>, C>>;
 
-/// The buffered writes of one group. A clone is an immutable snapshot, because a commit copies any
-/// layer that a cursor or snapshot still references.
+/// The buffered writes of one group.
+///
+/// Cloning a part gives an immutable snapshot of it. The layers are copy-on-write, so a commit
+/// never modifies a layer that a cursor or snapshot is still using.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Part {
-    /// The writes committed since the last spill started.
+    /// The writes that have not been handed to the base store yet.
     pub(super) active: Arc<Layer>,
-    /// The writes of the last spill, which have been or are being committed to the base store.
+    /// The writes that were most recently handed to the base store. Their commit may still be in
+    /// progress.
     pub(super) spilled: Arc<Layer>,
 }
 
@@ -29,8 +32,8 @@ impl Part {
     }
 }
 
-/// Returns the part for `key`, based on the four-byte group ID at the start of the key. The mapping
-/// preserves key order.
+/// Returns the index of the buffer part that stores `key`. The part is chosen by the four-byte
+/// group ID at the start of the key, so the parts are in key order.
 #[inline]
 pub(super) fn part_of(key: &[u8]) -> usize {
     let id = std::array::from_fn(|index| key.get(index).copied().unwrap_or(0));

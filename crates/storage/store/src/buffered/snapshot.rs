@@ -5,8 +5,8 @@ use bytes::Bytes;
 use super::part::{BufferedCursor, Part, cursor, part_of, parts_of};
 use crate::{StoreError, View};
 
-/// A point-in-time view of a [`Buffered`](super::Buffered) store. It keeps the buffer's contents
-/// from that time in memory.
+/// A point-in-time view of a [`Buffered`](super::Buffered) store. The rows that were buffered when
+/// the snapshot was taken stay in memory until it is dropped.
 #[derive(Debug)]
 pub struct BufferedSnapshot<V> {
     pub(super) base: V,

@@ -1,4 +1,5 @@
-//! Commits buffered writes to the base store, one spill at a time.
+//! Writes the contents of the buffer to the base store. Each such write is called a *spill*, and
+//! only one spill runs at a time.
 
 use std::panic;
 use std::sync::{Arc, OnceLock};
@@ -9,17 +10,17 @@ use parking_lot::Mutex;
 use super::part::Part;
 use crate::{Store, StoreError, WriteBatch};
 
-/// Selects the thread that spills a full buffer.
+/// Selects the thread that writes a full buffer to the base store.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SpillOn {
-    /// Spills on a background thread. Commits can continue until the buffer fills up again.
+    /// A background thread writes the buffer. Commits can continue until the buffer fills up again.
     OwnThread,
-    /// Spills on the thread whose commit filled the buffer. Simulations use this mode because they
-    /// must not depend on thread scheduling.
+    /// The thread whose commit filled the buffer also writes it. Simulations use this mode because
+    /// they must not depend on thread scheduling.
     Caller,
 }
 
-/// Errors from earlier spills.
+/// Errors that occurred while writing the buffer to the base store.
 #[derive(Debug, Default)]
 pub(super) struct Failures {
     /// An unrecoverable error. Once it is set, no further spills are attempted.
@@ -29,14 +30,16 @@ pub(super) struct Failures {
     pub(super) no_space: Mutex<Option<StoreError>>,
 }
 
-/// The contents of a spill that must be retried because the disk was full.
+/// Buffered writes that could not be committed to the base store because the disk was full, and
+/// that must be retried.
 type Postponed = Option<Vec<Part>>;
 
 #[derive(Debug)]
 pub(super) struct Spills {
     pending: Option<JoinHandle<Postponed>>,
     postponed: Postponed,
-    /// The buffer size at which a commit next retries a postponed spill.
+    /// If a write to the base store was postponed because the disk was full, it is retried when the
+    /// buffer has grown to this size.
     pub(super) retry_at_bytes: usize,
     failures: Arc<Failures>,
 }
@@ -51,8 +54,8 @@ impl Spills {
         }
     }
 
-    /// Waits for the previous spill to finish. If it failed because the disk was full, retries it
-    /// once.
+    /// Waits for the previous write to the base store to finish. If that write failed because the
+    /// disk was full, it is retried once.
     pub(super) fn finish<S: Store>(&mut self, base: &S) -> Result<(), StoreError> {
         match self.pending.take().map(JoinHandle::join) {
             Some(Ok(postponed)) => self.postponed = postponed,
@@ -68,7 +71,8 @@ impl Spills {
         self.result()
     }
 
-    /// Starts spilling the active layers of `parts`. The previous spill must have succeeded.
+    /// Starts writing the active layers of `parts` to the base store. The caller must make sure
+    /// that the previous write has succeeded.
     pub(super) fn begin<S: Store>(
         &mut self,
         base: &S,
@@ -114,7 +118,8 @@ fn commit<S: Store>(base: &S, parts: Vec<Part>, failures: &Failures) -> Postpone
     for part in &parts {
         batch.extend(part.active.sorted_writes());
     }
-    // Release the previously spilled layers now, because the commit does not need them.
+    // Drop our references to the layers from the previous spill. We don't need them for this
+    // commit, so their memory can be freed now.
     let active = parts.into_iter().map(|part| Part {
         active: part.active,
         ..Part::default()

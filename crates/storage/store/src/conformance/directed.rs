@@ -47,7 +47,8 @@ fn assert_whole(rows: &Rows, keys: u8) {
 }
 
 /// Checks that replacing a range is atomic, survives a crash and does not affect neighboring rows.
-/// Invalid rows, or a row source that fails partway through, must leave the old rows unchanged.
+/// If the new rows are invalid, or if reading them fails partway through, the old rows must remain
+/// unchanged.
 pub fn replace_range_is_all_or_nothing<S: Subject>(mut subject: S) {
     let mut batch = WriteBatch::new();
     for key in ["a", "b", "b1", "b2", "c"] {

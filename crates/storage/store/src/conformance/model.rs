@@ -36,11 +36,11 @@ pub fn matches_the_model<S: Subject>(subject: S, seed: u64, steps: usize) {
 struct Run<S: Subject> {
     subject: S,
     random: Random,
-    /// The expected contents of the store after batch `number`.
+    /// The expected contents of the store after the most recent batch.
     model: Model,
     number: u64,
-    /// The contents that must survive a crash. `since` holds the expected contents after each later
-    /// batch.
+    /// The contents of the store at the last point when everything was durable. A crash must not
+    /// roll the store back any further. The state after each later batch is recorded in `since`.
     durable: Model,
     durable_number: u64,
     since: Vec<Model>,
@@ -226,7 +226,8 @@ fn check_read<V: View>(view: &V, model: &Model, random: &mut Random) {
 }
 
 /// Returns a short key from a small alphabet, so that keys often collide or are prefixes of each
-/// other. The bytes above 0x7f expose any signed comparison.
+/// other. The alphabet includes bytes above 0x7f in order to catch a store that compares bytes as
+/// signed values.
 fn random_key(random: &mut Random) -> Bytes {
     const LETTERS: &[u8] = &[0x01, b'k', 0x80, 0xfe];
     let length = 1 + random.below(4);

@@ -20,8 +20,8 @@ enum Position {
 /// A cursor that applies layered changes to the rows of a base cursor. A put overrides the base
 /// row, and a delete hides it.
 ///
-/// After the first call to `advance`, the base cursor points to the current row if `position` is
-/// `Base`, and to its first unconsumed row otherwise.
+/// Once `advance` has been called, the base cursor stays on the first of its rows that we have not
+/// moved past. That row is the current row only if `position` is `Base`.
 #[derive(Debug)]
 pub struct LayerCursor<L, C> {
     base: C,

@@ -70,7 +70,7 @@ impl Table {
         self.changes.get(key)
     }
 
-    /// Returns the change with the lowest key that satisfies the bound `start`.
+    /// Returns the first change in key order, starting from the given lower bound.
     pub(super) fn first(&self, start: Bound<&Key>) -> Option<Write> {
         let keys = || self.changes.keys().cloned().collect();
         let mut later = self

@@ -47,8 +47,8 @@ impl State {
         }
     }
 
-    /// Runs an operation, or returns an error if the store is closed or full or an injected fault
-    /// triggers.
+    /// Runs an operation on the store. Returns an error if the store is closed, the simulated disk
+    /// is full, or an injected fault is due.
     pub(super) fn run(
         &mut self,
         operation: Operation,

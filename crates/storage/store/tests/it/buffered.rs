@@ -136,8 +136,8 @@ fn many_small_rows_fill_the_buffer() {
     assert_eq!(count(store.base()), 65_536);
 }
 
-/// Each batch replaces its group's only row with a row under a new key, so a consistent view always
-/// has exactly one row per group.
+/// Checks that readers always see exactly one row per group. Each batch deletes a group's only row
+/// and inserts a new one, so any other count means that the view is inconsistent.
 #[test]
 fn readers_see_a_consistent_view_during_commits_and_spills() {
     let store = &Buffered::new(MemoryStore::new(), 900, SpillOn::OwnThread);
@@ -165,7 +165,8 @@ fn readers_see_a_consistent_view_during_commits_and_spills() {
     });
 }
 
-/// A table's sorted key index is built by the first scan and must reflect every later write.
+/// Alternates writes with scans. The first scan of a table builds a sorted index of its keys, so
+/// this checks that later writes keep the index up to date.
 #[test]
 fn scans_between_writes_see_all_tables_in_order() {
     println!("SQUORUM_SEED={}", crate::seed());

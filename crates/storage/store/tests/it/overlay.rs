@@ -2,8 +2,8 @@ use bytes::Bytes;
 use squorum_store::memory::MemoryStore;
 use squorum_store::{Overlay, Store, Txn, View, digest_range};
 
-/// Applying entries through one shared overlay or through one overlay each must produce the same
-/// digests and the same state.
+/// Applies the same entries twice, first in a single overlay and then with a separate overlay for
+/// each entry. Both runs must produce the same digests and the same state.
 #[test]
 fn entry_digests_do_not_depend_on_grouping() {
     let entries: [&[(&str, Option<&str>)]; 4] = [

@@ -72,8 +72,8 @@ pub(super) mod tests {
 
     use super::*;
 
-    /// Returns two attributes in version 1 of the storage format, with a dummy digest. `kind` is a
-    /// string and `blob` is binary.
+    /// Returns two message attributes, encoded in version 1 of the storage format with a dummy
+    /// digest. There is a string attribute named `kind` and a binary attribute named `blob`.
     pub(crate) fn stored() -> Bytes {
         let mut stored = vec![1; 1];
         stored.extend([0; 16]);

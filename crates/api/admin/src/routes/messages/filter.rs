@@ -15,8 +15,9 @@ pub(super) struct Filter {
 }
 
 impl Filter {
-    /// Returns `true` if the body matches. This check runs on the stored message, because
-    /// converting the body is the most expensive part of building a response.
+    /// Returns `true` if the message body matches the filter. We check this before converting the
+    /// message to JSON, because converting the body is the most expensive part of building a
+    /// response.
     pub(super) fn matches_body(&self, message: &PeekedMessage) -> bool {
         let wanted = self.body.as_ref();
         wanted.is_none_or(|text| memmem::find(&message.body, text.as_bytes()).is_some())

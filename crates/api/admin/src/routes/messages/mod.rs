@@ -90,7 +90,8 @@ struct PeekRequest {
 }
 
 impl PeekRequest {
-    /// Parses the path segments and query parameters. The error is a message for the client.
+    /// Parses the path segments and query parameters. On failure, returns an error message that can
+    /// be sent to the client.
     fn parse(
         account: &str,
         name: &str,
@@ -209,8 +210,9 @@ impl<'a> PageBuilder<'a> {
             || self.page.scanned >= SCANNED_MAX
     }
 
-    /// Adds the unreadable messages that precede `rest`, the position at which the next page
-    /// starts.
+    /// Adds messages that could not be decrypted to the page. If the page is already full, `rest`
+    /// is the position at which the next page starts, and messages from that position onward are
+    /// left for that page.
     fn add_unreadable(&mut self, messages: Vec<UnreadableMessage>, rest: Option<PeekPosition>) {
         let messages = messages.into_iter();
         let before = messages.filter(|it| rest.is_none_or(|rest| it.position.place < rest.place));

@@ -111,8 +111,8 @@ mod tests {
             };
             let text = token.encode();
             assert_eq!(Token::decode(&text), Some(token));
-            // The first 16 characters are a valid token for the start of the partition. Every other
-            // truncation must be rejected.
+            // Every truncated token must be rejected, except for the one that is 16 characters
+            // long. That prefix happens to be a valid token for the start of the partition.
             for cut in (1..text.len()).filter(|cut| *cut != 16) {
                 assert_eq!(Token::decode(&text[..cut]), None, "{cut}");
             }

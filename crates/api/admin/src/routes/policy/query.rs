@@ -25,7 +25,8 @@ pub(super) enum Caller {
 }
 
 impl ExplainQuery {
-    /// Parses the query parameters. The error is a message for the client.
+    /// Parses the query parameters. On failure, returns an error message that can be sent to the
+    /// client.
     pub(super) fn parse(parameters: Vec<(String, String)>) -> Result<ExplainQuery, String> {
         let (mut caller, mut action, mut queue, mut topic) = (None, None, None, None);
         let (mut account, mut region, mut keys) =
@@ -76,8 +77,10 @@ fn condition_key(parameter: &str) -> Result<String, String> {
     }
 }
 
-/// Resolves the action and the name of its resource. An action without a service prefix is treated
-/// as an SNS action if a topic is specified or if SQS has no action with that name.
+/// Parses the action, and returns it along with the name of the queue or topic that it applies to.
+///
+/// If the action has no service prefix, we assume that it belongs to SQS. It is treated as an SNS
+/// action only if a topic was specified, or if SQS has no action with that name.
 fn action_and_name(
     action: &str,
     queue: Option<String>,

@@ -29,7 +29,8 @@ pub(crate) struct ListParameters {
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct ShowParameters {
-    /// Unused by the handler, because the pipeline has already looked up the queue in this region.
+    /// The handler accepts this parameter but does not read it, because the request pipeline has
+    /// already used it to look up the queue.
     #[serde(rename = "region")]
     _region: Option<String>,
 }

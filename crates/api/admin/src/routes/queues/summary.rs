@@ -8,7 +8,7 @@ use squorum_admin_api::queues::{
 };
 use squorum_node::{QueueOverview, QueuesOverview, RecentCalls};
 
-/// The time that a message may wait before the queue is reported as having a problem.
+/// A queue is reported as having a problem if a message has been waiting for at least this long.
 const WAIT_MAX: Duration = Duration::from_secs(60);
 
 pub(super) fn to_list(
