@@ -24,7 +24,8 @@ enum Service {
     Sns(sns::Action),
 }
 
-/// An error that the real request would fail with before reaching the authorization step.
+/// An error that prevents a request from being explained, such as a missing queue. A real request
+/// would fail with the same error before it was authorized.
 #[derive(Debug, Error)]
 #[error("{message}")]
 pub struct ExplainError {

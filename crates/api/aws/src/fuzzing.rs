@@ -26,8 +26,8 @@ use crate::backend::Backend;
 use crate::port::FrontEnd;
 use crate::sqs::Action;
 
-/// A front end that is called directly, without a network connection. Its backend is expected to
-/// respond immediately.
+/// A fuzzing harness that calls the front end directly instead of over a network connection. The
+/// backend is expected to respond immediately.
 #[allow(missing_debug_implementations, reason = "only used in tests")]
 pub struct FuzzHarness<S> {
     service: Arc<S>,
@@ -149,8 +149,10 @@ impl<S: Backend> FuzzHarness<S> {
         assert!(is_json, "{action}: the response is not JSON");
     }
 
-    /// Returns the status and body of the response. If the request would block, as a long poll
-    /// does, drops it to simulate a client disconnect and returns `None`.
+    /// Sends a request and returns the status and body of the response.
+    ///
+    /// If the response is not ready immediately, as with a long poll, this drops the request to
+    /// simulate a client disconnect and returns `None`.
     fn send(&self, head: &Parts, body: Bytes) -> Option<(u16, Bytes)> {
         let _context = self.runtime.enter();
         let response = self.front_end.respond_locally(head, &body);

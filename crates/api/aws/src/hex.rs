@@ -1,7 +1,7 @@
 //! Lowercase hexadecimal encoding for MD5 digests and IDs.
 //!
-//! This module avoids `fmt` for speed. Each message has two or three such values, and formatting
-//! them with `fmt` takes longer than parsing the request.
+//! This module avoids `std::fmt` because it is too slow. Each message has two or three digests and
+//! IDs, and formatting them with `fmt` takes longer than parsing the whole request.
 
 const DIGITS: &[u8; 16] = b"0123456789abcdef";
 

@@ -67,11 +67,13 @@ pub(crate) struct Reservation {
 }
 
 impl Reservation {
-    /// Polls `future` once on the current thread, so the future may borrow its input. The runtime
-    /// moves this thread's other tasks to another thread for the duration of the poll. Returns
-    /// `None` if the future did not complete.
+    /// Polls `future` once on the current thread, and returns its output if it completed.
+    ///
+    /// The poll may take a long time, so the runtime first moves this thread's other tasks to
+    /// another thread. Because the future stays on the current thread, it can borrow its input.
     pub(crate) async fn start<F: Future>(self, mut future: Pin<&mut F>) -> Option<F::Output> {
-        // A single-threaded runtime has no other thread to move its tasks to.
+        // We cannot block a single-threaded runtime, because it has no other thread to move its
+        // tasks to.
         if Handle::current().runtime_flavor() != RuntimeFlavor::MultiThread {
             return None;
         }

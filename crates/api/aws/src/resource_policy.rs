@@ -6,9 +6,9 @@ use serde_json::Value;
 use squorum_identities::named_principals::{aws_principals, one_or_more};
 use squorum_types::{AccountId, Region};
 
-/// Returns a policy in the form that AWS returns, where `Statement` is a list and account IDs in
-/// principals are expanded to root ARNs. A policy that is already in this form is returned
-/// unchanged.
+/// Rewrites a policy the way AWS does before returning it: `Statement` becomes a list, and account
+/// IDs in principals are expanded to root ARNs. If the policy needs neither change, its text is
+/// returned as is.
 pub(crate) fn normalized(text: String, region: &Region) -> String {
     let Ok(written) = serde_json::from_str::<Value>(&text) else {
         return text;

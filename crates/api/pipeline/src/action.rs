@@ -1,6 +1,7 @@
-//! Access control and audit settings, which every API action and admin route must declare.
+//! Access control and audit settings. Every API action and admin route must declare these.
 
-/// The permission and signature that an action requires, and its audit category.
+/// Describes an API action, including the permission and signature that it requires and how it is
+/// audited.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Action<'a> {
     /// The service name in the credential scope of a signature, such as `sqs`.
@@ -27,11 +28,13 @@ pub enum Permission {
 pub enum Signature {
     /// An unsigned request is authorized as the anonymous principal.
     Optional,
-    /// Like `Optional`, but for an action that users invoke by opening a link in a message.
+    /// Like `Optional`, but used for actions that can be invoked by opening a link in a message,
+    /// such as an unsubscribe link.
     Link,
     /// A signature is required if authentication is enabled.
     Required,
-    /// A signature is required, and policies are enforced, as soon as the cluster has root keys.
+    /// A signature is required as soon as the cluster has root keys, even if authentication is not
+    /// enabled yet. Policies are enforced from that point too.
     RequiredOncePrepared,
     /// Like `RequiredOncePrepared`, but the action is unavailable until the cluster has root keys.
     AlwaysRequired,
@@ -40,15 +43,15 @@ pub enum Signature {
 /// Determines when an action is audited and how its event is labelled.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Category {
-    /// Changes a resource. Always audited.
+    /// The action changes a resource. It is always audited.
     Write,
-    /// Reads a resource's configuration. Always audited.
+    /// The action reads a resource's configuration. It is always audited.
     Read,
-    /// Returns messages without receiving them. Always audited.
+    /// The action returns messages without receiving them. It is always audited.
     Peek,
-    /// Sends, receives or deletes messages. Audited only when denied.
+    /// The action sends, receives or deletes messages. It is only audited if it is denied.
     Messages,
-    /// Reads status or metrics. Audited only when denied.
+    /// The action reads status or metrics. It is only audited if it is denied.
     Monitoring,
 }
 

@@ -1,4 +1,4 @@
-//! Collects a request's audit event while it passes through the pipeline.
+//! Builds up the audit event for a request as the request passes through the pipeline.
 
 use parking_lot::Mutex;
 use serde_json::Value;
@@ -10,7 +10,8 @@ use squorum_types::{AccountId, Caller, MessageId, Timestamp};
 
 use crate::{Action, Authentication, Category, Denial, Outcome, Request, Requester, Resource};
 
-/// Maximum number of resources in one event. A move task can involve many queues.
+/// Maximum number of resources to list in one audit event. A limit is needed because a move task
+/// can involve many queues.
 const RESOURCES_MAX: usize = 16;
 
 /// A guard that writes a request's audit event when dropped. This ensures that the request is
@@ -34,8 +35,8 @@ pub(crate) struct AuditEvent {
     /// Whether the request failed authentication or authorization. Such requests are always
     /// audited.
     is_rejected: bool,
-    /// The error code and message. The value is `None` until there is a response, and `Some(None)`
-    /// if the request succeeded.
+    /// The outcome of the request. This is `None` until there is a response, and then `Some(None)`
+    /// on success or the error code and message on failure.
     outcome: Option<Option<(&'static str, String)>>,
     pub(crate) parameters: Option<Value>,
     pub(crate) response: Option<Value>,
@@ -86,7 +87,8 @@ impl AuditEvent {
         if self.resources.iter().any(|known| known.arn == resource.arn) {
             return;
         }
-        // Always keep the most recent resource, because a denial refers to that resource.
+        // If the list is full, replace its last entry. The newest resource must always be included,
+        // because a denial would refer to it.
         self.resources.truncate(RESOURCES_MAX - 1);
         let owner = resource.arn.split(':').nth(4);
         self.resources.push(squorum_audit::Resource {

@@ -16,13 +16,13 @@ use crate::{AccessError, Pipeline, Request, Requester};
 pub enum Authentication {
     /// The request is not authenticated, and no policy applies to it.
     None,
-    /// The caller presented the token from the node's data directory, and the port has verified it.
-    /// No policy applies.
+    /// The caller presented the owner token, which is stored in the node's data directory. The port
+    /// has already verified the token, and no policy applies.
     Owner,
-    /// AWS Signature Version 4, scoped to one of these services.
+    /// The request uses AWS Signature Version 4, and must be signed for one of these services.
     Signature(&'static [&'static str]),
-    /// An access key ID and its secret. This method exists for metrics scrapers, which cannot sign
-    /// requests.
+    /// The caller sent an access key ID and its secret directly. This is supported for metrics
+    /// scrapers, which cannot sign requests.
     Secret(Box<(String, String)>),
 }
 
@@ -50,8 +50,8 @@ impl Pipeline {
     ) -> Result<Requester, AccessError> {
         let access = match method {
             Authentication::None | Authentication::Owner => None,
-            // Do this before looking up the key, so that a key that was deleted through another
-            // node is not accepted.
+            // Make sure that our identity records are up to date before we look up the key.
+            // Otherwise, we could accept a key that was deleted through another node.
             _ => Some(identities.access().await?),
         };
         let mut requester = Requester::unchecked(identities);
@@ -89,7 +89,8 @@ impl Pipeline {
         let Some(claim) = read_claim(request.head)? else {
             return Ok(());
         };
-        // The signature covers the normalized path, which is not the path that would be served.
+        // Reject a path that is not normalized. The signature only covers the normalized path, so
+        // we would be serving a different path from the one that was signed.
         if !is_normal_path(request.head.uri.path()) {
             return Err(mismatch(&claim, request));
         }

@@ -1,5 +1,5 @@
-//! Evaluates the policies that apply to an access. Requests, deliveries by services and
-//! `squorum policy explain` all use this code.
+//! Evaluates policies to decide whether a principal may access a resource. This code is used for
+//! client requests, for deliveries from topics to queues, and by `squorum policy explain`.
 
 use squorum_policy::{
     Budget, Identity, Keys, PolicyDecision, PolicyType, Principal, evaluate_within,
@@ -116,7 +116,8 @@ impl<'a> Evaluator<'a> {
 }
 
 impl Pipeline {
-    /// Authorizes an access by a service principal as if authentication were enabled.
+    /// Checks whether a service principal may access a resource. Policies are enforced even if
+    /// authentication is disabled.
     pub fn evaluate_service(
         &self,
         service: &Principal,

@@ -38,7 +38,7 @@ pub struct Call<'a, B> {
 #[non_exhaustive]
 pub struct Served<R> {
     pub response: R,
-    /// The time for which the port must delay the response. The port releases the request body
+    /// How long the port must wait before sending the response. The port releases the request body
     /// before it waits.
     pub delay: Duration,
 }
@@ -89,7 +89,8 @@ impl<'a, B: Identities> Call<'a, B> {
         let (action, request_id) = (operation.action(), self.request.id);
         self.audit(|event| event.set_action(action));
         let span = tracing::debug_span!("request", action = action.name, request_id);
-        // The future is boxed because it is large, and would otherwise be moved with every request.
+        // Box the future because it is large, and we do not want to copy it around on every
+        // request.
         let steps = Box::pin(self.steps(&mut operation).instrument(span));
         let result = catch_panic(steps).await.unwrap_or_else(|| {
             let action = operation.action().name;
@@ -132,7 +133,8 @@ impl<'a, B: Identities> Call<'a, B> {
         Ok(output)
     }
 
-    /// Checks the requirements of an action that do not depend on a resource.
+    /// Performs the access checks that do not depend on a resource, such as whether the action
+    /// requires a signature.
     fn admit(&mut self, action: Action<'_>) -> Result<(), AccessError> {
         self.requester.admit(action)?;
         if self.requester.is_verified() || action.signature == Signature::Link {
@@ -147,8 +149,8 @@ impl<'a, B: Identities> Call<'a, B> {
         &self.pipeline.options
     }
 
-    /// Audits and returns a response. Ports call this method directly if the request does not map
-    /// to any operation.
+    /// Records a response in the audit event and returns it. Ports call this method directly if the
+    /// request does not map to any operation.
     pub fn respond<R: Outcome>(self, response: R) -> Served<R> {
         if let Some((code, message)) = response.error() {
             tracing::debug!(
@@ -163,7 +165,7 @@ impl<'a, B: Identities> Call<'a, B> {
         Served { response, delay }
     }
 
-    /// Records a rejection that occurs before the request's parameters are decoded.
+    /// Records that the request was rejected before its parameters were decoded.
     pub(crate) fn reject_early(&mut self, error: AccessError) -> AccessError {
         self.delay = self.pipeline.backoff(self.request.origin.address, &error);
         self.pipeline.rejections.count(&error);
@@ -175,7 +177,8 @@ impl<'a, B: Identities> Call<'a, B> {
         &self.requester
     }
 
-    /// Authorizes an access, and adds its resource to the audit event.
+    /// Checks that the caller has `permission` on a resource, and adds the resource to the audit
+    /// event.
     pub fn authorize(
         &self,
         permission: &str,
@@ -195,7 +198,8 @@ impl<'a, B: Identities> Call<'a, B> {
             self.pipeline.rejections.count(&error);
             return Err(error);
         }
-        // A request with an invalid signature has already been recorded.
+        // If the signature was invalid, we already recorded a denial during authentication, so do
+        // not record another.
         if self.requester.signature_error.is_none() {
             let credential = self.requester.credential();
             let access_key_id = credential.map_or("anonymous", |it| &it.access_key_id);
@@ -212,8 +216,8 @@ impl<'a, B: Identities> Call<'a, B> {
         Ok(())
     }
 
-    /// Returns `true` if the policies allow an access. The result is neither audited nor counted in
-    /// metrics.
+    /// Returns `true` if the caller has `permission` on a resource. Unlike [`Call::authorize`],
+    /// this does not affect the audit log or the metrics.
     pub fn allows(
         &self,
         permission: &str,
@@ -226,8 +230,8 @@ impl<'a, B: Identities> Call<'a, B> {
             .is_none())
     }
 
-    /// Authorizes an access that a service makes on behalf of a resource, such as a topic's
-    /// delivery to a queue. The caller's own permissions are not considered.
+    /// Checks that a service principal has `permission` on a resource, for example when a topic
+    /// delivers a message to a queue. The caller's own permissions are not considered.
     pub fn authorize_service(
         &self,
         service: &Principal,
@@ -255,9 +259,10 @@ impl<'a, B: Identities> Call<'a, B> {
         }
     }
 
-    /// Authenticates the request again. An operation that has been waiting uses the result to
-    /// repeat its authorization, because the access key or a policy may have changed during the
-    /// wait.
+    /// Authenticates the request again.
+    ///
+    /// An operation that has been waiting, such as a long poll, uses the returned call to repeat
+    /// its authorization. The access key or a policy may have changed during the wait.
     pub async fn reauthenticate(&self) -> Result<Call<'a, B>, AccessError> {
         let method = self.requester.method.clone();
         let requester = self

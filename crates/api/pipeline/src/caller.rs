@@ -1,4 +1,5 @@
-//! Determines the account and region in which a request's resource names are resolved.
+//! Determines the caller's account and region, which are used to resolve the resource names in a
+//! request.
 
 use std::net::IpAddr;
 
@@ -98,7 +99,8 @@ fn between<'a>(text: &'a str, start: &str, end: char) -> Option<&'a str> {
     rest.split(end).next().map(str::trim)
 }
 
-/// Splits `key/date/region/service/aws4_request`.
+/// Extracts the access key ID and the region from a credential of the form
+/// `key/date/region/service/aws4_request`.
 fn split<'a>(credential: &'a str, separator: &str) -> Scope<'a> {
     let mut parts = credential.split(separator);
     let access_key = parts.next().filter(|key| !key.is_empty());

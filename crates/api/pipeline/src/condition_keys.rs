@@ -9,7 +9,7 @@ use squorum_types::{Timestamp, calendar};
 
 use crate::{AccessError, AccessRequest, Request, Tags};
 
-/// Condition keys with lower-case names.
+/// A set of condition keys and their values. Key names are stored in lowercase.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ConditionKeys(Vec<(String, KeyValue<'static>)>);
 
@@ -53,8 +53,8 @@ impl Keys for ConditionKeys {
     }
 }
 
-/// The condition keys for one access, except for the keys that the evaluator derives from the
-/// principal.
+/// Provides the condition keys that describe a request and its resource. Keys that describe the
+/// principal are supplied by the policy evaluator instead.
 pub(crate) struct RequestContext<'a> {
     access: &'a AccessRequest<'a>,
     /// The HTTP request, or `None` if the access does not come from a network client.
@@ -77,8 +77,8 @@ impl<'a> RequestContext<'a> {
         }
     }
 
-    /// Fails if a condition referred to tags that could not be read, because a `Deny` statement may
-    /// depend on those tags.
+    /// Returns an error if a condition needed the resource's tags and they could not be read. We
+    /// must not allow the request in that case, because a `Deny` statement may depend on the tags.
     pub(crate) fn check_tags(self) -> Result<(), AccessError> {
         self.tags.into_inner().transpose().map(drop)
     }

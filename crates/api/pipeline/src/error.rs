@@ -1,4 +1,4 @@
-//! The errors with which the pipeline rejects a request.
+//! Errors that cause the pipeline to reject a request.
 
 use squorum_policy::{OverBudget, PolicyDecision, PolicyType, Request};
 use squorum_records::RecordError;
@@ -23,10 +23,10 @@ pub enum AccessError {
     MissingToken,
     #[error(transparent)]
     Denied(Box<Denial>),
-    /// The node accepts only TLS connections.
+    /// The request used plain HTTP, but the node only accepts TLS connections.
     #[error("The request was not made over HTTPS or did not use SigV4 for signing.")]
     PlainHttp,
-    /// The action needs an identity, but the cluster has no root keys yet.
+    /// The action requires an authenticated caller, but the cluster has no root keys yet.
     #[error(
         "Authentication is not set up on this cluster. Run `squorum secure --prepare` on \
          one of its nodes to create the root access keys."
@@ -59,7 +59,7 @@ pub enum AccessError {
     Internal,
 }
 
-/// The details of an access that the policies do not allow.
+/// Describes why the policies denied a request.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{message}")]
 pub struct Denial {
@@ -71,7 +71,7 @@ pub struct Denial {
 
 impl Denial {
     pub(crate) fn new(request: &Request<'_>, decision: PolicyDecision) -> Denial {
-        // SNS writes its prefix in upper case in error messages.
+        // SNS error messages spell the service prefix in uppercase, as in `SNS:Publish`.
         let sns = request.action.strip_prefix("sns:");
         let sns = sns.map(|name| format!("SNS:{name}"));
         let action = sns.as_deref().unwrap_or(request.action);

@@ -20,7 +20,8 @@ use crate::{
 #[derive(Debug)]
 pub struct Simulation {
     pub principal: Principal,
-    /// The account and region in which a bare resource name is resolved.
+    /// The account to use for a resource that is specified only by name. The same applies to
+    /// `region`.
     pub account: AccountId,
     pub region: Region,
     /// Condition keys with lower-case names. Repeating a name creates a multivalued key.
@@ -29,15 +30,16 @@ pub struct Simulation {
 
 #[derive(Debug)]
 pub struct Explanation {
-    /// The permission that was denied, or the action's main permission if none was.
+    /// The permission that was denied. If the request was allowed, this is the action's main
+    /// permission.
     pub permission: String,
     pub resource: String,
     pub decision: PolicyDecision,
     /// The error message that the client would receive.
     pub denial: Option<String>,
-    /// The keys that a condition referred to but that have no value.
+    /// Condition keys that a policy referred to, but that had no value.
     pub missing_keys: Vec<String>,
-    /// The keys that the simulation sets but that no condition referred to.
+    /// Condition keys that were supplied for the simulation, but that no policy referred to.
     pub unused_keys: Vec<String>,
 }
 

@@ -5,7 +5,8 @@ use squorum_types::service::Authorized;
 
 use crate::{AccessError, AccessRequest, Action, Call};
 
-/// A routed request. [`Call::run`] calls these methods in the order in which they are declared.
+/// A request for a specific action, which a service implements and the pipeline runs. [`Call::run`]
+/// calls these methods in the order in which they are declared.
 pub trait Operation<B>: Send + Sync {
     /// The decoded parameters.
     type Input: Send + Sync;
@@ -29,8 +30,8 @@ pub trait Operation<B>: Send + Sync {
         input: &Self::Input,
     ) -> impl Future<Output = Result<Self::Target, Self::Error>> + Send;
 
-    /// Describes the access for policy evaluation and the audit log. This method is not called if
-    /// neither needs the description.
+    /// Describes the resource that the request accesses, for use in policy evaluation and the audit
+    /// log. This method is skipped if no policies apply and the request is not audited.
     fn describe<'a>(
         &'a self,
         call: &'a Call<'_, B>,

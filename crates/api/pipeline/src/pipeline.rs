@@ -1,4 +1,4 @@
-//! The state that all requests of a node share.
+//! State that is shared by all requests on a node.
 
 use std::net::IpAddr;
 use std::num::NonZeroU32;
@@ -18,8 +18,8 @@ use crate::{AccessError, AllowedHosts, Call, Port, RejectionCounts, Request, Req
 #[derive(Clone, Debug, Default)]
 pub struct Options {
     pub allowed_hosts: AllowedHosts,
-    /// Whether to accept an unsigned Unsubscribe request that lacks the token from an
-    /// `UnsubscribeURL`.
+    /// Whether to accept an unsigned `Unsubscribe` request even if it does not include the token
+    /// from an `UnsubscribeURL`.
     pub allows_unsigned_unsubscribe: bool,
     /// Maximum rate of requests for each access key.
     pub requests_per_second_max: Option<NonZeroU32>,
@@ -32,11 +32,11 @@ pub struct Pipeline {
     pub(crate) rejections: Rejections,
     pub(crate) rate_limiter: RateLimiter,
     pub(crate) queue_policies: QueuePolicies,
-    /// Requests that were served before authentication was enabled, but that would be denied
-    /// afterwards.
+    /// A record of the requests that were only served because authentication is not enabled yet.
+    /// They would be denied once it is.
     pub(crate) denials: Arc<ObservedDenials>,
-    /// A dummy credential for checking signatures that use an unknown access key, so that response
-    /// times do not reveal whether a key exists.
+    /// A dummy credential. If a request uses an unknown access key, we check its signature against
+    /// this one, so that response times do not reveal whether the key exists.
     pub(crate) decoy: Credential,
     audit: AuditLog,
     failures: SignatureThrottle,
@@ -100,8 +100,8 @@ impl Pipeline {
         }
     }
 
-    /// Records a rejected request, and returns the time by which to delay its response. The delay
-    /// slows down attempts to guess secrets.
+    /// Returns how long to delay the response to a rejected request. Failed authentication attempts
+    /// are recorded and delayed, which makes it slower to guess secrets.
     pub(crate) fn backoff(&self, address: IpAddr, error: &AccessError) -> Duration {
         let now_ms = u64::try_from(self.started.elapsed().as_millis()).unwrap_or(u64::MAX);
         match error.is_failed_authentication() {

@@ -33,8 +33,8 @@ pub trait Port: Send + Sync {
     type Backend: Identities;
     type Response: Outcome + Send;
 
-    /// Returns a provisional description of the action, for use before the request is authenticated
-    /// and parsed.
+    /// Returns a placeholder for the request's action. It is used until the request has been
+    /// authenticated and parsed, when the real action becomes known.
     fn action(&self) -> Action<'_>;
 
     /// Selects how the request is authenticated.

@@ -1,4 +1,5 @@
-//! Describes queues as resources. SQS, topics and the admin port all use this description.
+//! Builds the [`Resource`] that represents a queue during authorization. This is shared by SQS, SNS
+//! and the admin port.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -17,7 +18,8 @@ const KIND: &str = "AWS::SQS::Queue";
 const CACHED_MAX: usize = 4096;
 
 impl<'a> Resource<'a> {
-    /// Describes a queue by its name alone. The name does not have to be valid.
+    /// Creates a resource for a queue given only its name, without a policy or tags. The name does
+    /// not have to be valid.
     pub fn queue_name(account: &'a AccountId, region: &'a Region, name: &str) -> Self {
         let arn = format!("arn:{}:sqs:{region}:{account}:{name}", region.partition());
         Resource::new(KIND, arn, account.as_str(), region)
@@ -25,7 +27,7 @@ impl<'a> Resource<'a> {
 }
 
 impl<B: Records + Queues> Call<'_, B> {
-    /// Describes an existing queue, with its policy and tags.
+    /// Creates a resource for an existing queue, including its policy and tags.
     pub fn queue<'a>(&'a self, queue: &'a QueueInfo) -> Result<Resource<'a>, AccessError> {
         let revision = self.requester.revision;
         self.pipeline.queue(self.backend, queue, revision)

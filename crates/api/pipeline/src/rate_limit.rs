@@ -32,7 +32,7 @@ const SPACE_FREEING_ACTIONS: [&str; 5] = [
     "sqs:DeleteQueue",
 ];
 
-/// The client that a request is counted against.
+/// Identifies a client for the purpose of rate limiting.
 #[derive(Clone, Copy, Debug, Hash)]
 enum Client<'a> {
     AccessKey(&'a str),
@@ -71,7 +71,8 @@ pub(crate) struct RateLimiter {
 
 #[derive(Debug, Default)]
 struct Buckets {
-    /// The time at which each bucket will be full again. A bucket without an entry is full.
+    /// The time at which each bucket will have refilled completely. A bucket that has no entry here
+    /// is already full.
     full_at: HashMap<u64, Instant>,
     swept_at: Option<Instant>,
 }
@@ -115,7 +116,8 @@ impl RateLimiter {
             buckets.full_at.retain(|_, full_at| *full_at > now);
             buckets.swept_at = Some(now);
         }
-        // The number of verified clients is bounded by the cluster's users and roles.
+        // Verified clients always get their own bucket, even if the table is full. This is safe
+        // because their number is limited by the cluster's users and roles.
         let is_verified = matches!(client, Client::AccessKey(_) | Client::Sessions(_));
         let table = &mut buckets.full_at;
         if !is_verified && table.len() >= BUCKETS_MAX && !table.contains_key(&key) {

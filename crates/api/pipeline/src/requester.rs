@@ -18,14 +18,15 @@ pub struct Requester {
     pub(crate) method: Authentication,
     /// The caller's credential, or `None` if the request has no valid signature or secret.
     pub(crate) credential: Option<Arc<Credential>>,
-    /// The region and service in the scope of the valid signature.
+    /// The region and service that the request was signed for, if it has a valid signature.
     pub(crate) scope: Option<(Region, &'static str)>,
-    /// The error from verifying an invalid signature. A request continues after such an error only
-    /// if the cluster has root keys but authentication is not enabled yet.
+    /// The reason why the signature was invalid, if it was. An invalid signature normally rejects
+    /// the request, so this is only set while the cluster has root keys but authentication is not
+    /// enabled yet.
     pub(crate) signature_error: Option<Box<AccessError>>,
     /// Determines whether policies are ignored, only evaluated, or enforced for this request.
     pub(crate) state: AccessState,
-    /// The revision of the records when the request arrived.
+    /// The revision of the record store at the time the request arrived.
     pub(crate) revision: u64,
     pub(crate) now: Timestamp,
 }
@@ -69,7 +70,8 @@ impl Requester {
         self.credential.is_some() || self.method == Authentication::Owner
     }
 
-    /// Checks the requirements of an action that do not depend on a resource.
+    /// Performs the access checks that do not depend on a resource, such as whether the action
+    /// requires a signature.
     pub(crate) fn admit(&mut self, action: Action<'_>) -> Result<(), AccessError> {
         if action.permission == Permission::Owner && self.method != Authentication::Owner {
             return Err(AccessError::OwnerRequired);

@@ -18,7 +18,8 @@ pub struct Resource<'a> {
     /// The CloudTrail resource type, such as `AWS::SQS::Queue`.
     pub kind: &'static str,
     pub arn: String,
-    /// The account whose identity policies are sufficient to allow an access.
+    /// The account that is treated as the resource's owner. For callers in this account, an
+    /// identity policy is enough to allow access.
     pub account: &'a str,
     pub region: &'a Region,
     pub policy: Option<Arc<Policy>>,
@@ -47,8 +48,8 @@ impl fmt::Debug for Resource<'_> {
     }
 }
 
-/// The policy decision that a permission requires. An explicit `Deny` in any applicable policy
-/// always denies the access.
+/// Specifies what the policies must say for a permission check to pass. An explicit `Deny` in any
+/// applicable policy always fails the check.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Requirement {
     /// The policies must allow the access.
@@ -65,7 +66,8 @@ pub enum Requirement {
     NotDeniedByIdentity,
 }
 
-/// An access to a resource. Its main permission comes from the [`Action`](crate::Action).
+/// Describes an attempt to access a resource. The main permission to check is not stored here, but
+/// comes from the [`Action`](crate::Action).
 #[derive(Debug)]
 pub struct AccessRequest<'a> {
     pub resource: Resource<'a>,

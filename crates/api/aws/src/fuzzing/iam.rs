@@ -7,7 +7,7 @@ use super::FuzzHarness;
 use crate::backend::Backend;
 use crate::{iam, sts};
 
-/// Maximum number of lines of an input that are sent as requests.
+/// Maximum number of requests to send for one fuzz input. Each line of the input is a request.
 const LINES_MAX: usize = 16;
 
 /// Setup requests that run before each input.

@@ -10,7 +10,7 @@ use squorum_topics::{FilterPolicy, Filterable, Signer, records};
 use super::FuzzHarness;
 use crate::backend::Backend;
 
-/// Maximum number of lines that are used from each input.
+/// Maximum number of lines to read from each fuzz input.
 const LINES_MAX: usize = 8;
 /// Setup requests that run before each input. Parameters that a request omits are taken from
 /// `DEFAULTS`.
@@ -69,8 +69,7 @@ impl<S: Backend> FuzzHarness<S> {
     }
 }
 
-/// Checks that the compact, stored form of a filter policy matches the same messages as the
-/// original.
+/// Checks that compacting a filter policy for storage does not change which messages it matches.
 fn check_filter_policy(text: &str, bodies: &[&[u8]]) {
     let Ok(Some(policy)) = FilterPolicy::parse(text) else {
         return;

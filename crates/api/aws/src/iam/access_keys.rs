@@ -173,7 +173,8 @@ pub(super) fn last_used(
     let id = &request.access_key_id;
     let key_owner = context.get::<AccessKeyOwner>(&RecordKey::access_key_owner(id))?;
     let key_owner = key_owner.filter(|key_owner| key_owner.account == context.account().as_str());
-    // AWS does not reveal whether the key exists in another account.
+    // Like AWS, report an unknown key as "access denied", so that the caller cannot tell whether
+    // the key exists in another account.
     let key_owner = key_owner.ok_or_else(|| {
         let caller = context.credential.principal.arn();
         IamError::AccessDenied(format!(

@@ -57,8 +57,10 @@ impl<I: Records> Context<'_, I> {
         Ok(self.identities.get(key)?.map(|found| found.value))
     }
 
-    /// Returns the name of the user that the request applies to. If `name` is `None`, the request
-    /// applies to the caller. Returns `None` for the account's root user.
+    /// Returns the name of the user that the request applies to, which defaults to the caller if no
+    /// name is given.
+    ///
+    /// Returns `None` if the request applies to the account's root user.
     pub(crate) fn user_name<'n>(
         &'n self,
         name: Option<&'n str>,

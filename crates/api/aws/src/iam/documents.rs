@@ -4,8 +4,8 @@ use squorum_policy::{Policy, PolicyKind};
 
 use super::error::IamError;
 
-/// Validates a policy document and returns the form to store. Whitespace between tokens is removed,
-/// because it does not count toward AWS's size limits.
+/// Validates a policy document and returns a compacted copy for storage. Whitespace between tokens
+/// is removed, because it does not count toward AWS's size limits.
 pub(crate) fn validate(document: &str, kind: PolicyKind) -> Result<String, IamError> {
     Policy::parse(document, kind)?;
     Ok(strip_whitespace(document))

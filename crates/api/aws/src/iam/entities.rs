@@ -32,7 +32,8 @@ pub(super) struct Listing {
     paging: Paging,
 }
 
-/// Creates a user or role. `complete` fills in the fields that are specific to the entity type.
+/// Creates a user or role. The `complete` callback fills in the fields that only users or only
+/// roles have.
 pub(super) async fn create<H: EntityKind>(
     context: &Context<'_, impl Records>,
     new: &NewEntity,
@@ -70,8 +71,8 @@ pub(super) async fn create<H: EntityKind>(
     created.await
 }
 
-/// Returns one page of the users or roles under a path prefix. `render` converts each entity to the
-/// summary form that AWS uses in lists.
+/// Returns one page of the users or roles under a path prefix. The `render` callback converts each
+/// one to the summary that AWS returns in list responses.
 pub(super) fn list<H: EntityKind>(
     context: &Context<'_, impl Records>,
     listing: &Listing,
@@ -91,8 +92,10 @@ pub(super) fn list<H: EntityKind>(
     listing.paging.page(name, rendered)
 }
 
-/// Deletes a user or role. Fails if it still has attached or inline policies, or if `check` reports
-/// a conflict that is specific to the entity type.
+/// Deletes a user or role.
+///
+/// Fails if the entity still has attached or inline policies. The `check` callback can reject the
+/// deletion for other reasons, for example because a user still has access keys.
 pub(super) async fn delete<H: EntityKind>(
     context: &Context<'_, impl Records>,
     name: &str,
@@ -131,7 +134,8 @@ pub(super) fn render<H: EntityKind>(entity: &Entity) -> Value {
     })
 }
 
-/// Like [`render`], but adds the permissions boundary and the tags, which AWS omits from lists.
+/// Like [`render`], but also includes the permissions boundary and the tags. AWS omits both from
+/// list responses.
 pub(super) fn render_full<H: EntityKind>(entity: &Entity) -> Value {
     let mut value = render::<H>(entity);
     value["PermissionsBoundary"] = formatting::boundary(&entity.permissions_boundary);

@@ -3,7 +3,7 @@ use squorum_proto::identity::{Entity, Role, User};
 
 use super::records::NamedRecord;
 
-/// A type of IAM entity that can have policies, which is either a user or a role.
+/// A trait for the two kinds of IAM entity that can have policies: users and roles.
 pub(crate) trait EntityKind: NamedRecord {
     const NOUN: &'static str;
     const TYPE_NAME: &'static str;

@@ -30,7 +30,8 @@ pub(crate) fn boundary(arn: &str) -> Value {
     match arn {
         "" => Value::Null,
         arn => json!({
-            // AWS returns this value, although its API model lists "PermissionsBoundaryPolicy".
+            // The AWS API model says that this should be "PermissionsBoundaryPolicy", but the real
+            // service returns "Policy".
             "PermissionsBoundaryType": "Policy",
             "PermissionsBoundaryArn": arn,
         }),

@@ -9,13 +9,14 @@ use squorum_types::AccountId;
 use super::context::Context;
 use super::error::IamError;
 
-/// The creation time reported for AWS managed policies. AWS created the first of them at
-/// 2015-02-06T18:40:00Z.
+/// The creation time that we report for every AWS managed policy. This is 2015-02-06T18:40:00Z,
+/// when AWS created its first managed policies.
 const AWS_CREATED_AT_MS: u64 = 1_423_248_000_000;
 
 impl<I: Records> Context<'_, I> {
-    /// Looks up a managed policy that is available to the caller's account, given its full ARN. The
-    /// usage counts of AWS managed policies are left at zero.
+    /// Looks up a managed policy by its full ARN, on behalf of the caller's account.
+    ///
+    /// For an AWS managed policy, the usage counts in the result are always zero.
     pub(crate) fn policy(&self, arn: &str) -> Result<ManagedPolicy, IamError> {
         self.policy_for(self.account(), arn)
     }
@@ -32,9 +33,10 @@ impl<I: Records> Context<'_, I> {
         }
     }
 
-    /// Checks that the cluster's feature level allows records and sessions to refer to an AWS
-    /// managed policy. A node that runs an older version, or is rolled back to one, would not
-    /// recognize a newly added policy.
+    /// Checks that an AWS managed policy can be used at the cluster's current feature level.
+    ///
+    /// Records and sessions must not refer to a newly added policy until the upgrade is finished,
+    /// because a node that runs an older version, or is rolled back to one, would not recognize it.
     pub(crate) fn check_referable(&self, arn: &str) -> Result<(), IamError> {
         match AwsManaged::find(arn) {
             Some(policy) if policy.feature_level > self.identities.feature_level() => {
@@ -94,8 +96,8 @@ impl<I: Records> Context<'_, I> {
         edited.await
     }
 
-    /// Extends `change` to adjust the number of entities that use the policy as their permissions
-    /// boundary. `difference` is 1 or -1.
+    /// Adds an update of the policy's boundary count to `change`. This is the number of users and
+    /// roles that use the policy as their permissions boundary. `difference` must be 1 or -1.
     pub(crate) fn adjust_boundary_count(
         &self,
         change: Change,
@@ -109,8 +111,8 @@ impl<I: Records> Context<'_, I> {
         })
     }
 
-    /// Extends `change` to adjust the number of entities that the policy is attached to.
-    /// `difference` is 1 or -1.
+    /// Adds an update of the policy's attachment count to `change`. This is the number of users and
+    /// roles that the policy is attached to. `difference` must be 1 or -1.
     pub(crate) fn adjust_attachment_count(
         &self,
         change: Change,

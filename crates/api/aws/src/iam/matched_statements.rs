@@ -1,5 +1,5 @@
-//! Reports which statement decided a policy simulation, including its policy and its position in
-//! the document.
+//! Identifies the statement that determined the result of a policy simulation. The response names
+//! the policy that contains the statement, and gives the statement's line and column.
 
 use std::collections::BTreeMap;
 
@@ -9,7 +9,7 @@ use squorum_policy::Reason;
 /// The policy ID that AWS reports for the `ResourcePolicy` parameter.
 const RESOURCE_POLICY: &str = "ResourcePolicy";
 
-/// The source positions of the statements in every policy document of a simulation.
+/// Records where each statement starts and ends in the policy documents that a simulation uses.
 #[derive(Default)]
 pub(super) struct Sources {
     /// Statement positions, keyed by the policy name that the evaluator reports. The key is `None`
@@ -44,11 +44,11 @@ impl Sources {
     }
 }
 
-/// Returns the position of each statement in a valid policy document. Statements are the only
-/// objects nested directly inside the top-level object.
+/// Finds the start and end of each statement in a valid policy document.
 ///
-/// To match AWS, a statement starts just after the preceding token and ends just after its closing
-/// brace.
+/// Any object nested directly inside the top-level object must be a statement, so it is enough to
+/// track the depth of the braces. To match AWS, a statement starts just after the preceding token
+/// and ends just after its closing brace.
 fn spans(document: &str) -> Vec<Span> {
     let mut spans = Vec::new();
     let (mut next, mut after_token, mut start) = ((1, 1), (1, 1), (1, 1));

@@ -38,8 +38,9 @@ impl Action {
         &NAMES[self as usize]
     }
 
-    /// Returns the tagging action that the caller also needs permission for if a create request
-    /// includes tags.
+    /// Returns the tagging action that corresponds to a create action, such as `TagUser` for
+    /// `CreateUser`. If a create request includes tags, the caller needs permission for both
+    /// actions.
     fn tagging(self) -> Option<Action> {
         match self {
             Action::CreateUser => Some(Action::TagUser),

@@ -15,8 +15,8 @@ pub(crate) struct Paging {
 }
 
 impl Paging {
-    /// Returns the requested page of `items` as a list called `name`. The items must be sorted by
-    /// key.
+    /// Builds a response that contains the requested page of `items`, in a field called `name`. The
+    /// items must be sorted by key.
     pub(crate) fn page(
         &self,
         name: &str,

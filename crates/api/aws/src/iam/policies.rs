@@ -20,8 +20,8 @@ pub(super) const SIZE_QUOTA: &str = "PolicySize";
 pub(super) const SIZE_MAX: usize = 6_144;
 const COUNT_QUOTA: &str = "PoliciesPerAccount";
 const COUNT_MAX: usize = 1_500;
-/// Prefix for the pagination keys of AWS managed policies. It sorts before every character that is
-/// allowed in a policy name.
+/// Prefix that is added to the pagination keys of AWS managed policies so that they are listed
+/// first. It sorts before every character that is allowed in a policy name.
 const AWS_MANAGED_PREFIX: char = '!';
 
 #[derive(Debug, Deserialize)]
@@ -168,8 +168,8 @@ pub(super) async fn delete(
     deleted.await
 }
 
-/// Usage counts of AWS managed policies in an account. Maps each policy ARN to its number of
-/// attachments and its number of uses as a permissions boundary.
+/// Tracks how often each AWS managed policy is used in an account. For each policy ARN, the map
+/// holds the number of attachments and the number of uses as a permissions boundary.
 struct UsageCounts(BTreeMap<String, (u32, u32)>);
 
 fn aws_managed_usage(context: &Context<'_, impl Records>) -> Result<UsageCounts, IamError> {
@@ -216,7 +216,8 @@ fn render(policy: &ManagedPolicy) -> Value {
     })
 }
 
-/// Like [`render`], but adds the description and the tags, which AWS omits from lists.
+/// Like [`render`], but also includes the description and the tags. AWS omits both from list
+/// responses.
 fn render_full(policy: &ManagedPolicy) -> Value {
     let mut value = render(policy);
     if !policy.description.is_empty() {

@@ -125,7 +125,8 @@ pub(super) async fn delete(
 }
 
 impl VersionRequest {
-    /// Converts a missing-policy error to a missing-version error, which is how AWS reports it.
+    /// Converts a "policy not found" error to "version not found". AWS reports a missing policy
+    /// this way when the request asks for a specific version.
     fn to_version_error(&self, error: IamError) -> IamError {
         match error {
             IamError::NoSuchPolicy { arn } => IamError::NoSuchVersion {

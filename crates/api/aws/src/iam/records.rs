@@ -6,7 +6,8 @@ use super::context::Context;
 use super::entity_kind::EntityKind;
 use super::error::IamError;
 
-/// Number of records to read per batch. A single managed policy record can be as large as 140 KiB.
+/// Number of records to read at a time. This is kept small because a single managed policy record
+/// can be as large as 140 KiB.
 const READ_BATCH_SIZE: usize = 50;
 
 /// A type of record that is keyed by account and name.
@@ -41,9 +42,11 @@ impl NamedRecord for ManagedPolicy {
 }
 
 impl<I: Records> Context<'_, I> {
-    /// Iterates over the account's records of type `N`, starting after the name `after`. Each
-    /// record is paired with its lowercase name, which determines the order. The number of records
-    /// is bounded by quotas.
+    /// Iterates over the account's records of type `N`, yielding each record with its lowercase
+    /// name.
+    ///
+    /// Records are sorted by that name. If `after` is set, iteration starts with the first name
+    /// that follows it. Quotas limit how many records there can be.
     pub(crate) fn records<N: NamedRecord>(
         &self,
         after: Option<&str>,

@@ -68,8 +68,8 @@ pub(super) fn get(
 ) -> Result<Value, IamError> {
     let (_, found) = context.find::<Role>(&request.role_name)?;
     let mut rendered = render_full(context, found.value)?;
-    // Squorum does not track role usage, so it always returns the value that AWS returns for an
-    // unused role.
+    // We do not track when a role was last used, so always return an empty object, as AWS does for
+    // a role that has never been used.
     rendered["RoleLastUsed"] = json!({});
     Ok(json!({"Role": rendered}))
 }

@@ -16,8 +16,8 @@ pub(super) struct ContextEntry {
     context_key_type: String,
 }
 
-/// Context entries indexed by lowercase name. If two entries have the same name, the first one is
-/// used.
+/// An index of a simulation request's context entries, keyed by lowercase name. If two entries have
+/// the same name, the first one is used.
 pub(super) struct ContextIndex<'a>(BTreeMap<String, &'a ContextEntry>);
 
 impl<'a> ContextIndex<'a> {
@@ -27,8 +27,8 @@ impl<'a> ContextIndex<'a> {
     }
 }
 
-/// The condition keys available to a simulation. Also records the keys that policies referenced but
-/// the request did not provide.
+/// Supplies condition keys to a policy simulation. If a policy refers to a key that the request did
+/// not provide, the key is recorded as missing.
 pub(super) struct SimulatedKeys<'a> {
     entries: &'a ContextIndex<'a>,
     missing: RefCell<BTreeSet<String>>,

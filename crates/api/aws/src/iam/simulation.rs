@@ -23,11 +23,11 @@ use super::simulated_keys::{ContextEntry, ContextIndex, SimulatedKeys};
 
 /// Maximum combined size of the input policies and the resource policy of a simulation.
 const POLICIES_BYTES_MAX: usize = 131_072;
-/// Maximum number of [`Budget`] steps to spend on one page of results. The page ends early once
-/// this is exceeded.
+/// Limits how much work goes into one page of results, measured in [`Budget`] steps. The page ends
+/// early once the limit is exceeded.
 const PAGE_STEPS_MAX: usize = Budget::STEPS_MAX / 2;
-/// Steps charged for each byte of the resource and key names in a result. This keeps the names on a
-/// page below 1 MiB in total.
+/// The cost, in [`Budget`] steps, of each byte of a resource name or context key name in a result.
+/// Charging for names limits their total size to under 1 MiB per page.
 const RESULT_BYTE_STEPS: usize = 16;
 /// Memory overhead of each missing context key in a result, excluding its name.
 const MISSING_KEY_BYTES: usize = 32;
@@ -75,7 +75,8 @@ pub(super) fn run(
     let (actions, resources) = (&request.action_names, &request.resource_arns);
     let numbers = request.first_number()?..actions.len() * resources.len();
     let (index, steps) = (ContextIndex::new(&request.context_entries), Cell::new(0));
-    // Charge for matching principals separately, because the budget does not track that work.
+    // The budget does not include the work of matching the principals in the resource policy, so
+    // estimate that cost from the length of the policy.
     let principal_steps = request.resource_policy.as_ref().map_or(0, String::len) / 4;
     let results = numbers.map(|number| {
         let resource = &resources[number % resources.len()];
@@ -130,8 +131,8 @@ fn result_steps(resource: &str, missing: &[String]) -> usize {
     (resource.len() + keys.sum::<usize>()) * RESULT_BYTE_STEPS
 }
 
-/// Returns a trust policy that trusts the whole account, which leaves the decision to the caller's
-/// identity policies. A simulation does not read the role's actual trust policy.
+/// Builds a stand-in trust policy, because simulations do not read a role's real one. It trusts the
+/// whole account, so the outcome depends only on the caller's identity policies.
 fn account_trust_policy(account: &str) -> Result<Policy, IamError> {
     let principal = json!({"AWS": account});
     let statement = json!({"Effect": "Allow", "Action": "sts:*", "Principal": principal});
@@ -163,9 +164,10 @@ impl Simulation {
         }
     }
 
-    /// Returns the index of the first result on the page. A marker that is not a valid result key
-    /// is rejected, because pagination would otherwise evaluate and discard every result that sorts
-    /// before it.
+    /// Returns the index of the first result on the requested page.
+    ///
+    /// Fails if the marker is not in the format that we generate. Otherwise, an arbitrary marker
+    /// could force us to evaluate and discard every result that sorts before it.
     fn first_number(&self) -> Result<usize, IamError> {
         let Some(marker) = &self.paging.marker else {
             return Ok(0);

@@ -1,4 +1,4 @@
-//! Loads the user, role or policy that a request refers to, and builds the access request for it.
+//! Loads the user, role or policy that a request refers to, so that the request can be authorized.
 
 use serde_json::Value;
 use squorum_identities::policy_arn;
@@ -13,7 +13,8 @@ use super::error::IamError;
 use super::generated::Action;
 use crate::protocol::query::model;
 
-/// The user, role or policy that an action applies to. It does not have to exist.
+/// The user, role or policy that an action applies to. A subject can be built even if the entity
+/// does not exist.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Subject {
     pub(crate) arn: String,
@@ -49,7 +50,8 @@ impl Subject {
         resource.tags = Some(Box::new(move || Ok(self.tags.iter().map(pair).collect())));
         let mut access = AccessRequest::from(resource);
         access.keys = model::tag_condition_keys(request);
-        // Use the boundary that the request sets, falling back to the current one.
+        // If the request sets a permissions boundary, use that for the condition key. Otherwise,
+        // use the entity's current boundary.
         let boundary = text(request, "PermissionsBoundary").unwrap_or(&self.permissions_boundary);
         if !boundary.is_empty() {
             access.keys.add("iam:permissionsboundary", boundary);
@@ -117,7 +119,7 @@ fn subject(
     })
 }
 
-/// Returns the subject for the user or role whose policies a simulation reads.
+/// Looks up the user or role that a policy simulation is run for.
 fn simulated(context: &Context<'_, impl Records>, arn: &str) -> Result<Subject, IamError> {
     let name = arn.rsplit('/').next().unwrap_or_default();
     let found = match arn.split([':', '/']).nth(5) {

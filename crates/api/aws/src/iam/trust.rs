@@ -24,8 +24,8 @@ pub(super) fn set(
     Ok(())
 }
 
-/// Returns the role's effective trust policy, in which deleted principals appear as their unique
-/// IDs.
+/// Returns the role's effective trust policy. If the policy names a user or role that has since
+/// been deleted, its ARN is replaced with its unique ID.
 pub(crate) fn current(identities: &impl Records, role: &Role) -> Result<String, IamError> {
     Ok(named_principals::effective(
         identities,

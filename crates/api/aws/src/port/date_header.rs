@@ -1,5 +1,5 @@
-//! The `Date` header of responses. It reports the clock that signatures are verified against, so
-//! that clients can correct for clock skew.
+//! Generates the `Date` header for responses. The date comes from the same clock that is used to
+//! verify signatures, so clients can use it to correct for clock skew.
 
 use http::HeaderValue;
 use parking_lot::Mutex;

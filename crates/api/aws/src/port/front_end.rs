@@ -22,12 +22,13 @@ use crate::sns::Sns;
 use crate::sqs::ApiError;
 use crate::{iam, sns, sqs, sts};
 
-/// Maximum length of a `Host` header that is used in queue URLs, which is the longest DNS name plus
-/// a port. The limit matters because one response can repeat the host in 1,000 URLs.
+/// Maximum length of a `Host` header that we will copy into queue URLs. This allows for the longest
+/// DNS name plus a port. A limit is needed because a single response can contain 1,000 URLs.
 const HOST_BYTES_MAX: usize = 255 + ":65535".len();
-/// Size limits for requests that are processed directly on a request thread. A request with a
-/// longer body, or a longer `User-Agent` for policies to match, can take tens of milliseconds to
-/// verify, decode and authorize, which would delay other requests.
+/// Size limits above which a request is moved off the regular request threads.
+///
+/// A large body can take tens of milliseconds to verify and decode, and policies can take as long
+/// to match a long `User-Agent` header. Doing that work inline would delay other requests.
 const INLINE_BODY_BYTES_MAX: usize = 512 * 1024;
 const INLINE_USER_AGENT_BYTES_MAX: usize = 4 * 1024;
 
@@ -46,7 +47,7 @@ pub(crate) struct FrontEnd<S> {
 #[derive(Clone, Copy, Debug)]
 pub(super) struct ConnectionInfo {
     pub(super) local: SocketAddr,
-    /// Whether the request used plain HTTP although the node requires TLS.
+    /// Whether the request arrived over plain HTTP on a node that requires TLS.
     pub(super) lacks_tls: bool,
 }
 
@@ -78,7 +79,8 @@ impl<S: Backend> FrontEnd<S> {
         uuid(&MessageId::from_random(random).0)
     }
 
-    /// Handles a request, and records its action in `pending` for the request metrics.
+    /// Handles a request. Once the action is known, it is recorded in `pending` so that the request
+    /// is counted under that action in the metrics.
     pub(super) async fn respond(
         &self,
         request: Request<'_>,
@@ -129,7 +131,8 @@ impl<S: Backend> FrontEnd<S> {
     fn base_url(&self, request: Request<'_>, local: SocketAddr) -> String {
         let is_secure = request.origin.is_secure;
         if let Some(url) = &self.public_url {
-            // Do not downgrade a TLS client to plain HTTP when it follows the URL.
+            // If the client connected over TLS, return an HTTPS URL even if the public URL is HTTP.
+            // Otherwise, following the URL would downgrade the client to plain HTTP.
             return match url.strip_prefix("http://") {
                 Some(host) if is_secure => format!("https://{host}"),
                 _ => url.clone(),
@@ -165,7 +168,8 @@ struct Exchange<'a, S> {
     protocol: Protocol,
     connection_info: ConnectionInfo,
     pending: Option<&'a mut PendingRequest>,
-    /// Whether the request is large and timed out waiting for a thread.
+    /// Whether the request timed out while waiting for one of the threads that handle large
+    /// requests.
     is_overloaded: bool,
 }
 
@@ -187,7 +191,7 @@ impl<S: Backend> Port for Exchange<'_, S> {
         match self.protocol {
             _ if self.connection_info.lacks_tls => Err(AccessError::PlainHttp),
             _ if self.is_overloaded => Err(AccessError::Unavailable),
-            // Only SQS uses AWS JSON.
+            // SQS is the only service that uses AWS JSON, so the request must be signed for SQS.
             Protocol::Json => Ok(Authentication::Signature(&[sqs::SERVICE])),
             Protocol::Query(_) | Protocol::None => Ok(Authentication::Signature(&[
                 sqs::SERVICE,

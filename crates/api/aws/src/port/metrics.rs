@@ -20,8 +20,8 @@ const FIRST_SNS_SLOT: usize = Action::ALL.len() + 1;
 /// The request metrics of one server.
 #[derive(Debug)]
 pub(crate) struct RequestMetrics {
-    /// Metrics for each SQS action in the order of [`Action::ALL`], followed by one slot for
-    /// requests with no known action, and then by the SNS actions.
+    /// One slot per action. The SQS actions come first, in the order of [`Action::ALL`]. They are
+    /// followed by a slot for requests with an unknown action, and then by the SNS actions.
     actions: [ActionMetrics; FIRST_SNS_SLOT + sns::Action::ALL.len()],
 }
 
@@ -87,7 +87,7 @@ impl ActionMetrics {
     }
 }
 
-/// A pending request, which is counted when this value is dropped. The request is counted as
+/// A guard that records a request in the metrics when it is dropped. The request is counted as
 /// abandoned unless [`PendingRequest::complete`] was called.
 #[derive(Debug)]
 pub(crate) struct PendingRequest {
@@ -98,7 +98,8 @@ pub(crate) struct PendingRequest {
 }
 
 impl PendingRequest {
-    /// Records the action after routing, because some requests specify it only in the body.
+    /// Sets the action that the request is counted under. This has to wait until the request has
+    /// been routed, because some requests specify the action only in the body.
     pub(super) fn set_route(&mut self, route: &Route) {
         match route {
             Route::Sqs(action, _) => self.slot = *action as usize,

@@ -152,8 +152,9 @@ impl<S: Backend> Handler for SqsHandler<S> {
         let body = loop {
             match body_of(&mut response, connection) {
                 Ok(body) => break body,
-                // Dropping the response undoes the delivery, so other consumers can receive the
-                // messages. An error response always fits in memory, so the loop terminates.
+                // There is not enough memory to send the response, so replace it with an error.
+                // Dropping the original releases any messages in it to other consumers. An error
+                // response always fits in memory, so the loop terminates.
                 Err(_) => {
                     let error = ApiError::NoMemoryForResponse;
                     response = error.response(protocol_of(&head), &request_id);
@@ -196,7 +197,8 @@ impl<S: Backend> SqsHandler<S> {
                     .respond(request, connection_info, Some(pending))
                     .await;
                 drop(body);
-                // Skip a zero delay, because even that would sleep until the next timer tick.
+                // Only sleep if there is a delay, because even a zero-length sleep waits for the
+                // next timer tick.
                 if !served.delay.is_zero() {
                     connection.delay(served.delay).await;
                 }

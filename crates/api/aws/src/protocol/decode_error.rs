@@ -1,6 +1,6 @@
 use thiserror::Error;
 
-/// Maximum number of bytes of a client-supplied value that are echoed in an error message.
+/// Maximum number of bytes of client input to quote in an error message.
 const ECHO_BYTES_MAX: usize = 1024;
 
 /// An error that occurred while decoding a request.
@@ -18,8 +18,10 @@ pub(crate) fn echo(value: &str) -> String {
     truncate(value).to_owned()
 }
 
-/// Truncates a value to at most 1 KiB. No valid name or tag is longer than that, so policies and
-/// the audit log do not need the rest of an unvalidated value.
+/// Truncates a value to at most 1 KiB.
+///
+/// No valid name or tag is longer than that, so it is safe to truncate unvalidated input before it
+/// is matched against policies or written to the audit log.
 pub(crate) fn truncate(value: &str) -> &str {
     &value[..value.floor_char_boundary(ECHO_BYTES_MAX)]
 }

@@ -21,7 +21,8 @@ pub(crate) struct Fault {
 }
 
 impl Fault {
-    /// Returns the error that AWS uses for a region that an organization has disabled.
+    /// Creates an `AccessDenied` error in the form that AWS uses when an organization has disabled
+    /// a region.
     pub(crate) fn access_denied(message: String) -> Fault {
         Fault {
             json_type: "com.amazon.coral.service#AccessDeniedException",
@@ -44,8 +45,10 @@ impl Fault {
         }
     }
 
-    /// Returns the message to record in the audit log. The canonical request is removed, because
-    /// its query string may contain a message body.
+    /// Returns the error message to record in the audit log.
+    ///
+    /// A signature error includes the canonical request. That part is removed, because its query
+    /// string may contain a message body.
     pub(super) fn audit_message(&self) -> &str {
         let parts = self.message.split_once(squorum_sigv4::EXPLANATION_START);
         parts.map_or(&self.message, |(message, _)| message)

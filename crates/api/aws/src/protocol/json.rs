@@ -28,12 +28,12 @@ pub(crate) fn parse<'a, T: Deserialize<'a>>(body: &'a [u8]) -> Result<T, DecodeE
     serde_json::from_slice(body).map_err(|error| parse_error(&error))
 }
 
-/// Returns `true` if the body has more than `VALUES_MAX` values. Values are counted by the opening
-/// brackets and commas that precede them, ignoring any inside strings.
+/// Returns `true` if the body contains more than `VALUES_MAX` JSON values. To count the values
+/// without parsing them, we count the opening brackets and commas outside of strings.
 fn has_too_many_values(body: &[u8]) -> bool {
     let precedes_value = |byte: &&u8| matches!(byte, b'[' | b'{' | b',');
-    // Fast path. This overcounts by including the contents of strings, but the upper bound is
-    // usually enough.
+    // Fast path: count the brackets and commas without skipping strings. This can only
+    // overestimate, so if the count is within the limit, the body is too.
     if body.len() <= VALUES_MAX
         || memchr3_iter(b'[', b'{', b',', body)
             .nth(VALUES_MAX)
@@ -55,8 +55,8 @@ fn has_too_many_values(body: &[u8]) -> bool {
 
 fn parse_error(error: &serde_json::Error) -> DecodeError {
     let text = error.to_string();
-    // An unpaired surrogate is not a valid character. serde_json reports it as a malformed hex
-    // escape.
+    // serde_json reports an unpaired surrogate as a malformed hex escape, but we need to report it
+    // as an invalid character.
     if text.contains("hex escape") {
         return DecodeError::InvalidCharacters;
     }

@@ -21,9 +21,10 @@ pub(crate) use self::json::parse;
 pub use self::response::ResponseClass;
 pub(crate) use self::response::{EncodeError, Response};
 
-/// Maximum size of a request body. A 1 MiB message can take up to 6 MiB in JSON, because an escape
-/// sequence turns one character into six. Another 1 MiB is allowed for the rest of the request, so
-/// every valid request fits.
+/// Maximum size of a request body, chosen so that every valid request fits.
+///
+/// A 1 MiB message can grow to 6 MiB in JSON, because escaping turns one character into six. We
+/// allow another 1 MiB for the rest of the request.
 pub(crate) const BODY_BYTES_MAX: usize = 6 * MESSAGE_BYTES_MAX + 1024 * 1024;
 
 /// The protocol of a request, as determined from its method, URL and headers.
@@ -33,7 +34,8 @@ pub(crate) enum Protocol {
     /// The Query protocol. Requests are form-encoded, and the response format depends on the
     /// `Accept` header.
     Query(query::ResponseFormat),
-    /// No AWS protocol, as with a request from a browser or a health probe.
+    /// The request does not use an AWS protocol. For example, it comes from a browser or a health
+    /// probe.
     None,
 }
 

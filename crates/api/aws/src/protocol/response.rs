@@ -11,7 +11,7 @@ use super::Fault;
 const JSON: HeaderValue = HeaderValue::from_static("application/x-amz-json-1.0");
 const XML: HeaderValue = HeaderValue::from_static("text/xml");
 
-/// The outcome category of a request.
+/// Classifies the outcome of a request for the metrics.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ResponseClass {
     Success,
@@ -54,8 +54,10 @@ impl ResponseClass {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct EncodeError;
 
-/// A response to a client. If `delivery` is set, it is confirmed once the whole response has been
-/// sent.
+/// A response to a client.
+///
+/// If the response contains received messages, `delivery` is set. The delivery is confirmed once
+/// the whole response has been sent.
 #[derive(Debug)]
 pub(crate) struct Response {
     pub(crate) status: u16,

@@ -1,4 +1,4 @@
-//! Bounds the size of the error message when a request has a string where a structure is expected.
+//! Keeps the error message short when a request contains a string where a structure is expected.
 //!
 //! A derived `Deserialize` quotes and escapes the entire string in its error, which can make the
 //! message six times as long as the input.
@@ -18,7 +18,7 @@ impl<'de, T: Deserialize<'de>> Deserialize<'de> for Element<T> {
     }
 }
 
-/// A wrapper for a deserializer or a struct visitor that truncates strings in type errors.
+/// Wraps a deserializer or a struct visitor so that long strings are truncated in type errors.
 struct Truncating<T>(T);
 
 impl<'de, D: Deserializer<'de>> Deserializer<'de> for Truncating<D> {

@@ -7,7 +7,8 @@ use serde::{Serialize, Serializer};
 use super::element::Element;
 use super::{ELEMENTS_MAX, MAP_UNEXPECTED};
 
-/// A list that stores at most `CAPACITY` elements and only counts the rest.
+/// A list that stores at most `CAPACITY` elements. Any further elements are counted and then
+/// discarded.
 #[derive(Clone, Debug)]
 pub(crate) struct List<T, const CAPACITY: usize = ELEMENTS_MAX> {
     pub(crate) items: Vec<T>,

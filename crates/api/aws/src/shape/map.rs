@@ -8,8 +8,8 @@ use super::element::Element;
 use super::text::Text;
 use super::{ELEMENTS_MAX, LIST_UNEXPECTED};
 
-/// A map that preserves the order of the request and stores at most [`ELEMENTS_MAX`] entries. If a
-/// key is repeated, the last value wins.
+/// A map that keeps its entries in the order in which they appear in the request. It stores at most
+/// [`ELEMENTS_MAX`] entries. If a key is repeated, the last value wins.
 #[derive(Clone, Debug)]
 pub(crate) struct Map<'a, V> {
     pub(crate) entries: Vec<(Text<'a>, V)>,
@@ -62,8 +62,8 @@ impl<'de: 'a, 'a, V: Deserialize<'de> + 'a> Visitor<'de> for MapVisitor<'a, V> {
 
     fn visit_map<A: MapAccess<'de>>(self, mut access: A) -> Result<Map<'a, V>, A::Error> {
         let mut map: Map<'a, V> = Map::default();
-        // Indexes of the entries, sorted by key. Keys can be long and similar, so a binary search
-        // is used to limit comparisons.
+        // Keep the entry indexes sorted by key, so that we can find duplicates with a binary
+        // search. Comparisons can be expensive, because keys may be long and nearly identical.
         let mut sorted = [0_u8; ELEMENTS_MAX];
         for _ in 0..ELEMENTS_MAX {
             let Some((key, Element(value))) = access.next_entry::<Text<'a>, Element<V>>()? else {

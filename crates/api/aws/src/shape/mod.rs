@@ -22,9 +22,11 @@ pub(crate) fn hidden<T, S: serde::Serializer>(_: &T, serializer: S) -> Result<S:
     serializer.serialize_str(squorum_audit::HIDDEN)
 }
 
-/// Maximum number of elements stored per collection. Further elements are only counted. This is
-/// higher than any limit in the protocol. Lists that contain other collections, or are nested
-/// inside them, use a lower capacity because the limits multiply.
+/// Maximum number of elements to store for each collection in a request. Any further elements are
+/// counted and then discarded.
+///
+/// This is higher than any limit in the protocol. Where collections are nested, the lists use a
+/// lower capacity, because the limits of the levels multiply.
 const ELEMENTS_MAX: usize = 128;
 
 const LIST_UNEXPECTED: &str = "Start of list found where not expected";

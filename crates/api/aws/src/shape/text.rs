@@ -8,8 +8,8 @@ use serde::{Serialize, Serializer};
 
 use super::{LIST_UNEXPECTED, MAP_UNEXPECTED};
 
-/// A string that borrows from the request unless it contains escapes. As on AWS, numbers and
-/// booleans are also accepted as strings.
+/// A string parameter. It borrows from the request body unless it contains escape sequences. Like
+/// AWS, we also accept a number or a boolean and convert it to a string.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Text<'a>(Cow<'a, str>);
 

@@ -1,5 +1,5 @@
-//! A cache of topics with their access policies and filter policies already parsed, for use when
-//! publishing.
+//! A cache of parsed topics, which saves us from parsing a topic's access policy and filter
+//! policies on every publish.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -17,11 +17,11 @@ use super::error::{SnsError, internal, throttled};
 use super::topic::Topic;
 use crate::offload::Offload;
 
-/// Maximum total size of the cached topics' records. The most recently inserted topic may take the
-/// cache over this limit.
+/// Size limit of the cache, measured by the encoded size of the topics' records. The limit is
+/// checked before each insertion, so the cache can exceed it by one topic.
 const CACHED_BYTES_MAX: usize = 16 << 20;
-/// Maximum total size of a topic's filter policies that is parsed on a request thread. Larger
-/// topics are parsed on a separate thread.
+/// If a topic's filter policies add up to more than this many bytes, they are parsed on a separate
+/// thread instead of the request thread.
 const INLINE_FILTER_BYTES_MAX: usize = 64 * 1024;
 /// Maximum time that a request waits for other requests to finish loading large topics.
 const LARGE_WAIT_MAX: Duration = Duration::from_secs(10);
@@ -30,15 +30,15 @@ const LARGE_WAIT_MAX: Duration = Duration::from_secs(10);
 pub(super) struct Catalog {
     // The lock is held only for a single lookup or insertion.
     cached: Mutex<Cached>,
-    /// Serializes the loading of topics with large filter policies, so that only one such topic is
-    /// in memory in both raw and parsed form.
+    /// Ensures that we load only one topic with large filter policies at a time. This limits memory
+    /// use, because a topic is held in both raw and parsed form while it is loading.
     large: tokio::sync::Mutex<()>,
 }
 
 #[derive(Debug, Default)]
 struct Cached {
-    /// The revision of the record store. Every cached topic was read at this revision or a later
-    /// one.
+    /// The record store revision that the cache is valid for. Every cached topic was read at this
+    /// revision or a later one.
     revision: u64,
     bytes: usize,
     topics: HashMap<TopicArn, Arc<ParsedTopic>>,

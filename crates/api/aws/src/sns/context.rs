@@ -64,8 +64,11 @@ impl<S: Backend> Context<'_, S> {
         self.service.update(plan).await
     }
 
-    /// Reloads the target and repeats the authorization if the target has changed. This ensures
-    /// that an update is always authorized against the revision that it replaces.
+    /// Reloads the request's topic and subscription, and authorizes the request again if they have
+    /// changed.
+    ///
+    /// This ensures that an update is always authorized against the same revision that it
+    /// overwrites.
     fn current(&self) -> Result<Target, SnsError> {
         let target = self.target.reload(self.service)?;
         if target.revision() != self.target.revision()

@@ -10,18 +10,20 @@ use super::{Action, SERVICE};
 /// The type of resource that an action is authorized against.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Scope {
-    /// All topics in the caller's account.
+    /// The action applies to all topics in the caller's account.
     Account,
-    /// A topic. The topic's policy can allow or deny the action.
+    /// The action applies to one topic, and the topic's policy can either allow or deny it.
     SharedTopic,
-    /// A topic. The topic's policy can deny the action, but cannot allow it.
+    /// The action applies to one topic. The topic's policy can deny the action, but cannot allow
+    /// it.
     Topic,
-    /// The topic of a subscription. The topic's policy can deny the action, but cannot allow it.
+    /// The action applies to a subscription and is authorized against the subscription's topic. The
+    /// topic's policy can deny the action, but cannot allow it.
     Subscription,
 }
 
-/// Returns `true` if SNS messages contain links to this action. Such links have no `Version`
-/// parameter and are not signed.
+/// Returns `true` if this action can be invoked through a link in an SNS message, such as an
+/// unsubscribe link. These links are not signed and have no `Version` parameter.
 pub(crate) fn is_link(action: &str) -> bool {
     Action::parse(action).is_some_and(|action| action.declaration().signature == Signature::Link)
 }

@@ -1,5 +1,5 @@
-//! Selects the queues that receive a published message. The selection is complete before the
-//! message is proposed to the Raft log.
+//! Determines which queues should receive a published message. This happens before the message is
+//! proposed to the Raft log.
 
 use std::sync::Arc;
 
@@ -41,7 +41,7 @@ pub(super) enum DeliveryFailure {
     Content,
 }
 
-/// The delivery outcome of one published message across all subscriptions.
+/// Summarizes what happened to a published message across all of the topic's subscriptions.
 #[derive(Debug, Default)]
 pub(super) struct DeliveryOutcome {
     counts: TopicCounts,
@@ -49,8 +49,8 @@ pub(super) struct DeliveryOutcome {
 }
 
 impl<S: Backend> Context<'_, S> {
-    /// Adds the recipient queues to a message. Also signs the message if any recipient gets the
-    /// JSON envelope rather than a raw delivery.
+    /// Determines which queues should receive a message, and adds them to its list of recipients.
+    /// The message is also signed, unless every matching subscription uses raw delivery.
     pub(super) async fn add_recipients(
         &self,
         parsed_topic: &Arc<ParsedTopic>,
@@ -132,9 +132,11 @@ impl<S: Backend> Context<'_, S> {
         Ok(())
     }
 
-    /// Returns the queue if it accepts the message from the topic, or the reason why it does not.
-    /// As on AWS, the queue's `MaximumMessageSize` is not enforced. `is_valid` indicates whether
-    /// the content is valid for an SQS message.
+    /// Looks up a queue and checks whether the topic can deliver a message to it. If not, the inner
+    /// error gives the reason.
+    ///
+    /// `is_valid` indicates whether the content is valid for an SQS message. As on AWS, the queue's
+    /// `MaximumMessageSize` is not enforced.
     pub(super) async fn recipient(
         &self,
         topic: &TopicArn,
@@ -170,8 +172,8 @@ impl<S: Backend> Context<'_, S> {
         }
     }
 
-    /// Updates the metrics for a published message. Logs a warning each time the topic's number of
-    /// dropped messages doubles.
+    /// Updates the metrics for a published message, and warns about dropped messages. To avoid
+    /// flooding the log, we only warn each time the topic's total number of drops doubles.
     pub(super) fn record_outcome(&self, topic: &TopicArn, outcome: &DeliveryOutcome) {
         let dropped = self.sns.metrics.add(topic, &outcome.counts).dropped;
         if let Some((queue, reason)) = &outcome.last_dropped
@@ -198,8 +200,8 @@ pub fn may_deliver(
     }
 }
 
-/// Returns the service principal that a topic delivers messages as, regardless of who published
-/// them. Only the queue's policy can grant access to this principal.
+/// Returns the service principal that a topic uses to deliver messages to queues. The principal is
+/// the same no matter who published the message, and only the queue's policy can grant it access.
 fn sender(topic: &TopicArn) -> Principal {
     let service = Identity::Service {
         name: SERVICE_PRINCIPAL.to_owned(),

@@ -19,8 +19,8 @@ pub(crate) enum SnsError {
     /// An `InvalidParameter` error whose message does not have the usual prefix.
     #[error("{0}")]
     Invalid(&'static str),
-    /// An unknown attribute name. Only `CreateTopic` and `Subscribe` include the name in the
-    /// message. See [`SnsError::in_attributes_parameter`].
+    /// The request contains an unknown attribute. The error message does not name the attribute,
+    /// except in `CreateTopic` and `Subscribe`. See [`SnsError::in_attributes_parameter`].
     #[error("Invalid parameter: AttributeName")]
     UnknownAttribute(String),
     #[error("{0}")]
@@ -90,8 +90,8 @@ pub(super) fn throttled() -> SnsError {
 }
 
 impl SnsError {
-    /// Rewords an attribute error in the form that `CreateTopic` and `Subscribe` use for their
-    /// `Attributes` parameter.
+    /// Rewrites an attribute error to use the wording of `CreateTopic` and `Subscribe`, which
+    /// report it as a problem with their `Attributes` parameter.
     pub(super) fn in_attributes_parameter(self) -> SnsError {
         match self {
             SnsError::InvalidParameter(reason) => {
@@ -171,8 +171,9 @@ impl From<ServiceError> for SnsError {
             E::DiskFull { reason } => SnsError::Throttled(reason),
             E::Quota(error) => SnsError::Quota(error),
             E::Unsupported { reason } => invalid(reason),
-            // `KeyDenied` means that access to a key was denied after its queue had been selected.
-            // A retry detects the denial during selection and avoids that queue.
+            // We only see `KeyDenied` here if the KMS denied access to a queue's key after we had
+            // selected the queue as a recipient. Ask the client to retry, because the retry will
+            // detect the denial while selecting recipients and avoid that queue.
             E::Unavailable { .. } | E::KeyUnavailable { .. } | E::KeyDenied { .. } => {
                 tracing::debug!(%error, "could not serve an SNS request because the backend is unavailable");
                 AccessError::Unavailable.into()

@@ -13,11 +13,11 @@ use super::catalog::{ParsedTopic, Subscriber};
 use super::error::SnsError;
 use crate::offload::Offload;
 
-/// Maximum total number of bytes that filter policies may scan on a request thread. In the worst
-/// case, this takes about 3 ms.
+/// Filtering runs directly on the request thread if the filter policies have to scan at most this
+/// many bytes in total. In the worst case, that takes about 3 ms.
 const INLINE_BYTES_MAX: usize = 64 * 1024;
-/// Time that a filtering job may run before it gives up its thread and rejoins the queue. This
-/// keeps large messages from delaying small ones.
+/// How long a filtering job may run before it releases its thread and goes to the back of the line.
+/// This keeps large messages from delaying small ones.
 const TIME_SLICE: Duration = Duration::from_millis(5);
 
 #[derive(Debug)]
@@ -104,7 +104,8 @@ impl Job {
     }
 }
 
-/// The body and attributes of a message, each parsed when a filter first needs it.
+/// A lazily parsed message. The body and the attributes are each parsed the first time that a
+/// filter needs them.
 #[derive(Default)]
 struct ParsedMessage {
     body: Option<Filterable>,

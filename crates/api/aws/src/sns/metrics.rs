@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use parking_lot::Mutex;
 use squorum_topics::TopicArn;
 
-/// Maximum number of topics that have their own counters. Counters are assigned to the first topics
-/// that receive a message.
+/// Maximum number of topics that are counted individually. The first topics to receive a message
+/// get their own counters, and all later topics share one set.
 const TRACKED_TOPICS_MAX: usize = 500;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -14,8 +14,10 @@ pub struct TopicCounts {
     /// The number of messages published, excluding duplicates.
     pub published: u64,
     pub published_bytes: u64,
-    /// The number of deliveries to subscribed queues. For each subscription, a message increments
-    /// exactly one of `delivered`, `filtered_out`, `dead_letters` and `dropped`.
+    /// The number of deliveries to subscribed queues.
+    ///
+    /// A message is counted once for each subscription, in exactly one of `delivered`,
+    /// `filtered_out`, `dead_letters` and `dropped`.
     pub delivered: u64,
     pub filtered_out: u64,
     pub dead_letters: u64,

@@ -15,7 +15,7 @@ use crate::protocol::query::{Parameters, model};
 pub(crate) struct Operation<'r> {
     action: Action,
     parameters: Parameters,
-    /// The decoded request, which simulated requests provide instead of `parameters`.
+    /// A request that is already decoded. Simulated requests set this instead of `parameters`.
     decoded: Option<Value>,
     sns: &'r Sns,
     base_url: &'r str,
@@ -37,8 +37,8 @@ impl<'r> Operation<'r> {
         }
     }
 
-    /// Creates an operation from a request that is already decoded. The request is not validated,
-    /// so the operation must only be explained and never executed.
+    /// Creates an operation from a request that is already decoded. This skips validation, so the
+    /// operation may only be used to explain an authorization decision. It must never be executed.
     pub(crate) fn decoded(action: Action, request: Value, sns: &'r Sns) -> Self {
         Operation {
             decoded: Some(request),
@@ -74,8 +74,8 @@ impl<S: Backend> squorum_pipeline::Operation<S> for Operation<'_> {
         }
         let missing = |_| invalid("SubscriptionArn Reason: no value for required parameter");
         let mut request = request.map_err(missing)?;
-        // Copy the `Token` parameter of an `UnsubscribeURL` explicitly, because it is not in the
-        // AWS service model.
+        // An `UnsubscribeURL` has a `Token` parameter that is not in the AWS service model, so we
+        // have to copy it into the request ourselves.
         if let Some(token) = parameters.text("Token") {
             request["Token"] = token.into();
         }

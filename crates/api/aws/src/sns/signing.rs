@@ -86,7 +86,7 @@ impl Signing {
             .commit(Change::default().put(&records::signing_key(), &key))
             .await
         {
-            // Another node stored a key first, so use that key.
+            // Another node generated and stored a key before we did. Discard ours and use that one.
             Err(ChangeError::Conflict) => Ok(()),
             changed => Ok(changed?),
         }

@@ -1,4 +1,4 @@
-//! Loads the topic or subscription that a request refers to, and builds the access request for it.
+//! Loads the topic or subscription that a request refers to, so that the request can be authorized.
 
 use std::sync::Arc;
 
@@ -74,8 +74,10 @@ impl Target {
         target.reload(call.backend)
     }
 
-    /// Reads the current topic and subscription records. The topic is read first, so that any later
-    /// change to the subscription also shows up as a newer topic revision.
+    /// Reads the current topic and subscription records.
+    ///
+    /// The topic must be read first. Changing a subscription also updates the topic's revision, so
+    /// this order lets us detect any change that happens after we read the subscription.
     pub(super) fn reload(&self, records: &impl Records) -> Result<Target, SnsError> {
         let topic = self.topic_arn.as_ref().map(|arn| Topic::read(records, arn));
         let topic = topic.transpose()?.flatten();
@@ -130,7 +132,8 @@ impl Target {
         access.keys = self.keys.clone();
         let is_anonymous = call.requester().credential().is_none();
         access.requirement = match (self.action, scope) {
-            // The handler authorizes a confirmation by verifying its token.
+            // An anonymous confirmation does not need a policy that allows it, because the handler
+            // verifies the confirmation token instead.
             (Action::ConfirmSubscription, _) if is_anonymous => Requirement::NotDenied,
             (Action::Unsubscribe, _) if is_anonymous => match self.may_unsubscribe_unsigned(call) {
                 true => Requirement::NotDenied,
@@ -161,9 +164,9 @@ impl Target {
     /// Returns `true` if the request should be authorized as if the caller's account owned the
     /// resource.
     ///
-    /// A subscription belongs to the accounts of its queue and its creator, as well as to the
-    /// topic's account. A confirmation is always authorized in the caller's account, because its
-    /// token proves access to the subscription.
+    /// A subscription can belong to up to three accounts: the topic's, the queue's and the one that
+    /// created the subscription. A confirmation is always authorized in the caller's account,
+    /// because its token proves access to the subscription.
     fn belongs_to(&self, caller: &Caller) -> bool {
         let is_own = |subscription: &Subscription| {
             let queue = QueueArn::parse(&subscription.endpoint);
@@ -193,7 +196,8 @@ fn target_arns(
             let arn = text("TopicArn").or(text("ResourceArn")).unwrap_or_default();
             return Ok((Some(topic_arn(caller, arn)?), None));
         }
-        // The token is required, so it can be missing only from a simulated request.
+        // Real requests always have a token. Simulated requests do not, so they fall through to the
+        // next arm.
         (Action::ConfirmSubscription, _) if text("Token").is_some() => {
             topic_arn(caller, text("TopicArn").unwrap_or_default())
                 .map_err(|_| invalid("Topic"))?;

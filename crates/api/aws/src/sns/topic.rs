@@ -10,8 +10,8 @@ use squorum_topics::{SignatureVersion, TopicArn};
 use super::error::SnsError;
 
 const MESSAGE_BYTES_DEFAULT: usize = 262_144;
-/// Maximum number of subscriptions for a FIFO topic, or for a topic whose message size limit is
-/// above the default.
+/// A lower limit on the number of subscriptions. It applies to FIFO topics and to topics that allow
+/// larger messages than the default.
 const REDUCED_SUBSCRIPTIONS_MAX: usize = 100;
 
 /// A topic record, with typed accessors for its attributes.
@@ -19,8 +19,8 @@ const REDUCED_SUBSCRIPTIONS_MAX: usize = 100;
 pub(super) struct Topic {
     pub(super) arn: TopicArn,
     pub(super) record: Record<proto::Topic>,
-    /// The parsed access policy at the time the record was read, or `None` if the topic is being
-    /// created.
+    /// The topic's access policy, parsed when the record was read. This is `None` for a topic that
+    /// is still being created.
     pub(super) policy: Option<Arc<Policy>>,
 }
 
@@ -60,8 +60,8 @@ impl Topic {
             .map_or("", String::as_str)
     }
 
-    /// Returns the topic's effective policy, in which deleted users and roles appear as their
-    /// unique IDs.
+    /// Returns the topic's effective policy. If the policy names a user or role that has since been
+    /// deleted, its ARN is replaced with its unique ID.
     pub(super) fn current_policy(&self, records: &impl Records) -> Result<String, SnsError> {
         let principals = &self.record.value.principals;
         Ok(named_principals::effective(

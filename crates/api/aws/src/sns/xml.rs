@@ -45,8 +45,8 @@ pub(super) fn map(
     Element::Nested(name, entries.into_iter().map(entry).collect())
 }
 
-/// Converts the scalar elements of a result to JSON, or returns `None` if there are none. Actions
-/// that modify state return only scalar elements.
+/// Converts a result to JSON for the audit log, or returns `None` if it has no scalar elements.
+/// Nested elements are skipped, because actions that modify state never return any.
 pub(super) fn to_json(members: &ResultElements) -> Option<Value> {
     let texts = members.iter().filter_map(|member| match member {
         Element::Text(name, text) => Some(((*name).to_owned(), Value::from(text.as_str()))),
@@ -60,7 +60,8 @@ pub(super) fn to_json(members: &ResultElements) -> Option<Value> {
 pub(super) fn success(action: Action, members: ResultElements, request_id: &str) -> Response {
     let [result, response] = ["Result", "Response"].map(|end| [action.as_str(), end].concat());
     let mut elements = Vec::new();
-    // The two tagging actions return an empty result element. Other actions with no output omit it.
+    // `TagResource` and `UntagResource` return an empty result element, whereas other actions with
+    // no output omit the element entirely.
     if !members.is_empty() || matches!(action, Action::TagResource | Action::UntagResource) {
         elements.push(Element::Nested(&result, members));
     }

@@ -19,12 +19,12 @@ const ID: &str = "amz-sdk-invocation-id";
 /// The header that carries the attempt number, as in `attempt=2; max=3`. Its fields can appear in
 /// any order.
 const REQUEST: &str = "amz-sdk-request";
-/// Maximum size of a request body that is parsed a second time to identify its queue. SDKs never
-/// send a larger valid request to modify a queue.
+/// Maximum size of a request body for which we track retries. Tracking requires parsing the body a
+/// second time to find the queue. A valid SDK request to modify a queue is never this large.
 const BODY_BYTES_MAX: usize = 1 << 20;
 
-/// The parameters that can identify the queue that a request modifies. Each action uses at most one
-/// of them.
+/// The request parameters that can name the queue being modified. Each action uses at most one of
+/// them.
 #[derive(Default, Deserialize)]
 struct QueueParameters<'a> {
     #[serde(borrow, rename = "QueueUrl")]
@@ -59,7 +59,8 @@ pub(crate) fn from_request(
         id.as_bytes(),
         queue.as_bytes(),
     ];
-    // A zero byte is an unambiguous separator, because only the last part can contain one.
+    // Join the parts with zero bytes. This is unambiguous, because only the last part can itself
+    // contain a zero byte.
     let digest: [u8; 32] = Sha256::digest(parts.join(&0)).into();
     let mut call = [0; 16];
     call.copy_from_slice(&digest[..16]);

@@ -14,8 +14,8 @@ use super::generated::Action;
 use crate::backend::Backend;
 use crate::offload::Pacer;
 
-/// Maximum number of allowed destinations stored with a move task. Current source queues are always
-/// stored, even beyond this limit.
+/// Limits the number of queues in a move task's list of allowed destinations. The dead-letter
+/// queue's current source queues are always included, even if that exceeds the limit.
 const DESTINATIONS_MAX: usize = 20_000;
 const TAG_CASE: &str = "A queue cannot have tag keys that differ only in case.";
 
@@ -33,12 +33,13 @@ impl<S: Backend> Context<'_, S> {
         queue.map_or(Ok(()), |queue| self.authorize_send(&queue))
     }
 
-    /// Authorizes setting a redrive policy.
+    /// Checks that the caller is allowed to set a redrive policy.
     ///
-    /// The caller must be allowed to send to the dead-letter queue. In addition, a caller that can
-    /// receive from the dead-letter queue must not be denied receiving from the source queue by its
-    /// identity policies, or the redrive policy would bypass that denial. The source queue's own
-    /// policy is ignored, because the caller is allowed to replace it.
+    /// The caller must be allowed to send to the dead-letter queue. We also make sure that the
+    /// redrive policy cannot be used to bypass a denial. If the caller's identity policies deny
+    /// receiving from the source queue, the caller must not be able to receive from the dead-letter
+    /// queue either. The source queue's own policy is ignored, because the caller is allowed to
+    /// replace it.
     pub(super) async fn authorize_redrive(
         &self,
         source: Source<'_>,
@@ -70,8 +71,10 @@ impl<S: Backend> Context<'_, S> {
         Ok(self.call.authorize(receive, &access)?)
     }
 
-    /// Looks up a destination queue, or returns `None` if no authorization is needed. A missing
-    /// queue also returns `None`, because the command that refers to it reports the error later.
+    /// Looks up a destination queue so that access to it can be authorized.
+    ///
+    /// Returns `None` if no authorization is needed. That includes a queue that does not exist,
+    /// because the command will fail later anyway.
     async fn destination(&self, arn: &QueueArn) -> Result<Option<Arc<QueueInfo>>, ApiError> {
         if !self.call.requester().has_policies() || arn.region != self.caller.region {
             return Ok(None);
@@ -85,10 +88,10 @@ impl<S: Backend> Context<'_, S> {
         }
     }
 
-    /// Checks that the caller is allowed to send to every current source queue of a dead-letter
-    /// queue.
+    /// Checks that the caller is allowed to send to every queue that currently uses `queue` as its
+    /// dead-letter queue.
     ///
-    /// The dead-letter queue can also hold messages from former sources, which are discovered only
+    /// The dead-letter queue can also hold messages from former sources, which are only discovered
     /// while the move task runs. For that reason, this method returns every queue that the caller
     /// may send to, or `None` if the task is unrestricted.
     pub(super) async fn authorize_sources(
@@ -103,8 +106,9 @@ impl<S: Backend> Context<'_, S> {
         loop {
             let (prefix, count_max) = (String::new(), LIST_QUEUES_MAX);
             let page = Page { after, count_max };
-            // Listing the caller's queues is sufficient, because only the owning account can start
-            // a task and all sources are in the same account and region.
+            // We only need to list the caller's own queues. Only the account that owns the
+            // dead-letter queue can start a move task, and all source queues are in that same
+            // account and region.
             let list = queue.as_ref().map(|_| ListQueues { prefix, page });
             let listed = self.service.list_queues(self.caller, list).await?;
             let mut pacer = Pacer::start();
@@ -141,8 +145,8 @@ impl<S: Backend> Context<'_, S> {
         Ok(call.authorize(Action::ReceiveMessage.permission(), &access)?)
     }
 
-    /// Rejects tag keys that differ only in case from another key. Policy conditions ignore the
-    /// case of tag keys, so one such tag would hide the other.
+    /// Rejects a tag if its key differs from another tag's key only in case. Policy conditions are
+    /// case-insensitive, so one of the tags would hide the other.
     pub(super) fn check_tag_case(
         &self,
         tags: &QueueTags,

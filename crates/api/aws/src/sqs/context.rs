@@ -9,7 +9,7 @@ use squorum_types::service::{Authorized, QueueInfo};
 
 use super::message_attributes::trace_header_of;
 
-/// A queue for which the pipeline has authorized the action.
+/// A queue that the caller has been authorized to perform the requested action on.
 pub(super) type Queue = Authorized<Arc<QueueInfo>>;
 
 pub(super) struct Context<'a, S> {

@@ -1,5 +1,5 @@
-//! Errors returned to SQS clients, and their mapping to the error shapes of the service model.
-//! Messages match responses recorded from AWS wherever a recording exists.
+//! Errors returned to SQS clients. Each error maps to one of the error types in the AWS service
+//! model. Wherever we have a recorded response from AWS, the message matches it.
 
 use std::borrow::Cow;
 
@@ -122,7 +122,8 @@ pub(crate) enum ApiError {
         "One or more parameters are invalid. Reason: Message must be shorter than {bytes_max} bytes."
     )]
     MessageTooLong { bytes_max: u32 },
-    /// The equivalent of `MessageTooLong` for a batch entry, which AWS words differently.
+    /// A message in a batch is too long. This is separate from `MessageTooLong` because AWS uses
+    /// different wording for batch entries.
     #[error(
         "One or more parameters cannot be validated. Reason: Message must be shorter than \
          {bytes_max} bytes."
@@ -412,8 +413,8 @@ impl ApiError {
         self.shape().http_status() < 500
     }
 
-    /// Encodes the error as a response. SQS errors are also used for requests that cannot be
-    /// attributed to any service.
+    /// Encodes the error as a response. This is also used when we cannot tell which service a
+    /// request was meant for.
     pub(crate) fn response(&self, protocol: Protocol, request_id: &str) -> Response {
         protocol.error_response(super::NAMESPACE, &self.fault(), request_id)
     }

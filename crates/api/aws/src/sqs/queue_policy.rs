@@ -1,4 +1,4 @@
-//! Binds the users and roles in a queue's policy to their unique IDs.
+//! Resolves the users and roles that a queue's policy names to their unique IDs.
 
 use squorum_identities::named_principals::{self, BindError};
 use squorum_pipeline::{AccessError, Resource};
@@ -12,7 +12,8 @@ use super::context::Context;
 use super::error::ApiError;
 use crate::backend::Backend;
 
-/// Maximum number of principals retained from a queue's earlier policies.
+/// Maximum number of principals to carry over from a queue's previous policies when a new policy is
+/// set.
 const PRINCIPALS_KEPT_MAX: usize = 256;
 const INVALID: ApiError = ApiError::AttributeValueInvalid { name: "Policy" };
 
@@ -28,8 +29,8 @@ impl<S: Backend> Context<'_, S> {
         let Some(policy) = policy.filter(|_| requester.has_policies()) else {
             return Ok(Vec::new());
         };
-        // Reject a policy that does not parse. Once stored, a malformed statement would either
-        // allow nothing or deny everything.
+        // Reject a policy that does not parse. If we stored it, each malformed statement would
+        // either grant nothing or deny everything.
         if requester.is_enforced() && Policy::parse(policy, PolicyKind::Resource).is_err() {
             return Err(INVALID);
         }
@@ -66,9 +67,11 @@ impl<S: Backend> Context<'_, S> {
         }
     }
 
-    /// Stores the principals in a separate record, where nodes running an older version expect
-    /// them. The record remains even if the command that sets the policy is rejected. It is removed
-    /// after the upgrade has finished.
+    /// Stores a policy's principals in a separate record, for compatibility with nodes that run an
+    /// older version.
+    ///
+    /// The record is written even if the command that sets the policy is later rejected. It is
+    /// removed after the upgrade has finished.
     async fn store_separately(&self, queue: &str, policy: &str) -> Result<(), ApiError> {
         let key = RecordKey::queue_principals(queue);
         let updated = self.service.update(|| {

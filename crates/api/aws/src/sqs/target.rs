@@ -1,4 +1,4 @@
-//! Loads the queue that a request refers to, and builds the access request for it.
+//! Loads the queue that a request refers to, so that the request can be authorized.
 
 use std::sync::Arc;
 
@@ -19,7 +19,7 @@ pub(crate) enum Target {
     Queue(Arc<QueueInfo>),
     /// The caller's account, which is the target of `CreateQueue` and `ListQueues`.
     Account,
-    /// The queue no longer exists, but an earlier attempt of the same call has already taken effect.
+    /// The request is a retry of one that has already been applied, and the queue no longer exists.
     Replayed(Box<(AccountId, QueueName, Effect)>),
 }
 
@@ -60,8 +60,8 @@ impl Target {
             // As on AWS, ListQueues is authorized against a queue ARN with an empty name.
             (Target::Account, _) => Resource::queue_name(account, region, ""),
             (Target::Replayed(replayed), _) => {
-                // The call ID includes the principal, so this caller was already authorized on the
-                // earlier attempt.
+                // Retries are only matched if they come from the same principal, so we know that
+                // this caller was already authorized on the earlier attempt.
                 let (account, name, _) = &**replayed;
                 let mut access =
                     AccessRequest::from(Resource::queue_name(account, region, name.as_str()));
@@ -131,8 +131,10 @@ fn pairs<'a>(
         .map(|(key, value)| (truncate(key), truncate(value)))
 }
 
-/// Returns the address of the queue that a request refers to, and the error to use if that queue
-/// does not exist. Also validates the parameters that AWS checks before it looks up the queue.
+/// Determines which queue a request refers to. Returns the queue's address, along with the error to
+/// report if the queue does not exist.
+///
+/// AWS validates some parameters before it looks up the queue, so those are checked here too.
 fn address<S>(
     call: &Call<'_, S>,
     request: &Request<'_>,

@@ -96,15 +96,16 @@ impl AssumedRole {
     }
 
     pub(super) fn assume(&self, context: &Context<'_, impl Records>) -> Result<Value, IamError> {
-        // The role must exist, because only its trust policy could have authorized the request.
+        // The request was authorized, which requires the role's trust policy, so the role must
+        // exist.
         let (account, role, _) = self.role.as_ref().ok_or(IamError::Internal)?;
         let request = &self.request;
         if !request.provided_contexts.is_empty() {
             let text = "Squorum does not support provided contexts (sts:SetContext).";
             return Err(IamError::AccessDenied(text.to_owned()));
         }
-        // A node running an older version would ignore the tags, and therefore any Deny statement
-        // that depends on them.
+        // Do not issue sessions with tags until the upgrade is finished. A node running an older
+        // version would ignore the tags, and so could miss a Deny statement that depends on them.
         if !self.tags.is_empty()
             && !Feature::SessionTags.is_enabled_at(context.identities.feature_level())
         {
@@ -139,7 +140,7 @@ impl AssumedRole {
     }
 }
 
-/// Returns the size that counts toward `POLICIES_MAX`.
+/// Returns the combined size of a session's policies, for comparison with `POLICIES_MAX`.
 fn size_of_policies(inline: &[String], managed_arns: &[String]) -> usize {
     let texts = inline.iter().chain(managed_arns);
     texts.map(|text| documents::size(text)).sum()

@@ -1,5 +1,5 @@
-//! Session tags and source identity for role sessions, including values inherited from the calling
-//! session.
+//! Handles the tags and source identity of role sessions. Both can be set by the `AssumeRole`
+//! request or inherited from the calling session.
 
 use std::collections::BTreeSet;
 
@@ -109,7 +109,8 @@ impl SessionTags {
         self.source_identity.as_deref()
     }
 
-    /// Adds the permissions and condition keys for the tags and the source identity to `access`.
+    /// Extends `access` with the extra permissions that are needed to set the tags and the source
+    /// identity, and with the matching condition keys.
     pub(super) fn describe(&self, access: &mut AccessRequest<'_>) {
         if !self.tags.is_empty() {
             access

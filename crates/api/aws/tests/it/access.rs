@@ -81,8 +81,8 @@ fn rejection(reply: &Reply) -> (u16, String) {
     (reply.status, code.split(';').next().unwrap().to_owned())
 }
 
-/// Like AWS, the server checks the signature, the queue's existence, the permission and the
-/// parameter values, in that order.
+/// Checks that errors are reported in the same order as on AWS: an invalid signature first, then a
+/// missing queue, then a missing permission, and finally an invalid parameter.
 #[tokio::test]
 async fn errors_are_reported_in_aws_order() {
     let mut server = AuthenticatedServer::start().await;
@@ -140,7 +140,8 @@ async fn long_polls_are_reauthorized() {
     })
     .await;
     tokio::time::sleep(std::time::Duration::from_millis(150)).await;
-    // The root user can have only two keys, so creating two more deletes the original key.
+    // Delete the key that signed the long poll by creating two new ones. The root user can only
+    // have two keys at a time.
     let account = AccountId::default();
     new_root_key(&*fake, account.clone()).await.unwrap();
     let latest = new_root_key(&*fake, account).await.unwrap();

@@ -14,8 +14,8 @@ use crate::client::{Client, QUEUE, TEST_TIMEOUT, TestServer, eventually, head};
 
 const MEBIBYTE: usize = 1_048_576;
 
-/// Returns limits with very long timeouts, after applying `change`. Each test shortens only the
-/// timeouts that it exercises.
+/// Returns server limits for a test. All timeouts start out very long, and the test uses `change`
+/// to shorten the ones that it exercises.
 fn limits_with(change: impl FnOnce(&mut Limits)) -> Limits {
     let long = Duration::from_secs(600);
     let mut limits = Limits {
@@ -90,8 +90,8 @@ async fn a_slow_body_times_out() {
         .unwrap();
     client.stream.write_all(b"{").await.unwrap();
     let reply = client.reply().await.unwrap();
-    // The status is 503 because the client may not be at fault. The server process could have been
-    // paused.
+    // We expect a 503 rather than a client error, because the timeout may not be the client's
+    // fault. For example, the server process could have been paused.
     assert_eq!(reply.status, 503);
     assert_eq!(
         reply.header("x-amzn-query-error"),
@@ -100,8 +100,9 @@ async fn a_slow_body_times_out() {
     assert!(client.is_closed().await);
 }
 
-/// While one client holds all the memory for large bodies, other large requests get a retryable
-/// error. Small requests are still served from a reserve.
+/// Checks that large requests get a retryable error while another client is using all the memory
+/// for request bodies. Small requests should still succeed, because some memory is reserved for
+/// them.
 #[tokio::test]
 async fn request_memory_is_limited() {
     let running = TestServer::start_with(limits_with(|limits| limits.request_bytes_max = 0)).await;
@@ -132,11 +133,12 @@ async fn request_memory_is_limited() {
     assert_eq!(client.call("ListQueues", &large).await.status, 200);
 }
 
-/// The length of a chunked body is unknown until it has been read. After that, the request must
-/// hold only the memory that it needs, even during a long poll.
+/// Checks that a long poll with a chunked body does not hold on to more memory than it needs. The
+/// server cannot know the size of such a body in advance, so it must release the excess after
+/// reading it.
 #[tokio::test]
 async fn chunked_long_polls_release_unused_memory() {
-    // This is enough memory for only one body of unknown length at a time.
+    // Allow only enough memory to read one chunked body at a time.
     let bytes_max = 8 * MEBIBYTE;
     let limits = limits_with(|limits| limits.request_bytes_max = bytes_max);
     let running = TestServer::start_with(limits).await;

@@ -1,4 +1,6 @@
-//! Tests the status, type, Query protocol code and message of errors that the backend reports.
+//! Tests that errors from the backend reach the client with the right status, type, code and
+//! message.
+//!
 //! Errors that a single client request can trigger are covered in
 //! `cluster-tests/squorum_tests/parity/cases.py`.
 
@@ -165,8 +167,8 @@ async fn backend_errors_map_to_aws_errors() {
     );
 }
 
-/// These errors are tested here because the parity cases cover only AWS behavior, and AWS has no
-/// `squorum.deliver-at` attribute.
+/// Tests the errors for an invalid `squorum.deliver-at` attribute. The parity tests cannot cover
+/// these, because AWS has no such attribute.
 #[tokio::test]
 async fn invalid_delivery_times_are_rejected() {
     let running = TestServer::start().await;
@@ -197,7 +199,8 @@ async fn invalid_delivery_times_are_rejected() {
     }
 }
 
-/// These errors are injected, because a real client would have to wait for a timeout to see them.
+/// Tests the errors for an expired receipt handle and for a visibility timeout beyond the limit. We
+/// inject them, because a real client would have to wait a long time to trigger them.
 #[tokio::test]
 async fn receipt_handle_errors_are_reported() {
     let running = TestServer::start().await;
@@ -221,8 +224,8 @@ async fn receipt_handle_errors_are_reported() {
     }
 }
 
-/// The backend can reject a message if the queue's attributes changed after the front end validated
-/// it.
+/// Tests the case where a queue's attributes change after the front end has validated a message, so
+/// that the backend rejects it.
 #[tokio::test]
 async fn messages_are_rejected_if_queue_attributes_change() {
     let running = TestServer::start().await;

@@ -32,7 +32,7 @@ pub(crate) struct Fake {
     pub(crate) identities: InMemory,
 }
 
-/// Counters for the states and outcomes of receive requests.
+/// Counts how many receive requests are waiting, and how many were cancelled, confirmed or undone.
 #[derive(Debug, Default)]
 pub(crate) struct Counts {
     pub(crate) parked: AtomicUsize,
@@ -59,7 +59,8 @@ pub(crate) struct State {
     pub(crate) permission_failure: Option<ServiceError>,
     /// An error to return for every message in the next call.
     pub(crate) message_failure: Option<MessageError>,
-    /// The effect to report the next time a retried request finds that its queue is missing.
+    /// The recorded result of an earlier attempt. It is returned the next time a retried request
+    /// finds that its queue is missing.
     pub(crate) effect: Option<Effect>,
     next: u64,
 }

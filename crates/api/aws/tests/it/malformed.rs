@@ -146,8 +146,8 @@ async fn unknown_actions_are_rejected() {
     assert_eq!(client.raw(request.as_bytes()).await.status, 400);
 }
 
-/// Random bytes in place of an HTTP request result in an error or a closed connection, and other
-/// clients are unaffected.
+/// Sends random bytes instead of an HTTP request. The server should return an error or close the
+/// connection, and keep serving other clients.
 #[tokio::test]
 async fn random_bytes_never_break_the_server() {
     let running = TestServer::start().await;
@@ -190,7 +190,8 @@ const ACTIONS: [&str; 19] = [
     "UntagQueue",
 ];
 
-/// Real request member names, so that random values reach the code that validates them.
+/// Field names from real requests. Using these ensures that the random values reach the validation
+/// code.
 const MEMBERS: [&str; 29] = [
     "QueueUrl",
     "QueueName",

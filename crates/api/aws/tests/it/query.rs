@@ -54,8 +54,8 @@ fn check_error(reply: &Reply, status: u16, code: &str, message: &str) {
     assert_eq!(reply.header("x-amzn-query-error"), None);
 }
 
-/// Sends parameters in both form bodies and query strings, to both the root path and a queue's
-/// path.
+/// Tests the basic queue and message actions. The requests use a mix of form bodies and query
+/// strings, and are sent to either the root path or the queue's path.
 #[tokio::test]
 async fn queues_and_messages() {
     let running = TestServer::start().await;
@@ -188,7 +188,8 @@ async fn clients_that_accept_json() {
     assert_eq!(members.keys().collect::<Vec<_>>(), ["ResponseMetadata"]);
 }
 
-/// Many tools call `GetCallerIdentity` before they send any other request.
+/// `GetCallerIdentity` must work even if authentication is disabled, because many tools call it
+/// before they send any other request.
 #[tokio::test]
 async fn get_caller_identity_returns_the_account_root() {
     let running = TestServer::start().await;

@@ -102,8 +102,8 @@ async fn attributes_are_returned_as_set() {
         attributes(&mut client, QUEUE, &["RedrivePolicy"]).await,
         json!({"Attributes": {"RedrivePolicy": normalized}})
     );
-    // Reset the attributes to values that are not returned. An empty redrive policy removes the
-    // policy.
+    // Reset the attributes, and check that they are no longer returned. Setting an empty redrive
+    // policy removes it.
     let hidden = json!({"Policy": "", "KmsDataKeyReusePeriodSeconds": "300", "RedrivePolicy": ""});
     set(&mut client, QUEUE, hidden).await;
     let names = ["Policy", "KmsDataKeyReusePeriodSeconds", "RedrivePolicy"];

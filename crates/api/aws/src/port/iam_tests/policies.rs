@@ -186,7 +186,8 @@ async fn policy_versions() {
         .await;
 }
 
-/// Concurrent attachments all update the policy's usage count, and none of the updates may be lost.
+/// Checks that no update to a policy's usage count is lost when the policy is attached to several
+/// users concurrently.
 #[tokio::test]
 async fn concurrent_attachments_are_all_counted() {
     let account = with_reader().await;

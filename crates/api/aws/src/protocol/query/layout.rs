@@ -1,7 +1,7 @@
-/// The Query protocol encoding of a shape in the service model.
+/// Describes how a type from the service model is encoded in the Query protocol.
 ///
 /// Collections are flattened, so each element becomes a separate request parameter or XML element.
-/// Their names differ from the names used in JSON.
+/// These parameters and elements do not have the same names as in JSON.
 #[derive(Debug)]
 pub(crate) enum Layout {
     /// A string, a number, a boolean or base64-encoded bytes.
@@ -20,8 +20,8 @@ pub(crate) enum Layout {
         value_name: &'static str,
         value: &'static Layout,
     },
-    /// A value whose encoding follows its JSON structure. Members keep their JSON names, and lists
-    /// are encoded as `name.member.1`, `name.member.2` and so on.
+    /// A value that is encoded with the same structure as in JSON. Members keep their JSON names,
+    /// and lists are encoded as `name.member.1`, `name.member.2` and so on.
     Plain,
 }
 
@@ -33,8 +33,8 @@ pub(crate) struct Member {
 }
 
 impl Member {
-    /// Returns the parameter name that some older SDKs and API gateways send, which is the JSON
-    /// name with its first letter capitalized.
+    /// Returns the alternative parameter name that some older SDKs and API gateways send. This is
+    /// the JSON name with its first letter capitalized.
     pub(super) fn legacy_name(&self) -> &'static str {
         match self.name {
             "tags" => "Tags",

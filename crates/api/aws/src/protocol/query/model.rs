@@ -10,8 +10,8 @@ pub(crate) use super::pattern::Pattern;
 use super::violations::Violations;
 use crate::protocol::truncate;
 
-/// Maximum number of characters by which a string can exceed its length limit and still be checked
-/// against its pattern.
+/// If a string exceeds its length limit by more than this many characters, we do not bother to
+/// check it against its pattern.
 const EXCESS_CHECKED_MAX: usize = 4_096;
 
 #[derive(Debug)]

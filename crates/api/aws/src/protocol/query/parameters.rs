@@ -66,7 +66,8 @@ impl Parameters {
             }
             entries.push(Entry { name, value });
         }
-        // The sort is stable, so this keeps the last parameter of each name.
+        // If a name is repeated, the last value must win. `dedup_by_key` keeps the first of each
+        // run and the sort is stable, so reverse the entries first.
         entries.reverse();
         entries.sort_by_key(|entry| &text[entry.name.clone()]);
         entries.dedup_by_key(|entry| &text[entry.name.clone()]);
@@ -109,8 +110,8 @@ impl<'a> Node<'a> {
 
     /// Returns the child node called `name`, if there is one.
     pub(super) fn part(self, name: &str) -> Option<Node<'a>> {
-        // In sorted order, the names that start with `name.` form the range from `name.` to
-        // `name/`.
+        // The entries are sorted and `/` comes right after `.` in ASCII, so the child's entries are
+        // the ones between `name.` and `name/`.
         let position = |separator: u8| {
             self.descendants.partition_point(|entry| {
                 let rest = self.rest(entry);
@@ -131,8 +132,8 @@ impl<'a> Node<'a> {
 
     /// Returns the elements of a collection, ordered by their indexes.
     ///
-    /// A value without an index is treated as a single element, which is how older clients send
-    /// one. An empty value is treated as an empty list, which is how boto3 sends one.
+    /// Older clients send a single element without an index, so such a value is treated as a list
+    /// of one element. boto3 sends an empty list as an empty value, so that is accepted too.
     pub(super) fn elements(self) -> Vec<Node<'a>> {
         let numbered = self.descendants.iter().filter_map(|entry| {
             let part = self.rest(entry).split('.').next()?;

@@ -80,8 +80,8 @@ impl Pattern {
         }
     }
 
-    /// Returns the plain-language description that IAM uses in errors in place of the regular
-    /// expression, if there is one.
+    /// Returns a plain-language description of the pattern, if it has one. IAM error messages show
+    /// this description instead of the regular expression.
     pub(super) const fn description(self) -> Option<&'static str> {
         match self {
             Pattern::Name => {

@@ -53,8 +53,8 @@ impl Serialize for Translated<'_> {
                 ..
             } => {
                 let entries = node.elements().into_iter().filter_map(|entry| {
-                    // Give an entry without a key an empty key, so that key validation rejects it
-                    // later.
+                    // If an entry has no key, use an empty string so that validation rejects the
+                    // entry later.
                     let key = entry.text(key_name).or(entry.has_parts().then_some(""))?;
                     Some((
                         key,

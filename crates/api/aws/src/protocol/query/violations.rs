@@ -11,8 +11,9 @@ const REPORTED_MAX: usize = 16;
 #[derive(Debug, Default)]
 pub(super) struct Violations {
     constraints: Vec<String>,
-    /// The message for the first violation that AWS reports as a standalone sentence. It is used
-    /// only if `constraints` is empty.
+    /// AWS reports some pattern violations as a standalone sentence rather than in the list of
+    /// constraints. This holds the first such message, which is only used if `constraints` is
+    /// empty.
     sentence: Option<String>,
     omits_values: bool,
 }

@@ -10,8 +10,8 @@ use crate::protocol::Fault;
 pub(crate) struct Namespace(pub(crate) &'static str);
 
 impl Namespace {
-    /// Returns `true` if errors include an empty `Detail` element. In responses recorded from AWS,
-    /// only SQS includes it.
+    /// Returns `true` if this service's error responses include an empty `Detail` element. In the
+    /// responses that we recorded from AWS, only SQS does this.
     fn has_detail(self) -> bool {
         self.0.starts_with("http://queue.")
     }

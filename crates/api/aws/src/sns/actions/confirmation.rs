@@ -53,7 +53,8 @@ pub(super) async fn confirm(context: &Context<'_, impl Backend>, request: Reques
     let digest = digest_of(&decode_hex(&request.token).ok_or_else(unknown)?);
     let plan = || {
         let Some((topic, mut subscription)) = context.find_subscription()? else {
-            // If the record still exists, the subscription has expired, and so has its token.
+            // If the record is still there, the subscription must have expired. Its token has then
+            // expired too, so report an invalid token rather than a missing subscription.
             let record = context
                 .service
                 .read(&records::subscription(&arn.to_string()))?;
@@ -165,8 +166,8 @@ pub(super) async fn send_token(
     Ok(())
 }
 
-/// Returns the queue if it accepts messages from the topic. Fails if the KMS denies access to the
-/// queue's key.
+/// Looks up the queue that a confirmation message should go to. Returns `None` if the queue does
+/// not accept messages from the topic, and fails if the KMS denies access to the queue's key.
 pub(super) async fn recipient(
     context: &Context<'_, impl Backend>,
     topic: &TopicArn,

@@ -84,7 +84,8 @@ fn page<T: Message + Default>(
         .map(String::from_utf8)
     {
         _ if request.next_token.is_empty() => None,
-        // Require the prefix, or a forged token could start the page in another account's records.
+        // Check that the token has the expected prefix. Otherwise, a forged token could start the
+        // listing in another account's records.
         Ok(Ok(last)) if last.starts_with(prefix) => Some(key(&last)),
         _ => return Err(invalid("NextToken")),
     };

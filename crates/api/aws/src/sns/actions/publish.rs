@@ -182,7 +182,8 @@ async fn publish(
     });
     let sent = context.service.publish(context.caller, publish).await?;
     for ((id, outcome), sent) in outcomes.iter().zip(&sent) {
-        // Do not count duplicates, which return the ID of the original message.
+        // If the message was a duplicate, we get back the ID of the original instead of its own.
+        // Leave duplicates out of the metrics.
         if *id == sent.id {
             context.record_outcome(&parsed_topic.topic.arn, outcome);
         }

@@ -41,8 +41,8 @@ pub(super) async fn run(context: &Context<'_, impl Backend>, request: Request) -
     if let Some(queue) = QueueArn::parse(&request.endpoint)
         && queue.account != context.caller.account
     {
-        // Check the queue's key first, to avoid leaving behind a subscription whose confirmation
-        // message cannot be encrypted.
+        // Check that the queue's KMS key is usable before creating the subscription. Otherwise, we
+        // could end up with a subscription whose confirmation message cannot be encrypted.
         confirmation::recipient(context, context.topic_arn()?, &queue).await?;
     }
     let plan = || {
@@ -101,8 +101,8 @@ fn endpoint(topic: &TopicArn, request: &Request) -> Result<QueueArn, SnsError> {
     }
 }
 
-/// Returns a change that deletes subscriptions that expired without being confirmed, along with the
-/// topic's remaining subscriptions.
+/// Finds the topic's subscriptions that expired before they were confirmed, and builds a change
+/// that deletes them. Returns that change and the subscriptions that have not expired.
 fn without_expired(
     context: &Context<'_, impl Backend>,
     topic: &Topic,
@@ -120,8 +120,10 @@ fn without_expired(
     ))
 }
 
-/// Builds the subscription that the request describes. If the subscription already exists, returns
-/// it, or fails if the requested attributes differ.
+/// Builds the subscription that the request describes.
+///
+/// If the subscription already exists with the requested attributes, it is returned unchanged. If
+/// it exists with different attributes, this fails.
 fn requested_subscription(
     context: &Context<'_, impl Backend>,
     topic: &Topic,

@@ -77,8 +77,8 @@ pub(super) fn add(
     if tags.len() > TAGS_MAX {
         return Err(SnsError::TooManyTags);
     }
-    // Policy conditions ignore the case of tag keys, so they would see only one of two keys that
-    // differ only in case.
+    // Reject tag keys that differ only in case. Policy conditions are case-insensitive, so one of
+    // the tags would hide the other.
     let distinct = BTreeSet::from_iter(tags.keys().map(|key| key.to_lowercase()));
     if context.call.requester().is_enforced() && distinct.len() < tags.len() {
         return Err(invalid(

@@ -22,7 +22,8 @@ use crate::sns::topic::Topic;
 use crate::sns::validation::{delivery_policy, policy, topic_attributes};
 use crate::sns::xml::{map, text};
 
-/// Maximum number of subscriptions deleted in one change. A change can modify at most 64 records.
+/// Maximum number of subscriptions to delete at a time. This keeps each change within the limit of
+/// 64 modified records.
 pub(super) const DELETE_BATCH_SIZE: usize = 30;
 const DATA_PROTECTION_BYTES_MAX: usize = 30_720;
 

@@ -12,7 +12,8 @@ use crate::sns::error::{SnsError, invalid};
 const RETRIES: &str = "defaultHealthyRetryPolicy";
 const OVERRIDES: &str = "disableSubscriptionOverrides";
 
-/// Validates a topic's delivery policy and returns the form that is stored and returned to clients.
+/// Validates a topic's delivery policy and normalizes it. The normalized policy is what we store
+/// and return to clients.
 pub(super) fn validate(text: &str) -> Result<String, SnsError> {
     if text.is_empty() {
         return Ok(String::new());
@@ -29,8 +30,8 @@ pub(super) fn validate(text: &str) -> Result<String, SnsError> {
     Ok(policy.to_string())
 }
 
-/// Validates a subscription's delivery policy and returns it in the form that AWS stores. Every
-/// section and retry field is present, and unset ones are null.
+/// Validates a subscription's delivery policy and normalizes it as AWS does. Any section or retry
+/// setting that the policy omits is added with a null value.
 pub(super) fn validate_for_subscription(text: &str) -> Result<String, SnsError> {
     if matches!(text, "" | "{}") {
         return Ok(String::new());
@@ -86,7 +87,8 @@ fn check_retries(retries: &Value, location: &str) -> Result<(), SnsError> {
     Ok(())
 }
 
-/// Returns the effective delivery policy, which is the stored policy merged over the defaults.
+/// Returns the effective delivery policy, using defaults for any settings that the stored policy
+/// omits.
 pub(in crate::sns) fn effective(stored: &str) -> String {
     let mut policy = defaults();
     overlay(

@@ -100,8 +100,8 @@ impl MessageInput {
         })
     }
 
-    /// Returns the message text for the `sqs` protocol, or `None` if the message does not contain
-    /// per-protocol texts.
+    /// Extracts the text to deliver to queues from a message that has a different text for each
+    /// protocol (`MessageStructure=json`). Returns `None` for an ordinary message.
     fn text_for_queues(&self) -> Result<Option<String>, SnsError> {
         // Do not parse an oversized message, because the caller rejects it anyway.
         let is_too_long = self.message.len() > MESSAGE_BYTES_MAX;

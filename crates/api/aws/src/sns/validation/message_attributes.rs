@@ -15,7 +15,7 @@ use crate::sns::error::SnsError;
 use crate::sqs::message_attributes::{Number, NumberError, digest_attributes, encode_normalized};
 use crate::sqs::{Attribute, Value, has_only_valid_characters};
 
-/// SNS accepts numbers below 10^126.
+/// The largest exponent that a `Number` attribute can have. SNS only accepts numbers below 10^126.
 const NUMBER_MAGNITUDE_MAX: i64 = 125;
 
 #[derive(Debug, Deserialize)]
@@ -31,7 +31,8 @@ pub(super) struct Attributes {
     /// The total size of all names, types and values.
     pub(super) size_bytes: usize,
     pub(super) for_envelope: Vec<NotificationAttribute>,
-    /// The attributes encoded in the storage format of queues, or `None` if SQS would reject them.
+    /// The attributes, encoded in the format in which queues store them. This is `None` if SQS
+    /// would reject the attributes.
     pub(super) for_queues: Option<Bytes>,
 }
 

@@ -85,7 +85,8 @@ pub(in crate::sns) fn validate(
     }
 }
 
-/// Rejects transitions that are not allowed even though the old and new values are both valid.
+/// Checks that an attribute may be changed from `old` to `new`. Some changes are not allowed even
+/// though both values are valid.
 pub(in crate::sns) fn check_transition(name: &str, old: &str, new: &str) -> Result<(), SnsError> {
     if name == "FifoThroughputScope" && old == "MessageGroup" && new != old {
         return Err(invalid(
@@ -95,8 +96,9 @@ pub(in crate::sns) fn check_transition(name: &str, old: &str, new: &str) -> Resu
     Ok(())
 }
 
-/// Returns `true` if the value in a repeated `CreateTopic` request is equivalent to the stored
-/// value. `requested` must have been returned by [`validate`].
+/// Returns `true` if a requested attribute value is equivalent to the stored one. This is used when
+/// `CreateTopic` is called for a topic that already exists. `requested` must have been returned by
+/// [`validate`].
 pub(in crate::sns) fn is_same(topic: &TopicArn, name: &str, stored: &str, requested: &str) -> bool {
     match name {
         _ if stored == requested => true,

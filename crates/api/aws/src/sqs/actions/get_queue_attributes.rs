@@ -106,8 +106,10 @@ fn redrive_policy(policy: &RedrivePolicy) -> String {
     )
 }
 
-/// Formats the data key reuse period. If the queue has no KMS key, AWS omits a period that equals
-/// the default, even if it was set explicitly.
+/// Formats the `KmsDataKeyReusePeriodSeconds` attribute.
+///
+/// Returns `None` if the queue has no KMS key and the period has its default value. AWS omits the
+/// attribute in that case, even if it was set explicitly.
 fn reuse_period(attributes: &QueueAttributes) -> Option<String> {
     let seconds = attributes.kms_data_key_reuse_period_seconds;
     let is_default = seconds == QueueAttributes::KMS_REUSE_SECONDS_DEFAULT;

@@ -82,7 +82,8 @@ pub(super) async fn execute<S: Backend>(
     }
 }
 
-/// Rebuilds the response to an earlier attempt of the same call.
+/// Builds the response to a retried request that has already been applied, using the recorded
+/// result of the earlier attempt.
 fn replay(request: &Request<'_>, effect: &Effect) -> Result<Response, ApiError> {
     let task = || effect.task.as_ref().ok_or(ApiError::Internal);
     match request {

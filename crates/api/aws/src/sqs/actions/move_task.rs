@@ -10,8 +10,8 @@ use crate::sqs::error::ApiError;
 
 pub(in crate::sqs) const SOURCE_ARN: &str = "SourceArn";
 
-/// The decoded contents of a task handle, which identify a task and its source queue. The format is
-/// the same as on AWS.
+/// A decoded task handle, which identifies a move task and its source queue. Handles have the same
+/// format as on AWS.
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub(in crate::sqs) struct TaskHandle {
@@ -33,8 +33,8 @@ impl TaskHandle {
     }
 
     pub(in crate::sqs) fn decode(text: &str) -> Result<TaskHandle, ApiError> {
-        // Valid handles are much shorter than the truncation limit, and a truncated handle fails to
-        // parse as JSON.
+        // Truncate the input so that we never decode a huge string. Valid handles are far below the
+        // limit, and anything that does get truncated fails to parse as JSON.
         let json = STANDARD.decode(truncate(text)).ok();
         let handle = json.and_then(|json| serde_json::from_slice(&json).ok());
         handle.ok_or(ApiError::ParameterRejected(
@@ -61,7 +61,8 @@ pub(in crate::sqs) fn parse_arn(text: &str, parameter: &'static str) -> Result<Q
     })
 }
 
-/// Returns a handle that refers to the given source queue but not to any real task.
+/// Returns a dummy task handle for use in simulated requests. It names the given source queue, but
+/// does not refer to a real task.
 pub(crate) fn placeholder_task_handle(source_arn: &str) -> Option<String> {
     let handle = TaskHandle {
         task_id: String::new(),

@@ -21,8 +21,7 @@ use crate::sqs::validation::{
 
 const ATTEMPT_ID_RULE: &str = "ReceiveRequestAttemptId can only include alphanumeric and \
                                punctuation characters. 1 to 128 in length.";
-/// A receive request that has waited at least this long is authorized again before it returns
-/// messages.
+/// If a receive has waited at least this long, we authorize it again before returning any messages.
 const REAUTHORIZE_AFTER: Duration = Duration::from_millis(100);
 /// Estimated JSON overhead per message, including the receipt handle and the digests.
 const MESSAGE_OVERHEAD_BYTES: usize = 512;
@@ -72,7 +71,7 @@ pub(super) async fn handle<S: Backend>(
         messages.push(view.render(message)?);
     }
     let messages = List::from(messages);
-    // Allow an extra sixteenth for escape sequences.
+    // Add about 6% to the size estimate to allow for escape sequences.
     let size = size + size / 16;
     let mut response = Response::json_of_size(&ReceiveMessageResult { messages }, size)?;
     response.delivery = Some(delivery);
@@ -122,7 +121,7 @@ fn attempt_id(id: Option<Text<'_>>, queue: &QueueInfo) -> Result<String, ApiErro
     }
 }
 
-/// The message attributes and system attributes that a receive request selects.
+/// Specifies which message attributes and system attributes to include in a receive response.
 struct View<'a> {
     system_attributes: Vec<MessageSystemAttributeName>,
     filter: Filter<'a>,

@@ -68,8 +68,8 @@ pub(super) async fn handle<S: Backend>(
     Ok(Response::json_of_size(&result, 2048)?)
 }
 
-/// Runs the checks specific to `SendMessageBatch` that fail the whole batch rather than a single
-/// entry.
+/// Validates a `SendMessageBatch` request as a whole. An error here fails the entire batch rather
+/// than a single entry.
 fn check_send_batch(
     messages: &[(Option<Text<'_>>, OutgoingMessage<'_>)],
     queue: &QueueInfo,

@@ -109,7 +109,7 @@ impl<'a> Reader<'a> {
         Ok(self.take(1)?[0])
     }
 
-    /// Reads a field that is prefixed with a length of `WIDTH` bytes.
+    /// Reads a length-prefixed field. The length prefix is `WIDTH` bytes wide.
     fn field<const WIDTH: usize>(&mut self) -> Result<&'a [u8], CodecError> {
         let length = self.take(WIDTH)?;
         let length = length

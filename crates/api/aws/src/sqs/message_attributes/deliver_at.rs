@@ -14,8 +14,11 @@ const FORMAT_RULE: &str = "Must be a Number or String containing milliseconds si
      containing an RFC 3339 timestamp such as 2027-03-01T09:00:00Z.";
 const SECONDS_RULE: &str =
     "Must be milliseconds since the Unix epoch, but the value appears to be in seconds.";
-/// Values that were probably meant as seconds. As milliseconds they fall between 1970 and 1973, so
-/// the message would be delivered immediately. As seconds they fall after 2001.
+/// Timestamps in this range are rejected, because the sender probably used seconds instead of
+/// milliseconds.
+///
+/// Read as seconds, they are dates after 2001. Read as milliseconds, they fall between 1970 and
+/// 1973, so the message would be delivered immediately.
 const LIKELY_SECONDS: std::ops::Range<u64> = 1_000_000_000..100_000_000_000;
 const NANOSECONDS_PER_MS: i128 = 1_000_000;
 
@@ -41,8 +44,8 @@ pub(crate) fn deliver_at_of<'a>(
         ));
     };
     let at = if is_digits(text) {
-        // A value that overflows is beyond any retention period, so it is rejected later for that
-        // reason.
+        // Saturate on overflow. Such a time is beyond any retention period, so the message will be
+        // rejected later.
         let at_ms = text.parse().unwrap_or(u64::MAX);
         if LIKELY_SECONDS.contains(&at_ms) {
             return Err(ApiError::invalid(text, DELIVER_AT, SECONDS_RULE));

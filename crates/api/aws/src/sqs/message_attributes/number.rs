@@ -6,7 +6,7 @@ const PRECISION_MAX: usize = 38;
 const MAGNITUDE_MIN: i64 = -128;
 const EXPONENT_DIGITS_MAX: usize = 3;
 
-/// A decimal number whose magnitude is `digits` times ten to the power of `exponent`.
+/// A decimal number. Its absolute value is `digits * 10^exponent`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Number {
     is_negative: bool,
@@ -75,8 +75,8 @@ impl Number {
     }
 }
 
-/// Returns the plain notation of a validated `Number` attribute. Returns `None` if the attribute is
-/// not a number or is already in plain notation.
+/// Rewrites the value of a validated `Number` attribute in plain notation, such as `1000` for
+/// `1e3`. Returns `None` if the attribute is not a number or needs no rewriting.
 pub(super) fn normalized_value(attribute: &Attribute<'_>) -> Option<String> {
     match attribute.value {
         Value::Text(text) if attribute.data_type.starts_with("Number") => {

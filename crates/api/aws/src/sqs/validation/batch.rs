@@ -4,7 +4,7 @@ use crate::protocol::echo;
 use crate::shape::{List, Text};
 use crate::sqs::error::ApiError;
 
-/// The parts of a batch entry that are validated in the same way for all batch actions.
+/// A trait for batch entries, which lets all batch actions share the same validation.
 pub(crate) trait Batch {
     /// The name of the entry type, as it appears in error messages.
     const ENTRY: &'static str;
@@ -15,8 +15,8 @@ pub(crate) trait Batch {
     fn missing(&self) -> Option<&'static str>;
 }
 
-/// Runs the checks that fail a whole batch, in the same order as AWS, and returns the entries. A
-/// valid batch has at most ten entries.
+/// Validates a batch as a whole and returns its entries, of which there are at most ten. The checks
+/// run in the same order as on AWS, and any error fails the entire batch.
 pub(crate) fn check_batch<T: Batch>(
     entries: Option<List<T, BATCH_ENTRIES_MAX>>,
 ) -> Result<Vec<T>, ApiError> {

@@ -100,10 +100,12 @@ impl OutgoingMessage<'_> {
 
     /// Validates the message and computes its digests.
     ///
-    /// `source` is the request body, whose buffer the message body shares. `trace_header` is the
-    /// request's trace header, which is used if the message does not have its own. The caller
-    /// checks the size and whether required IDs are present, because batches report those errors
-    /// differently.
+    /// `source` is the request body. The message body points into that buffer where possible.
+    /// `trace_header` is the request's trace header, which is used if the message does not have its
+    /// own.
+    ///
+    /// The caller must check the message size and that the required IDs are present, because
+    /// batches report those errors differently.
     pub(crate) fn prepare(
         self,
         queue: &QueueInfo,

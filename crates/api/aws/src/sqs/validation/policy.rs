@@ -60,8 +60,8 @@ fn check_statement(statement: &Value) -> Result<(), ApiError> {
     }
 }
 
-/// Returns `true` if `text` is a valid action in a statement, meaning a wildcard pattern or the
-/// name of a non-batch SQS action. Case is ignored.
+/// Returns `true` if `text` is allowed in the `Action` element of a statement. It must be either a
+/// wildcard pattern or the name of an SQS action other than a batch action. Case is ignored.
 fn is_action(text: &str) -> bool {
     if text.contains('*') {
         return true;
@@ -83,8 +83,8 @@ fn one_or_more(value: Option<&Value>) -> &[Value] {
     }
 }
 
-/// Counts the values across all members of an object, such as the accounts and services in
-/// `Principal` or the keys of all operators in `Condition`.
+/// Counts the values nested in an object's members. For `Principal`, this is the number of accounts
+/// and services. For `Condition`, it is the number of condition keys across all operators.
 fn one_or_more_within(value: Option<&Value>) -> usize {
     let count = |value: &Value| match value {
         Value::Object(keys) => keys.len(),

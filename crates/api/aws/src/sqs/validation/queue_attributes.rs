@@ -69,9 +69,10 @@ pub(crate) fn create_queue(
     })
 }
 
-/// Validates changes to an existing queue's attributes. Rules that depend on the queue's other
-/// attributes are checked when the changes are applied, because those attributes may change in the
-/// meantime.
+/// Validates changes to an existing queue's attributes.
+///
+/// Rules that involve the queue's other attributes are not checked here, because those attributes
+/// could change before the update is applied. They are checked at apply time instead.
 pub(crate) fn check_attribute_changes(
     queue: &QueueInfo,
     input: &AttributeInput<'_>,

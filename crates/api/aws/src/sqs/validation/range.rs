@@ -7,7 +7,8 @@ use squorum_types::limits;
 use crate::shape::Integer;
 use crate::sqs::error::ApiError;
 
-/// Checks that an optional value is within `range`. Returns the value as the error if it is not.
+/// Checks that an optional value is within `range`. If it is not, the error contains the offending
+/// value.
 fn within(value: Option<Integer>, range: &RangeInclusive<i64>) -> Result<Option<u32>, i64> {
     let Some(Integer(value)) = value else {
         return Ok(None);
@@ -27,8 +28,8 @@ fn check(
     within(value, range).map_err(|value| ApiError::invalid(value, parameter, reason))
 }
 
-/// Checks the range of a parameter whose value AWS does not include in the error. `rejection` is
-/// the complete error message.
+/// Like `check`, but the error message does not quote the value, because AWS omits it for some
+/// parameters. `rejection` is the complete error message.
 fn check_without_echo(
     value: Option<Integer>,
     range: &RangeInclusive<i64>,

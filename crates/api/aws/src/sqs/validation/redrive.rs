@@ -26,8 +26,8 @@ pub(super) fn parse_redrive(text: &str) -> Result<Option<RedrivePolicy>, ApiErro
         };
         object.get(name).ok_or_else(missing)
     };
-    // Check the count first, because that is the member that AWS reports as missing from an empty
-    // map.
+    // Look up `maxReceiveCount` first. If both members are missing, that is the one that AWS
+    // reports.
     let (receives, target) = (member("maxReceiveCount")?, member("deadLetterTargetArn")?);
     if object.len() > 2 {
         return Err(rejected(
@@ -55,8 +55,8 @@ pub(super) fn parse_redrive(text: &str) -> Result<Option<RedrivePolicy>, ApiErro
     }))
 }
 
-/// Formats a redrive policy as it appears in AWS's error when the dead-letter queue does not allow
-/// the source queue.
+/// Formats a redrive policy for the error that we return when a dead-letter queue does not allow
+/// the source queue. AWS uses a special notation for the policy in this error.
 pub(crate) fn format_redrive_for_error(text: &str) -> String {
     match parse_redrive(text) {
         Ok(Some(policy)) => format!(
@@ -67,9 +67,11 @@ pub(crate) fn format_redrive_for_error(text: &str) -> String {
     }
 }
 
-/// Parses the redrive allow policy of a queue in `region`. The policy specifies which queues may
-/// use the queue as their dead-letter queue. Returns `None` for an empty string, which removes the
-/// policy.
+/// Parses a redrive allow policy, which specifies the queues that may use this queue as their
+/// dead-letter queue.
+///
+/// `region` is the region of the queue that the policy is set on. Returns `None` for an empty
+/// string, which removes the policy.
 pub(super) fn parse_redrive_allow(
     text: &str,
     region: &Region,
