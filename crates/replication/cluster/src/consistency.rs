@@ -1,5 +1,5 @@
-//! Startup check that the cluster record, the write-ahead log and the state store belong together
-//! and that none of them has been lost.
+//! Checks at startup that the cluster record, the write-ahead log and the state store are all
+//! present and consistent with each other.
 
 use squorum_meta::{Member, read};
 use squorum_store::Store;
@@ -8,11 +8,11 @@ use squorum_types::{GroupId, NodeId, ShardId};
 use super::error::BootstrapError;
 use super::{ClusterRecord, Stage, read_record, write_record};
 
-/// Loads the node's cluster record and verifies it against `known_groups`, the groups in the
-/// write-ahead log. Returns `None` if the node is not in a cluster.
+/// Loads the node's cluster record and checks that it is consistent with the write-ahead log.
+/// `known_groups` lists the groups in that log. Returns `None` if the node is not in a cluster.
 ///
-/// Single nodes that were created before cluster records existed do not have one. For such a node,
-/// this function creates the record.
+/// A standalone node that was created before cluster records were introduced does not have one. In
+/// that case, this function creates the record.
 pub fn load_verified_record<S: Store>(
     store: &S,
     node: NodeId,
@@ -129,7 +129,8 @@ mod tests {
             };
             assert_eq!(load(&started, groups), Err(error));
         }
-        // The node crashed before or while it initialized its groups.
+        // Groups may be missing from the log if the node crashed before it finished initializing
+        // them.
         for stage in [Stage::Bootstrapping, Stage::Bootstrapped] {
             assert_eq!(load(&store_with(stage), &[]), Ok(true));
             assert_eq!(load(&store_with(stage), &GROUPS[..1]), Ok(true));

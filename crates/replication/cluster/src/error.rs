@@ -34,7 +34,8 @@ pub enum BootstrapError {
         other: ClusterId,
     },
 
-    /// The cluster record shows that all groups had started, but a group is missing from the log.
+    /// A Raft group is missing from the write-ahead log, even though the cluster record shows that
+    /// all groups had been started.
     #[error(
         "this node is a member of cluster {cluster}, but group {group} is missing from its \
          write-ahead log; the log was lost or belongs to another node, and voting without \

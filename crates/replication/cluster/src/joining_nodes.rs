@@ -19,7 +19,7 @@ pub struct JoiningNode {
     pub node: NodeId,
     /// The node's advertised address.
     pub address: String,
-    /// The ID that the node had as a member before it lost its data, if any.
+    /// The node's previous ID, if it used to be a member and has lost its data.
     pub replaces: Option<NodeId>,
     /// The highest feature level that the node's binary supports.
     pub feature_level: u32,

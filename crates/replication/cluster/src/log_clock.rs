@@ -1,10 +1,11 @@
 //! The clock that provides the timestamps in a Raft group's log entries.
 //!
 //! Delays, timeouts and retention periods are measured with the log clock, so it advances with the
-//! leader's monotonic clock and is not affected by wall clock steps. The log clock equals the
-//! members' wall clock until that clock steps, for example when an operator corrects it. From then
-//! on the two clocks differ, and each entry records the offset. After a full shutdown, the cluster
-//! uses the offset to calculate from the wall clock how long it was down.
+//! leader's monotonic clock and is not affected by jumps in the wall clock. The log clock matches
+//! the members' wall clock until that clock jumps, for example when an operator corrects it. From
+//! then on the two clocks differ, and each entry records the offset between them. When the cluster
+//! restarts after a full shutdown, it uses this offset and the wall clock to work out how long it
+//! was down.
 
 use std::sync::Arc;
 
@@ -14,9 +15,11 @@ use tokio::sync::watch;
 
 use crate::ClusterClock;
 
-/// Largest difference from the wall clock that is treated as drift or measurement error and
-/// corrected gradually. This also bounds the error that such corrections introduce into any
-/// duration. A larger difference is treated as a wall clock step.
+/// The threshold that separates clock drift from a jump in the wall clock.
+///
+/// A smaller difference between the log clock and the wall clock is treated as drift or measurement
+/// error, and is corrected gradually. This value therefore also limits the error that those
+/// corrections can add to any duration.
 const DRIFT_MS_MAX: u64 = 500;
 
 /// Maximum drift correction, in milliseconds per second.
@@ -34,8 +37,8 @@ pub struct LogClock {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Stamp {
     pub now: Timestamp,
-    /// The offset of the wall clock from `now`. Always 0 at feature levels whose entries cannot
-    /// store the offset.
+    /// How far the wall clock is ahead of `now`. This is always 0 if the cluster's feature level is
+    /// too low for log entries to store the offset.
     pub wall_ahead_ms: i64,
 }
 
@@ -44,15 +47,16 @@ struct State {
     now_ms: u64,
     /// The monotonic clock reading that corresponds to `now_ms`.
     steady_ms: u64,
-    /// The slew allowance carried over because it amounts to less than one millisecond.
+    /// The part of the allowed drift correction that amounted to less than one millisecond. It is
+    /// carried over to the next update.
     slew_remainder: u64,
     wall_ahead_ms: i64,
     /// The wall clock offset stored in the last applied entry.
     logged_ahead_ms: i64,
-    /// Whether entries may store the wall clock offset.
+    /// Whether the current feature level allows log entries to store the wall clock offset.
     logs_wall: bool,
-    /// Whether this node has measured the time since the last entry. If not, the elapsed time is
-    /// taken from the wall clock.
+    /// Whether the clock is tracking time with the local monotonic clock. While this is `false`,
+    /// the time since the last log entry must be estimated from the wall clock.
     is_running: bool,
 }
 
@@ -72,8 +76,8 @@ impl LogClock {
     /// Waits until the current time is known. Nothing may be proposed before then, because the
     /// entry would get a timestamp that is too old.
     pub async fn wait_until_known(&self) {
-        // Adopt the time immediately. If a member is added a moment later, there may again be too
-        // few clock readings.
+        // Start the log clock as soon as the time is known. If we left this until later, a new
+        // member could join in between, and we might again have too few clock readings.
         while !self.advance().is_running {
             self.members.wait_until_known().await;
         }
@@ -96,9 +100,8 @@ impl LogClock {
         self.advance().wall()
     }
 
-    /// Returns `true` if the wall clock has stepped and no entry has recorded the new offset yet.
-    /// If the cluster stopped in this state, it would mistake the step for elapsed time when it
-    /// restarts.
+    /// Returns `true` if the wall clock has jumped and no log entry has recorded the new offset
+    /// yet. If the cluster were restarted now, it would mistake the jump for elapsed time.
     pub fn has_unlogged_step(&self) -> bool {
         let state = self.advance();
         state.ahead_to_log() != state.logged_ahead_ms
@@ -161,8 +164,8 @@ impl State {
         let Some(wall) = wall else { return next };
         let target_ms = wall.0.saturating_add_signed(-self.wall_ahead_ms);
         if !self.is_running {
-            // Use the wall clock to estimate the time since the last entry, but never move
-            // backward.
+            // Use the wall clock to estimate how much time has passed since the last entry, but
+            // never move the log clock backward.
             let next = State {
                 now_ms: next.now_ms.max(target_ms),
                 is_running: true,
@@ -186,8 +189,9 @@ impl State {
         }
     }
 
-    /// Moves the clock toward `target_ms` as far as the slew rate allows in `elapsed_ms`. The clock
-    /// slows down if necessary but never runs backward.
+    /// Gradually corrects drift by moving the clock toward `target_ms`. The size of the correction
+    /// is limited in proportion to `elapsed_ms`, so the clock may slow down but never runs
+    /// backward.
     fn slewed(self, target_ms: u64, elapsed_ms: u64) -> State {
         let slew = self.slew_remainder + elapsed_ms * SLEW_MS_PER_SECOND;
         let slew_ms = slew / 1000;
@@ -208,8 +212,9 @@ impl State {
         if stamp.wall_ahead_ms != self.logged_ahead_ms {
             next.logged_ahead_ms = stamp.wall_ahead_ms;
             next.wall_ahead_ms = stamp.wall_ahead_ms;
-            // The wall clock stepped while this node was down, or this node applied the entry late.
-            // In both cases, the elapsed time that was derived from the wall clock is wrong.
+            // Either the wall clock jumped while this node was down, or we are applying this entry
+            // late. In both cases our estimate from the wall clock is wrong, so restart from the
+            // entry's timestamp.
             if next.now_ms.abs_diff(stamp.now.0) > DRIFT_MS_MAX {
                 next.now_ms = stamp.now.0;
                 next.is_running = false;
@@ -228,7 +233,8 @@ mod tests {
     const SECOND_MS: u64 = 1_000;
     const HOUR_MS: i64 = 3_600_000;
 
-    /// A log clock that starts at `START_MS`, together with the real elapsed time.
+    /// A simulation of a log clock that starts at `START_MS`. It also tracks how much time has
+    /// really passed, for comparison.
     struct Scenario {
         state: State,
         passed_ms: u64,
@@ -310,7 +316,8 @@ mod tests {
     fn a_new_leader_continues_from_the_last_timestamp() {
         let mut scenario = Scenario::stopped(0);
         scenario.run(10, 0);
-        // The leader runs an older version that uses its own wall clock, which is an hour ahead.
+        // Apply an entry from a leader that runs an older version. That leader takes timestamps
+        // from its own wall clock, which is an hour ahead.
         let stamp = Stamp {
             now: Timestamp(START_MS + 10_000 + HOUR_MS.unsigned_abs()),
             wall_ahead_ms: 0,

@@ -1,4 +1,4 @@
-//! A single handle for all of a node's information about the members of its cluster.
+//! Combines everything that a node knows about the members of its cluster into one handle.
 
 use squorum_types::NodeId;
 
@@ -43,7 +43,8 @@ impl ClusterPeers {
     pub fn waiting(&self) -> Vec<JoiningNode> {
         let membership = self.membership.get();
         let waiting = self.introducer.joining_nodes().waiting().into_iter();
-        // A join request remains in the list for a few seconds after the node has been admitted.
+        // Filter out nodes that have already been admitted, because their join requests take a few
+        // seconds to expire.
         let is_new = |node| membership.member(node).is_none() && !membership.is_removed(node);
         waiting
             .filter(|joining_node| is_new(joining_node.node))
@@ -64,8 +65,8 @@ impl ClusterPeers {
         let membership = self.membership.get();
         let nodes = membership.members.iter().map(|member| member.node);
         let others = nodes.filter_map(|node| Some((node, self.peers.address(node)?)));
-        // Prefer the current address, because the record contains the address from the node's first
-        // start.
+        // Use this node's current address if we have it. The cluster record only has the address
+        // that the node had when it first started.
         let own = self.reporter.address.clone();
         let addresses = others.chain(own.map(|address| (self.node_id(), address)));
         let members = self.observed();

@@ -1,5 +1,5 @@
-//! Distributes the latest membership from the local replica of the metadata group to the rest of
-//! the node.
+//! Notifies the rest of the node when the cluster membership changes. Updates come from the local
+//! replica of the metadata group.
 
 use std::sync::Arc;
 
@@ -114,8 +114,8 @@ impl<S: Store> MembershipUpdater<S> {
             move || introducer.update_record(&store, |record| record.with_membership(&membership));
         let written = self.apply_on.run(write);
         if let Err(error) = written.await {
-            // Logging is sufficient, because a store failure stops the node through a separate
-            // path.
+            // We only need to log this error. Store failures are detected elsewhere and shut down
+            // the node.
             tracing::warn!(%error, "could not save the cluster membership");
         }
     }

@@ -16,7 +16,8 @@ use squorum_types::NodeId;
 const FORMAT: u8 = 1;
 const OWN_ROWS: u32 = u32::MAX;
 const RECORD: u8 = 1;
-/// The row that stores the incarnations and acknowledged entries of the other members.
+/// Identifies the row in which we store the incarnations of the other members and the entries that
+/// they have acknowledged.
 pub(super) const NOTES: u8 = 2;
 
 /// The progress of cluster bootstrap, as known to this node.
@@ -26,7 +27,7 @@ pub enum Stage {
     Bootstrapping,
     /// Every member has stored the record.
     Bootstrapped,
-    /// This node's write-ahead log contains every group.
+    /// This node has initialized all of its Raft groups in the write-ahead log.
     Started,
 }
 
@@ -142,8 +143,8 @@ impl From<&ClusterRecord> for proto::ClusterRecord {
             stage: stage.into(),
             membership_version: record.membership_version,
             feature_level: match record.feature_level {
-                // Level 1 is encoded as an absent field, because version 0.1.0 does not write this
-                // field.
+                // Omit the field for level 1, to match the encoding of version 0.1.0, which does
+                // not have this field.
                 1 => 0,
                 level => level,
             },

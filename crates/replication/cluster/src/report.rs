@@ -11,7 +11,7 @@ use squorum_types::{Clock, GroupId, GroupMembership, NodeId, Timestamp};
 use super::disk::DiskSpace;
 use super::incarnations::RejectedPeer;
 
-/// Maximum number of fixed digests per group in a report.
+/// Maximum length of [`GroupReport::fixed_digests`] in a report that is sent or received.
 const FIXED_DIGESTS_MAX: usize = 16;
 
 #[derive(Clone, Debug, PartialEq)]
@@ -30,19 +30,19 @@ pub struct NodeReport {
     pub disk: Option<DiskSpace>,
     /// The disk space still usable for messages, as calculated by the reporting node.
     pub usable_bytes: Option<u64>,
-    /// Whether the node's write-ahead log contains every group.
+    /// Whether the node has initialized all of its Raft groups in the write-ahead log.
     pub has_started: bool,
     /// The highest feature level that the node's binary supports.
     pub feature_level: u32,
-    /// The feature level of the metadata group that the node would recover after a crash, or 0 if
-    /// unknown.
+    /// The feature level that the node has durably stored for the metadata group, or 0 if unknown.
+    /// This is the level that the node would recover after a crash.
     pub stored_feature_level: u32,
     /// The members that have recently responded to the node, including the node itself. Empty if
     /// unknown.
     pub reachable_members: BTreeSet<NodeId>,
     /// The error that prevents the node from writing to its state store, if any.
     pub state_failure: Option<String>,
-    /// Processes that claim to be members and that the node has rejected.
+    /// The processes that the node has rejected for falsely claiming to be a member.
     pub rejected: Vec<RejectedPeer>,
     /// The names of the master keys available to the node.
     pub master_keys: Vec<String>,
@@ -99,7 +99,7 @@ pub trait ReportSource: Send + Sync + 'static {
     /// Returns the disk space still usable for messages, if known.
     fn usable_bytes(&self) -> Option<u64>;
 
-    /// Returns `true` if the node's write-ahead log contains every group.
+    /// Returns `true` if the node has initialized all of its Raft groups in the write-ahead log.
     fn has_started(&self) -> bool;
 
     /// Returns the feature level that the node would recover after a crash, or 0 if unknown.
@@ -112,11 +112,11 @@ pub trait ReportSource: Send + Sync + 'static {
     /// Returns the error that prevents the node from writing to its state store, if any.
     fn state_failure(&self) -> Option<String>;
 
-    /// Returns the last committed entry that `member` has acknowledged in each group that this node
-    /// leads.
+    /// For each group that this node leads, returns the last committed entry that `member` has
+    /// acknowledged.
     fn acknowledged_by(&self, member: NodeId) -> Vec<(GroupId, LogId)>;
 
-    /// Returns the processes that claim to be members and that this node has rejected.
+    /// Returns the processes that this node has rejected for falsely claiming to be a member.
     fn rejected(&self) -> Vec<RejectedPeer>;
 
     /// Returns the names of the master keys available to this node.

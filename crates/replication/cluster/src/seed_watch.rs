@@ -19,7 +19,7 @@ use crate::bootstrap::request_introduction;
 use crate::{Introduction, MembershipWatch, Stage, stopped};
 
 const INTERVAL: Duration = Duration::from_secs(1);
-/// Time for which a seed in another cluster is still reported as such after it stops responding.
+/// If a seed that belongs to another cluster stops responding, we keep reporting it for this long.
 const OTHER_CLUSTER_EXPIRY: Duration = Duration::from_secs(30);
 
 /// The kind of node found at a seed address.
@@ -34,7 +34,8 @@ pub enum SeedState {
     Unknown,
 }
 
-/// A configured seed address, other than this node's advertised address, and its state.
+/// A configured seed address and the kind of node that was found there. This node's own advertised
+/// address is not included.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Seed {
     pub address: String,
@@ -98,9 +99,11 @@ impl SeedWatch {
         self.addresses.iter().map(seed).collect()
     }
 
-    /// Returns a reason to fail the readiness check if one seed is in another cluster and no seed
-    /// is in this cluster. The second condition ensures that a single outdated seed does not take a
-    /// working cluster out of service.
+    /// Checks whether this node's seeds belong to a different cluster, and if so, returns a reason
+    /// to fail the readiness check.
+    ///
+    /// The check passes as long as at least one seed is in this cluster, so that a single outdated
+    /// seed does not take a working cluster out of service.
     pub fn conflict(&self) -> Option<String> {
         let seeds = self.seeds();
         if seeds.iter().any(|seed| seed.state == SeedState::Member) {

@@ -21,8 +21,8 @@ pub enum Straggler {
     Unreachable(NodeId),
 }
 
-/// Returns the first member that prevents raising the feature level to `level`. Members that run an
-/// older version take precedence over unreachable members.
+/// Returns a member that prevents the cluster from raising its feature level to `level`, if any.
+/// Members that run an older version are reported before unreachable members.
 pub fn straggler(members: &[ObservedMember], level: u32) -> Option<Straggler> {
     let alive = members.iter().filter(|member| member.is_alive);
     let older = alive.filter_map(|member| {
@@ -35,8 +35,9 @@ pub fn straggler(members: &[ObservedMember], level: u32) -> Option<Straggler> {
     older.chain(silent).next()
 }
 
-/// Returns `true` if every member has durably stored that the metadata group is at `level`. From
-/// then on, an older binary cannot start on any member, so the shards can safely use the level too.
+/// Returns `true` if every member has persisted the metadata group's upgrade to `level`. Once this
+/// is true, no member can be restarted with an older binary, so it is safe to upgrade the shards as
+/// well.
 pub fn all_have_stored(members: &[ObservedMember], level: u32) -> bool {
     members.iter().all(|member| {
         let report = member.report.as_ref();

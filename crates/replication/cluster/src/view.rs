@@ -1,10 +1,12 @@
-//! Failure detection: tracks which members respond to this node and stores their latest reports.
+//! Detects failed members by tracking which members respond to this node. Also stores their latest
+//! reports.
 //!
-//! 1. Only a response to a request from this node shows that a member is alive, because a response
+//! 1. A member is only considered alive if it responds to this node's requests, because a response
 //!    proves that the network works in both directions. Requests from the member are ignored for
 //!    this purpose.
-//! 2. A response is dated by the time at which its request was sent. Otherwise, a response that was
-//!    buffered while this process was paused would make the member appear alive.
+//! 2. When a response arrives, we record the time at which we sent the request, not the current
+//!    time. Otherwise, a response that was buffered while this process was paused would make the
+//!    member appear alive.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -30,8 +32,8 @@ pub struct ClusterView {
 #[derive(Debug)]
 struct Inner {
     node: NodeId,
-    /// The creation time of the view, which is used as the last response time of members that have
-    /// never responded.
+    /// The time at which the view was created. If a member has never responded, this is used in
+    /// place of its last response time.
     created_at: Instant,
     // This lock is held only briefly and never across an await point.
     members: Mutex<MemberTable>,
@@ -52,8 +54,8 @@ struct MemberTable {
 /// The latest information about another member.
 #[derive(Clone, Debug)]
 struct Observation {
-    /// The time at which the member was added to the view. Timeouts are measured from this time
-    /// until the member first responds.
+    /// The time at which the member was added to the view. Until the member first responds, its
+    /// timeout is measured from this point.
     known_since: Instant,
     last_seen_at: Option<Instant>,
     report: Option<Arc<NodeReport>>,
@@ -161,8 +163,8 @@ impl ClusterView {
         Some(Instant::now().saturating_duration_since(last_seen_at))
     }
 
-    /// Returns the time since `node` last responded or, if it has never responded, since it was
-    /// added to the view.
+    /// Returns how long it has been since `node` last responded. If it has never responded, the
+    /// time is measured from when it was added to the view.
     pub(super) fn silence(&self, node: NodeId) -> Duration {
         let members = self.inner.members.lock();
         let other = members.others.get(&node);
@@ -185,7 +187,7 @@ impl ClusterView {
         if node == self.inner.node {
             return std::future::pending().await;
         }
-        // A response moves the deadline forward, so check it again after each sleep.
+        // Check the deadline again after sleeping, because a response may have extended it.
         while let Some(at) = self.unreachable_at(node).filter(|at| *at > Instant::now()) {
             sleep_until(at).await;
         }
@@ -197,8 +199,8 @@ impl ClusterView {
         Some(other.last_seen_at.unwrap_or(other.known_since) + LIVENESS_TIMEOUT)
     }
 
-    /// Returns the largest number of entries by which `node` trails another member in any group,
-    /// based on the applied indexes in the latest reports of the other members.
+    /// Returns how many entries `node` is behind in the group where it lags the most. The lag is
+    /// calculated by comparing the applied indexes in the latest reports from this node's peers.
     pub(super) fn entries_behind(&self, node: NodeId) -> u64 {
         let members = self.inner.members.lock();
         let others = members.others.values();
@@ -224,18 +226,18 @@ impl ClusterView {
         members.others.get(&node)?.report.clone()
     }
 
-    /// Returns `true` if this node has not been in contact with a majority of the active members,
-    /// counting itself, for [`LIVENESS_TIMEOUT`].
+    /// Returns `true` if this node has been unable to reach a majority of the active members for
+    /// [`LIVENESS_TIMEOUT`]. The node itself counts toward the majority if it is active.
     ///
-    /// A node that has just started gets the same amount of time to reach its peers. The only
-    /// member of a cluster is never cut off, and a node that has been removed always is.
+    /// A node that has just started gets the same amount of time to reach its peers. A single-node
+    /// cluster is never cut off. A node that has been removed from the cluster is always cut off.
     pub fn is_cut_off(&self) -> bool {
         self.cut_off_at().is_some_and(|at| at <= Instant::now())
     }
 
     /// Waits until this node [is cut off](Self::is_cut_off).
     pub async fn cut_off(&self) {
-        // A response moves the deadline forward, so check it again after each sleep.
+        // Check the deadline again after sleeping, because a response may have extended it.
         loop {
             match self.cut_off_at() {
                 Some(at) if at <= Instant::now() => return,
@@ -450,8 +452,8 @@ mod tests {
         assert!(view.is_cut_off() && !view.is_alive(NodeId(2)));
     }
 
-    /// Without this grace period, a node that has just started would let an operator treat a
-    /// running member as lost.
+    /// A member that has not responded yet gets a grace period. Otherwise, a node that has just
+    /// started would allow an operator to treat a running member as lost.
     #[tokio::test(start_paused = true)]
     async fn a_member_that_never_responded_times_out_after_a_second() {
         let view = view(1, &[1, 2, 3]);
@@ -504,7 +506,8 @@ mod tests {
         advance(900).await;
         respond(&view, 1);
         advance(200).await;
-        // Two of the three active members are required, and this node is not active.
+        // This node is still joining and does not count toward the majority, so it must reach two
+        // of the three active members.
         assert!(view.is_cut_off());
         respond(&view, 2);
         assert!(!view.is_cut_off());

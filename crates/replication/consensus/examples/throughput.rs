@@ -202,8 +202,8 @@ async fn call(group: Group<u64>, entry_bytes: usize, stop: Arc<AtomicBool>) -> V
         let mut entry = EntryBuffer::with_capacity(entry_bytes);
         entry.put_bytes(7, entry_bytes);
         let started = Instant::now();
-        // An overloaded machine can trigger an election. The callers of that group then stop and
-        // record no more samples for the rest of the run.
+        // On an overloaded machine, an election may cause the proposal to fail. If that happens,
+        // this caller stops and records no more latencies.
         if group.propose(entry).await.is_err() {
             break;
         }

@@ -15,11 +15,11 @@ use tokio::time::Instant;
 
 use crate::raft_types::RaftVote;
 
-/// Maximum time for which a single campaign phase may delay other elections. A disk that takes
-/// longer than this to sync is considered stalled.
+/// Maximum time for which one phase of a campaign can keep other nodes from starting an election.
+/// If a sync takes longer than this, we assume that the disk has stalled.
 const PHASE_MAX: Duration = Duration::from_millis(2_500);
-/// Grace period that covers the gap between two campaign phases, and the time it takes for the
-/// winner's first message to reach the other members.
+/// How long a campaign remains active after it last made progress. This bridges the gap between two
+/// phases, and gives the winner's first message time to reach the other members.
 const GRACE: Duration = Duration::from_millis(100);
 
 #[derive(Debug)]
@@ -66,8 +66,8 @@ impl Campaign {
         Campaign { node, state }
     }
 
-    /// Records a leadership transfer. Returns `None` if the target is another node, or if this node
-    /// is already a candidate.
+    /// Records that leadership is being transferred to `successor`. Returns `None` if that is
+    /// another node, or if this node is already a candidate.
     pub(crate) fn transfer_to(&self, successor: NodeId) -> Option<TakeOver<'_>> {
         let mut state = self.state.lock();
         (successor == self.node && state.phase != Phase::SyncingVote).then(|| {
@@ -76,8 +76,8 @@ impl Campaign {
         })
     }
 
-    /// Advances the campaign according to `vote`. This must be called before each vote is written
-    /// to the log.
+    /// Updates the phase of the campaign to reflect `vote`. This must be called before each vote is
+    /// written to the log.
     pub(crate) fn saving_vote(&self, vote: &RaftVote) {
         let candidate = NodeId(vote.leader_id.voted_for);
         let mut state = self.state.lock();
@@ -110,8 +110,8 @@ impl Campaign {
         }
     }
 
-    /// Returns the most recent leader. Elections do not wait for a response from that node, because
-    /// they are normally triggered by its failure.
+    /// Returns the most recent leader. Candidates do not wait for the old leader to respond,
+    /// because its failure is usually what caused the election.
     pub(crate) fn last_leader(&self) -> Option<NodeId> {
         self.state.lock().last_leader
     }

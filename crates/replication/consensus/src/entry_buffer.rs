@@ -29,8 +29,8 @@ impl EntryBuffer {
 
     pub(crate) fn into_command(self) -> Command {
         let EntryBuffer { mut tag, body } = self;
-        // The tag and body are still contiguous unless the body was reallocated. Only in that case
-        // does `unsplit` copy the body.
+        // `unsplit` does not need to copy anything unless the body was reallocated, because the tag
+        // and body are otherwise still adjacent in memory.
         tag.unsplit(body);
         Command(tag.freeze())
     }

@@ -21,9 +21,9 @@ pub struct GroupOptions {
     /// Maximum size of a proposed entry, in bytes. This must be less than the log's own size limit.
     pub entry_bytes_max: usize,
     pub apply_on: ApplyOn,
-    /// Number of bytes of checkpointed entries to retain in the log for followers that lag
-    /// slightly. A follower that is further behind receives a snapshot. A
-    /// [`CheckpointMark`](crate::CheckpointMark) can override this retention.
+    /// Number of bytes of log to keep after a checkpoint, so that a slightly lagging follower can
+    /// catch up without a snapshot. A [`CheckpointMark`](crate::CheckpointMark) can override this
+    /// setting.
     pub log_bytes_kept: u64,
     /// Invalidates the leader lease after the machine has been suspended. If `None`, the machine is
     /// assumed never to suspend.
@@ -145,11 +145,12 @@ impl GroupOptions {
             // first.
             enable_leader_restore: Some(false),
             // A leader that has lost its quorum must pause its heartbeats, or it could block
-            // elections forever. The heartbeat ticker handles this. openraft's own check relies on
-            // responses, so it would trigger elections whenever a disk stalls.
+            // elections forever. We do this in the heartbeat ticker and disable openraft's own
+            // check. That check depends on timely responses, so it would trigger an election
+            // whenever a disk stalls.
             quorum_loss_probe_interval: None,
-            // The checkpointer triggers snapshots, because only it tracks which state has been
-            // flushed.
+            // Let the checkpointer trigger snapshots, because it is the only component that knows
+            // how much of the state has been flushed.
             snapshot_policy: SnapshotPolicy::Never,
             // Disable automatic purging too, because our log retention is measured in bytes rather
             // than entries.
@@ -157,7 +158,8 @@ impl GroupOptions {
             // The default backoff is too slow, since it waits between 200 ms and 1 s after a single
             // failure.
             backoff: "10ms 20ms ...250ms".to_string(),
-            // Even a linger of 1 ms reduces throughput by two thirds.
+            // Don't wait for more proposals before processing a batch. Even a 1 ms delay reduces
+            // throughput by two thirds.
             api_batch_linger_ms: 0,
             api_channel_size: Some(API_CHANNEL_SIZE),
             install_snapshot_timeout: SNAPSHOT_TIMEOUT_MS,

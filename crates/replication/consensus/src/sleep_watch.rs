@@ -11,8 +11,9 @@ use parking_lot::Mutex;
 use squorum_types::Clock;
 use tokio::time::Instant;
 
-/// Clock difference that is ignored, because the two clocks are read at slightly different times
-/// and with millisecond precision. The safety margin of a lease is larger than this.
+/// Differences between the two clocks are ignored up to this amount, because the clocks are read at
+/// slightly different times and only have millisecond precision. This is smaller than the safety
+/// margin of a leader lease.
 const TOLERANCE_MS: i64 = 10;
 
 /// A suspend detector that is shared by all groups on a node. It is cheap to clone and to query.
@@ -62,8 +63,8 @@ impl SleepWatch {
 }
 
 impl State {
-    /// Returns the new state after observing a clock offset between `at_least` and `at_most`
-    /// milliseconds.
+    /// Updates the state with a new measurement of the offset between the two clocks. The
+    /// measurement is given as a lower and an upper bound, in milliseconds.
     fn observe(self, at_least: i64, at_most: i64, now: Instant) -> State {
         if at_least > self.ahead_ms + TOLERANCE_MS {
             return State {

@@ -21,14 +21,15 @@ pub enum CallError {
     #[error("request rejected: node {node} was removed from the cluster")]
     Removed { node: NodeId },
 
-    /// The error status does not identify the peer as its sender. It may come from a proxy, from
-    /// another service at the peer's address, from the local client when a response is truncated,
-    /// or from a node running version 0.1.0.
+    /// The RPC failed with an error status, but we cannot tell whether the peer sent it.
+    ///
+    /// The status may come from a proxy, from another service at the peer's address, from the local
+    /// client when a response is truncated, or from a node running version 0.1.0.
     #[error("the response did not come from the peer (gRPC status {}): {message}", i32::from(*code))]
     UnknownSender { code: Code, message: String },
 
-    /// The response has the expected node ID but comes from an incarnation that has not been
-    /// admitted.
+    /// The response came from a process that has the expected node ID, but whose identity has not
+    /// been verified.
     #[error("{}", ConnectError::UnadmittedIncarnation)]
     UnadmittedIncarnation,
 

@@ -16,7 +16,8 @@ use crate::link::Link;
 use crate::peers::Identity;
 use crate::response_headers;
 
-/// A connection to a peer on one lane, for use with a generated tonic client.
+/// A connection to a peer for one class of traffic (see [`Lane`](crate::Lane)). It can be passed to
+/// a generated tonic client.
 ///
 /// The connection is established on first use and again after each failure. Cloning is cheap, and
 /// clones share the underlying connection.
@@ -25,8 +26,8 @@ pub struct Connection {
     link: Arc<Link>,
     identity: Arc<Identity>,
     target: Option<NodeId>,
-    /// Whether to accept responses from any incarnation of the target, instead of only the admitted
-    /// one.
+    /// Whether to accept responses from any process that has the target's node ID, even if it has
+    /// not been admitted.
     to_any_incarnation: bool,
 }
 
@@ -55,14 +56,14 @@ impl Connection {
         }
     }
 
-    /// Returns the generation of the current underlying connection, so that a later failure can be
-    /// attributed to it.
+    /// Returns a number that identifies the current underlying connection. Pass it to
+    /// [`failed`](Self::failed) to report a failure of that connection.
     pub fn generation(&self) -> u64 {
         self.link.generation()
     }
 
-    /// Reports that the underlying connection with this generation failed or timed out. That
-    /// connection is not used for any new request.
+    /// Reports that the underlying connection identified by `generation` has failed or timed out.
+    /// It will not be used for new requests.
     pub fn failed(&self, generation: u64) {
         self.link.failed(generation);
     }

@@ -32,7 +32,7 @@ pub enum ConnectError {
     #[error("connection lost: {0}")]
     Broken(Arc<hyper::Error>),
 
-    /// The response came from an incarnation of the node that has not been admitted.
+    /// The response came from a process that has not been admitted as this member.
     #[error(
         "the response came from an unverified process, which may be a restarted member or a \
          copy of one"

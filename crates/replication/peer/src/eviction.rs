@@ -1,4 +1,5 @@
-//! Evicts connections that no member has used, so that they cannot exhaust the peer port.
+//! Closes connections from non-members when the peer port reaches its connection limit, so that
+//! they cannot lock out members.
 
 use std::collections::VecDeque;
 use std::future::pending;
@@ -52,8 +53,9 @@ impl EvictionQueue {
         });
     }
 
-    /// Aborts the oldest evictable task once its grace period has expired. The future never
-    /// completes. The caller is expected to drop it as soon as any task exits.
+    /// Aborts the oldest task that can be evicted, after waiting for its grace period to expire.
+    ///
+    /// This future never completes. The caller is expected to drop it as soon as any task exits.
     pub(crate) async fn evict_oldest(&mut self) {
         while let Some(oldest) = self.tasks.front() {
             let due = oldest.accepted_at + GRACE;

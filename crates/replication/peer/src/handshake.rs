@@ -51,8 +51,10 @@ impl Handshake {
         handshake.ok_or_else(|| "the handshake header is malformed".to_string())
     }
 
-    /// Checks whether `node`, a member of `cluster`, may serve the caller. The error describes the
-    /// mismatch. `for_members` restricts the request to members of the same cluster.
+    /// Checks whether this node should accept the request, and returns the reason if not.
+    ///
+    /// `node` and `cluster` identify this node. If `for_members` is `true`, the caller must belong
+    /// to the same cluster.
     pub(crate) fn check(
         &self,
         node: NodeId,

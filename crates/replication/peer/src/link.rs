@@ -140,8 +140,8 @@ impl Link {
         }
     }
 
-    /// Discards the connection with this generation after a clean close. The next request
-    /// reconnects without a backoff.
+    /// Discards a connection that the peer has closed cleanly, unless it has already been replaced.
+    /// The next request reconnects without a backoff.
     fn closed(&self, generation: u64) {
         let mut state = self.state.lock();
         if state.generation == generation {
@@ -164,8 +164,8 @@ impl Link {
             .requests
             .try_acquire()
             .map_err(|_| ConnectError::Busy)?;
-        // The connection may have been closed since its last use. In that case, hyper returns the
-        // unsent request and it is retried once.
+        // The connection may have been closed since we last used it. In that case hyper gives the
+        // unsent request back to us, and we retry once.
         for _ in 0..2 {
             let (generation, mut sender) = self.open().await?;
             match sender.try_send_request(request).await {

@@ -57,8 +57,8 @@ pub(crate) struct Identity {
     removed: Mutex<BTreeSet<NodeId>>,
     /// The admitted incarnation of each peer, where known.
     admitted: Mutex<BTreeMap<NodeId, Incarnation>>,
-    /// Whether peers must send an incarnation. Set once no member can run version 0.1.0, which does
-    /// not send one.
+    /// Whether peers are required to send their incarnation. Version 0.1.0 does not send it, so
+    /// this is only enabled once no member can be running that version.
     requires_incarnation: AtomicBool,
 }
 
@@ -75,7 +75,7 @@ impl Identity {
         self.incarnation.get().copied()
     }
 
-    /// Returns `true` if a process with this incarnation is accepted as `node`.
+    /// Returns `true` if the process with the given incarnation is allowed to act as `node`.
     pub(crate) fn accepts(&self, node: NodeId, incarnation: Option<Incarnation>) -> bool {
         let admitted = self.admitted.lock().get(&node).copied();
         match (admitted, incarnation) {
@@ -150,8 +150,8 @@ impl Peers {
         self.inner.identity.incarnation()
     }
 
-    /// Accepts `incarnation` as the only valid incarnation of `node`. Until an incarnation has been
-    /// admitted for a member, all of its incarnations are accepted.
+    /// Admits the process with the given incarnation as `node`, and rejects any other process with
+    /// that node ID from now on. Until this is called for a member, any process is accepted.
     pub fn admit(&self, node: NodeId, incarnation: Incarnation) {
         self.inner
             .identity
@@ -164,13 +164,13 @@ impl Peers {
         self.inner.identity.admitted.lock().get(&node).copied()
     }
 
-    /// Returns `true` if a process with this incarnation is accepted as `node`.
+    /// Returns `true` if the process with the given incarnation is allowed to act as `node`.
     pub fn accepts(&self, node: NodeId, incarnation: Option<Incarnation>) -> bool {
         self.inner.identity.accepts(node, incarnation)
     }
 
-    /// Stops accepting messages without an incarnation from members that have an admitted
-    /// incarnation.
+    /// Starts rejecting messages that do not include the sender's incarnation. This only affects
+    /// members for which an incarnation has been admitted.
     pub fn require_incarnations(&self) {
         let requires_incarnation = &self.inner.identity.requires_incarnation;
         requires_incarnation.store(true, Ordering::Relaxed);

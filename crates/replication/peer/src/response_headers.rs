@@ -13,7 +13,8 @@ use crate::incarnation::Incarnation;
 const NODE: HeaderName = HeaderName::from_static("squorum-node");
 /// Header with the incarnation of the responding node.
 const INCARNATION: HeaderName = HeaderName::from_static("squorum-start");
-/// Header with the ID of a caller that is rejected because it was removed from the cluster.
+/// Header that tells a caller that it has been removed from the cluster. The value is the caller's
+/// node ID.
 const REMOVED: HeaderName = HeaderName::from_static("squorum-removed");
 
 /// Adds the headers that identify `node` as the sender of a response.

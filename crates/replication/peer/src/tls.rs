@@ -108,7 +108,8 @@ impl PeerTls {
                 Err(error)
             }
             Err(Failure::Handshake(error)) if self.is_required() => {
-                // Other kinds of error only mean that the peer has just stopped.
+                // Only report TLS protocol errors. Any other error just means that the peer has
+                // stopped.
                 if error.kind() == io::ErrorKind::InvalidData
                     && self.record_failure(address, &error)
                 {
@@ -126,8 +127,8 @@ impl PeerTls {
         }
     }
 
-    /// Records a failed handshake. Returns `true` unless the previous handshake with `address` also
-    /// failed.
+    /// Records a failed handshake with `address`. Returns `true` if this is a new failure, or
+    /// `false` if the previous handshake also failed.
     fn record_failure(&self, address: &str, error: &io::Error) -> bool {
         let mut handshake_results = self.0.handshake_results.lock();
         let last = handshake_results.insert(address.to_owned(), Some(error.to_string()));

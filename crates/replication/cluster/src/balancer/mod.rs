@@ -4,10 +4,10 @@
 //! coordinator is needed. [`plan`] chooses the target of each transfer. This module decides when to
 //! start the transfers and runs them one at a time.
 //!
-//! A wrong wall clock suggests a faulty machine, so a member with a wrong clock receives no
-//! leaderships and transfers the ones it has. That member leads again when its clock is corrected,
-//! or when no other member can lead. A member in standby receives no leaderships either, because it
-//! does not replicate.
+//! A wrong wall clock suggests a faulty machine, so the balancer moves leadership away from a
+//! member whose clock is wrong, and never to it. That member leads again when its clock is
+//! corrected, or when no other member can lead. A member in standby is never chosen as a leader
+//! either, because it has stopped replicating.
 
 mod steadiness;
 #[cfg(test)]
@@ -33,8 +33,8 @@ const PAUSE_AFTER_FAILURE: Duration = Duration::from_secs(10);
 
 /// The balancer's interface to the Raft groups on this node.
 pub trait Leaderships: Send + Sync + 'static {
-    /// Returns the groups that this node leads and serves, ordered by ID. The list is empty while
-    /// the node must not transfer any leadership.
+    /// Returns the groups for which this node is the active leader, ordered by ID. Returns an empty
+    /// list if the node is not currently allowed to transfer leadership.
     fn led(&self) -> Vec<LedGroup>;
 
     /// Transfers the leadership of a group. Completes when the target node is the leader or the
@@ -47,7 +47,7 @@ pub trait Leaderships: Send + Sync + 'static {
 pub struct LedGroup {
     pub group: GroupId,
     pub last_log_index: u64,
-    /// The index of the last entry known to be replicated to each of the other members.
+    /// For each of the other members, the highest log index that is known to be replicated on it.
     pub matched_indexes: BTreeMap<NodeId, u64>,
 }
 

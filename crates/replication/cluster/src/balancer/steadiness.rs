@@ -6,8 +6,8 @@ use tokio::time::Instant;
 use super::LedGroup;
 use crate::ClusterView;
 
-/// Maximum lag at which a member is considered caught up. Some lag is normal because entries are
-/// always in flight.
+/// Maximum number of entries that a member can be behind and still be considered caught up. Some
+/// lag is normal because entries are always in flight.
 const LAG_ENTRIES_MAX: u64 = 1_000;
 
 /// Tracks how long each member has been alive and caught up in the groups that this node leads.
@@ -20,8 +20,8 @@ pub(super) struct Steadiness {
 }
 
 impl Steadiness {
-    /// Samples the progress of each member. Call this frequently, because changes between two calls
-    /// are not detected.
+    /// Records which members are currently caught up. Call this frequently, because a member that
+    /// falls behind and recovers between two calls goes unnoticed.
     pub(super) fn observe(&mut self, led: &[LedGroup], view: &ClusterView, now: Instant) {
         let mut since = BTreeMap::new();
         let others = view.others().into_iter();

@@ -13,7 +13,8 @@ use crate::report::{GroupReport, NodeReport};
 use crate::testing::{TestClock, membership_of};
 use crate::view::ClockOffset;
 
-/// Four mock groups (0 to 3) with members 1, 2 and 3. Node 1 initially leads all four.
+/// A mock of four Raft groups that are replicated on nodes 1, 2 and 3. Node 1 initially leads all
+/// of them.
 #[derive(Clone, Default)]
 struct Groups {
     inner: Arc<Mutex<Inner>>,
@@ -104,8 +105,8 @@ async fn advance(view: &ClusterView, nodes: &[u64], milliseconds: u64) {
     advance_with_reports(view, &reports, milliseconds).await;
 }
 
-/// Advances time while each of the given nodes reports its applied index for a group that node 1
-/// does not lead.
+/// Like `advance`, but each node also reports the given applied index for an extra group that node
+/// 1 does not lead.
 async fn advance_with_reports(view: &ClusterView, nodes: &[(u64, u64)], milliseconds: u64) {
     let end = Instant::now() + Duration::from_millis(milliseconds);
     while Instant::now() < end {

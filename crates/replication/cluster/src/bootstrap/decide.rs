@@ -1,8 +1,9 @@
 //! Decides the next bootstrap step of a node. The functions in this module perform no I/O.
 //!
-//! Every node polls all seeds for their introductions and decides based on its own state and the
-//! responses of a single round. The cluster record is never pushed to a node. Instead, each node
-//! includes its persisted record in its introduction. A node without a record is called *empty*.
+//! Bootstrap proceeds in rounds. In each round, a node asks every seed for its [`Introduction`],
+//! and then chooses its next step from those responses and its own state. The cluster record is
+//! never pushed to a node. Instead, each node includes its persisted record in its introduction. A
+//! node without a record is called *empty*.
 //!
 //! 1. Once every seed has responded, is empty and has matching settings, the node with the lowest
 //!    ID becomes the bootstrap node. It writes a record that lists the members.
@@ -13,10 +14,10 @@
 //!    disk. The other members can learn this from any node. No Raft group runs before that point.
 //!    Two bootstrap nodes may list the same member, but that member stores only one record, so at
 //!    most one of the two clusters ever runs.
-//! 4. A node that finds a bootstrapped cluster of which it is not a member does not create a new
-//!    cluster. It requests to join, and copies the record once it is admitted. A member in any
-//!    later state has already stored the record, so if such a member is empty, it has lost its data
-//!    and fails to start.
+//! 4. If a node finds a bootstrapped cluster that does not list it as a member, it asks to join
+//!    instead of creating a new cluster, and copies the record once it is admitted. A member that
+//!    has moved past the admitted state must have stored the record already. If such a member is
+//!    empty, it has lost its data and fails to start.
 //! 5. A node that has lost the data it stored as a member never takes part in bootstrapping a new
 //!    cluster, because the other members of its old cluster may have lost their data too.
 
@@ -41,11 +42,11 @@ pub(super) struct SeedReply {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum BootstrapStep {
-    /// Bootstrap is complete according to this node's own record.
+    /// This node's own cluster record shows that bootstrap is complete.
     Done(ClusterRecord),
     /// Write this record to disk before reporting it to any other node.
     Write(ClusterRecord),
-    /// Wait for the next round. The string describes what the node is waiting for.
+    /// Wait, and then poll the seeds again. The string describes what the node is waiting for.
     Wait(String),
     /// Send a join request to the members of an existing cluster at these addresses.
     Apply {
@@ -56,8 +57,8 @@ pub(super) enum BootstrapStep {
 
 /// Returns the next bootstrap step for the node described by `own`.
 ///
-/// `replies` must contain the current round's result for every address in [`addresses_to_poll`], in
-/// the same order. `new_id` is used as the cluster ID if this node creates the cluster.
+/// `replies` must contain the result of polling each address in [`addresses_to_poll`], in the same
+/// order. `new_id` is used as the cluster ID if this node creates the cluster.
 pub(super) fn decide(
     own: &Introduction,
     replies: &[SeedReply],
@@ -101,7 +102,8 @@ fn responses(replies: &[SeedReply]) -> impl Iterator<Item = (&str, &Introduction
     })
 }
 
-/// Decides the next step for a node that has a cluster record that other members may not have yet.
+/// Decides the next step when this node has stored the cluster record, but other members may not
+/// have stored it yet.
 fn decide_with_record(
     own: &Introduction,
     record: &ClusterRecord,
@@ -142,8 +144,8 @@ fn decide_with_record(
     })
 }
 
-/// Returns a reason to keep waiting if the member `node` has not confirmed that it stores the
-/// record.
+/// Checks whether the member `node` has confirmed that it has stored the cluster record. If not,
+/// returns a message that explains what we are waiting for.
 fn missing_record_reason(
     record: &ClusterRecord,
     node: NodeId,
@@ -174,8 +176,8 @@ fn missing_record_reason(
     })
 }
 
-/// Decides the next step for an empty node whose seeds already have a cluster record. Returns
-/// `None` if no responding seed has one.
+/// Decides the next step when this node has no cluster record but at least one seed does. Returns
+/// `None` if none of the seeds that responded has a record.
 fn join(
     own: &Introduction,
     replies: &[SeedReply],
@@ -211,8 +213,8 @@ fn join(
     Ok(wait_reason.map(BootstrapStep::Wait))
 }
 
-/// Returns a reason not to bootstrap if this node or one of the seeds lost its data while it was a
-/// member of another cluster.
+/// Checks whether this node or any seed used to be a member of a cluster and has lost its data. If
+/// so, returns a message that explains why a new cluster must not be bootstrapped.
 fn data_loss_reason(own: &Introduction, replies: &[SeedReply]) -> Option<String> {
     let others = responses(replies).map(|(_, other)| other);
     let data_loss_reason = others
@@ -227,8 +229,8 @@ fn data_loss_reason(own: &Introduction, replies: &[SeedReply]) -> Option<String>
     ))
 }
 
-/// Decides the next step for an empty node that has found an existing cluster. `record` is the
-/// newest record of the round, and `address` is the seed that returned it.
+/// Decides the next step when this node has no cluster record and has found an existing cluster.
+/// `record` is the newest record that any seed returned, and `address` is the address of that seed.
 fn join_bootstrapped(
     own: &Introduction,
     address: &str,
@@ -261,7 +263,7 @@ fn join_bootstrapped(
     }
 }
 
-/// Returns advice for the operator on how the empty node `node` can join the cluster described by
+/// Returns instructions that tell the operator how to add `node` to the cluster described by
 /// `record`.
 fn joining_advice(node: NodeId, record: &ClusterRecord, replies: &[SeedReply]) -> String {
     let other_cluster = responses(replies).find_map(|(address, seed)| {
@@ -274,7 +276,8 @@ fn joining_advice(node: NodeId, record: &ClusterRecord, replies: &[SeedReply]) -
              that seed"
         );
     }
-    // A member whose address is not a seed was not polled, so it may be running.
+    // Only count a member as missing if we polled its address. A member that is not one of our
+    // seeds may well be running.
     let is_missing = |member: &&Member| {
         replies.iter().any(|reply| reply.address == member.address)
             && !responses(replies).any(|(_, seed)| seed.node == member.node)

@@ -4,7 +4,8 @@ use squorum_types::NodeId;
 
 use crate::{ClusterRecord, Seeds};
 
-/// A node's identity, bootstrap settings and cluster record, which the node returns to any caller.
+/// The information that a node shares with any caller so that nodes can form a cluster. It consists
+/// of the node's identity, its bootstrap settings and its cluster record.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Introduction {
     pub node: NodeId,
@@ -17,10 +18,10 @@ pub struct Introduction {
     pub feature_level: u32,
     /// The cluster record on the node's disk, or `None` if the node has never been in a cluster.
     pub record: Option<ClusterRecord>,
-    /// The ID that the node had as a member before it lost its data, if any.
+    /// The node's previous ID, if it used to be a member and has lost its data.
     pub replaces: Option<NodeId>,
-    /// Digest of the root access keys that this node would give a new cluster. Empty if no root
-    /// keys are configured.
+    /// A digest of the root access keys that this node is configured to bootstrap a cluster with.
+    /// Empty if no root keys are configured.
     pub root_keys_digest: Bytes,
 }
 

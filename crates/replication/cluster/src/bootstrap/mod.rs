@@ -46,10 +46,11 @@ pub struct Bootstrap<S> {
 }
 
 impl<S: Store> Bootstrap<S> {
-    /// Waits without a timeout until this node is in a bootstrapped cluster, then sets the cluster
-    /// ID in [`Peers`].
+    /// Waits for as long as it takes for this node to become part of a bootstrapped cluster, then
+    /// sets the cluster ID in [`Peers`].
     ///
-    /// Dropping the future is equivalent to a crash and loses no state.
+    /// It is safe to drop the future. Doing so has the same effect as a crash, and no state is
+    /// lost.
     ///
     /// The record is written on the current worker thread, which blocks for one or two flushes.
     /// This is acceptable because it happens once in a node's lifetime, before any other work has
@@ -109,7 +110,8 @@ impl<S: Store> Bootstrap<S> {
         });
     }
 
-    /// Sends a join request to `address`. A failed request is repeated in the next round.
+    /// Sends a join request to `address`. Errors are only logged, because the bootstrap loop sends
+    /// the request again on its next iteration.
     async fn apply(&self, address: &str, own: &Introduction) {
         let connection = self.peers.connection_to(address);
         let mut client = FoundingClient::new(connection.clone());

@@ -11,7 +11,8 @@ use super::Introduction;
 use crate::joining_nodes::{JoiningNode, JoiningNodes};
 use crate::{ClusterRecord, Stage, write_record};
 
-/// Serves this node's introduction and receives join requests. Cheap to clone.
+/// The service that responds to requests for this node's [`Introduction`] and accepts join
+/// requests. Cheap to clone.
 #[derive(Clone, Debug)]
 pub struct Introducer {
     introduction: Arc<Mutex<Introduction>>,

@@ -1,10 +1,12 @@
-//! Detects machine suspension and wall clock steps, neither of which is visible to timers.
+//! Detects when the machine resumes from suspend or the wall clock jumps. Timers do not notice
+//! either event.
 
 use parking_lot::Mutex;
 use tokio::sync::watch;
 use tokio::time::Instant;
 
-/// Largest change in the median that is attributed to measurement error instead of a clock step.
+/// Threshold for detecting a jump in the cluster's wall clock time. Smaller changes are assumed to
+/// be measurement error.
 const READING_ERROR_MS_MAX: u64 = 100;
 
 #[derive(Debug, Default)]

@@ -1,9 +1,9 @@
 //! Derives a cluster-wide wall clock time from the clocks of all members.
 //!
 //! Each member's wall clock is stored as an offset from this machine's monotonic clock, measured
-//! when the member last responded. A step of the local wall clock therefore does not affect the
-//! other readings, and the reading of an unreachable member remains usable because it advances with
-//! the monotonic clock.
+//! when the member last responded. This has two advantages. A jump in the local wall clock does not
+//! affect the readings for other members, and the reading for an unreachable member remains usable
+//! because it advances with the monotonic clock.
 
 mod jumps;
 #[cfg(test)]
@@ -24,8 +24,8 @@ use tokio::time::sleep;
 use self::jumps::Jumps;
 use super::view::{ClusterView, LIVENESS_TIMEOUT};
 
-/// Largest offset from the median that is attributed to measurement error. A clock with a larger
-/// offset is considered wrong.
+/// A clock is considered wrong if it differs from the median by more than this amount. Smaller
+/// differences are assumed to be measurement error.
 pub(crate) const CLOCK_OFFSET_MS_MAX: u64 = 1_000;
 
 /// Interval between checks for whether enough members have reported their clocks.
@@ -78,8 +78,8 @@ impl ClusterClock {
         self.inner.sleep.clone()
     }
 
-    /// Records a member's wall clock time, which the member read at some point during the monotonic
-    /// interval `round_trip`.
+    /// Records the wall clock time that a member returned in a response. `round_trip` holds the
+    /// monotonic times at which we sent the request and received the response.
     pub(super) fn record_response(&self, node: NodeId, round_trip: &Range<u64>, wall: Timestamp) {
         let half_ms = round_trip.end.saturating_sub(round_trip.start) / 2;
         let reading = Reading {
@@ -95,13 +95,13 @@ impl ClusterClock {
 
     /// Returns the median of the members' wall clocks.
     ///
-    /// With an even number of clocks, the earlier of the two middle values is used, because a slow
-    /// clock only retains messages longer, whereas a fast clock deletes them early. The later value
-    /// is used if the earlier one is before `reached`, a time that the wall clock is known to have
-    /// passed.
+    /// With an even number of clocks, we use the earlier of the two middle values, because a slow
+    /// clock only retains messages longer, whereas a fast clock deletes them early. `reached` is a
+    /// time that is known to be in the past. If the earlier value is before that time, we use the
+    /// later value instead.
     ///
-    /// Returns `None` until enough members have reported their clocks. All members are required at
-    /// first, and a majority is sufficient once the others have had time to respond.
+    /// Returns `None` until enough members have reported their clocks. Right after startup, this
+    /// requires all members. Once they have had time to respond, a majority is sufficient.
     pub fn wall(&self, reached: Timestamp) -> Option<Timestamp> {
         let steady_ms = self.steady_ms();
         let (clocks, members) = self.clocks(steady_ms);
@@ -113,7 +113,8 @@ impl ClusterClock {
             let median = median(clocks, |clock| {
                 clock.at(steady_ms).plus_ms(CLOCK_OFFSET_MS_MAX) < reached
             });
-            // Prefer the local reading when the two agree, because it has no measurement error.
+            // If the local clock agrees with the median, use the local clock, because we can read
+            // it without measurement error.
             let agree = own.ahead_ms.abs_diff(median.ahead_ms) <= median.uncertainty_ms;
             if agree { own } else { median }.at(steady_ms)
         })
@@ -126,9 +127,8 @@ impl ClusterClock {
         }
     }
 
-    /// Returns the members whose clocks differ from the median by more than measurement error can
-    /// explain. The set is empty with fewer than three clocks, because the wrong clock cannot be
-    /// identified.
+    /// Returns the members whose clocks are too far from the median. Returns an empty set if fewer
+    /// than three clocks are known, because there is then no way to tell which clock is wrong.
     pub(super) fn skewed_members(&self) -> BTreeSet<NodeId> {
         let (clocks, _) = self.clocks(self.steady_ms());
         if clocks.len() < 3 {
@@ -159,7 +159,8 @@ impl ClusterClock {
         }
     }
 
-    /// Checks for time jumps that are not visible to timers. Must be called frequently.
+    /// Checks whether the wall clock has jumped or the machine has been suspended. This must be
+    /// called frequently, because timers do not notice either event.
     pub(super) fn check_for_jumps(&self) {
         let wall = self.wall(Timestamp(0));
         let ahead_ms = wall.map(|wall| signed(wall.0) - signed(self.steady_ms()));
@@ -168,8 +169,8 @@ impl ClusterClock {
             .sample(self.inner.sleep.woke_at(), ahead_ms);
     }
 
-    /// Returns a receiver that is notified shortly after the machine resumes from suspension or the
-    /// wall clock steps.
+    /// Returns a receiver that is notified shortly after the machine resumes from suspend or the
+    /// wall clock jumps.
     pub fn watch_jumps(&self) -> watch::Receiver<u64> {
         self.inner.jumps.watch()
     }

@@ -35,7 +35,7 @@ async fn one_wrong_clock_of_three_is_ignored_even_while_members_are_down() {
     report_time(&clock, 3, right.plus_ms(2));
     assert_eq!(clock.wall(OWN), Some(right.plus_ms(2)));
     assert_eq!(clock.skewed_members(), BTreeSet::from([NodeId(1)]));
-    // No member responds for a day.
+    // Let a day pass without a response from any member.
     let day = Duration::from_secs(24 * 3600);
     sleep(day).await;
     assert_eq!(clock.wall(OWN), Some(right.plus_ms(2 + 24 * HOUR_MS)));

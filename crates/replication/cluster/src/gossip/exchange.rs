@@ -1,4 +1,5 @@
-//! A single gossip exchange, in which two nodes swap reports and verify each other's identity.
+//! Implements a single gossip exchange, in which two nodes swap reports and verify each other's
+//! identity.
 
 use std::time::Duration;
 
@@ -40,8 +41,8 @@ pub(super) struct GossipReply {
     missing_entry: Option<proto::EntryId>,
 }
 
-/// Requests a member's report on behalf of a node that is not running. `own` is the report to send
-/// for that node.
+/// Requests a report from the member `node` without running the gossip task. This is used by a node
+/// that has not started, which sends `own` as its own report.
 pub(crate) async fn request_report(
     peers: &Peers,
     node: NodeId,
@@ -78,8 +79,8 @@ impl Gossip {
         reply
     }
 
-    /// Verifies that the responding process is the member itself, and not a copy or a restored
-    /// backup.
+    /// Verifies that the responding process really is the member, and was not started from a copy
+    /// or an old backup of its data directory.
     pub(super) async fn verify_identity(
         &self,
         node: NodeId,

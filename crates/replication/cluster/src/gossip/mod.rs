@@ -1,4 +1,4 @@
-//! Periodic exchange of reports between the members of a cluster.
+//! Periodically exchanges status reports with the other members of the cluster.
 //!
 //! Each peer is polled by a separate loop, so an unresponsive peer does not delay the others. All
 //! loops run in one task, and they start and stop as members join and leave.
@@ -130,8 +130,8 @@ impl Gossip {
             }
             let result = self.poll(node).await;
             let is_alive = self.view.is_alive(node);
-            // These errors mean that one of the two nodes has just started and is still being
-            // verified.
+            // Don't warn about these errors. They only mean that this node or the peer has just
+            // started and its identity is still being verified.
             let is_verifying = matches!(
                 &result,
                 Err(GossipError::NotParticipating | GossipError::NotAdmitted)
@@ -155,8 +155,8 @@ impl Gossip {
         }
     }
 
-    /// Completes when `node` should be polled early because an identity check is pending on either
-    /// side.
+    /// Waits until `node` should be polled ahead of schedule. This happens when either this node or
+    /// a peer is waiting for its identity to be verified.
     async fn identity_check_pending(&self, node: NodeId) {
         let own = async {
             match self.incarnations.admissions.is_pending(node) {

@@ -6,12 +6,14 @@ use tokio::time::Instant;
 use super::Gossip;
 
 const INTERVAL: Duration = Duration::from_secs(1);
-/// Minimum time that a member with a known incarnation must be unreachable before other addresses
-/// are tried. The delay prevents a copy from displacing a member that is only restarting.
+/// How long a previously admitted member must be unreachable before we look for it at other
+/// addresses. Without this delay, a copy of the member could take its place during a restart.
 const SEARCH_DELAY: Duration = Duration::from_secs(5);
 
-/// Searches for a member that no longer responds at its known address. Each step tries the
-/// addresses of all processes that claim to be the member, followed by the next seed.
+/// Searches for a member that no longer responds at its known address.
+///
+/// Each attempt first tries the address of every process that claims to be the member, and then one
+/// of the seeds. The seeds are tried in rotation.
 #[derive(Debug, Default)]
 pub(super) struct Search {
     last: Option<Instant>,

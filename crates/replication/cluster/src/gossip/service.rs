@@ -7,8 +7,8 @@ use tonic::{Request, Response, Status};
 use crate::incarnations::{Admission, Announcement, Incarnations};
 use crate::report::Reporter;
 
-/// Maximum length of an advertised address: a 253-byte host name, a colon and a port. The limit is
-/// needed because addresses are passed on to all other members.
+/// Maximum length of an advertised address. This allows for a 253-byte host name, a colon and a
+/// port. We limit the length because addresses are passed on to all other members.
 const ADDRESS_BYTES_MAX: usize = 259;
 
 /// Responds to gossip requests with this node's report, and records the caller's advertised

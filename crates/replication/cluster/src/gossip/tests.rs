@@ -20,7 +20,8 @@ use crate::{
 
 const NODES: [NodeId; 3] = [NodeId(1), NodeId(2), NodeId(3)];
 
-/// An entry that members have acknowledged to their leader but have not reported in gossip.
+/// A log entry that the members have acknowledged to their leader too recently for it to appear in
+/// their gossip reports.
 const RECENTLY_ACKNOWLEDGED: (GroupId, LogId) = (GroupId(7), LogId { term: 4, index: 99 });
 
 struct Source(NodeId);
@@ -127,8 +128,8 @@ fn record() -> ClusterRecord {
     }
 }
 
-/// Starts a node at the address `at`. If `advertise` is set, the node includes that address in its
-/// reports.
+/// Starts a node that listens on the given address. If `advertise` is `true`, the node includes
+/// that address in its reports.
 fn start(network: &Network, node: NodeId, at: &str, advertise: bool) -> Node {
     start_with_disk(network, node, at, advertise, DiskState::default())
 }
@@ -253,8 +254,8 @@ async fn a_member_failure_and_recovery_are_detected() {
     first.sees_alive(&[1, 2]).await;
 }
 
-/// A node that accepts connections but cannot open any receives no responses, so it must consider
-/// itself cut off.
+/// A node that can accept connections but cannot open its own never gets a response to its gossip
+/// requests. It must therefore consider itself cut off from the cluster.
 #[tokio::test(start_paused = true)]
 async fn a_node_with_only_incoming_connections_is_cut_off() {
     let network = Network::default();

@@ -1,4 +1,4 @@
-//! Tracks whether the other members have admitted this node's current incarnation.
+//! Tracks whether the other members have verified this node's identity since it started.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -32,7 +32,8 @@ pub enum Admission {
     Unreachable,
 }
 
-/// The latest decision of each member, and the incarnation of the member that made the decision.
+/// Maps each member to its latest decision about this node. The member's incarnation is stored too,
+/// to identify the process that made the decision.
 type Decisions = BTreeMap<NodeId, (Option<Incarnation>, Admission)>;
 
 /// The decisions of the other members about this node's identity. Cheap to clone.
@@ -68,8 +69,8 @@ impl Admissions {
         matches!(decisions.get(&member), Some((_, Admission::Pending)))
     }
 
-    /// Returns a message with the rejecting member and its reason, if any member has rejected this
-    /// node.
+    /// If any member has rejected this node, returns a message that identifies the member and gives
+    /// its reason.
     pub fn rejection(&self) -> Option<String> {
         let decisions = self.decisions.borrow();
         decisions.iter().find_map(rejection)
@@ -105,8 +106,8 @@ impl Admissions {
     }
 }
 
-/// Returns the reason that a node must keep waiting after `waited` has elapsed, or `None` if the
-/// node may participate.
+/// Returns the reason that this node cannot participate in the cluster yet, or `None` if it can.
+/// `waited` is the time that the node has spent waiting so far.
 fn wait_reason(
     others: &BTreeSet<NodeId>,
     decisions: &Decisions,

@@ -1,7 +1,8 @@
 use squorum_peer::Incarnation;
 use squorum_proto::cluster as proto;
 
-/// The incarnation and participation state that a node reports in gossip.
+/// The part of a gossip message that identifies the sender's process and states whether it is
+/// participating in the cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Announcement {
     pub incarnation: Incarnation,

@@ -1,4 +1,4 @@
-//! Tracks processes that claim to be a member but whose incarnation this node has not admitted.
+//! Tracks processes that claim to be a cluster member and that this node has not admitted.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -34,13 +34,14 @@ struct IdentityClaim {
     count: u64,
     since: Instant,
     last_seen_at: Instant,
-    /// The time at which a later incarnation of the member was first observed.
+    /// The time at which we first saw a newer process running as the same member.
     superseded_at: Option<Instant>,
     /// The result of the identity check, or `None` while the check is pending.
     result: Option<Result<(), IdentityConflict>>,
 }
 
-/// The recent identity claims of unadmitted incarnations. Cheap to clone.
+/// The processes that have recently claimed to be a member but have not been admitted. Cheap to
+/// clone.
 #[derive(Clone, Debug, Default)]
 pub struct Claims {
     claims: Arc<Mutex<BTreeMap<(NodeId, u64), IdentityClaim>>>,
@@ -48,8 +49,8 @@ pub struct Claims {
 }
 
 impl Claims {
-    /// Records a request from a process that claims to be `node`, and returns the current decision
-    /// on that claim. If there is no decision yet, triggers an immediate gossip round.
+    /// Records a request from a process that claims to be `node`, and returns our current decision
+    /// about that process. If we have not verified it yet, this wakes the gossip task to do so.
     pub(super) fn record(
         &self,
         node: NodeId,
@@ -88,12 +89,12 @@ impl Claims {
         }
     }
 
-    /// Triggers an immediate gossip round.
+    /// Wakes the gossip task so that it polls the members immediately.
     pub(super) fn wake(&self) {
         self.notified.notify_waiters();
     }
 
-    /// Waits until a pending identity check requires an immediate gossip round.
+    /// Waits until the gossip task is woken to complete an identity check.
     pub async fn notified(&self) {
         self.notified.notified().await;
     }
@@ -119,13 +120,14 @@ impl Claims {
         }
     }
 
-    /// Records that `incarnation` of the member responded at `address` to a request sent at
-    /// `sent_at`.
+    /// Records that the member `node` is running at `address`, and rejects other processes that
+    /// claim to be that member. `requested_at` is the time at which we sent the request that the
+    /// member responded to.
     ///
-    /// Any other process that claimed to be the member before `sent_at` must be a copy, because two
+    /// Any other process that claimed to be the member before that time must be a copy, because two
     /// processes never run on the same data directory. The exception is a claimant with a lower
     /// boot counter, which may be the member's previous process. Such a claimant is treated as a
-    /// copy only if it sends another request after its successor has responded.
+    /// copy only if it sends another request after the newer process has responded.
     pub fn record_running(
         &self,
         node: NodeId,
@@ -145,7 +147,7 @@ impl Claims {
         }
     }
 
-    /// Returns the recently active claimants that were rejected, ordered by node ID.
+    /// Returns the rejected processes that have contacted this node recently, ordered by node ID.
     pub fn rejected(&self) -> Vec<RejectedPeer> {
         let (claims, now) = (self.claims.lock(), Instant::now());
         let recent = claims
@@ -184,8 +186,8 @@ impl From<proto::RejectedNode> for RejectedPeer {
 }
 
 impl IdentityClaim {
-    /// Records that a later incarnation of the member is running. Returns `true` if the claimant
-    /// has sent a request since the later incarnation was first observed.
+    /// Records that a newer process is running as the same member. Returns `true` if this claimant
+    /// has sent a request since we first saw the newer process.
     fn outlives_successor(&mut self) -> bool {
         if self.superseded_at.is_none() {
             // Discard an earlier approval so that the claimant is verified again if it is still

@@ -11,8 +11,10 @@ use tokio::sync::watch;
 use super::notes::{Note, Notes, encode_entries};
 use crate::report::{GroupReport, NodeReport};
 
-/// The incarnations and acknowledged entries of the other members. The admitted incarnations
-/// themselves are stored in [`Peers`]. Cheap to clone.
+/// Tracks which process is running as each of the other members, and which log entries that member
+/// has acknowledged. Cheap to clone.
+///
+/// The admitted incarnations themselves are stored in [`Peers`].
 #[derive(Clone)]
 pub(super) struct PeerIncarnations {
     peers: Peers,
@@ -59,7 +61,8 @@ impl PeerIncarnations {
     /// Records the applied entries in a member's report. Applied entries are committed, so the
     /// member must never lose them.
     pub(super) fn record_report(&self, report: &NodeReport) {
-        // Skip groups without a term, which version 0.1.0 does not report.
+        // Version 0.1.0 does not report the term of the applied entry, so skip groups where it is
+        // missing.
         let groups = report.groups.iter().filter(|group| group.applied_term > 0);
         let applied = |group: &GroupReport| LogId::new(group.applied_term, group.applied_index);
         self.record_entries(

@@ -65,9 +65,9 @@ pub struct Incarnations {
     peers: Peers,
     members: PeerIncarnations,
     own_log: OwnLog,
-    /// Processes that claim to be a member but whose incarnation has not been admitted.
+    /// The processes that claim to be a member but have not been admitted.
     pub claims: Claims,
-    /// The decisions of the other members about this node's incarnation.
+    /// The results of the identity checks that the other members have performed on this node.
     pub admissions: Admissions,
 }
 
@@ -111,8 +111,8 @@ impl Incarnations {
         }
     }
 
-    /// Returns this node's decision about a caller that claims to be `node` and advertises
-    /// `address`.
+    /// Decides whether to admit a caller that claims to be the member `node`. `address` is the
+    /// caller's advertised address.
     pub fn admit_caller(
         &self,
         node: NodeId,
@@ -141,7 +141,8 @@ impl Incarnations {
         }
     }
 
-    /// Returns the entries that a new incarnation of `node` must have in order to be admitted.
+    /// Returns the log entries that the member `node` is known to have acknowledged. After a
+    /// restart, the member is only admitted if it still has all of them.
     ///
     /// `recent` contains the entries that the member acknowledged to this node as its leader. The
     /// member may have stopped before it reported those entries in gossip.
@@ -150,15 +151,17 @@ impl Incarnations {
         self.members.acknowledged(node)
     }
 
-    /// Returns the first of `entries` that is missing from this node's log. A peer has recorded
-    /// that this node acknowledged all of them.
+    /// Returns the first of `entries` that is missing from this node's log. A peer uses this to
+    /// check that we still have the entries that we acknowledged before we restarted.
     pub async fn missing_entry(&self, entries: Vec<proto::EntryId>) -> Option<proto::EntryId> {
         self.own_log.missing_entry(entries).await
     }
 
-    /// Verifies the process that responded as `node`, given its incarnation and the first
-    /// acknowledged entry that it is missing. Admits the process if it passes the check and is
-    /// already participating.
+    /// Verifies the identity of a process that responded as the member `node`. If the process
+    /// passes the check and is already participating in the cluster, it is admitted.
+    ///
+    /// `missing_entry` is the first entry that the member has acknowledged but the process does not
+    /// have, if any.
     pub fn check_peer(
         &self,
         node: NodeId,
@@ -183,17 +186,18 @@ impl Incarnations {
         result
     }
 
-    /// Records the applied entries in the report of an admitted member.
+    /// Records which log entries an admitted member has applied, according to its report.
     pub fn record_report(&self, report: &NodeReport) {
         self.members.record_report(report);
     }
 
-    /// Checks this node's own report for entries committed since startup.
+    /// Uses this node's own report to detect whether the cluster has committed an entry since the
+    /// node started.
     pub fn record_own_report(&self, report: &NodeReport) {
         self.own_log.record_report(report);
     }
 
-    /// Returns the state to persist for the other members.
+    /// Returns the information about the other members that must be saved to disk.
     pub fn notes(&self) -> Notes {
         self.members.notes()
     }

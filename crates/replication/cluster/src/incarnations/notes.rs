@@ -1,8 +1,8 @@
-//! Persists the incarnations and acknowledged entries of the other members in a node-local row of
-//! the state store.
+//! Persists what this node knows about the other members: their current incarnations, and the log
+//! entries that they have acknowledged.
 //!
-//! The row is stored next to the [cluster record](crate::record). Version 0.1.0 neither reads nor
-//! deletes it.
+//! The data is stored in a node-local row of the state store, next to the [cluster
+//! record](crate::record). Version 0.1.0 neither reads nor deletes this row.
 
 use std::collections::BTreeMap;
 
@@ -24,7 +24,7 @@ pub(super) type Notes = BTreeMap<NodeId, Note>;
 /// The persisted state of one member.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Note {
-    /// The member's admitted incarnation.
+    /// The most recent incarnation of the member that this node has admitted.
     pub incarnation: Incarnation,
     /// The last committed entry that the member has acknowledged in each group.
     pub acknowledged: BTreeMap<GroupId, LogId>,

@@ -11,9 +11,11 @@ use crate::stopped;
 /// Interval between checks for newly acknowledged entries.
 const INTERVAL: Duration = Duration::from_secs(1);
 
-/// The task that persists the incarnations and acknowledged entries of the other members. A newly
-/// admitted incarnation is flushed immediately. Other changes become durable at the next
-/// checkpoint.
+/// A background task that saves the incarnations of the other members and the entries that they
+/// have acknowledged.
+///
+/// When a new incarnation is admitted, the task flushes the store immediately. Other changes become
+/// durable at the next checkpoint.
 #[derive(Debug)]
 pub struct NotesWriter<S> {
     pub incarnations: Incarnations,
@@ -43,8 +45,8 @@ impl<S: Store> NotesWriter<S> {
             };
             match self.apply_on.run(write).await {
                 Ok(()) => written = notes,
-                // Logging is sufficient, because a store failure stops the node through a separate
-                // path.
+                // We only need to log this error. Store failures are detected elsewhere and shut
+                // down the node.
                 Err(error) => {
                     tracing::warn!(%error, "could not save the incarnations of the other members")
                 }

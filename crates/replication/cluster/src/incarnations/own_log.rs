@@ -13,8 +13,7 @@ use crate::report::NodeReport;
 
 type HasEntry = dyn Fn(GroupId, LogId) -> bool + Send + Sync;
 
-/// Answers the queries about this node's write-ahead log that identity checks require. Cheap to
-/// clone.
+/// Provides access to this node's write-ahead log for use in identity checks. Cheap to clone.
 #[derive(Clone)]
 pub(super) struct OwnLog {
     has_entry: Arc<HasEntry>,
@@ -30,8 +29,8 @@ impl OwnLog {
         let last_indexes = groups.filter_map(|group| Some((group, log.state(group).last?.index)));
         let last_indexes = last_indexes.collect();
         let (log, store) = (log.clone(), store.clone());
-        // A read error can be ignored, because an unreadable log stops the node through a separate
-        // path.
+        // It is safe to ignore a read error here. An unreadable log is detected elsewhere and shuts
+        // down the node.
         let has_entry = move |group, entry| holds_entry(group, entry, &log, &store).unwrap_or(true);
         OwnLog::new(Arc::new(has_entry), apply_on, last_indexes)
     }
@@ -66,7 +65,8 @@ impl OwnLog {
         self.apply_on.run(find_missing).await
     }
 
-    /// Checks this node's own report for entries committed since startup.
+    /// Uses this node's own report to detect whether the cluster has committed an entry since the
+    /// node started.
     pub(super) fn record_report(&self, report: &NodeReport) {
         let end = |group| self.last_indexes.get(group).copied().unwrap_or(0);
         let mut groups = report.groups.iter();

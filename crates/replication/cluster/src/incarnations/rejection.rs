@@ -21,8 +21,10 @@ pub enum IdentityConflict {
     OriginalRunning { address: String },
 }
 
-/// Checks the `claimed` incarnation against `known`, the member's last admitted incarnation.
-/// `missing_entry` is the first entry that the member acknowledged and the claimant does not have.
+/// Checks whether a process that claims to be a member is genuine.
+///
+/// `known` is the last incarnation of the member that we admitted. `missing_entry` is the first
+/// entry that the member has acknowledged but the process does not have, if any.
 pub(super) fn verify(
     known: Incarnation,
     claimed: Incarnation,
@@ -34,8 +36,8 @@ pub(super) fn verify(
     if claimed.boot_count <= known.boot_count {
         return Err(IdentityConflict::Outdated);
     }
-    // A copy's first incarnation has the same boot counter as the member's next one, so only the
-    // log can distinguish them.
+    // The first time that a copy starts, it has the same boot counter that the real member would
+    // have after a restart. The only way to tell them apart is to check for missing log entries.
     match missing_entry {
         Some((group, index)) => Err(IdentityConflict::MissingEntry { group, index }),
         None => Ok(()),

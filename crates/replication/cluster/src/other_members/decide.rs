@@ -80,8 +80,8 @@ pub(super) fn check_available_without(
     })
 }
 
-/// Returns the members that the author of `report` can reach. `node` is excluded, because the
-/// report may predate its failure.
+/// Returns the members that the sender of `report` can reach. `node` is always excluded, because
+/// the report may have been created before that node failed.
 fn reachable(
     node: NodeId,
     report: &NodeReport,
@@ -97,8 +97,8 @@ fn reachable(
     reachable
 }
 
-/// Returns the reason that a member cannot serve requests with only the peers that it can reach, if
-/// any.
+/// Checks whether a member can serve requests using only the peers in `reachable`. If it cannot,
+/// returns the reason.
 fn unavailability_reason(
     record: &ClusterRecord,
     report: &NodeReport,
@@ -141,8 +141,8 @@ mod tests {
         }
     }
 
-    /// Returns the report of a member that can reach the given nodes. The last of those nodes leads
-    /// all groups.
+    /// Returns a report from a member that can reach the given nodes. In the report, the last node
+    /// in the list is the leader of every group.
     fn report(node: u64, reachable: &[u64]) -> MemberReply {
         let reachable: Vec<_> = reachable.iter().copied().map(NodeId).collect();
         let group = |group| GroupReport {
@@ -182,8 +182,8 @@ mod tests {
         MemberReply::Failed("refused".to_owned())
     }
 
-    /// Evaluates the replies of members 2 and up. Returns the error message, or an empty string if
-    /// the cluster is available without member 1.
+    /// Checks whether the cluster is available without member 1, given the replies of the other
+    /// members. Returns the error message, or an empty string on success.
     fn evaluate(record: &ClusterRecord, replies: &[MemberReply]) -> String {
         let others = record.members.iter().filter(|member| member.node != NODE);
         let replies: Vec<_> = others.cloned().zip(replies.iter().cloned()).collect();
@@ -208,8 +208,8 @@ mod tests {
         assert_ne!(evaluate(&record(5), &with_failures(2)), "");
     }
 
-    /// The node has only just failed, so reports still list it, while another member may have been
-    /// down for a long time.
+    /// Right after a node fails, the other members still report it as reachable. It must not count
+    /// toward their majority, because another member may have been down for a long time.
     #[test]
     fn a_member_that_depends_on_the_node_is_not_available_without_it() {
         let third = report(3, &[1, 2, 3]);

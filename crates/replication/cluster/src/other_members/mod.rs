@@ -1,5 +1,5 @@
-//! Lets a node that cannot open its data check whether the cluster is available without it. See
-//! [`decide`] for the rules.
+//! Checks whether the cluster can stay available without this node. A node performs this check when
+//! it cannot open its own data. See [`decide`] for the rules.
 //!
 //! The node finds the other members through its seeds only, as it would have to with an empty data
 //! directory. It serves no requests during the check, so no member considers it alive.
@@ -83,7 +83,7 @@ impl AvailabilityProbe {
 
     async fn query_member(&self, member: &Member) -> MemberReply {
         let (node, own) = (member.node, self.peers.node());
-        // An address obtained from a seed is more recent than the address in the record.
+        // Fall back to the address in the cluster record only if no seed gave us a more recent one.
         if self.peers.address(node).is_none() {
             self.peers.set_address(node, member.address.clone());
         }

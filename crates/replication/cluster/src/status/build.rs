@@ -50,8 +50,8 @@ pub fn cluster_status(input: &StatusInput<'_>) -> ClusterStatus {
     status
 }
 
-/// Returns `true` if the cluster is healthy, ignoring warnings about its size and seeds, which can
-/// be permanent.
+/// Returns `true` if the cluster is healthy. Warnings about the cluster's size and seeds are
+/// ignored, because they may never go away.
 pub(crate) fn is_stable(input: &StatusInput<'_>) -> bool {
     operational_status(input).health == ClusterHealth::Healthy
 }
@@ -88,8 +88,8 @@ pub(super) fn has_majority(input: &StatusInput<'_>) -> bool {
     alive_count(input) >= majority(active_members(input).count())
 }
 
-/// Returns `true` if the cluster has a majority without `member`, which is required to replace that
-/// member.
+/// Returns `true` if the cluster would still have a majority without `member`. A member can only be
+/// replaced if this is the case.
 pub(super) fn has_majority_without(input: &StatusInput<'_>, member: NodeId) -> bool {
     let others = active_members(input).filter(|other| other.is_alive && other.node != member);
     others.count() >= majority(active_members(input).count())
@@ -121,8 +121,8 @@ pub(super) fn address(input: &StatusInput<'_>, node: NodeId) -> String {
     address.unwrap_or_default()
 }
 
-/// Combines the members' reports for `group`. The leader is taken from the live replica with the
-/// highest term.
+/// Combines the members' reports for `group`. If the reports disagree about the leader, we trust
+/// the live replica with the highest term.
 fn observed_group<'a>(input: &StatusInput<'a>, group: GroupId) -> ObservedGroup<'a> {
     let report = |member: &'a ObservedMember| {
         let report = member.report.as_deref()?;
@@ -135,7 +135,8 @@ fn observed_group<'a>(input: &StatusInput<'a>, group: GroupId) -> ObservedGroup<
         .collect();
     let alive = replicas.iter().filter(|(member, _)| member.is_alive);
     let alive = alive.filter_map(|(_, report)| *report);
-    // Each term has at most one leader, so prefer a report that includes one.
+    // Among reports with the same term, prefer one that knows the leader. They cannot conflict,
+    // because each term has at most one leader.
     let newest = alive.max_by_key(|report| (report.term, report.leader));
     let is_alive = |node: &NodeId| input.members.iter().any(|m| m.node == *node && m.is_alive);
     let leader = newest.and_then(|report| report.leader).filter(is_alive);
@@ -222,8 +223,8 @@ fn group_status(group: &ObservedGroup<'_>) -> GroupStatus {
 }
 
 impl ObservedGroup<'_> {
-    /// Returns the voters according to the leader or, without a leader, the replica with the
-    /// highest applied index.
+    /// Returns the group's voters, as reported by its leader. If there is no leader, uses the
+    /// report of the replica with the highest applied index.
     pub(super) fn voters(&self) -> BTreeSet<NodeId> {
         let reports = self.replicas.iter();
         let reports = reports.filter_map(|(member, report)| Some((member.node, (*report)?)));

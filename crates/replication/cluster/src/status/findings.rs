@@ -14,10 +14,12 @@ use super::{Finding, FindingKind, Severity};
 use crate::view::majority;
 use crate::{DiskSpace, JoiningNode, ObservedMember, RejectedPeer};
 
-/// Maximum lag that is not reported. Even a replica that keeps up appears to lag a little, because
-/// the reports are not taken at the same instant.
+/// A replica is reported as lagging if it is more than this many entries behind. Even a healthy
+/// replica appears to lag a little, because the members do not create their reports at the same
+/// instant.
 const LAG_ENTRIES_MAX: u64 = 5_000;
-/// Maximum clock offset that is not reported. Larger offsets could affect the timestamps in the log.
+/// A clock is reported as wrong if it is off by more than this amount, which is enough to affect
+/// the timestamps in the log.
 const CLOCK_OFFSET_MS_MAX: u64 = 1_000;
 const GIB: u64 = 1 << 30;
 
@@ -143,7 +145,8 @@ fn membership_changes(input: &StatusInput<'_>, groups: &[ObservedGroup<'_>]) -> 
 fn waiting(input: &StatusInput<'_>, candidate: &JoiningNode) -> Finding {
     let node = candidate.node;
     let mut members = input.members.iter();
-    // The node probably replaces the member that had its address, or else an unreachable member.
+    // Guess which member this node is meant to replace. The best candidate is a member with the
+    // same address, followed by any unreachable member.
     let has_same_address =
         |member: &&ObservedMember| address(input, member.node) == candidate.address;
     let lost = members
@@ -213,8 +216,8 @@ fn rejected_node(input: &StatusInput<'_>, rejected: &RejectedPeer) -> Finding {
     )
 }
 
-/// Returns a single finding for all groups without a leader, because the loss of a majority affects
-/// every group.
+/// Reports the groups that have no leader. They are combined into one finding, because losing the
+/// majority affects every group at once.
 fn leaderless(input: &StatusInput<'_>, groups: &[ObservedGroup<'_>]) -> Option<Finding> {
     let names = groups.iter().filter(|group| group.leader.is_none());
     let names: Vec<_> = names.map(|group| group.group.to_string()).collect();
@@ -373,8 +376,9 @@ fn full_disk(input: &StatusInput<'_>, member: &ObservedMember) -> Option<Finding
     Some(finding.escalate_if(severity == Severity::Critical))
 }
 
-/// Returns the severity of a disk space shortage, if any. Each threshold also has an absolute limit,
-/// because a small percentage of a large disk is still plenty of space.
+/// Checks whether a disk is nearly full, and returns the severity if so. Free space must be low
+/// both as a percentage and in bytes, because a small percentage of a large disk is still plenty of
+/// space.
 fn fullness(disk: DiskSpace) -> Option<Severity> {
     let below = |percent: u64, bytes: u64| {
         disk.free_bytes < bytes && disk.free_bytes / percent < disk.total_bytes / 100

@@ -39,8 +39,8 @@ with_legacy_name!(leader_count, leads, u32);
 with_legacy_name!(is_voter, votes, bool);
 with_legacy_name!(applied_index, applied, Option<u64>);
 
-/// Maps the overall health to the JSON field `health` and to the legacy field `health`, which uses
-/// different values.
+/// Serializes the overall health to the JSON field `health`, and also to the legacy field
+/// `verdict`, which uses different values.
 pub(super) mod health {
     use serde::de::Error;
     use serde::{Deserialize, Deserializer, Serialize, Serializer};

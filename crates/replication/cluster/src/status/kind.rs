@@ -2,8 +2,8 @@
 
 use super::Severity;
 
-/// Defines [`FindingKind`] together with the reference entry of each kind, so that a kind cannot be
-/// added without documentation.
+/// Defines [`FindingKind`] along with the documentation for each variant, so that it is impossible
+/// to add a variant without documenting it.
 macro_rules! finding_kinds {
     ($($kind:ident {
         code: $code:literal,

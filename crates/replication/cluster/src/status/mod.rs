@@ -174,7 +174,8 @@ impl Finding {
         }
     }
 
-    /// Raises the severity to the highest that the finding's kind can have if `condition` is `true`.
+    /// If `condition` is `true`, raises the severity to the highest level that is allowed for this
+    /// kind of finding.
     #[must_use]
     pub fn escalate_if(mut self, condition: bool) -> Finding {
         let highest = self.kind().and_then(|kind| kind.severities().last());

@@ -586,7 +586,8 @@ fn a_joining_member_is_informational_and_not_counted() {
     assert!(finding.why.contains("voter in 2 of 2 Raft groups"));
     let joins = &scenario.status().nodes[2];
     assert_eq!(joins.membership, MembershipStatus::Joining);
-    // One of the two active members is not a majority.
+    // The joining member does not count, so losing one of the two active members leaves the cluster
+    // without a majority.
     scenario.make_unreachable(2);
     assert_eq!(scenario.status().health, ClusterHealth::NoQuorum);
 }

@@ -1,4 +1,4 @@
-//! Findings about the size of the cluster and the seeds of this node.
+//! Detects problems with the size of the cluster and with this node's seeds.
 
 use squorum_meta::MemberState;
 

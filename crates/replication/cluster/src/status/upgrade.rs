@@ -1,4 +1,4 @@
-//! Findings about an unfinished rolling upgrade.
+//! Reports the progress of an unfinished rolling upgrade.
 
 use super::{Finding, FindingKind, StatusInput};
 use crate::{Straggler, straggler};

@@ -13,20 +13,21 @@ pub(crate) struct AppendedBytes(Mutex<Counts>);
 #[derive(Debug, Default)]
 struct Counts {
     total: u64,
-    /// Pairs of a log index and the cumulative size up to and including that index. The pairs are
-    /// in ascending order and at least [`STEP_BYTES`] apart.
+    /// A sparse index of the log's size. Each mark holds a log index and the total size of the log
+    /// up to and including that entry. The marks are sorted and at least [`STEP_BYTES`] apart.
     marks: VecDeque<(u64, u64)>,
 }
 
-/// Minimum distance between two marks, in bytes. The log may exceed its retention limit by this
-/// amount.
+/// We record the size of the log at most once per this many bytes. As a result, the log may exceed
+/// its retention limit by this amount.
 const STEP_BYTES: u64 = 64 << 10;
 
 /// Per-entry overhead in the log, in addition to the payload.
 const ENTRY_BYTES: u64 = 32;
 
 impl AppendedBytes {
-    /// Records an append of `entries` entries, ending at index `last`.
+    /// Records that the given number of entries were appended. `last` is the index of the final
+    /// entry.
     pub(super) fn append(&self, last: u64, entries: usize, payload_bytes: usize) {
         let mut counts = self.0.lock();
         counts.total += payload_bytes as u64 + entries as u64 * ENTRY_BYTES;
@@ -58,7 +59,8 @@ impl AppendedBytes {
         }
     }
 
-    /// Returns the highest marked index that is followed by at least `bytes` bytes of log.
+    /// Returns the index up to which the log can be purged while still retaining at least `bytes`
+    /// bytes. The result is rounded down to the nearest mark.
     pub(crate) fn index_before_last(&self, bytes: u64) -> Option<u64> {
         let counts = self.0.lock();
         let mut marks = counts.marks.iter().rev();
@@ -91,7 +93,7 @@ mod tests {
         assert_eq!(log.index_before_last(6 * STEP_BYTES), None);
         log.truncate(Some(8));
         assert_eq!(log.index_before_last(3 * STEP_BYTES), Some(5));
-        // Small entries share a mark.
+        // A small entry does not create a new mark.
         log.append(9, 1, 10);
         assert_eq!(log.index_before_last(0), Some(8));
         assert_eq!(log.index_before_last(STEP_BYTES), Some(7));

@@ -6,14 +6,16 @@ use parking_lot::Mutex;
 use squorum_types::NodeId;
 use tokio::time::Instant;
 
-/// Time after which a hold expires if the follower has installed the snapshot but accepts no
-/// further entries.
+/// After a follower has installed a snapshot, we stop retaining log entries for it if it makes no
+/// progress for this long.
 const LINGER: Duration = Duration::from_secs(60);
 
-/// Number of log bytes that may be retained for each byte of the snapshot that has been sent.
+/// For each byte of a snapshot that is sent to a follower, we retain up to this many bytes of log
+/// so that the follower can catch up afterwards.
 const RETAINED_PER_SENT_BYTE: u64 = 2;
 
-/// Retention holds that prevent the log from being purged while a follower receives a snapshot.
+/// Prevents log entries from being purged while a follower is receiving a snapshot. Each such
+/// follower has one *hold* on the log.
 ///
 /// If the entries that follow a snapshot were purged during the transfer, the follower would
 /// immediately need another snapshot. In a busy group it would never catch up.
@@ -41,7 +43,7 @@ struct Hold {
     until: Option<Instant>,
 }
 
-/// A guard that keeps a hold in place while a snapshot is being sent.
+/// A guard that prevents log entries from being purged while a snapshot is being sent.
 ///
 /// If the guard is dropped before the snapshot is installed, the hold is released, because the next
 /// attempt will use a newer snapshot. This ensures that an unreachable follower cannot make the log
@@ -86,11 +88,12 @@ impl Holds {
         }
     }
 
-    /// Returns the highest index up to which the holds allow the log to be purged, or `None` if
-    /// there are no holds.
+    /// Returns how far the log can be purged without removing entries that are being held for a
+    /// follower. Returns `None` if there are no holds.
     ///
-    /// `before_last` maps a number of bytes to the index that is followed by that much log. Each
-    /// hold may retain at least `bytes_min` bytes.
+    /// Given a number of bytes, `before_last` must return the index to purge up to in order to
+    /// retain that much log. Each hold is allowed to retain `bytes_min` bytes, even if little of
+    /// its snapshot has been sent.
     pub(crate) fn lowest(
         &self,
         bytes_min: u64,

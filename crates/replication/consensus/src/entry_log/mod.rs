@@ -36,11 +36,11 @@ pub trait EntryLog: Send + Sync + 'static {
         completion: Completion,
     ) -> Result<(), LogError>;
 
-    /// Removes the entries after `kept`. If `kept` is `None`, removes all entries that have not
-    /// been purged.
+    /// Removes all entries that follow the given log ID. If the ID is `None`, removes every entry
+    /// that has not been purged.
     fn truncate_after(&self, group: GroupId, kept: Option<LogId>) -> Result<(), LogError>;
 
-    /// Removes the entries up to and including `upto`.
+    /// Removes all entries up to and including the given log ID.
     fn purge(&self, group: GroupId, upto: LogId) -> Result<(), LogError>;
 
     fn save_vote(

@@ -18,8 +18,8 @@ use crate::raft_types::{self, LogId, RaftEntry, RaftVote, TypeConfig};
 
 /// Log state that is shared between a group's log storage and its state machine.
 ///
-/// Entries after `durable` must never be purged. The state store has only been flushed up to that
-/// point, so later entries must be applied again after a crash.
+/// The `durable` field records how far the state store has been flushed. Later entries must never
+/// be purged, because they have to be applied again after a crash.
 #[derive(Debug)]
 pub(crate) struct LogView {
     vote: Mutex<Option<RaftVote>>,
@@ -133,9 +133,9 @@ impl RaftLogStorage<TypeConfig> for LogStorage {
 
     /// Saves the vote and waits until it has been synced.
     ///
-    /// If the vote differs from the stored one only in being committed, nothing is written, because
-    /// the term and the candidate are already on disk. This lets a new leader send its first
-    /// message without waiting for a sync.
+    /// If the only change is that the vote is now committed, we skip the write, because the term
+    /// and the candidate are already on disk. This lets a new leader send its first message without
+    /// waiting for a sync.
     async fn save_vote(&mut self, vote: &RaftVote) -> io::Result<()> {
         self.campaign.saving_vote(vote);
         if self.reader.view.only_commits_stored_vote(vote) {

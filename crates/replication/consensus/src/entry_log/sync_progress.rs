@@ -50,8 +50,8 @@ impl SyncProgress {
         }
     }
 
-    /// Registers an append that starts at index `first` and returns its number. This must be called
-    /// before the append is submitted to the log.
+    /// Registers an append and returns a number that identifies it. `first` is the index of its
+    /// first entry. This must be called before the append is submitted to the log.
     pub(crate) fn submit(&self, first: u64) -> u64 {
         let mut appends = self.appends.lock();
         let number = appends.submitted;

@@ -46,8 +46,8 @@ impl<O: Send + 'static> Group<O> {
         }
     }
 
-    /// Completes a checkpoint. Call this after a flush that started after `mark` was taken has
-    /// returned.
+    /// Completes a checkpoint. The caller must have flushed the store since calling
+    /// [`begin_checkpoint`](Self::begin_checkpoint), and the flush must have finished.
     ///
     /// The mark becomes the group's Raft snapshot, and the log is purged up to it, except for the
     /// entries retained for followers. This method returns once openraft has accepted the snapshot.
@@ -59,8 +59,8 @@ impl<O: Send + 'static> Group<O> {
         self.inner.log.set_durable(id);
         let mut metrics = self.inner.metrics.clone();
         let reached = |snapshot: Option<LogId>| snapshot >= Some(id);
-        // Retry until the group stops. A second iteration is only needed if openraft ignored the
-        // request because it was busy with another snapshot.
+        // openraft ignores the request if it is busy with another snapshot, so keep retrying until
+        // it succeeds or the group stops. The first attempt is normally enough.
         while !reached(metrics.borrow_and_update().snapshot) {
             *self.inner.flushed.lock() = Some(mark.applied.clone());
             let triggered = self.inner.raft.trigger().snapshot().await;
@@ -118,9 +118,9 @@ impl<O: Send + 'static> Group<O> {
 /// disk, so this normally takes only a few internal messages.
 const RETRY_AFTER: Duration = Duration::from_secs(1);
 
-/// While a follower receives a snapshot, the log may grow to at least this multiple of its normal
-/// retention.
+/// While a follower is receiving a snapshot, we are willing to retain this many times the usual
+/// amount of log. The limit rises further for large snapshots.
 const HELD_FACTOR: u64 = 16;
-/// While a follower receives a snapshot, the log may grow to at least this many bytes, regardless
-/// of its normal retention.
+/// The amount of log that we are always willing to retain while a follower is receiving a snapshot,
+/// even if the normal retention is very small.
 const HELD_BYTES_MIN: u64 = 64 << 20;

@@ -136,8 +136,10 @@ struct ElectionDelay {
 }
 
 impl ElectionDelay {
-    /// Returns the time remaining until an election is due. `since_contact` is the age of the last
-    /// message that the core processed, and `blocked_for` is how long the core took to report it.
+    /// Returns the time remaining until this node should start an election.
+    ///
+    /// `since_contact` is the time since the Raft core last processed a message from the leader.
+    /// `blocked_for` is how long the core took to respond when we asked for that value.
     fn remaining(&self, since_contact: Duration, blocked_for: Duration) -> Duration {
         let remaining = (self.lease + self.timeout).saturating_sub(since_contact);
         match blocked_for > BLOCKED_THRESHOLD {

@@ -26,9 +26,9 @@ pub fn holds_entry<S: Store>(
     if found.first().is_some_and(|found| found.id == entry) {
         return Ok(true);
     }
-    // Read the state after the log, because entries are only purged once the state contains them.
-    // The installed snapshot must be checked too, since the log may still contain conflicting
-    // entries if it has not been updated since the installation.
+    // The entry is not in the log, so check whether it is part of the state. We do this second
+    // because an entry is only purged once the state contains it. We also check the installed
+    // snapshot, because the log may still contain conflicting entries right after an installation.
     let purged = log.state(group).purged.map(|purged| purged.index);
     let installed = StoredState::read(store, group)?.installed.log_id;
     let installed = installed.map(|installed| installed.index());

@@ -57,11 +57,15 @@ impl<O: Send + 'static> Group<O> {
 
     /// Returns `true` if this node holds a valid leader lease.
     ///
-    /// The lease starts at the time the messages acknowledged by a quorum were sent, and is
-    /// shortened by 10% to allow for clock drift. A sole voter does not need a lease. A leader that
-    /// is no longer a voter has no lease, because it is about to transfer leadership. Suspending
-    /// the machine also invalidates the lease, because the clock that measures it stops during the
-    /// suspend.
+    /// When a quorum acknowledges the leader's messages, the lease runs from the time those
+    /// messages were sent. It is shortened by 10% to allow for clock drift. There are three special
+    /// cases:
+    ///
+    /// - If this node is the only voter, it does not need a lease.
+    /// - A leader that is no longer a voter has no lease, because it is about to transfer
+    ///   leadership.
+    /// - Suspending the machine invalidates the lease, because the clock that measures it stops
+    ///   while the machine is suspended.
     fn lease_holds(&self, metrics: &RaftMetrics<TypeConfig>) -> bool {
         let own_id = self.inner.node.0;
         let membership = &metrics.membership_config;

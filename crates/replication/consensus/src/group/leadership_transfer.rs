@@ -183,7 +183,7 @@ impl<O: Send + 'static> Group<O> {
 }
 
 enum TransferStart {
-    /// The transfer started in the given term or an earlier one.
+    /// The transfer has started. The value is the latest term in which it may have started.
     InTerm(u64),
     NotStarted,
 }

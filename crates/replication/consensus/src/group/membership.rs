@@ -16,7 +16,8 @@ use super::Group;
 use crate::error::MembershipError;
 use crate::raft_types::{Membership, TypeConfig};
 
-/// Timeout for both steps of a membership change. A change that times out may still complete later.
+/// Maximum time to wait for a membership change to commit, including the joint consensus step. A
+/// change that times out may still complete later.
 const TIMEOUT: Duration = Duration::from_secs(5);
 
 impl<O: Send + 'static> Group<O> {

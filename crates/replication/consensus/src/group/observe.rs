@@ -16,8 +16,8 @@ pub struct ReplicaProgress {
     pub node: NodeId,
     /// The index of the last entry that the member is known to have on disk.
     pub matched_index: Option<u64>,
-    /// The time elapsed since the leader sent the most recent message that the member acknowledged.
-    /// This is `None` for the leader itself.
+    /// How long ago the leader sent the last message that this member acknowledged. This is `None`
+    /// for the leader itself.
     pub last_ack_age: Option<Duration>,
 }
 

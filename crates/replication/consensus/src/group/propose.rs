@@ -29,7 +29,8 @@ impl<O: Send + 'static> Group<O> {
         &self,
         entry: E,
     ) -> impl Future<Output = Result<O, ProposeError>> + Send + use<O, E> {
-        // Read the term before proposing, because only a later term should abort the wait.
+        // We stop waiting for the outcome if a new term starts, so record the current term before
+        // proposing.
         let leadership = self.inner.leadership.clone();
         let term = leadership.borrow().term;
         let receiver = self.enqueue(entry.into());
@@ -50,9 +51,9 @@ impl<O: Send + 'static> Group<O> {
             .inner
             .raft
             .client_write_ff(entry.into_command(), Some(responder));
-        // The capacity of the core's channel is twice the number of permits, so the send completes
-        // immediately. `unconstrained` prevents Tokio's cooperative scheduling from forcing a
-        // yield.
+        // The send never has to wait, because the semaphore limits proposals to half of the
+        // channel's capacity. Use `unconstrained` so that Tokio's cooperative scheduling does not
+        // force a yield.
         match tokio::task::unconstrained(write).now_or_never() {
             Some(Ok(())) => Ok(receiver),
             Some(Err(_)) => Err(ProposeError::Stopped),
@@ -99,8 +100,8 @@ fn from_write_error(error: ClientWriteError<TypeConfig>) -> ProposeError {
         ClientWriteError::LogEntryDiscarded(_) => ProposeError::OutcomeUnknown {
             reason: UnknownReason::Discarded,
         },
-        // These errors belong to request types that `propose` never sends, so treat the outcome as
-        // unknown.
+        // openraft only returns these errors for kinds of request that `propose` never sends. If
+        // one does occur, treat the outcome as unknown.
         ClientWriteError::ChangeMembershipError(_) | ClientWriteError::PreconditionFailed(_) => {
             ProposeError::OutcomeUnknown {
                 reason: UnknownReason::NoOutcome,
@@ -139,7 +140,8 @@ mod tests {
         assert_eq!(rejection, not_leader(Some(NodeId(5))));
         let rejection = rejected(forward(None, ForwardReason::LeaseExpired));
         assert_eq!(rejection, not_leader(None));
-        // A discarded entry carries the same leader hint, but it may still be committed.
+        // The error for a discarded entry also identifies the new leader, but it must not become
+        // `NotLeader`, because the entry may still be committed.
         let discarded = forward(Some(5), ForwardReason::NotLeader);
         let error = from_write_error(ClientWriteError::LogEntryDiscarded(discarded));
         assert_eq!(Err(error), unknown::<()>(UnknownReason::Discarded));

@@ -5,12 +5,12 @@ use crate::entry_log::{EntryLog, from_log};
 use crate::error::StartError;
 use crate::rows::StoredState;
 
-/// Number of applied entries to retain for a member that missed the last few entries before the
-/// whole cluster stopped.
+/// Number of applied entries to keep in the log. They allow a member to catch up if it missed the
+/// last few entries before the whole cluster stopped.
 const RETAINED_ENTRIES: u64 = 16;
 
-/// Purges the entries that are already in the state store from a group's log, ignoring the normal
-/// retention for followers.
+/// Frees log space by purging entries whose effects are already in the state store. This includes
+/// the entries that are normally retained for slow followers.
 ///
 /// A node calls this when it starts on a full disk, because applying the rest of the log requires
 /// free space. The store must have just been opened, so that all of its contents are on disk, and

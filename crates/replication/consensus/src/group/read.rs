@@ -37,8 +37,8 @@ impl<O: Send + 'static> Group<O> {
             .unwrap_or(Err(ReadError::NoQuorum))
     }
 
-    /// Waits until a quorum has acknowledged a message that this node sent after `since` as the
-    /// leader of `term`.
+    /// Waits until a quorum has confirmed that this node is the leader in `term`. Only
+    /// acknowledgements of messages that were sent after `since` are counted.
     ///
     /// openraft performs the same check, but it sometimes attributes an acknowledgement to a later
     /// request. See [`LeaseAcks`](crate::transport::LeaseAcks).

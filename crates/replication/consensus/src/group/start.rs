@@ -230,8 +230,8 @@ fn spawn(
 
 /// Checks that the applied state is not ahead of the log.
 ///
-/// The only valid exception is a state that was installed from a snapshot, if the node crashed
-/// before the log was updated.
+/// There is one legitimate exception. If the node crashed after installing a snapshot but before
+/// updating its log, the state is allowed to be ahead.
 fn check_state_not_ahead_of_log(
     options: &GroupOptions,
     log: &dyn EntryLog,

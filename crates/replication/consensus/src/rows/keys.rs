@@ -37,7 +37,8 @@ pub(crate) fn applied_key(group: GroupId) -> Bytes {
     key(group, &[OWN_BYTE, APPLIED])
 }
 
-/// Returns the key of the applied state of the most recently installed snapshot.
+/// Returns the key of the row that records the log position and membership of the last installed
+/// snapshot.
 pub(crate) fn installed_key(group: GroupId) -> Bytes {
     key(group, &[OWN_BYTE, INSTALLED])
 }

@@ -8,8 +8,9 @@ use crate::codec::{self, AppliedState, CodecError};
 #[derive(Debug, Clone, Default)]
 pub(crate) struct StoredState {
     pub(crate) applied: AppliedState,
-    /// The applied state of the most recently installed snapshot, if any. The state is allowed to
-    /// be ahead of the log as long as no entry has been applied since that snapshot.
+    /// The log position and membership of the last installed snapshot, if any. Right after a
+    /// snapshot is installed, and until the next entry is applied, the state is allowed to be ahead
+    /// of the log.
     pub(crate) installed: AppliedState,
 }
 

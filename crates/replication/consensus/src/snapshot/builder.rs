@@ -29,7 +29,8 @@ pub(crate) struct SnapshotBuilder {
 }
 
 impl SnapshotBuilder {
-    /// Returns a durable checkpoint, flushing the store if the builder was not given one.
+    /// Returns a checkpoint that is safely on disk. If the builder was not created with one, this
+    /// flushes the store.
     async fn checkpoint(&mut self) -> io::Result<AppliedState> {
         if let Some(flushed) = self.flushed.take() {
             return Ok(flushed);

@@ -67,7 +67,8 @@ impl RowsBuilder {
     }
 
     pub(super) fn push(&mut self, key: &[u8], value: &[u8]) {
-        // Rows are much smaller than 4 GiB, because a log entry is limited to half a segment.
+        // The lengths always fit in a `u32`. Rows come from log entries, and an entry is limited to
+        // half the size of a log segment.
         self.buffer
             .put_u32_le(u32::try_from(key.len()).expect("keys are smaller than 4 GiB"));
         self.buffer

@@ -7,7 +7,7 @@ use super::{ChunkSource, SnapshotError, SnapshotHeader};
 use crate::codec::message::SnapshotEndMessage;
 use crate::rows::{StoredState, first_state_key, group_key_range};
 
-/// Target size of a rows chunk, in bytes.
+/// Target size of a chunk of rows, in bytes.
 const CHUNK_BYTES: usize = 1 << 20;
 
 /// Encodes a group's rows into chunks, reading from an immutable view of the store. The encoder

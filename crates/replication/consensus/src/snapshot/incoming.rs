@@ -94,8 +94,8 @@ fn prepare(
     apply_on: ApplyOn,
 ) -> Result<SnapshotData, SnapshotError> {
     let (header, rows) = store.prepare(SnapshotData::new(chunks)?)?;
-    // Flush the writes that other groups made during the transfer now, so that the final
-    // installation step has little left to flush.
+    // Other groups have kept writing during the transfer. Flush their writes now, so that there is
+    // little left to flush when the snapshot is installed.
     store.flush()?;
     Ok(SnapshotData::prepared(
         header,

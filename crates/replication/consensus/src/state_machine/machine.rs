@@ -19,7 +19,8 @@ use crate::snapshot::{SnapshotBuilder, SnapshotData, SnapshotStore};
 /// Maximum number of entries that are applied in one batch, and therefore in one store commit.
 const BATCH_ENTRIES_MAX: usize = 1024;
 
-/// A checkpoint that has been flushed to disk but has not yet become openraft's snapshot.
+/// A checkpoint that has been flushed to disk and is waiting for openraft to pick it up as a
+/// snapshot.
 pub(crate) type Flushed = Arc<Mutex<Option<AppliedState>>>;
 
 /// Implements openraft's `RaftStateMachine` for one group.

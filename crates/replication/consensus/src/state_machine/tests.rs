@@ -102,8 +102,8 @@ async fn nothing_is_applied_after_a_failed_sync() {
     assert_eq!(node.applied(), None);
 }
 
-/// The checkpoint mark is taken before the flush. An entry applied between the two may appear in
-/// the snapshot's rows, but must not appear in its metadata.
+/// A checkpoint records its log position before it flushes the store. If an entry is applied in
+/// between, the snapshot's rows may include that entry, but its metadata must not.
 #[tokio::test]
 async fn snapshot_metadata_never_exceeds_what_was_flushed() {
     let mut node = adapters();
@@ -114,7 +114,8 @@ async fn snapshot_metadata_never_exceeds_what_was_flushed() {
     let snapshot = builder.build_snapshot().await.unwrap();
     assert_eq!(snapshot.meta.last_log_id, Some(log_id(1, 0)));
     assert_eq!(snapshot.snapshot.meta().last_log_id, Some(log_id(1, 1)));
-    // The log can only be purged up to the mark, because the next entry is not known to be flushed.
+    // Purging must stop at the checkpoint, because the next entry is not known to have been
+    // flushed.
     node.parts.storage.purge(log_id(1, 0)).await.unwrap();
     let purge = std::panic::AssertUnwindSafe(node.parts.storage.purge(log_id(1, 1)));
     assert!(purge.catch_unwind().await.is_err());
@@ -174,8 +175,8 @@ async fn installing_a_snapshot_replaces_the_state_and_records_its_position() {
     );
     let summary = |node: &Adapters| Ledger::open(&node.store, GroupId(1)).unwrap().summary();
     assert_eq!(summary(&follower), summary(&leader));
-    // The snapshot is durable immediately, including the record that allows the state to be ahead
-    // of the log.
+    // The installed snapshot must survive an immediate crash. So must the record of its position,
+    // which is what permits the state to be ahead of the log.
     let stored = StoredState::read(&follower.store.crash(0), GroupId(1)).unwrap();
     assert_eq!(stored.applied, stored.installed);
     assert_eq!(stored.applied.log_id, Some(log_id(1, 8)));

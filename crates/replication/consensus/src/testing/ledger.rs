@@ -32,7 +32,7 @@ pub struct Outcome {
 }
 
 impl Ledger {
-    /// Loads the ledger of `group` from `store`.
+    /// Loads the test state machine for `group` from `store`.
     pub fn open<S: Store>(store: &S, group: GroupId) -> Result<Ledger, StoreError> {
         let mut ledger = Ledger {
             group,
@@ -46,7 +46,7 @@ impl Ledger {
         Ok(ledger)
     }
 
-    /// Returns the digest that results from appending `entry` to a ledger whose digest is `before`.
+    /// Combines the previous digest with `entry` and returns the new digest.
     pub fn chain(before: u64, entry: &[u8]) -> u64 {
         entry.chunks(8).fold(before, |digest, chunk| {
             let mut word = [0; 8];

@@ -30,7 +30,7 @@ impl SlowDisk {
         *self.0.lock() = Some(operations);
     }
 
-    /// Calls `done` after a delay of `syncs` syncs.
+    /// Calls `done` once the simulated disk has performed the given number of syncs.
     pub(super) fn synced(&self, syncs: u32, done: impl FnOnce() + Send + 'static) {
         let disk = self.0.lock();
         match &*disk {

@@ -32,9 +32,9 @@ use crate::raft_types::TypeConfig;
 
 /// Maximum number of in-flight requests.
 const REQUESTS_MAX: usize = 64;
-/// Total size of in-flight requests at which the stream stops sending. A single request contains at
-/// most [`READ_BYTES_MAX`](crate::entry_log::READ_BYTES_MAX) bytes, unless it consists of one
-/// larger entry.
+/// The stream stops sending once the in-flight requests add up to this many bytes. A single request
+/// contains at most [`READ_BYTES_MAX`](crate::entry_log::READ_BYTES_MAX) bytes, unless it consists
+/// of one larger entry.
 const BYTES_MAX: usize = 8 << 20;
 
 /// Maximum time to wait for the response to the oldest in-flight request. This includes the time
@@ -76,7 +76,7 @@ struct AppendStream<S, T> {
     /// number of in-flight requests.
     requests: Option<mpsc::Sender<wire::AppendRequest>>,
     responses: Inbound,
-    /// Whether the first request has yet to be read from the input.
+    /// Whether we are still waiting for openraft to produce the first request.
     is_new: bool,
     /// Requests that are awaiting a response, oldest first.
     in_flight: VecDeque<InFlight>,
@@ -117,7 +117,8 @@ impl Inbound {
 enum Event {
     Received(Result<Option<wire::AppendResponse>, Status>),
     Request(Option<Request>),
-    /// A delayed commit notification is due, because no new entries arrived in time to carry it.
+    /// It is time to send the commit index on its own. We delayed it in the hope of sending it
+    /// along with new entries, but none arrived.
     Commit,
     Overdue,
 }
@@ -155,8 +156,8 @@ where
 
     /// Waits for the next response, sending further requests as they become available.
     async fn next(&mut self) -> Option<AppendResult> {
-        // Each iteration either returns or consumes a request, and the number of in-flight requests
-        // is bounded.
+        // This loop terminates because each iteration either returns or consumes a request, and
+        // only a limited number of requests can be in flight.
         loop {
             if self.requests.is_none() && self.in_flight.is_empty() {
                 return None;

@@ -77,8 +77,8 @@ impl Ballots {
         self.pending.lock().contains_key(&(key, peer))
     }
 
-    /// Starts a pre-vote round among `voters`. The round waits for every peer except the last
-    /// leader, which is presumed to have failed.
+    /// Starts collecting pre-votes from `voters`. We wait for a response from every peer except the
+    /// previous leader, which has probably failed.
     pub(crate) fn begin_pre_vote(&self, voters: impl Iterator<Item = NodeId>) {
         let last_leader = self.campaign.last_leader();
         let awaited = voters.filter(|voter| *voter != self.node && Some(*voter) != last_leader);

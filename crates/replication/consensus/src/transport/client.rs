@@ -50,7 +50,8 @@ pub(crate) struct PeerClient {
     heartbeat_interval: Duration,
     /// Whether this client only sends heartbeats, which are batched with those of other groups.
     for_heartbeats: bool,
-    /// A snapshot permit that this client acquired during its previous attempt.
+    /// Permission to send a snapshot, if this client had to wait for it. The permit is saved for
+    /// openraft's next attempt.
     permit: Option<SendPermit>,
 }
 
@@ -72,11 +73,11 @@ pub(super) fn raft_client(connection: &Connection) -> RaftClient<Connection> {
         .max_encoding_message_size(MESSAGE_BYTES_MAX)
 }
 
-/// Converts an RPC error for openraft, which backs off after `Unreachable` and retries after
-/// `NetworkError`.
+/// Converts an RPC error into an openraft error. The variant matters, because openraft backs off
+/// after `Unreachable` but simply retries after `NetworkError`.
 pub(super) fn rpc_error(error: &CallError) -> RPCError<TypeConfig> {
-    // If a different incarnation responded, the peer is not the expected member and cannot affect
-    // the group, so there is no reason to retry quickly.
+    // A response from a process that has not been admitted cannot affect the group, because that
+    // process is not the member we expected. There is no reason to retry quickly in that case.
     let is_member = !matches!(error, CallError::UnadmittedIncarnation);
     if is_member && error.may_have_been_processed() {
         NetworkError::from_string(error).into()
@@ -94,8 +95,8 @@ fn malformed(status: &Status) -> RPCError<TypeConfig> {
 const VOTE_TIMEOUT: Duration = Duration::from_secs(10);
 /// Timeout for pre-vote requests, which require no disk I/O.
 const PRE_VOTE_TIMEOUT: Duration = Duration::from_millis(150);
-/// The gRPC status code with which a candidate vetoes a pre-vote. Older versions treat it as a
-/// missing response.
+/// The gRPC status code that a candidate returns to veto another node's pre-vote. Older versions
+/// handle it as if there had been no response.
 pub(super) const VETO: Code = Code::Aborted;
 
 impl Network {

@@ -1,4 +1,4 @@
-//! Coalesces commit notifications with later AppendEntries requests.
+//! Reduces replication traffic by sending the commit index along with the next batch of entries.
 //!
 //! openraft notifies a peer of every commit immediately, using an empty request if there are no new
 //! entries. On a busy stream, new entries usually follow soon and can carry the commit index, so
@@ -9,7 +9,7 @@
 //! and its disk. A stream is considered busy as long as new entries keep arriving within that
 //! delay.
 //!
-//! A request is only dropped if a later request that supersedes it is sent.
+//! A delayed request is only dropped when a newer request is sent in its place.
 
 use std::time::Duration;
 
@@ -23,8 +23,9 @@ use crate::raft_types::TypeConfig;
 const DELAY_FACTOR: u32 = 3;
 const DELAY_MIN: Duration = Duration::from_millis(1);
 const DELAY_MAX: Duration = Duration::from_millis(10);
-/// Number of consecutive requests with entries after which a stream is considered busy. It is
-/// chosen so that sending, receiving and deleting a single message does not reach it.
+/// A stream is considered busy once this many batches of entries have been sent in quick
+/// succession. The value is high enough that sending, receiving and deleting a single message does
+/// not count as busy.
 const BUSY_STREAK: u32 = 4;
 
 type Request = AppendEntriesRequest<TypeConfig>;
@@ -34,10 +35,11 @@ pub(super) struct CommitCoalescer {
     held: Option<Request>,
     /// The time at which entries were last sent.
     sent_at: Option<Instant>,
-    /// The deadline for sending the first commit notification that follows the last entries.
+    /// The time until which a commit notification may be delayed. It is set by the first
+    /// notification after a batch of entries, and later notifications do not extend it.
     until: Option<Instant>,
-    /// The number of consecutive requests with entries that arrived in time to carry a commit
-    /// notification.
+    /// Counts how many batches of entries in a row arrived soon enough that no separate commit
+    /// notification was needed.
     streak: u32,
 }
 

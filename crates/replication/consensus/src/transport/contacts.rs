@@ -26,9 +26,11 @@ impl Contacts {
         *last = sent_at.max(*last);
     }
 
-    /// Returns the last time at which this node was in contact with a majority, including itself.
-    /// The result is never earlier than `since`, the time at which this node became the leader.
-    /// Returns `None` if this node is the only voter.
+    /// Returns the last time at which this node could reach a majority of the voters, counting
+    /// itself. Returns `None` if this node is the only voter.
+    ///
+    /// `since` is the time at which this node became the leader. The result is never earlier than
+    /// that.
     pub(super) fn last_quorum_contact(
         &self,
         others: impl Iterator<Item = NodeId>,
@@ -44,11 +46,11 @@ impl Contacts {
     }
 }
 
-/// Returns `true` if a leader that has had no contact with a quorum for `silent_for` may send
-/// heartbeats.
+/// Returns `true` if the leader should send heartbeats, given how long it has been unable to reach
+/// a quorum.
 ///
-/// After its lease expires, the leader alternates between pausing, which lets the other members
-/// elect a new leader, and trying to reach them again.
+/// Once its lease has expired, the leader alternates between pausing and sending. The pauses let
+/// the other members elect a new leader, and the heartbeats in between try to restore contact.
 pub(super) fn may_send(silent_for: Duration, lease: Duration) -> bool {
     let Some(past_lease) = silent_for.checked_sub(lease) else {
         return true;
@@ -80,7 +82,7 @@ mod tests {
         contacts.record_delivery(NodeId(4), at(10));
         assert_eq!(silent(1, began), Some(began));
         assert_eq!(silent(2, began), Some(at(30)));
-        // A majority of five requires two of the four peers.
+        // With five voters, the leader must reach two of its four peers to have a majority.
         assert_eq!(silent(4, began), Some(at(10)));
         // Contacts from before the node was re-elected are ignored.
         assert_eq!(silent(2, at(100)), Some(at(100)));

@@ -18,8 +18,9 @@ use super::client::{raft_client, rpc_error};
 use super::{RaftTransport, messages};
 use crate::raft_types::TypeConfig;
 
-/// Time for which a heartbeat waits for those of other groups. This should be small relative to
-/// the heartbeat interval, because the delay reduces the usable part of every lease.
+/// How long to delay a heartbeat so that it can be batched with heartbeats from other groups. This
+/// should be small relative to the heartbeat interval, because the delay effectively shortens every
+/// lease.
 const WINDOW: Duration = Duration::from_millis(3);
 
 type HeartbeatResult = Result<StreamAppendResult<TypeConfig>, RPCError<TypeConfig>>;

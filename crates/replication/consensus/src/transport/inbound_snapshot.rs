@@ -33,8 +33,8 @@ pub(super) async fn opening(requests: &mut Requests) -> Result<wire::SnapshotOpe
     }
 }
 
-/// Receives and installs a snapshot. Returns this node's vote, which is higher than `leader` if the
-/// sender has been deposed.
+/// Receives and installs a snapshot, and returns this node's current vote. If the sender is no
+/// longer the leader, the returned vote is higher than the one it sent.
 pub(super) async fn install(
     registry: &Registry,
     group: &Arc<RunningGroup>,

@@ -17,8 +17,8 @@ use tokio::time::Instant;
 #[derive(Debug, Default)]
 pub(crate) struct LeaseAcks(watch::Sender<AckTimes>);
 
-/// The send time of the latest message that each follower has acknowledged. Only the most recent
-/// term with an acknowledgement is tracked.
+/// For each follower, the time at which we sent the last message that it acknowledged. The times
+/// are cleared when an acknowledgement arrives for a newer term.
 #[derive(Debug, Default)]
 struct AckTimes {
     term: u64,
@@ -26,14 +26,17 @@ struct AckTimes {
 }
 
 impl LeaseAcks {
-    /// Records that `follower` acknowledged a message that the leader of `term` sent at `sent_at`.
+    /// Records that `follower` has acknowledged a message. `term` and `sent_at` specify when this
+    /// node sent that message.
     pub(super) fn record_ack(&self, follower: NodeId, term: u64, sent_at: Instant) {
         self.0
             .send_modify(|acks| acks.record(follower.0, term, sent_at));
     }
 
-    /// Returns the start of `leader`'s lease in `term`. This is the latest time such that a quorum
-    /// has acknowledged messages sent at or after it.
+    /// Returns the time at which the leader's current lease started.
+    ///
+    /// This is the latest time for which a quorum has acknowledged a message sent at that time or
+    /// later.
     pub(crate) fn quorum_ack_time(
         &self,
         (leader, term): (NodeId, u64),
@@ -42,8 +45,8 @@ impl LeaseAcks {
         self.0.borrow().by_quorum((leader.0, term), configs)
     }
 
-    /// Waits until a quorum has acknowledged messages that `leader` sent in its term at or after
-    /// `since`.
+    /// Waits until a quorum has confirmed the leader's term by acknowledging messages that were
+    /// sent no earlier than `since`.
     pub(crate) async fn wait_for_quorum_after(
         &self,
         since: Instant,
@@ -73,8 +76,8 @@ impl AckTimes {
         }
     }
 
-    /// Returns the latest send time acknowledged by a majority of every voter set in `configs`.
-    /// There are two voter sets during joint consensus.
+    /// Returns the send time of the newest messages that a quorum has acknowledged. During joint
+    /// consensus, `configs` contains two voter sets, and a majority of each is required.
     fn by_quorum(&self, (leader, term): (u64, u64), configs: &[BTreeSet<u64>]) -> Option<Instant> {
         let now = Instant::now();
         let sent_at = |voter: &u64| match *voter {

@@ -46,17 +46,17 @@ pub(crate) struct RunningGroup {
     pub(crate) may_vote_at: Instant,
     pub(crate) lease: Duration,
     pub(crate) ballots: Arc<Ballots>,
-    /// If this node is the leader, its term and the time at which the heartbeat ticker first
-    /// observed that term.
+    /// The term in which this node is the leader, and the time at which the heartbeat ticker first
+    /// noticed this. `None` if this node is not the leader.
     pub(crate) leader_term: Mutex<Option<(u64, Instant)>>,
-    /// The number of incoming snapshot transfers started so far. A transfer uses this to detect
-    /// that it has been superseded.
+    /// Counts the incoming snapshot transfers that have been started. Each transfer checks this
+    /// counter to find out whether a newer one has replaced it.
     pub(crate) incoming: AtomicU64,
 }
 
 impl RunningGroup {
-    /// Returns the time at which this node was first seen as the leader of `term`. Pass `None` if
-    /// this node is not the leader.
+    /// Records that this node is the leader in `term`, and returns the time at which this was first
+    /// recorded. Pass `None` if this node is not the leader.
     pub(super) fn leader_since(&self, term: Option<u64>, now: Instant) -> Option<Instant> {
         let mut leader_term = self.leader_term.lock();
         *leader_term = term.map(|term| match *leader_term {

@@ -50,7 +50,8 @@ impl RaftService {
         }
     }
 
-    /// Returns the group that `request` addresses, or an error if this node may not vote in it yet.
+    /// Looks up the group that a vote request is for. Returns an error if this node is not yet
+    /// allowed to vote in that group.
     fn group_for_vote(&self, request: &wire::VoteRequest) -> Result<Arc<RunningGroup>, Status> {
         let group = self.registry.get(request.group)?;
         // There is no need to wait during a leadership transfer, because the old leader has given
@@ -132,8 +133,11 @@ async fn take_over(
     }
 }
 
-/// Returns `true` if the sender of a pre-vote must wait for this node's campaign. A sender with a
-/// longer log is never vetoed, because this node may be waiting for entries that will never arrive.
+/// Returns `true` if a pre-vote request should be vetoed because this node's own election is still
+/// in progress.
+///
+/// We never veto a candidate that has a longer log, because this node may be waiting for entries
+/// that will never arrive.
 fn vetoes(group: &RunningGroup, request: &VoteRequest<TypeConfig>) -> bool {
     let (ballots, rival) = (&group.ballots, NodeId(request.vote.leader_id.voted_for));
     let own_index = group.raft.metrics().borrow_watched().last_log_index;

@@ -13,7 +13,7 @@ pub(crate) struct SnapshotMetrics {
 /// Cumulative snapshot counts for all groups on a node.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct SnapshotCounts {
-    /// Number of sent snapshots whose installation the peer has confirmed.
+    /// Number of snapshots that were sent to a peer and successfully installed there.
     pub sent: u64,
     /// Total number of snapshot bytes sent, including those of incomplete transfers.
     pub sent_bytes: u64,
@@ -45,8 +45,8 @@ impl SnapshotMetrics {
     }
 }
 
-/// A guard for an outgoing snapshot. Dropping it without calling `done`, as happens on
-/// cancellation, records a failure.
+/// A guard that tracks an outgoing snapshot. If it is dropped before `done` is called, for example
+/// because the transfer was cancelled, the transfer is counted as failed.
 #[derive(Debug)]
 pub(super) struct SendingSnapshot<'a> {
     metrics: &'a SnapshotMetrics,

@@ -64,9 +64,10 @@ mod tests {
         for _ in 0..5 {
             throttle.pass(500).await;
         }
-        // The fifth chunk only waits for the time budget of the first four.
+        // Each chunk uses half a second of the rate limit. The last chunk only has to wait for the
+        // four chunks before it.
         assert_eq!(began.elapsed(), Duration::from_secs(2));
-        // Idle time does not accumulate as credit.
+        // An idle period must not allow a burst afterwards.
         tokio::time::advance(Duration::from_secs(60)).await;
         let began = Instant::now();
         for _ in 0..3 {

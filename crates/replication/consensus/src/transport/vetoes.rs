@@ -1,8 +1,8 @@
-//! Collects the vetoes of a pre-vote round.
+//! Allows a candidate to veto another node's attempt to start an election.
 //!
 //! openraft starts an election as soon as a majority has granted the pre-vote. A veto from a
-//! [candidate](crate::campaign) may arrive after that point, so grants are withheld from openraft
-//! until the other peers have responded.
+//! [candidate](crate::campaign) may arrive after that point, so we do not report any granted
+//! pre-vote to openraft until the other peers have responded.
 
 use std::collections::BTreeSet;
 
@@ -16,7 +16,8 @@ pub(super) struct Vetoes(watch::Sender<Round>);
 #[derive(Debug, Default)]
 struct Round {
     number: u64,
-    /// The peers that must respond before any grant is passed to openraft.
+    /// The peers that have yet to respond. Granted pre-votes are not reported to openraft until
+    /// they do.
     awaited: BTreeSet<NodeId>,
     is_vetoed: bool,
 }
@@ -29,8 +30,8 @@ pub(super) struct PreVote<'a> {
 }
 
 impl Vetoes {
-    /// Starts a new round. This must be called before the first request is sent, because one
-    /// request may finish before the next one starts.
+    /// Resets the state for a new round of pre-vote requests. This must be called before the first
+    /// request is sent, because one request may finish before the next one starts.
     pub(super) fn begin_round(&self, awaited: BTreeSet<NodeId>) {
         self.0.send_modify(|round| {
             *round = Round {

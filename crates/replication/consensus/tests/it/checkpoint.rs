@@ -11,7 +11,8 @@ async fn a_checkpoint_purges_exactly_what_was_applied_before_its_flush() {
 
     let mark = group.begin_checkpoint();
     assert_eq!(mark.index(), group.applied_index());
-    // These entries are flushed too, but the mark does not cover them.
+    // Apply more entries after the checkpoint has begun. They will be flushed too, but they must
+    // not be purged.
     summary = check(summary, &propose_all(&group, 300..400, 16).await);
     node.store.flush().unwrap();
     let index = mark.index();
@@ -32,8 +33,8 @@ async fn a_checkpoint_purges_exactly_what_was_applied_before_its_flush() {
     let group = node.start().await;
     ready(&group).await;
     assert_eq!(node.ledger().summary(), summary);
-    // Everything in a freshly opened store is on disk, so a mark that covers it needs no further
-    // flush.
+    // The group must also be able to take a checkpoint after a restart. Everything in a freshly
+    // opened store is already on disk and needs no further flush.
     checkpoint(&node, &group).await;
     check(summary, &propose_all(&group, 450..500, 16).await);
     group.shutdown().await;

@@ -206,8 +206,8 @@ impl Cluster {
         }
     }
 
-    /// Waits until all running members have applied the same entries, and returns the ledger
-    /// summary. No entries may be proposed concurrently.
+    /// Waits until all running members have applied the same entries, and returns the number of
+    /// entries and their digest. No entries may be proposed concurrently.
     pub(crate) async fn converge(&self) -> (u64, u64) {
         self.catch_up().await;
         let summaries: Vec<_> = self
@@ -283,8 +283,8 @@ impl LeaseWatch {
             while !stopped.load(Ordering::Relaxed) {
                 for first in &groups {
                     for second in &groups {
-                        // Check the first member both before and after the second, to prove that
-                        // their leases overlap.
+                        // Check the first member again after the second. If it is still serving,
+                        // the two leases must have overlapped.
                         let both = first.node() != second.node()
                             && first.can_serve_locally()
                             && second.can_serve_locally()

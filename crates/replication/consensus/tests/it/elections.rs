@@ -52,8 +52,8 @@ fn responsive_followers(leader: &Group<Outcome>) -> usize {
     responsive.count()
 }
 
-/// While the disks are stalled, heartbeats are still delivered and only the responses are delayed.
-/// Electing another leader would not help.
+/// Stalled disks delay the responses to heartbeats, but the heartbeats are still delivered. The
+/// leader should stay in place, because electing a different one would not help.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn stalled_disks_do_not_depose_the_leader() {
     let cluster = Cluster::with(long_timeouts).await;
@@ -77,7 +77,8 @@ async fn stalled_disks_do_not_depose_the_leader() {
     cluster.shutdown().await;
 }
 
-/// A sync time at which saving a vote takes longer than the election timeout.
+/// A disk sync duration that is slow enough to make saving a vote take longer than the election
+/// timeout.
 const SLOW_SYNC: Duration = Duration::from_millis(400);
 
 fn slow_disk_timings(options: &mut GroupOptions) {
@@ -107,7 +108,8 @@ async fn slow_disks(slow: impl Fn(u64) -> bool) {
     println!("next writes after {:?}", killed.elapsed());
     let new = cluster.leader().await;
     let elected = cluster.group(new).leadership().term;
-    // The two remaining members may have split the vote several times.
+    // Allow for a few extra terms, because the two remaining members may have split the vote
+    // several times.
     assert!(elected <= term + 4, "term {elected} after {term}");
     let acknowledged = load.end().await;
     cluster.converge().await;

@@ -193,8 +193,11 @@ pub(crate) async fn propose_all(
     outcomes
 }
 
-/// Asserts that `outcomes` are the result of applying exactly these entries, in index order, to a
-/// ledger whose summary is `before`. Returns the resulting summary.
+/// Asserts that each outcome has the expected entry count and digest, which shows that exactly
+/// these entries were applied, in order.
+///
+/// `before` holds the count and digest before the first entry. Returns the values after the last
+/// entry.
 pub(crate) fn check(before: (u64, u64), outcomes: &[(Outcome, Bytes)]) -> (u64, u64) {
     outcomes
         .iter()

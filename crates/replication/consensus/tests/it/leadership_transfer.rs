@@ -41,7 +41,8 @@ async fn leadership_is_transferred_to_the_target() {
     cluster.shutdown().await;
 }
 
-/// The transfer target takes longer to sync its vote than the election timeout of the third member.
+/// Transfers leadership to a node whose disk is so slow that the third member's election timeout
+/// expires during the transfer. The target must still win on its first attempt.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_transfer_to_a_slow_disk_takes_one_election() {
     let cluster = Cluster::with(|options| {
@@ -113,8 +114,8 @@ async fn invalid_transfers_are_rejected() {
     cluster.shutdown().await;
 }
 
-/// If the transfer request is lost, the old leader must still not serve in the term in which it
-/// gave up its lease.
+/// A leader gives up its lease when it starts a transfer. It must not serve requests again in the
+/// same term, even if the transfer request never reaches the target.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_failed_transfer_never_leaves_two_nodes_serving() {
     let cluster = Cluster::new().await;

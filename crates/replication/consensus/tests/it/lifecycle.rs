@@ -206,8 +206,8 @@ async fn effects_are_published_before_the_proposal_completes() {
     }
 }
 
-/// The state that exists at startup must be published as well, because no later entry would publish
-/// it.
+/// A group must publish the state that it finds at startup, because applying later entries does not
+/// do so.
 #[tokio::test]
 async fn the_initial_state_is_published() {
     let node = Node::new();

@@ -1,5 +1,5 @@
-//! Network partition tests. They check that no acknowledged entry is lost and that no two members
-//! serve local reads at the same time.
+//! Tests that a network partition never loses an acknowledged entry, and never allows two members
+//! to serve local reads at the same time.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -179,13 +179,14 @@ async fn a_leader_behind_a_one_way_partition_is_replaced() {
     finish(cluster, leases, load).await;
 }
 
-/// A lease starts at the send time of the acknowledged message. Messages sent while the response
-/// was in flight must not extend it.
+/// When a follower acknowledges a message, the lease must run from the time that message was sent.
+/// Any messages that the leader sent while waiting for the response must not extend the lease.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_late_response_does_not_extend_the_lease() {
     let cluster = Cluster::with(long_timeouts).await;
     let leader = cluster.leader().await;
-    // Let the election's writes finish, so that only the next entry is held.
+    // Wait for the writes from the election to finish, so that the only write we delay is the next
+    // entry.
     cluster.catch_up().await;
     let others: Vec<u64> = IDS.into_iter().filter(|id| *id != leader).collect();
     for other in &others {

@@ -31,8 +31,8 @@ fn with_sleep_watch(options: &mut GroupOptions) {
     options.sleep = Some(SleepWatch::new(Arc::new(SteadyClock { began })));
 }
 
-/// Another leader may have been elected during the suspend, while the clock that measures the lease
-/// was stopped.
+/// The clock that measures the lease stops while the machine is suspended. After resuming, the
+/// leader cannot trust its lease, because another leader may have been elected in the meantime.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_resumed_leader_must_renew_its_lease_before_serving() {
     let cluster = Cluster::with(with_sleep_watch).await;

@@ -81,7 +81,8 @@ async fn a_lagging_follower_catches_up_by_snapshot_without_threads() {
     catches_up_by_snapshot(inline).await;
 }
 
-/// The leader is killed before the follower has finished building table files from the snapshot.
+/// Kills the leader while a follower is still building table files from a snapshot. The follower
+/// must be able to vote for a new leader.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_follower_can_vote_while_receiving_a_snapshot() {
     let mut cluster = Cluster::with(long_timeouts).await;
@@ -124,7 +125,8 @@ async fn the_log_stays_bounded_while_a_follower_is_offline() {
     cluster.shutdown().await;
 }
 
-/// If the entries were purged, the follower would need one snapshot after another.
+/// The leader must keep the entries that it appends while sending a snapshot. Otherwise, the
+/// follower would need another snapshot as soon as it had installed the first.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn entries_after_a_snapshot_are_retained_during_the_transfer() {
     let mut cluster = Cluster::with(|options| options.log_bytes_kept = 300_000).await;

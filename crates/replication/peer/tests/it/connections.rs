@@ -98,8 +98,8 @@ async fn an_unresponsive_connection_is_replaced() {
         }
         tokio::time::sleep(Duration::from_millis(1)).await;
     }
-    // The backoff doubles, so the sixth attempt comes after 310 ms. Every later attempt waits for
-    // the maximum backoff.
+    // Check that the client backed off. The delay starts small and doubles, so allow six quick
+    // attempts, plus one more for every `BACKOFF_MAX` that has elapsed.
     let longest = started.elapsed().as_millis() / BACKOFF_MAX.as_millis();
     let dials = dials();
     assert!(u128::from(dials) <= 6 + longest, "{dials} dials");

@@ -46,8 +46,8 @@ async fn non_members_can_call_only_open_services() {
         echo_as_non_member(&connection, "hello").await.unwrap(),
         "3:hello"
     );
-    // After the caller joins, the same connection carries its cluster ID but still has no target
-    // node.
+    // Once the caller joins the cluster, its requests include the cluster ID. They are still
+    // rejected, because this connection does not specify a target node.
     without_cluster.set_cluster(CLUSTER);
     assert!(
         rejection(echo_call(&connection, "hello").await).contains("does not specify a target node")

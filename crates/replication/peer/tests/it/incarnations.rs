@@ -1,4 +1,5 @@
-//! Tests that only the admitted incarnation of a member is accepted.
+//! Tests that once a process has been admitted as a member, other processes with the same node ID
+//! are rejected.
 
 use squorum_peer::{CallError, Incarnation, Lane};
 use squorum_types::NodeId;
@@ -64,7 +65,8 @@ async fn a_response_from_an_unadmitted_incarnation_is_rejected() {
     assert_eq!(echo_call(&connection, "hello").await.unwrap(), "1:hello");
 }
 
-/// Version 0.1.0 does not send an incarnation.
+/// Nodes that run version 0.1.0 do not send an incarnation, so we must accept them until
+/// incarnations become mandatory.
 #[tokio::test]
 async fn a_peer_without_an_incarnation_is_accepted_until_one_is_required() {
     let node = Node::start(2, Some(CLUSTER)).await;

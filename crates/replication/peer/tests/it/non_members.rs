@@ -1,4 +1,5 @@
-//! Tests with non-members that respond at a peer's address or connect to the peer port.
+//! Tests how a node handles programs that are not cluster members, such as a proxy at a peer's
+//! address or an outside client on the peer port.
 
 use std::convert::Infallible;
 use std::future::ready;
@@ -80,7 +81,7 @@ async fn non_members_cannot_exhaust_the_port() {
     let mut non_members = Vec::new();
     for id in (100..).take(CONNECTIONS_MAX) {
         let (connection, peers) = connect(id, None);
-        // Send one request so that the first-request timeout no longer applies to the connection.
+        // Send a request so that the server does not close the connection for being unused.
         assert!(echo_as_non_member(&connection, "hello").await.is_ok());
         non_members.push((connection, peers));
     }

@@ -138,7 +138,7 @@ fn an_empty_node_requests_to_join_an_existing_cluster() {
             panic!("{wiped:?}");
         };
         assert_eq!(addresses, ["a:9326", "b:9326", "c:9326"]);
-        // This node has lost everything except its ID.
+        // Simulate a member that has lost all of its data but still has its node ID.
         let id_only = decide(&empty(3, 3), &round, NEW).unwrap_err();
         let node = NodeId(3);
         let expected = BootstrapError::DataLost {
@@ -150,8 +150,8 @@ fn an_empty_node_requests_to_join_an_existing_cluster() {
     }
 }
 
-/// The decision must use the newest record, because an older record may still list the node as
-/// admitted.
+/// When seeds return different versions of the cluster record, the node must use the newest one. An
+/// older version may still show the node as newly admitted.
 #[test]
 fn only_a_newly_admitted_node_copies_the_record() {
     let with_state = |state, membership_version| {
@@ -201,7 +201,7 @@ fn a_member_that_lost_its_data_prevents_a_new_bootstrap() {
     let bootstrap_node = Ok(with_record(1, record(&[1, 2, 3], Stage::Bootstrapping)));
     let round = replies([bootstrap_node, Ok(lost(2)), Err("timeout")]);
     assert_waits(&lost(2), &round, "as member 0000000000000007");
-    // A single node whose only seed is itself.
+    // The same applies to a standalone node that lists only itself as a seed.
     let alone = Introduction {
         replaces: Some(NodeId(7)),
         ..empty(1, 1)

@@ -23,7 +23,7 @@ struct Machine {
     process: Option<Process>,
 }
 
-/// A running process and the responses that it has received in the current round.
+/// A simulated process. It collects responses from the seeds until it makes its next decision.
 #[derive(Default)]
 struct Process {
     responses: BTreeMap<String, Result<Introduction, String>>,
@@ -32,10 +32,9 @@ struct Process {
 struct World {
     random: Random,
     machines: Vec<Machine>,
-    /// The nodes that have run Raft groups on their current disk, each paired with its cluster.
+    /// The node and cluster IDs of every node that has run Raft groups and still has its disk.
     ran: BTreeSet<(NodeId, ClusterId)>,
-    /// The nodes that ran Raft groups on a disk that has since been lost, each paired with its
-    /// cluster.
+    /// The node and cluster IDs of every node that ran Raft groups and then lost its disk.
     lost_disk: BTreeSet<(NodeId, ClusterId)>,
 }
 
@@ -59,8 +58,8 @@ impl World {
         self.random.below(self.machines.len() as u64) as usize
     }
 
-    /// Polls one random address from `machine`. The responses within a round may be arbitrarily far
-    /// apart in time.
+    /// Makes `machine` poll one address at random. Addresses are polled in separate steps, so any
+    /// amount of time can pass between the responses that go into a decision.
     fn poll(&mut self, machine: usize, fails: bool) {
         if self.machines[machine].process.is_none() {
             return;
@@ -87,8 +86,8 @@ impl World {
         process.responses.insert(polled_address, reply);
     }
 
-    /// Runs one decision on `machine` with the responses received so far. If `dies` is set, the
-    /// process crashes before its write reaches the disk.
+    /// Makes `machine` decide its next step based on the responses received so far. If `dies` is
+    /// `true`, the process crashes before its write reaches the disk.
     fn decide(&mut self, machine: usize, dies: bool) -> Option<BootstrapError> {
         let new_id = ClusterId(u128::from(self.random.next_u64()).to_be_bytes());
         let Machine { disk, process } = &mut self.machines[machine];
@@ -193,7 +192,7 @@ impl World {
         }
     }
 
-    /// Starts all machines and runs fault-free rounds until bootstrap is complete.
+    /// Starts all machines and lets them run without faults until bootstrap is complete.
     fn run_to_completion(&mut self) {
         for _ in 0..6 {
             for machine in 0..self.machines.len() {

@@ -88,8 +88,8 @@ async fn three_nodes_bootstrap_even_if_one_starts_minutes_late() {
     }
 }
 
-/// The bootstrap node crashes after writing its record, either before or after another node has
-/// read the record.
+/// Crashes the bootstrap node after it has written the cluster record. The timing varies, so the
+/// other nodes may or may not have read the record by then.
 #[tokio::test(start_paused = true)]
 async fn bootstrap_resumes_after_the_bootstrap_node_crashes() {
     for seed in 0..20 {

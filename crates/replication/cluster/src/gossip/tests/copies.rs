@@ -1,4 +1,5 @@
-//! Tests that copies of members are rejected and that restarted members are admitted.
+//! Tests that a node started from a copy of a member's data directory is rejected, and that a
+//! member that simply restarts is admitted.
 
 use squorum_peer::Incarnation;
 
@@ -11,7 +12,8 @@ const fn incarnation(count: u64, number: u64) -> Option<Incarnation> {
     })
 }
 
-/// A test node that, like the real server, starts participating only if no member rejects it.
+/// A test node that follows the same startup procedure as the real server. It only starts
+/// participating in the cluster if no member rejects it.
 struct StartingNode {
     node: Node,
     progress: watch::Receiver<Option<String>>,
@@ -163,7 +165,8 @@ async fn an_old_copy_is_rejected_while_the_member_is_down() {
     wait_until_all_alive(&[first, second, third]).await;
 }
 
-/// Complete copies of all members start at the same time as the members themselves.
+/// Repeatedly restarts the whole cluster, and starts an up-to-date copy of each member at the same
+/// time. The real members must be the ones that are admitted.
 #[tokio::test(start_paused = true)]
 async fn members_that_restart_together_are_never_rejected() {
     let network = Network::default();
@@ -193,8 +196,8 @@ async fn members_that_restart_together_are_never_rejected() {
     }
 }
 
-/// Each node is restored from a backup taken at a different time. No node is rejected, because none
-/// has committed anything since it started.
+/// Restores each node from a backup taken at a different time. The nodes must accept each other,
+/// because the cluster has not committed any new entries since they started.
 #[tokio::test(start_paused = true)]
 async fn a_cluster_restored_from_backups_starts() {
     let network = Network::default();
