@@ -14,10 +14,10 @@ use crate::configuration::Configuration;
 use crate::output;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
-/// Time after which systemd is notified even if the node is still waiting for other nodes.
+/// How long to wait for other nodes before telling systemd that the service has started anyway.
 ///
-/// A deployment tool may start the next node only after this service has started, which would
-/// otherwise deadlock.
+/// A deployment tool may not start the next node until this service has started, so waiting
+/// indefinitely could deadlock.
 const NOTIFY_TIMEOUT: Duration = Duration::from_secs(5);
 
 #[derive(Clone, Debug)]

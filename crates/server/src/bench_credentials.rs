@@ -1,10 +1,11 @@
-//! Completes the arguments of `squorum bench` from the user's AWS profile.
+//! Fills in missing arguments of `squorum bench` from the user's AWS profile.
 
 use squorum_bench::Arguments;
 use squorum_cli::complain;
 use squorum_cli::credentials::{Signer, ca_bundle, endpoint_address, region};
 
-/// Fills in the CA bundle, region and credentials that no flag or variable provides.
+/// Fills in the CA bundle, region and credentials, unless they were already set by a flag or an
+/// environment variable.
 pub(crate) fn complete(mut arguments: Arguments) -> Arguments {
     arguments.ca = arguments.ca.or_else(ca_bundle);
     let default_region = || region().as_str().to_owned();

@@ -9,16 +9,17 @@ use tokio::signal::unix::{SignalKind, signal};
 use tokio::time::{MissedTickBehavior, interval};
 
 const POLL_INTERVAL: Duration = Duration::from_secs(2);
-/// Maximum number of polls for which a reload is delayed while the files are still changing.
+/// While the files are still changing, we postpone the reload for at most this many polls.
 ///
 /// The delay is needed because related files, such as a certificate and its key, are not replaced
 /// atomically.
 const UNSETTLED_POLLS_MAX: u32 = 2;
 
-/// Number of retries after which an error that may be transient is reported.
+/// How many times to retry silently before reporting an error that may be transient.
 const QUIET_RETRIES_MAX: u32 = 2;
 
-/// Identifies a version of a file without reading it: device, inode, size and change time.
+/// A file's device, inode, size and change time. Comparing these lets us detect changes without
+/// reading the file.
 type Stamp = Option<(u64, u64, u64, i64, i64)>;
 
 /// Calls `reload` whenever the files have changed, until the runtime shuts down.

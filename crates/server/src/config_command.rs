@@ -38,7 +38,8 @@ pub(crate) fn run(arguments: ConfigArguments, matches: &ArgMatches) -> ExitCode 
     let text = match arguments.action {
         Action::Check { file } => check(file),
         Action::Show(arguments) => {
-            // The flags belong to `squorum config show`, the innermost subcommand.
+            // Find the matches for `squorum config show`, the innermost subcommand, because that is
+            // where the flags are.
             let inner = std::iter::successors(Some(matches), |matches| {
                 matches.subcommand().map(|(_, inner)| inner)
             });

@@ -102,7 +102,7 @@ impl DataDirectory {
         Ok(Some(lost))
     }
 
-    /// Deletes the quarantined data. Called once the node has rejoined the cluster.
+    /// Deletes the quarantined data. This is called once the node has rejoined the cluster.
     pub(crate) fn delete_quarantined(&self) -> io::Result<()> {
         for remove in [
             fs::remove_dir_all(self.path.join("lost")),
@@ -169,7 +169,8 @@ impl DataDirectory {
             writeln!(writer, "{token}")?;
             fs::rename(&new, &file)
         };
-        // On a full disk the old token is overwritten in place, which needs no space.
+        // If the disk is too full to create a new file, overwrite the old token in place, which
+        // needs no extra space.
         let overwrite = || writeln!(OpenOptions::new().write(true).open(&file)?, "{token}");
         let written = write().or_else(|error| match error.kind() {
             io::ErrorKind::StorageFull => overwrite(),
@@ -204,7 +205,8 @@ mod tests {
         }
     }
 
-    /// The next start completes the quarantine, regardless of the step at which the node crashed.
+    /// Simulates a crash after each step of the quarantine, and checks that the next start
+    /// completes it.
     #[test]
     fn quarantine_moves_the_data_and_never_reuses_the_node_id() {
         let lost = NodeId(0x0707_0707_0707_0707);

@@ -22,7 +22,8 @@ pub(crate) fn create_private(path: &Path) -> io::Result<()> {
         .create(path)?;
     let mut entries = fs::read_dir(path)?;
     if entries.all(|entry| entry.is_ok_and(|entry| entry.file_name() == "lost+found")) {
-        // This fails on a volume that another user owns. `warn_if_public` reports the result.
+        // Ignore errors, which occur if another user owns the volume. `warn_if_public` logs a
+        // warning if the directory is left accessible.
         let _ = fs::set_permissions(path, Permissions::from_mode(PRIVATE));
     }
     Ok(())

@@ -28,7 +28,8 @@ pub(crate) fn abort_on_panic() {
     panic::set_hook(Box::new(move |info| {
         let thread = std::thread::current();
         let name = thread.name().unwrap_or("<unnamed>");
-        // The default hook writes to standard error directly, which can block on a full pipe.
+        // Do not call the default hook, because it writes directly to standard error and could
+        // block if the pipe is full.
         output::print_error(&report(name, info));
         if !name.starts_with(REQUEST_THREADS) {
             output::finish_after_fatal_error();

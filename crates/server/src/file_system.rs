@@ -1,4 +1,5 @@
-//! Warns at startup about file systems on which a full disk is not handled as documented.
+//! Warns at startup if the data directory is on an unsupported file system, where the node may not
+//! handle a full disk as documented.
 
 use std::path::Path;
 
@@ -8,7 +9,8 @@ const COPY_ON_WRITE: &str =
     "it is a copy-on-write file system, so a full disk can stop the node until space is freed";
 const NETWORK: &str = "it is a network file system, and Squorum has not been tested with its sync and \
      locking behavior";
-/// The `statfs(2)` magic number, name and known problem of each unsupported file system.
+/// The file systems that we do not support. Each entry has the `statfs(2)` magic number, the name
+/// and a description of the problem.
 const UNSUPPORTED: [(u32, &str, &str); 6] = [
     (0x9123_683e, "btrfs", COPY_ON_WRITE),
     (0x2fc1_2fc1, "ZFS", COPY_ON_WRITE),

@@ -1,5 +1,5 @@
-//! Stores the node's incarnation, which peers use to distinguish the node from a copy of its data
-//! directory.
+//! Stores the node's incarnation, which identifies the current run of the process. Peers use it to
+//! tell the node apart from one that was started from a copy of its data directory.
 
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, Write};

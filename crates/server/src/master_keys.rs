@@ -29,8 +29,8 @@ pub(crate) fn open(configuration: &Configuration) -> anyhow::Result<Option<Arc<M
                 tracing::info!(keys, "reloaded the master keys");
             })
         },
-        // `squorum keys` can report a key as unused shortly before this node has applied that
-        // change, so this error may resolve itself.
+        // Treat a missing key as a transient error. `squorum keys` can report that a key is unused
+        // shortly before this node has applied that change, so the error may go away on its own.
         |error| matches!(error, MasterKeyError::LacksNeededKey { .. }),
         |error| tracing::error!(%error, "cannot reload the master keys; using the previous keys and retrying"),
     )?;

@@ -1,7 +1,7 @@
-//! Divides the process's file descriptors between storage and the three ports.
+//! Divides the process's file descriptors between storage and the SQS, admin and cluster ports.
 //!
-//! A node that cannot open its next log segment has to stop. To prevent that, connections are
-//! limited to the descriptors that remain after enough have been reserved for storage.
+//! A node that cannot open its next log segment has to stop. To prevent that, we first reserve
+//! enough descriptors for storage, and only allow connections to use the rest.
 
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use squorum_admin::AdminPort;
@@ -13,8 +13,8 @@ const LIMIT_MAX: u64 = 1 << 20;
 /// snapshots, compactions and occasional file access.
 const RESERVE: usize = 96;
 const CLIENT_CONNECTIONS_MIN: usize = 16;
-/// Minimum number of peer connections. This allows four from each other member of the largest
-/// supported cluster, plus a few from joining nodes.
+/// Minimum number of peer connections. This is enough for four connections from every other member
+/// in the largest supported cluster, plus a few from joining nodes.
 const PEER_CONNECTIONS_MIN: usize = 24;
 
 /// The maximum number of file descriptors for each purpose.
@@ -29,7 +29,7 @@ pub(crate) struct OpenFiles {
 }
 
 impl Default for OpenFiles {
-    /// Returns the budget that applies when the open-file limit is not a constraint.
+    /// Returns the numbers to use when the open-file limit is high enough for everything.
     fn default() -> OpenFiles {
         OpenFiles {
             tables: squorum_store_rocksdb::Options::default().open_files_max,
@@ -42,7 +42,8 @@ impl Default for OpenFiles {
 }
 
 impl OpenFiles {
-    /// Raises the soft open-file limit to the hard limit and divides the descriptors.
+    /// Raises the soft open-file limit to the hard limit, and decides how many descriptors each
+    /// part of the node may use.
     ///
     /// The two log sizes determine how many descriptors are reserved for log segments.
     pub(crate) fn allocate(
@@ -68,7 +69,8 @@ impl OpenFiles {
         Ok(shares)
     }
 
-    /// Divides `limit` descriptors. Returns `None` if too few would be left for clients.
+    /// Splits a total of `limit` descriptors between storage and connections. Returns `None` if too
+    /// few would be left for clients.
     fn within(limit: usize, segments: usize) -> Option<OpenFiles> {
         let full = OpenFiles::default();
         if limit >= full.total(segments) {

@@ -44,7 +44,8 @@ fn configuration_reference_is_current() {
 /// Compares the generated section of a page with `blocks`, or replaces the section if
 /// `SQUORUM_WRITE_DOCS=1` is set.
 fn check_page(name: &str, blocks: &[String]) {
-    // Read the variable at run time, because checkouts can share a compiled test binary.
+    // Read the variable at run time instead of compile time, because several checkouts may share
+    // the same test binary.
     let package = std::env::var_os("CARGO_MANIFEST_DIR").unwrap();
     let path = Path::new(&package).join("../../docs/reference").join(name);
     let page = fs::read_to_string(&path).unwrap();

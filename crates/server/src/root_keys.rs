@@ -19,7 +19,7 @@ pub(crate) struct RootKeys {
 
 impl RootKeys {
     /// Reads the file at startup. If the cluster has already been bootstrapped, the keys are not
-    /// needed, so an error is logged instead of returned.
+    /// needed, so any error is only logged.
     pub(crate) async fn at_startup(
         file: Option<&Path>,
         store: &impl Store,
@@ -76,8 +76,8 @@ impl RootKeys {
 
     /// Logs a warning if the cluster has none of these keys.
     pub(crate) fn warn_if_ignored<S: Store>(&self, gateway: &Gateway<S>) {
-        // A key also counts as known if it exists but cannot be decrypted yet because the master
-        // key is missing.
+        // Only count a key as unknown if it does not exist. It may exist but be impossible to
+        // decrypt for now, because the master key is missing.
         let is_unknown = |(_, profile): &(AccountId, Profile)| {
             let found = gateway.credential(&profile.access_key_id, None);
             matches!(found, Err(CredentialError::Unknown))
@@ -92,7 +92,8 @@ impl RootKeys {
     }
 }
 
-/// Returns the access key of a section, running its `credential_process` if it has no static key.
+/// Reads the access key from a section of the file. If the section does not contain a key, this
+/// runs its `credential_process` to obtain one.
 async fn profile(section: &Section) -> anyhow::Result<Option<Profile>> {
     let setting = |key| section.get(key).unwrap_or_default().to_owned();
     let mut profile = Profile {

@@ -1,4 +1,5 @@
-//! Detects paths that the systemd unit's sandbox makes read-only and explains how to allow them.
+//! Checks whether the systemd sandbox prevents the node from writing to the paths it needs, and
+//! tells the operator how to allow them.
 
 use std::path::Path;
 
@@ -7,8 +8,8 @@ use rustix::io::Errno;
 
 use crate::configuration::Configuration;
 
-/// Fails with instructions if the node runs as a systemd service and cannot write to its data directory
-/// or its audit log.
+/// When running as a systemd service, checks that the data directory and the audit log are
+/// writable. If they are not, the error explains how to fix the unit.
 pub(crate) fn check_writable(configuration: &Configuration) -> anyhow::Result<()> {
     if std::env::var_os("NOTIFY_SOCKET").is_none() {
         return Ok(());

@@ -65,8 +65,8 @@ pub(crate) fn run(
     let raft = runtime("raft")?;
     let http = runtime(REQUEST_THREADS)?;
     let result = http.block_on(serve(&configuration, &raft));
-    // Shut down in order even after an error, because the process aborts if the state store is
-    // still in use when it exits.
+    // Always shut down both runtimes and wait for the state store, even after an error. The process
+    // would abort if it exited while the store was still in use.
     http.shutdown_timeout(DROP_TIMEOUT);
     raft.shutdown_timeout(DROP_TIMEOUT);
     if !squorum_store_rocksdb::wait_until_closed(CLOSE_TIMEOUT) {
@@ -152,20 +152,22 @@ async fn serve(configuration: &Configuration, raft: &Runtime) -> anyhow::Result<
 
     let (shutdown_requested, expulsion) = transfer_leadership_on_stop(node.clone(), stop, raft);
     server.run(shutdown_requested).await;
-    // The banner task is still running if the node never became ready.
+    // Cancel the banner task, which is still running if the node never became ready.
     banner_task.abort();
     raft.spawn(async move { node.shutdown().await }).await?;
     admin_stop_sender.send_replace(true);
     admin.await?;
     raft.spawn_blocking(move || audit.flush(AUDIT_TIMEOUT))
         .await?;
-    // Dropping the last handles to the log and the store flushes them, which blocks.
+    // Drop the last handles to the log and the store on a blocking thread, because dropping them
+    // flushes their data.
     running_sender.send_replace(None);
     raft.spawn_blocking(move || drop((log, store))).await?;
     report_exit(expulsion.await.ok().flatten(), &data_directory)
 }
 
-/// Deletes the quarantined data once this node has replaced its previous ID in the cluster.
+/// Waits until this node has rejoined the cluster under its new ID and replaced the old one, then
+/// deletes the quarantined data.
 async fn delete_quarantined(node: Node<StateStore>, lost: NodeId, directory: DataDirectory) {
     node.replaced(lost).await;
     let path = directory.path().display();

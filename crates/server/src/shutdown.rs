@@ -18,8 +18,8 @@ pub(crate) fn watch_signals() -> anyhow::Result<watch::Receiver<bool>> {
     let mut terminate = signal(SignalKind::terminate())?;
     let mut interrupt = signal(SignalKind::interrupt())?;
     if std::env::var_os("NOTIFY_SOCKET").is_some() {
-        // `systemctl reload` sends SIGHUP, which terminates a process that has never installed a
-        // handler for it.
+        // Install a SIGHUP handler even if nothing needs reloading. `systemctl reload` sends
+        // SIGHUP, which would otherwise terminate the process.
         drop(signal(SignalKind::hangup())?);
     }
     let (stop, stopped) = watch::channel(false);
@@ -30,13 +30,14 @@ pub(crate) fn watch_signals() -> anyhow::Result<watch::Receiver<bool>> {
         }
         notify_systemd(&[NotifyState::Stopping]);
         stop.send_replace(true);
-        // The receivers still see the value after this task drops the sender.
+        // It is fine to drop the sender here, because the receivers can still see the last value.
     });
     Ok(stopped)
 }
 
 pub(crate) async fn stopped(mut stop: watch::Receiver<bool>) {
-    // An error means that the sender was dropped, which only happens after the signal.
+    // Ignore the error. It means that the sender was dropped, which only happens after the signal
+    // has arrived.
     let _ = stop.wait_for(|stop| *stop).await;
 }
 

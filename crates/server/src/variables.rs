@@ -27,7 +27,7 @@ pub(crate) fn without_empty(command: Command) -> Command {
     command.mut_subcommands(without_empty)
 }
 
-/// Returns the names of the `SQUORUM_*` variables that are set but that no command reads.
+/// Returns the names of any `SQUORUM_*` environment variables that are set but not recognized.
 pub(crate) fn unknown(command: &Command) -> Vec<String> {
     unknown_among(command, env::vars_os().map(|(name, _)| name))
 }

@@ -4,9 +4,9 @@ use std::io::{Error, ErrorKind};
 
 /// Returns `true` if the error affects only the connection that was being accepted.
 ///
-/// Linux reports a pending network error on a new socket through `accept`. After such an error the
-/// listener can accept the next connection immediately. Any other error means that file descriptors
-/// or memory are exhausted.
+/// On Linux, if a new socket already has a network error, `accept` returns that error. The listener
+/// can then accept the next connection immediately. Any other error means that the process has run
+/// out of file descriptors or memory.
 pub fn is_connection_error(error: &Error) -> bool {
     matches!(
         error.kind(),

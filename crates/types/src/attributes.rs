@@ -27,7 +27,8 @@ pub struct QueueAttributes {
     pub fifo: Option<FifoAttributes>,
 }
 
-/// A user or role that a policy refers to, with the unique ID that it had when the policy was set.
+/// A user or role that is mentioned in a policy. We also record the unique ID that the user or role
+/// had at the time the policy was set.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PolicyPrincipal {
     pub arn: String,

@@ -5,12 +5,14 @@ use time::OffsetDateTime;
 use crate::Timestamp;
 
 impl Timestamp {
-    /// Returns the calendar date and time, or `None` after the year 9999.
+    /// Converts the timestamp to a date and time in UTC. Returns `None` if it is later than the
+    /// year 9999.
     pub fn to_utc(self) -> Option<OffsetDateTime> {
         OffsetDateTime::from_unix_timestamp_nanos(i128::from(self.0) * 1_000_000).ok()
     }
 
-    /// Returns the calendar date and time, or the Unix epoch after the year 9999.
+    /// Converts the timestamp to a date and time in UTC. Falls back to the Unix epoch if it is
+    /// later than the year 9999.
     pub fn to_utc_or_epoch(self) -> OffsetDateTime {
         self.to_utc().unwrap_or(OffsetDateTime::UNIX_EPOCH)
     }

@@ -84,12 +84,12 @@ impl fmt::Display for Region {
     }
 }
 
-/// One attempt at an SDK call. An SDK retries a call until it receives a response, and it sends
-/// each attempt as a separate request.
+/// Identifies a single attempt of an SDK call. An SDK retries a call until it receives a response,
+/// and sends each attempt as a separate request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Attempt {
-    /// A hash that identifies the call. All attempts at one call have the same hash. A different
-    /// caller, action or queue produces a different hash.
+    /// A hash that identifies the call and stays the same across retries. A different caller,
+    /// action or queue produces a different hash.
     pub call: [u8; 16],
     /// The attempt number, starting at 1.
     pub number: u32,
@@ -110,8 +110,9 @@ pub struct Caller {
     pub source_address: IpAddr,
     /// The request ID, which appears in the response and in the logs.
     pub request_id: String,
-    /// The attempt number and call hash. This is set only for requests that modify queues, and only
-    /// if the client numbers its attempts.
+    /// Identifies which attempt of which call this request is, so that retries can be detected.
+    /// This is only set for requests that modify queues, and only if the client numbers its
+    /// attempts.
     pub attempt: Option<Attempt>,
 }
 

@@ -12,7 +12,7 @@ pub const FEATURE_LEVEL: u32 = 6;
 pub enum Feature {
     /// Every shard stores its own feature level, and members report the level that they support.
     ReportedLevels,
-    /// The metadata group recognizes the retries of a client's request.
+    /// The metadata group detects when a client retries a request.
     RetryDetection,
     /// Entries carry a monotonic clock in addition to the wall clock.
     MonotonicLogClock,
@@ -28,26 +28,29 @@ pub enum Feature {
     NewIdsOnMove,
     /// Shards defer messages that cannot be decrypted.
     DeferredMessages,
-    /// The retry of a FIFO receive is rejected if its messages have changed. Without this feature it
-    /// is treated as a new receive.
+    /// Retrying a FIFO receive fails if the messages that it returned have since been changed.
+    /// Without this feature, the retry is treated as a new receive.
     ReceiveRetryRejection,
     /// The metadata group stores the names of the members.
     MemberNames,
     /// `RedriveAllowPolicy` also applies to existing source queues.
     RedriveAllowPolicy,
-    /// Subscriptions store a delivery policy. An older node would erase it when it rewrites the record.
+    /// Subscriptions can have a delivery policy. This needs a feature level because an older node
+    /// would erase the policy when it rewrote the subscription.
     DeliveryPolicies,
-    /// A node with a full disk can go on standby. An older node would still transfer leadership to it.
+    /// A node with a full disk can go on standby. This needs a feature level because an older node
+    /// would still transfer leadership to a node on standby.
     Standby,
-    /// Queues store the principals that their policies name, and move tasks store the destinations that
-    /// their creators may send to.
+    /// Authorization data is stored with queues and move tasks. A queue stores the principals that
+    /// its policy refers to, and a move task stores the queues that its creator is allowed to send
+    /// to.
     StoredAuthorization,
-    /// Sessions carry tags and a source identity.
+    /// Role sessions can have tags and a source identity.
     SessionTags,
     /// The cluster's signing keys can be rotated, and new FIFO queues and topics use keyed
     /// deduplication digests.
     ClusterKeys,
-    /// Secrets record whether they have always been encrypted.
+    /// Each stored secret records whether it has been encrypted ever since it was created.
     ExposureTracking,
 }
 

@@ -5,8 +5,8 @@ use std::fmt;
 
 use sha2::{Digest, Sha256};
 
-/// The ID of a node, which is one `squorum serve` process and its data directory. The ID is
-/// generated once, stored in the data directory and never reused.
+/// The ID of a node. A node is a `squorum serve` process together with its data directory. The ID
+/// is generated once, stored in that directory and never reused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct NodeId(pub u64);
 
@@ -89,7 +89,7 @@ impl MessageId {
         MessageId(bytes)
     }
 
-    /// Returns the ID for a moved message that is stored at position `seq` of `partition`.
+    /// Generates a new ID for a message that has been moved to position `seq` of `partition`.
     ///
     /// The ID is unique because positions are never reused and the arrival time distinguishes
     /// clusters. Replicas compute the ID independently, so this function must never change.

@@ -44,13 +44,13 @@ pub const FIFO_ID_BYTES_MAX: usize = 128;
 /// Maximum number of in-flight messages per queue. A message is in flight from when it is received
 /// until it is deleted or becomes visible again.
 pub const IN_FLIGHT_MAX: u64 = 120_000;
-/// Minimum number of in-flight messages at which a tenant of a standard queue can be classified as
-/// noisy because of that number.
+/// A tenant of a standard queue must have at least this many messages in flight before it can be
+/// considered noisy for having too many in flight.
 pub const NOISY_IN_FLIGHT_MIN: u64 = 30;
 pub const DEDUPLICATION_WINDOW_MS: u64 = 5 * 60 * 1000;
 pub const RECEIVE_ATTEMPT_WINDOW_MS: u64 = 5 * 60 * 1000;
 pub const VISIBILITY_TIMEOUT_MS_MAX: u64 = 43_200 * 1000;
-/// Time after a queue is deleted during which its name cannot be reused.
+/// How long after a queue is deleted before its name can be reused.
 pub const QUEUE_DELETED_BLOCK_MS: u64 = 60_000;
 pub const PURGE_INTERVAL_MS: u64 = 60_000;
 pub const LIST_QUEUES_MAX: usize = 1_000;

@@ -9,8 +9,9 @@ pub const LOG_CLOCK_STEP_MS_MAX: u64 = 60_000;
 
 /// Returns the value of the log clock after applying an entry with the timestamp `stamp`.
 ///
-/// The clock never goes backwards. It advances by at most [`LOG_CLOCK_STEP_MS_MAX`], unless the
-/// entry carries a leader's first timestamp or is the first entry in the log.
+/// The clock never goes backwards, and normally advances by at most [`LOG_CLOCK_STEP_MS_MAX`]. It
+/// can jump further for the first entry in the log and for the first entry that a new leader
+/// timestamps.
 pub fn log_clock_after(clock: Timestamp, stamp: Timestamp, is_first_stamp: bool) -> Timestamp {
     let jumps = is_first_stamp || clock == Timestamp(0);
     let bounded = if jumps {

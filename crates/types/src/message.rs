@@ -16,7 +16,8 @@ impl DeduplicationHash {
         use sha2::{Digest, Sha256};
         let mut hasher = Sha256::new();
         if let Some(group_id) = group_id {
-            // IDs cannot contain NUL, so it separates the two IDs unambiguously.
+            // Separate the two IDs with a NUL byte. This is unambiguous because IDs cannot contain
+            // NUL.
             hasher.update(group_id.as_bytes());
             hasher.update([0]);
         }
@@ -28,7 +29,8 @@ impl DeduplicationHash {
     }
 }
 
-/// Returns the tenant that a message group ID identifies in a standard queue.
+/// Maps a message group ID to a tenant number. Standard queues use the group ID to identify
+/// tenants.
 ///
 /// The tenant is the first 4 bytes of the SHA-256 hash of the ID, or 0 if the ID is empty. Groups
 /// whose hashes collide are treated as one tenant. The mapping is part of the on-disk format and
@@ -63,7 +65,8 @@ pub struct MessageEnvelope {
     pub trace_header: String,
     /// The `SenderId` attribute.
     pub sender_id: String,
-    /// The ARN of the queue from which the message was dead-lettered, or empty if it was not.
+    /// The ARN of the queue that this message came from, if it was moved to a dead-letter queue.
+    /// Otherwise, this is empty.
     pub dead_letter_source: String,
 }
 

@@ -1,7 +1,8 @@
 //! Makes text from clients safe to show in a terminal or a log.
 //!
-//! The escapes are those of JSON. Applied to a JSON document, [`lines`] gives an equivalent document,
-//! because the characters that it replaces can only occur inside strings there.
+//! Unsafe characters are replaced with JSON escape sequences. In a JSON document these characters
+//! can only occur inside strings, so passing a document through [`lines`] does not change its
+//! meaning.
 
 use std::borrow::Cow;
 use std::fmt::Write;

@@ -2,8 +2,9 @@
 
 /// A SplitMix64 generator. It is not suitable for secrets.
 ///
-/// The sequence for a seed is the same on every platform and in every version, so a seed from a
-/// failure report can be replayed. The generators of the `rand` crate do not promise that for ranges.
+/// A given seed produces the same sequence on every platform and in every version, so a failure can
+/// be reproduced from its seed. The `rand` crate does not guarantee this when sampling from a
+/// range.
 #[derive(Debug, Clone)]
 pub struct Random(u64);
 
@@ -26,12 +27,12 @@ impl Random {
         ((u128::from(self.next_u64()) * u128::from(bound)) >> 64) as u64
     }
 
-    /// Returns `true` with a probability of one in `times`.
+    /// Returns `true` with a probability of `1 / times`.
     pub fn once_in(&mut self, times: u64) -> bool {
         self.below(times) == 0
     }
 
-    /// Returns `true` with a probability of `percent` in a hundred.
+    /// Returns `true` with the given probability, expressed as a percentage.
     pub fn percent(&mut self, percent: u64) -> bool {
         self.below(100) < percent
     }

@@ -13,8 +13,9 @@ pub struct ReceiptHandle {
     pub partition: PartitionId,
     /// The message's position in its partition.
     pub seq: u64,
-    /// A per-shard counter of deliveries that never repeats. The receive count cannot serve this
-    /// purpose, because undoing a receive would make an old handle valid again.
+    /// Identifies this delivery of the message. The number comes from a per-shard counter and is
+    /// never reused. We cannot use the receive count instead, because undoing a receive would make
+    /// an old handle valid again.
     pub delivery_number: u64,
 }
 

@@ -1,5 +1,7 @@
-//! Redrive policies, which select a queue's dead-letter queue, and redrive allow policies, which
-//! restrict the queues that can use a dead-letter queue.
+//! Types for the two policies that configure dead-letter queues.
+//!
+//! A redrive policy selects a queue's dead-letter queue. A redrive allow policy restricts which
+//! queues can use a dead-letter queue.
 
 use std::fmt;
 

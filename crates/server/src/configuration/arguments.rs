@@ -13,8 +13,8 @@ use serde::{Deserialize, Deserializer};
 use super::address::ListenAddress;
 use super::limits::{CONNECTION_MEMORY_MIB, COUNT};
 
-/// Valid range of the `shards` setting. This range and the ones below apply to flags, environment
-/// variables and the configuration file alike.
+/// Valid range of the `shards` setting. Like the ranges below, it applies whether the value comes
+/// from a flag, an environment variable or the configuration file.
 pub(super) const SHARDS: RangeInclusive<i64> = 1..=256;
 pub(super) const MEMORY_MIB: RangeInclusive<i64> = 8..=65_536;
 pub(super) const CHECKPOINT_MIB: RangeInclusive<i64> = 1..=65_536;
@@ -403,7 +403,8 @@ impl ServeArguments {
         }
     }
 
-    /// Returns arguments that take every setting from the configuration file at `path`.
+    /// Creates arguments that only specify a configuration file, so that all settings are read from
+    /// `path`.
     pub(crate) fn from_file(path: PathBuf) -> ServeArguments {
         ServeArguments {
             config: Some(path),

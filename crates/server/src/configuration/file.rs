@@ -12,8 +12,8 @@ pub(super) fn read_file<T: DeserializeOwned>(path: &Path) -> anyhow::Result<T> {
 }
 
 fn parse<T: DeserializeOwned>(text: &str) -> anyhow::Result<T> {
-    // Invalid UTF-8 is harmless in comments, but in a value it could turn a path into the path of a
-    // different file.
+    // Reject values that contain invalid UTF-8, because replacing the invalid bytes could make a
+    // path refer to a different file. Invalid UTF-8 in a comment is harmless.
     for (key, value) in text.parse::<toml::Table>()? {
         anyhow::ensure!(
             !value.to_string().contains(char::REPLACEMENT_CHARACTER),

@@ -102,8 +102,8 @@ fn listener(text: &str, networks: &BTreeMap<Arc<str>, Arc<str>>) -> anyhow::Resu
 fn proxies(text: &str) -> Option<IpNet> {
     let single = text.parse().map(|address: IpAddr| address.into());
     let network = single.or_else(|_| text.parse::<IpNet>()).ok()?.trunc();
-    // Client addresses are never in IPv4-mapped IPv6 form, so a mapped network would match nothing
-    // unless it is converted to IPv4.
+    // Convert an IPv4-mapped IPv6 network to plain IPv4. Client addresses are never in the mapped
+    // form, so the network would otherwise match nothing.
     let mapped = match network.addr() {
         IpAddr::V6(address) => address.to_ipv4_mapped(),
         IpAddr::V4(_) => None,

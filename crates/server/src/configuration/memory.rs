@@ -8,8 +8,8 @@ use std::path::{Path, PathBuf};
 
 use super::MIB;
 
-/// The default write buffer is the available memory divided by this number, clamped to
-/// [`RECENT_WRITES_MIB`].
+/// By default, the write buffer gets this fraction (1/32) of the available memory. The result is
+/// clamped to [`RECENT_WRITES_MIB`].
 const MEMORY_DIVISOR: u64 = 32;
 const RECENT_WRITES_MIB: std::ops::RangeInclusive<u64> = 128..=512;
 
@@ -36,10 +36,11 @@ fn memory_bytes() -> Option<u64> {
         .min()
 }
 
-/// Returns the paths of the memory limit files for one line of `/proc/self/cgroup`.
+/// Given a line of `/proc/self/cgroup`, returns the paths of the files that contain memory limits
+/// for that cgroup.
 ///
-/// The limits of all ancestor cgroups apply too, so their files are included. The file of a cgroup
-/// without a limit contains `max`.
+/// The limits of all ancestor cgroups apply too, so their files are included. If a cgroup has no
+/// limit, its file contains `max`.
 fn limit_files(line: &str) -> Vec<PathBuf> {
     let mut parts = line.splitn(3, ':').skip(1);
     let (root, name) = match parts.next() {

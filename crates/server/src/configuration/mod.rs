@@ -66,7 +66,8 @@ pub(crate) struct Configuration {
     pub(crate) limits: ClientLimits,
     pub(crate) immediate_recreate_and_purge: bool,
     pub(crate) accept_loss: bool,
-    /// The file descriptor budget, derived from the open-file limit at startup.
+    /// How many file descriptors each part of the node may use. This is derived from the open-file
+    /// limit at startup.
     pub(crate) open_files: OpenFiles,
 }
 

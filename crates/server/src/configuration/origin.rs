@@ -61,7 +61,8 @@ impl Configuration {
             let path = path.as_ref();
             path.map_or_else(String::new, |path| path.display().to_string())
         };
-        // `squorum config show` prints a hyphen for unset values, so spell this one out.
+        // Print "standard output" instead of `-`, because `squorum config show` already uses a
+        // hyphen to mean that a value is not set.
         let audit_log = match file(&self.audit_log) {
             path if path == "-" => "standard output".to_owned(),
             path => path,

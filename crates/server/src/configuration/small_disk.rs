@@ -1,4 +1,5 @@
-//! Reduces memtable and log sizes on small disks, which the default sizes alone could fill.
+//! Reduces the memtable and log sizes on small disks. With the default sizes, these alone could
+//! fill such a disk.
 
 use std::fs;
 use std::path::Path;
@@ -83,8 +84,8 @@ mod tests {
         let directory = tempfile::tempdir().unwrap();
         fs::create_dir(directory.path().join("log")).unwrap();
         let file = fs::File::create(directory.path().join("log/file")).unwrap();
-        // A sparse file uses no space. It is large enough to dominate the sum even if other
-        // processes write to the disk during the test.
+        // Create a sparse file, which takes up no space. Make it so large that the check passes
+        // even if other processes write to the disk during the test.
         file.set_len(1 << 43).unwrap();
         assert!(disk_bytes(directory.path()).unwrap() >= 1 << 43);
         assert!(disk_bytes(&directory.path().join("not/there")).is_some());

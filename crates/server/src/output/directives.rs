@@ -54,10 +54,11 @@ pub(super) fn expand(given: &str) -> String {
     directives.join(",")
 }
 
-/// Splits the directives and translates those that use the former name of a module.
+/// Splits `given` into directives, and adds an equivalent for each one that refers to a module by
+/// its old name.
 ///
-/// The translated directives come first, ordered from least to most specific, followed by the
-/// original directives.
+/// The added directives come first, ordered from least to most specific, followed by the original
+/// directives.
 fn with_new_names(given: &str) -> Vec<String> {
     let given: Vec<&str> = given.split(',').map(str::trim).collect();
     let mut renamed = Vec::new();
@@ -117,7 +118,8 @@ mod tests {
                 "info,squorum=info,openraft=error,openraft::raft::api::management=off,aws_=off,openraft::core=info"
                     .to_owned(),
             ),
-            // Without a bare level, only the named targets are logged, as in the first release.
+            // If no default level is given, only the named targets are logged. This matches the
+            // behavior of the first release.
             (
                 "squorum_node=debug",
                 "squorum_cluster=debug,squorum_node=debug".to_owned(),

@@ -7,8 +7,8 @@ use tracing_subscriber::field::RecordFields;
 use tracing_subscriber::fmt::FormatFields;
 use tracing_subscriber::fmt::format::{DefaultFields, Writer};
 
-/// The default field formatter, with escaping so that a value cannot start a new line or send
-/// control sequences to the terminal.
+/// Wraps the default field formatter and escapes its output, so that a logged value cannot start a
+/// new line or send control sequences to the terminal.
 pub(super) struct EscapedFields;
 
 impl<'writer> FormatFields<'writer> for EscapedFields {

@@ -1,6 +1,8 @@
-//! Aliases that keep the `SQUORUM_LOG` targets of released versions working.
+//! Maps old module names to current ones, so that `SQUORUM_LOG` filters written for earlier
+//! releases keep working.
 
-/// The paths that crates and modules had in released versions, and their current paths.
+/// The crates and modules that have been renamed since a release, as pairs of old and current
+/// paths.
 #[rustfmt::skip]
 const ALIASES: &[(&str, &str)] = &[
     ("squorum::admin_answer", "squorum_admin::routes"),
@@ -49,7 +51,7 @@ const ALIASES: &[(&str, &str)] = &[
     ("squorum_secret_file", "squorum_encryption::secret_file"),
 ];
 
-/// Returns the additional targets that a directive for `target` must apply to.
+/// Returns the current names of any renamed modules that `target` refers to by an old name.
 pub(super) fn new_names(target: &str) -> impl Iterator<Item = String> {
     ALIASES.iter().filter_map(move |&(former, name)| {
         let renamed = match target.strip_prefix(former) {
@@ -57,7 +59,8 @@ pub(super) fn new_names(target: &str) -> impl Iterator<Item = String> {
             _ if former.starts_with(target) => name.to_owned(),
             _ => return None,
         };
-        // A directive already applies to every path that starts with its target.
+        // Skip the new name if it starts with `target`, because the original directive already
+        // covers it.
         (!renamed.starts_with(target)).then_some(renamed)
     })
 }

@@ -112,7 +112,7 @@ struct Writer<W> {
     shared: Arc<Shared>,
     /// Whether the last write stopped in the middle of a line.
     is_torn: bool,
-    /// The totals of dropped output at the time of the last warning.
+    /// How much output had been dropped in total when we last logged a warning about it.
     reported: LostLines,
     reported_at: Option<Instant>,
 }

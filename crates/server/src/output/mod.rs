@@ -57,7 +57,8 @@ pub(crate) fn start() -> io::Result<()> {
         .with_env_filter(filter.unwrap_or_else(|_| EnvFilter::new(directives::DEFAULT)))
         .with_writer(|| Log)
         .with_ansi(io::stderr().is_terminal())
-        // Internal errors would be printed with `eprintln!`, which can block or panic.
+        // Do not report internal errors, because they are printed with `eprintln!`, which can block
+        // or panic.
         .log_internal_errors(false)
         .init();
     Ok(())

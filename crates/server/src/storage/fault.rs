@@ -8,8 +8,8 @@ use rustix::io::Errno;
 use squorum_log::OpenError;
 use squorum_store::StoreError;
 
-/// Number of attempts to read the data before it is treated as lost. The delays between these
-/// attempts add up to 15 seconds.
+/// How many times we try to read the data before treating it as lost. With the delays between
+/// attempts, this takes 15 seconds.
 const READ_ATTEMPTS: u32 = 5;
 const RETRY_DELAY_MAX: Duration = Duration::from_secs(15);
 /// The error codes that file systems return for unreadable sectors and corrupt metadata.
@@ -66,7 +66,7 @@ pub(super) fn is_no_space(error: &anyhow::Error) -> bool {
     })
 }
 
-/// Returns the action to take after `attempts` failed attempts.
+/// Decides what to do after the storage has failed to open `attempts` times.
 pub(super) fn recovery(fault: Option<Fault>, attempts: u32) -> Recovery {
     match fault {
         None => Recovery::Exit,

@@ -60,8 +60,8 @@ pub(crate) async fn open(
         };
         let was_allowed = std::mem::replace(&mut may_quarantine, peer_check.is_ok());
         if may_quarantine && !was_allowed {
-            // Retry immediately. The next attempt quarantines the data if it still cannot be
-            // opened.
+            // Quarantine is now allowed, so retry immediately. If the data still cannot be opened,
+            // the next attempt will quarantine it.
             continue;
         }
         let error = error.chain().take(2).map(ToString::to_string);
@@ -73,7 +73,8 @@ pub(crate) async fn open(
     }
 }
 
-/// Releases one ballast file or, if none is left, pauses so that an operator can free space.
+/// Frees disk space by releasing one ballast file. If there are none left, this waits briefly to
+/// give an operator time to free some space.
 async fn make_space(
     configuration: &Configuration,
     error: &anyhow::Error,
@@ -90,8 +91,8 @@ async fn make_space(
     tokio::time::sleep(SPACE_RETRY_PAUSE).await;
 }
 
-/// Returns a client for the other members, or `None` if there are no other seeds or the node ID
-/// cannot be read.
+/// Creates a probe for checking whether the other members are available. Returns `None` if there
+/// are no other seeds or the node ID cannot be read.
 fn others(configuration: &Configuration, dialer: &Arc<dyn Dialer>) -> Option<AvailabilityProbe> {
     if !configuration.has_other_seeds() {
         return None;

@@ -85,8 +85,8 @@ fn log_and_store(
     directory: &DataDirectory,
 ) -> anyhow::Result<(Log, RocksStore)> {
     let defaults = squorum_log::Options::default();
-    // Keep the segments that a checkpoint frees as spares, because the log needs the same number
-    // again before the next checkpoint.
+    // Keep enough spare segments to hold the writes between two checkpoints. The log can then reuse
+    // the segments that each checkpoint frees.
     let freed = configuration
         .checkpoint_bytes
         .div_ceil(defaults.segment_bytes) as usize

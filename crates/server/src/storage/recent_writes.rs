@@ -1,14 +1,14 @@
 //! Divides the `--memtable-mib` budget between the store's write buffer and RocksDB's memtables.
 
 const MIB: usize = 1 << 20;
-/// Up to this size, the memtables get the whole budget and the write buffer gets an additional
-/// sixteenth.
+/// If the budget is no larger than this, all of it goes to the memtables. The write buffer then
+/// gets one sixteenth of the budget on top.
 const BASE_BYTES: usize = 128 * MIB;
-/// Maximum additional size of the write buffer. The buffer grows by a quarter of the budget in
-/// excess of [`BASE_BYTES`].
+/// Limits how far the write buffer grows when the budget exceeds [`BASE_BYTES`]. The buffer gets a
+/// quarter of the excess, up to this amount.
 const GROWTH_BYTES_MAX: usize = 88 * MIB;
-/// Number of buffer-sized allocations that can exist at the same time: the new rows, the most
-/// recently spilled rows, and RocksDB's copy of those rows during a spill.
+/// The write buffer can use up to this many times its nominal size. During a spill, memory holds
+/// the new rows, the most recently spilled rows and RocksDB's copy of those rows.
 const COPIES: usize = 3;
 
 pub(super) struct RecentWrites {

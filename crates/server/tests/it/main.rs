@@ -1,4 +1,5 @@
-//! Tests of the binary, and of the consensus layer on the real state store.
+//! Integration tests for the `squorum` binary, and for the consensus layer running on the real
+//! state store.
 
 #![allow(clippy::unwrap_used, missing_docs)]
 

@@ -7,7 +7,7 @@ use crate::{
     WorkItem, WorkKind, keys, rows, work,
 };
 
-/// Counters and clocks that are rewritten by every entry.
+/// The state machine's clocks and counters. They are saved after every log entry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct State {
     /// The log clock. It is 0 before the first entry and never decreases.
@@ -16,13 +16,14 @@ pub(crate) struct State {
     pub(crate) wall_ahead_ms: i64,
     /// The ID that the next new queue will receive.
     pub(crate) next_queue_id: u64,
-    /// Lower bound on the deletion times of all retained queue names.
+    /// All of the deleted queue names that are still stored were deleted at or after this time.
     pub(crate) deleted_floor: Timestamp,
-    /// The retained calls have the sequence numbers `first_call..next_call`.
+    /// The sequence number of the oldest stored call. The stored calls are numbered
+    /// `first_call..next_call`.
     pub(crate) first_call: u64,
     pub(crate) next_call: u64,
-    /// The retained attempts have the sequence numbers `first_attempt..next_attempt`. Both bounds
-    /// are 0 at feature level 1.
+    /// The sequence number of the oldest stored attempt. The stored attempts are numbered
+    /// `first_attempt..next_attempt`. Both fields are 0 at feature level 1.
     pub(crate) first_attempt: u64,
     pub(crate) next_attempt: u64,
 }
@@ -34,8 +35,8 @@ impl State {
     }
 }
 
-/// The working state of the entry that is being applied. All changes are discarded if the entry
-/// fails.
+/// Temporary state that is used while applying a log entry. If the entry fails, all of its changes
+/// are discarded.
 pub(crate) struct Context<'v, V> {
     pub(crate) txn: Overlay<'v, V>,
     pub(crate) state: State,
@@ -61,8 +62,8 @@ impl<'v, V: View> Context<'v, V> {
         self.mark_changed(record);
     }
 
-    /// Writes a queue whose attributes have changed. Increments the queue's version and schedules
-    /// the new configuration for its shards.
+    /// Saves a queue after its attributes have changed. This increments the queue's version and
+    /// schedules an update of the shards that hold the queue.
     pub(crate) fn put_changed_attributes(
         &mut self,
         cluster: &Cluster,

@@ -15,7 +15,7 @@ use squorum_types::limits::QUEUE_DELETED_BLOCK_MS;
 use crate::context::Context;
 use crate::{QueueKey, QueueRecord, keys, rows};
 
-/// Maximum number of expired names that one entry deletes.
+/// Maximum number of expired names to delete while applying a single log entry.
 const SWEEP_NAMES_PER_ENTRY: usize = 64;
 
 pub(crate) fn retain<V: View>(
@@ -41,7 +41,8 @@ pub(crate) fn is_blocked(clock: Timestamp, at: Timestamp) -> bool {
     clock.ms_since(at) < QUEUE_DELETED_BLOCK_MS
 }
 
-/// Deletes a bounded number of expired names. Sets `background_work` if more remain.
+/// Deletes expired names, up to a fixed limit per log entry. Sets `background_work` if there are
+/// more to delete.
 pub(crate) fn sweep<V: View>(context: &mut Context<'_, V>) -> Result<(), StoreError> {
     let state = &mut context.state;
     let Some(due) = state.clock.0.checked_sub(QUEUE_DELETED_BLOCK_MS) else {

@@ -57,8 +57,9 @@ impl FeatureLevel {
         feature.is_enabled_at(self.minimum)
     }
 
-    /// Checks that a binary that supports level `known` can run in this cluster. A binary that
-    /// fails this check must not start, join the cluster or apply entries.
+    /// Checks whether a binary can run in this cluster, given the highest feature level that it
+    /// supports (`known`). A binary that fails this check must not start, join the cluster or apply
+    /// entries.
     pub const fn check(self, known: u32) -> Result<(), FeatureLevelError> {
         if known < self.minimum {
             let minimum = self.minimum;
@@ -67,7 +68,7 @@ impl FeatureLevel {
         Ok(())
     }
 
-    /// Returns the field-wise maximum of the two values.
+    /// Combines two values by taking the higher `level` and the higher `minimum`.
     pub(crate) fn raised_to(self, other: FeatureLevel) -> FeatureLevel {
         FeatureLevel {
             level: self.level.max(other.level),

@@ -39,7 +39,8 @@ pub fn policy(input: &[u8]) -> bool {
         is_json || brackets > READER_DEPTH_MAX,
         "{text} is not valid JSON"
     );
-    // Invalid numbers and strings are rejected by validation before a policy is stored.
+    // Skip policies that contain invalid numbers or strings, because validation rejects them before
+    // they are stored.
     let Ok(before) = serde_json::from_str(text) else {
         return false;
     };

@@ -117,7 +117,8 @@ pub(crate) fn name_of(queue: &QueueKey) -> Vec<u8> {
     key(NAMES, &[&path_of(queue)])
 }
 
-/// Returns the key range of an account's queue names in all regions that sort after `after`.
+/// Returns the key range that covers an account's queue names. If `after` is given, that region and
+/// all regions that sort before it are skipped.
 pub(crate) fn names_above_region(account: &AccountId, after: Option<&Region>) -> Range<Vec<u8>> {
     let account = account.as_str();
     let start = match after {
@@ -136,7 +137,8 @@ pub(crate) fn parse_region(row: &[u8]) -> Option<Region> {
     Region::parse(std::str::from_utf8(region).ok()?)
 }
 
-/// Returns the key range of the queue names that start with `prefix` and sort after `after`.
+/// Returns the key range of the queue names that start with `prefix`. If `after` is given, the
+/// range starts just past that name.
 pub(crate) fn names(
     account: &AccountId,
     region: &Region,
@@ -145,8 +147,8 @@ pub(crate) fn names(
 ) -> Range<Vec<u8>> {
     let first = key(NAMES, &[&path(account, region, prefix)]);
     let mut end = first.clone();
-    // UTF-8 never contains the byte 0xff, so the increment cannot overflow. The result is the first
-    // key past the prefix.
+    // Increment the last byte to get the first key that does not start with the prefix. This cannot
+    // overflow, because UTF-8 never contains the byte 0xff.
     *end.last_mut().expect("a key is never empty") += 1;
     let start = match after {
         Some(after) => {
@@ -170,7 +172,8 @@ pub(crate) fn dead_letter_source(target: &QueueKey, source: &QueueKey) -> Vec<u8
     key(DEAD_LETTER_SOURCES, &parts)
 }
 
-/// Returns the key range of the source queues of `target` whose names sort after `after`.
+/// Returns the key range of the queues that use `target` as their dead-letter queue. If `after` is
+/// given, the range starts just past that name.
 pub(crate) fn dead_letter_sources(target: &QueueKey, after: Option<&QueueName>) -> Range<Vec<u8>> {
     let first = key(DEAD_LETTER_SOURCES, &[&path_of(target), &[SEPARATOR]]);
     let end = key(DEAD_LETTER_SOURCES, &[&path_of(target), &[SEPARATOR + 1]]);
@@ -244,7 +247,8 @@ pub(crate) fn deleted_time(at: Timestamp, queue: &QueueKey) -> Vec<u8> {
     key(DELETED_TIMES, &[&at.0.to_be_bytes(), &path_of(queue)])
 }
 
-/// Returns the key range of the deletions from `first` to `last`, inclusive.
+/// Returns the key range of the names that were deleted between the times `first` and `last`,
+/// inclusive.
 pub(crate) fn deleted_times(first: Timestamp, last: Timestamp) -> Range<Vec<u8>> {
     let start = key(DELETED_TIMES, &[&first.0.to_be_bytes()]);
     let end = match last.0.checked_add(1) {
@@ -266,7 +270,8 @@ pub(crate) fn work(queue: QueueId, kind: WorkKind) -> Vec<u8> {
     key(WORK, &[&queue.0.to_be_bytes(), &[kind.code()]])
 }
 
-/// Returns the key range of all work items that sort after `after`.
+/// Returns the key range of the work items. If `after` is given, the range starts just past that
+/// item.
 pub(crate) fn work_after(after: Option<(QueueId, WorkKind)>) -> Range<Vec<u8>> {
     let start = match after {
         Some((queue, kind)) => {

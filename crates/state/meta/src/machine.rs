@@ -92,8 +92,8 @@ impl Meta {
         if cluster.is_some_and(|cluster| cluster.feature_level.has(Feature::MonotonicLogClock)) {
             state.wall_ahead_ms = entry.wall_ahead_ms;
         }
-        // Use a separate overlay to compute a digest of this entry's writes and to discard them on
-        // failure.
+        // Collect this entry's writes in a separate overlay, so that we can compute their digest
+        // and discard them if the entry fails.
         let mut context = Context {
             txn: Overlay::new(&*txn),
             state,
@@ -152,7 +152,8 @@ impl Meta {
         self.state.clock
     }
 
-    /// Returns the offset of the members' wall clock from the log clock, as of the last entry.
+    /// Returns how far the cluster's wall clock was ahead of the log clock when the last entry was
+    /// applied.
     pub fn wall_ahead_ms(&self) -> i64 {
         self.state.wall_ahead_ms
     }

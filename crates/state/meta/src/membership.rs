@@ -32,7 +32,8 @@ pub struct Member {
     /// The member's peer address, as `host:port`. Empty for a standalone node.
     pub address: String,
     pub state: MemberState,
-    /// The member that will be removed when this member becomes active.
+    /// The existing member that this node is replacing, if any. The old member is removed once this
+    /// node becomes active.
     pub replaces: Option<NodeId>,
     /// The name that the member last reported. Empty if the name is unknown or the cluster is below
     /// feature level 5.
@@ -51,7 +52,7 @@ pub enum MemberState {
     Leaving,
 }
 
-/// One version of the cluster's membership.
+/// The members of the cluster at a particular point in time.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ClusterMembership {
     /// A counter that increases with every change. It is 0 until a membership has been stored.
@@ -110,8 +111,8 @@ impl ClusterMembership {
         self.members.sort_by_key(|member| member.node);
     }
 
-    /// Removes a node permanently. If another member was going to replace the node, that member
-    /// becomes an ordinary addition.
+    /// Removes a node permanently. If a replacement for the node is still joining, the replacement
+    /// carries on and becomes an additional member.
     pub(crate) fn remove(&mut self, node: NodeId) {
         self.members.retain(|member| member.node != node);
         for member in &mut self.members {

@@ -23,13 +23,14 @@ pub struct MetaApplyResult {
     /// Whether any record changed. Cached users, roles, access keys and policies must then be
     /// reloaded.
     pub records_changed: bool,
-    /// The queue, kind and number of each finished work item. A finished item also completes all
-    /// lower-numbered items of the same queue and kind.
+    /// The work items that have finished, each identified by its queue, kind and number. When an
+    /// item finishes, any earlier items of the same kind for that queue are also considered
+    /// finished.
     pub ended_work: Vec<(QueueId, WorkKind, u64)>,
     /// Whether the cluster was bootstrapped, or its settings or feature level changed.
     pub cluster_changed: bool,
-    /// Whether expired rows remain because the entry reached its cleanup limit. A tick continues
-    /// the cleanup.
+    /// Whether there are more expired rows than this entry was allowed to delete. Proposing a tick
+    /// continues the cleanup.
     pub background_work: bool,
 }
 

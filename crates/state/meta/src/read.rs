@@ -52,7 +52,8 @@ pub fn dead_letter_queue<V: View>(
     Ok(target.filter(|it| !is_enforced || it.attributes.allows_redrive_from(&source.arn())))
 }
 
-/// Returns the target queue of the redrive policy of `source`, if it exists.
+/// Looks up the dead-letter queue that is named in the redrive policy of `source`. Returns `None`
+/// if there is no policy or the queue does not exist.
 pub(crate) fn redrive_target<V: View>(
     view: &V,
     source: &QueueInfo,
@@ -147,9 +148,10 @@ pub fn queue<V: View>(view: &V, queue: QueueId) -> Result<Option<QueueRecord>, S
     rows::get_queue(view, queue)
 }
 
-/// Returns up to `count_max` queues from all accounts and regions, in ID order, starting after
-/// `after`. Deleted queues are skipped. A result shorter than `count_max` means that there are no
-/// more queues.
+/// Lists the queues of all accounts and regions in ID order, skipping deleted queues.
+///
+/// Returns up to `count_max` queues, starting with the first ID greater than `after`. If fewer are
+/// returned, there are no more queues.
 pub fn queues<V: View>(
     view: &V,
     after: Option<QueueId>,
@@ -174,8 +176,10 @@ fn live_queue<V: View>(view: &V, queue: QueueId) -> Result<Option<QueueRecord>, 
     Ok(record.filter(|record| !record.dropping))
 }
 
-/// Lists the queues whose names start with `prefix`, in byte order of their names, starting after
-/// `after`. Returns at most `count_max` queues, capped at [`LIST_QUEUES_MAX`].
+/// Lists the queues whose names start with `prefix`, sorted bytewise by name.
+///
+/// If `after` is given, the list starts just past that name. At most `count_max` queues are
+/// returned, and never more than [`LIST_QUEUES_MAX`].
 pub fn list_queues<V: View>(
     view: &V,
     account: &AccountId,
@@ -188,8 +192,10 @@ pub fn list_queues<V: View>(
     list(view, range, count_max)
 }
 
-/// Lists the queues that use `target` as their dead-letter queue, in byte order of their names,
-/// starting after `after`. Returns at most `count_max` queues, capped at [`LIST_QUEUES_MAX`].
+/// Lists the queues that use `target` as their dead-letter queue, sorted bytewise by name.
+///
+/// If `after` is given, the list starts just past that name. At most `count_max` queues are
+/// returned, and never more than [`LIST_QUEUES_MAX`].
 pub fn list_dead_letter_sources<V: View>(
     view: &V,
     target: &QueueKey,
@@ -199,7 +205,7 @@ pub fn list_dead_letter_sources<V: View>(
     list(view, keys::dead_letter_sources(target, after), count_max)
 }
 
-/// Loads the queues that the name rows in `range` refer to.
+/// Scans the name rows in `range` and loads the queue for each name.
 fn list<V: View>(
     view: &V,
     range: Range<Vec<u8>>,
@@ -208,7 +214,7 @@ fn list<V: View>(
     let count_max = count_max.min(LIST_QUEUES_MAX);
     let mut cursor = view.scan(&range.start..&range.end)?;
     let mut queues = Vec::new();
-    // The loop terminates because the cursor reads a fixed version of the view.
+    // The cursor does not see concurrent writes, so this loop always terminates.
     while cursor.advance()? {
         if queues.len() == count_max {
             return Ok(QueueList {
@@ -287,7 +293,8 @@ pub fn record_revision<V: View>(view: &V) -> Result<u64, StoreError> {
     rows::get_record_revision(view)
 }
 
-/// Returns up to `count_max` pending work items, sorted by queue and kind, starting after `after`.
+/// Returns up to `count_max` pending work items, sorted by queue and kind. If `after` is given, the
+/// list starts just past that item.
 pub fn work<V: View>(
     view: &V,
     after: Option<(QueueId, WorkKind)>,
@@ -316,7 +323,7 @@ pub fn work_item<V: View>(
     rows::get_work(view, queue, kind)
 }
 
-/// Returns `true` if any attempt of the same client call is stored.
+/// Returns `true` if we have a record of any attempt with the same call ID as `attempt`.
 pub fn has_attempts<V: View>(view: &V, attempt: Attempt) -> Result<bool, StoreError> {
     let row = view.get(&keys::attempt(RequestId(attempt.call)))?;
     Ok(row.is_some())

@@ -37,7 +37,8 @@ impl WorkKind {
 pub struct WorkItem {
     pub queue: QueueId,
     pub kind: WorkKind,
-    /// The queue version for `Configure`, the purge ID for `Purge`, or 0 for `Drop`.
+    /// Identifies the change. This is the queue's version for `Configure`, the purge ID for
+    /// `Purge`, and always 0 for `Drop`.
     pub number: u64,
     /// The shards that have not confirmed the change, in ascending order. Never empty.
     pub pending_shards: Vec<ShardId>,
@@ -49,7 +50,8 @@ pub(crate) fn shards_of(
     partition_count: u16,
     shard_count: u16,
 ) -> BTreeSet<ShardId> {
-    // Partitions are assigned round-robin, so any beyond `shard_count` add no new shards.
+    // Partitions are assigned to shards round-robin, so we only need to look at the first
+    // `shard_count` of them.
     (0..partition_count.min(shard_count))
         .map(|index| PartitionId { queue, index }.shard(shard_count))
         .collect()

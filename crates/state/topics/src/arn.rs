@@ -61,8 +61,8 @@ impl fmt::Display for TopicArn {
 pub struct SubscriptionId(pub [u8; 16]);
 
 impl SubscriptionId {
-    /// Returns the message ID of this subscription's copy of a publication. The derivation is part
-    /// of the on-disk format and must never change.
+    /// Derives the message ID that this subscriber sees from the ID of the published message. The
+    /// derivation is part of the on-disk format and must never change.
     pub fn message_id_for(self, publication: MessageId) -> MessageId {
         MessageId::from_random(std::array::from_fn(|at| self.0[at] ^ publication.0[at]))
     }

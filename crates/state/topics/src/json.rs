@@ -13,8 +13,10 @@ use std::borrow::Cow;
 use memchr::{memchr, memchr2};
 use serde::de::IgnoredAny;
 
-/// Maximum nesting depth. Deeper containers are treated as `null`. A filter policy has at most 127
-/// levels, and each level may pass through an array.
+/// Maximum nesting depth. Arrays and objects that are nested more deeply are treated as `null`.
+///
+/// This is deep enough for any filter policy. A policy has at most 127 levels, and the message may
+/// have an extra array at each level.
 const DEPTH_MAX: usize = 256;
 
 /// A validated JSON document with an index. The index uses at most three times as much memory as
@@ -24,8 +26,8 @@ const DEPTH_MAX: usize = 256;
 #[derive(Clone, Debug)]
 pub struct Document<'a> {
     text: Cow<'a, str>,
-    /// The byte offset of each key and value in the text. An array or object has a second entry,
-    /// which stores the index position at which its contents end.
+    /// The byte offset of each key and value in the text. Arrays and objects take up a second slot,
+    /// which holds the position in this index where their contents end.
     index: Vec<u32>,
 }
 
@@ -59,7 +61,8 @@ pub struct Children<'a> {
 struct Open {
     position: usize,
     is_array: bool,
-    /// Number of nested arrays that are currently open and are being flattened into this array.
+    /// Number of nested arrays that we are currently inside. Their elements are flattened into this
+    /// array.
     merged: usize,
 }
 
@@ -92,7 +95,8 @@ pub fn count_tokens(text: &str) -> usize {
     tokens(text.as_bytes()).filter(is_value).count()
 }
 
-/// Returns the offset of each bracket and scalar.
+/// Returns an iterator over the byte offsets of the tokens in `text`. A token is a bracket, a brace
+/// or a scalar value.
 fn tokens(text: &[u8]) -> impl Iterator<Item = usize> {
     let mut at = 0;
     std::iter::from_fn(move || {
@@ -136,7 +140,8 @@ fn index(text: &[u8]) -> Vec<u32> {
     // not use physical memory.
     let mut index = Vec::with_capacity(text.len() * 3 / 4 + 2);
     let mut stack = Vec::<Open>::new();
-    // The number of open containers that are too deep to be indexed.
+    // Counts how many levels past the maximum depth we currently are. Nothing at those levels is
+    // indexed.
     let mut skipped = 0_usize;
     for offset in tokens(text) {
         let is_full = stack.len() == DEPTH_MAX;
@@ -147,7 +152,8 @@ fn index(text: &[u8]) -> Vec<u32> {
             (b'[', Some(open)) if open.is_array => open.merged += 1,
             (b']', Some(open)) if open.merged > 0 => open.merged -= 1,
             (b'[' | b'{', _) if is_full => {
-                // An out-of-range offset represents `null`.
+                // This container is nested too deeply, so store an out-of-range offset, which is
+                // read back as `null`.
                 index.push(u32::MAX);
                 skipped = 1;
             }
@@ -199,8 +205,8 @@ impl<'a> Node<'a> {
         self.rest().starts_with('[')
     }
 
-    /// Returns the last member with the given key, or `None` if there is no such member or this
-    /// value is not an object.
+    /// Looks up a key in this object. If the key occurs more than once, the last value is returned.
+    /// Returns `None` if the key is missing or this is not an object.
     pub fn get(self, key: &str) -> Option<Node<'a>> {
         let Value::Object(children) = self.value() else {
             return None;
@@ -215,7 +221,7 @@ impl<'a> Node<'a> {
         self.text.get(offset..).unwrap_or_default()
     }
 
-    /// Returns the index position just past this value and its children.
+    /// Returns the position in the index that comes after this value and all of its children.
     fn end(self) -> usize {
         match self.text.as_bytes().get(self.index[self.position] as usize) {
             Some(b'[' | b'{') => self.index[self.position + 1] as usize,

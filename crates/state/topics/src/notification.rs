@@ -23,8 +23,8 @@ use crate::{
 const SEQUENCE_NUMBER_BASE: u128 = 10_000_000_000_000_000_000;
 const SEQUENCE_NUMBER_STEP: u128 = 1_000;
 
-/// Converts an internal sequence number to an SNS sequence number. Returns `None` for 0, which is
-/// used for all publications to standard topics.
+/// Converts an internal sequence number to the form that SNS clients see. Returns `None` for 0,
+/// which means that the message was published to a standard topic.
 pub fn sequence_number(seq: u64) -> Option<u128> {
     (seq > 0).then(|| SEQUENCE_NUMBER_BASE + u128::from(seq) * SEQUENCE_NUMBER_STEP)
 }
@@ -45,8 +45,8 @@ pub fn stored_envelope(publication: &Publication) -> MessageEnvelope {
     }
 }
 
-/// Converts a stored envelope to the message that a recipient's consumers receive. Returns `None`
-/// if the stored data is corrupt.
+/// Converts a stored message to the form in which it is delivered to the consumers of a subscribed
+/// queue. Returns `None` if the stored data is corrupt.
 pub fn delivered_envelope(
     mut envelope: MessageEnvelope,
     addressee: &Addressee,
@@ -110,8 +110,8 @@ pub fn document(
     object(&lines)
 }
 
-/// Returns the token that allows an unsigned request to unsubscribe. `key` is the topic's random
-/// ID, which is never exposed to clients.
+/// Returns the token that lets a client unsubscribe without signing its request. `key` is the
+/// topic's random ID, which is never exposed to clients.
 pub fn unsubscribe_token(key: &[u8], subscription: SubscriptionId) -> String {
     let key = hmac::Key::new(hmac::HMAC_SHA256, key);
     URL_SAFE_NO_PAD.encode(&hmac::sign(&key, &subscription.0).as_ref()[..18])
@@ -127,8 +127,7 @@ pub fn sign(
     signer.sign(version, &text_to_sign(signed_fields(notification, id)))
 }
 
-/// A message that requests confirmation from a queue's owner for a subscription that someone else
-/// created.
+/// A message that asks the owner of a queue to confirm a subscription that someone else created.
 #[derive(Debug)]
 pub struct Confirmation<'a> {
     pub id: MessageId,

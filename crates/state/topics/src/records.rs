@@ -11,8 +11,8 @@ use crate::TopicArn;
 /// publish command lists every recipient.
 pub const SUBSCRIPTIONS_MAX: usize = 1_000;
 
-/// Returns the key of a `Topic` record. Passing an ARN prefix yields a key prefix, which is also
-/// true for the other key functions in this module.
+/// Returns the key of a `Topic` record. As with the other key functions in this module, you can
+/// pass the prefix of an ARN to get a key prefix.
 pub fn topic(arn: &str) -> RecordKey {
     RecordKey::new(RecordKind::Topic, &[arn.as_bytes()])
 }
@@ -22,8 +22,8 @@ pub fn subscription(arn: &str) -> RecordKey {
     RecordKey::new(RecordKind::Subscription, &[arn.as_bytes()])
 }
 
-/// Returns the key that indexes a subscription by the account that created it. The record's value
-/// is the subscription ARN.
+/// Returns the key under which a subscription is listed for the account that created it. The value
+/// of this record is the subscription ARN.
 pub fn owned_subscription(region: &Region, owner: &str, arn: &str) -> RecordKey {
     let name = format!("{region}:{owner}:{arn}");
     RecordKey::new(RecordKind::OwnedSubscription, &[name.as_bytes()])
@@ -43,7 +43,8 @@ pub fn subscriptions_of(
     Ok(found.into_iter().map(|record| record.value).collect())
 }
 
-/// Adds the writes that store a subscription to `change`, which should also update the topic.
+/// Adds a subscription and its index entry to `change`. The caller should update the topic in the
+/// same change.
 pub fn put_subscription(change: Change, topic: &TopicArn, new: &Subscription) -> Change {
     let owned = owned_subscription(&topic.region, &new.owner, &new.arn);
     change

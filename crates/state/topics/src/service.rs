@@ -10,8 +10,8 @@ use crate::SubscriptionId;
 /// The topic operations that a node provides. The front end reads the topic records itself and
 /// chooses the recipients of each message.
 pub trait Topics: Send + Sync + 'static {
-    /// Waits until this node has applied every record and queue change that completed before the
-    /// call.
+    /// Waits for this node to catch up with the cluster. When this returns, the node has applied
+    /// all changes to records and queues that completed before it was called.
     fn catch_up(&self) -> impl Future<Output = Result<(), ServiceError>> + Send;
 
     /// Looks up a subscribed queue. Fails with `QueueDoesNotExist` if the queue does not exist.
@@ -39,8 +39,8 @@ pub trait Topics: Send + Sync + 'static {
 pub struct Publish {
     /// The topic's ID, which determines the shard that orders and deduplicates its messages.
     pub topic_id: u128,
-    /// The number of the key used for the topic's deduplication digests, or 0 if the digests are
-    /// unkeyed.
+    /// Identifies the key that is used to compute the topic's deduplication digests. This is 0 if
+    /// the digests are computed without a key.
     pub deduplication_key: u32,
     pub publications: Vec<Publication>,
 }
@@ -52,7 +52,8 @@ pub struct Publication {
     pub notification: Notification,
     /// The message attributes for raw deliveries, as encoded by the front end.
     pub attributes: Bytes,
-    /// The message group ID. This field and the next two are empty if they are not set.
+    /// The message group ID. Like `deduplication_id` and `trace_header`, this is empty if it is not
+    /// set.
     pub group_id: String,
     pub deduplication_id: String,
     pub trace_header: String,

@@ -1,7 +1,7 @@
 use std::ops::Deref;
 
-/// A value that a request was authorized to act on. Operations on queues and topics require one, so
-/// code that skips authorization does not compile.
+/// Wraps a value to show that the request is authorized to act on it. Operations on queues and
+/// topics only accept wrapped values, so code that skips the authorization check does not compile.
 #[derive(Clone, Debug)]
 pub struct Authorized<T>(T);
 

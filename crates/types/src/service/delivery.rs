@@ -19,7 +19,7 @@ pub struct ReceivedMessage {
     pub receive_count: u64,
     /// The sequence number, or `None` for a standard queue.
     pub sequence_number: Option<u128>,
-    /// The message group ID. This field and the strings that follow are empty when unset.
+    /// The message group ID. Like the string fields below, this is empty if it is not set.
     pub group_id: String,
     pub deduplication_id: String,
     pub trace_header: String,
@@ -37,7 +37,8 @@ pub struct Delivery {
     receives: Vec<Box<dyn PendingReceive>>,
 }
 
-/// A receive whose messages have not reached the client yet. Implementations must not block.
+/// A receive operation that can still be undone, because its messages have not reached the client
+/// yet. Implementations must not block.
 pub trait PendingReceive: Send {
     /// Records that the client has received the messages.
     fn confirm(self: Box<Self>);

@@ -19,7 +19,8 @@ pub enum KeyDenial {
 pub enum ServiceError {
     #[error("queue does not exist")]
     QueueDoesNotExist,
-    /// `attribute` is the SQS name of the first attribute that differs.
+    /// A queue with this name already exists but has different attributes. `attribute` is the SQS
+    /// name of the first one that differs.
     #[error("queue exists with a different value of {attribute}")]
     QueueNameExists { attribute: &'static str },
     #[error("queue exists with different tags")]
@@ -37,7 +38,7 @@ pub enum ServiceError {
         label: String,
         rejection: PermissionError,
     },
-    /// `text` is the redrive policy exactly as the client supplied it.
+    /// The redrive policy is invalid. `text` is the policy exactly as the client supplied it.
     #[error("redrive policy {text} is invalid: {rejection}")]
     RedrivePolicyRejected {
         text: String,
@@ -57,7 +58,8 @@ pub enum ServiceError {
     /// this error.
     #[error("too many messages in flight")]
     OverLimit,
-    /// A message that this receive attempt returned earlier was deleted or had its visibility changed.
+    /// The client retried a receive, but one of the messages from the original response has since
+    /// been deleted or had its visibility timeout changed.
     #[error("the receive attempt cannot be retried")]
     AttemptNotRetryable,
     #[error("{reason}")]
@@ -98,7 +100,8 @@ pub enum MessageError {
     ReceiptHandleOfAnotherQueue,
     #[error("receipt handle belongs to a deleted queue")]
     ReceiptHandleOfDeletedQueue,
-    /// A message in a FIFO queue was deleted after its visibility timeout had expired.
+    /// The client tried to delete a message from a FIFO queue after its visibility timeout had
+    /// expired.
     #[error("receipt handle has expired")]
     ReceiptHandleExpired,
     /// The client tried to change the visibility of a message that no longer exists.

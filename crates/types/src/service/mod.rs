@@ -62,10 +62,11 @@ pub trait Queues: Send + Sync + 'static {
         name: &QueueName,
     ) -> impl Future<Output = Result<Arc<QueueInfo>, ServiceError>> + Send;
 
-    /// Returns the effect of any other attempts at the caller's current call. This is used when an
-    /// attempt finds that its queue no longer exists.
+    /// Checks whether another attempt of the caller's request has already taken effect, and returns
+    /// its result if so. This is used when a request finds that its queue no longer exists.
     ///
-    /// Afterwards, attempts with lower numbers have no effect, even if the queue is recreated.
+    /// After this call, any earlier attempt that is still in transit will have no effect, even if
+    /// the queue is recreated.
     fn effect_of_attempts(
         &self,
         caller: &Caller,

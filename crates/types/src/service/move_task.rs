@@ -36,7 +36,8 @@ pub enum MoveFailure {
     NoSuchQueue,
     /// A message has no source queue because it was sent directly to the dead-letter queue.
     NoSource,
-    /// The task's creator is not allowed to send to the source queue of a message.
+    /// A message cannot be returned to its source queue, because the creator of the task is not
+    /// allowed to send to that queue.
     AccessDenied,
 }
 

@@ -54,7 +54,7 @@ pub struct PeekedMessage {
     pub visible_at: Option<Timestamp>,
     /// The sequence number, or `None` for a standard queue.
     pub sequence_number: Option<u128>,
-    /// The message group ID. This field and the strings that follow are empty when unset.
+    /// The message group ID. Like the string fields below, this is empty if it is not set.
     pub group_id: String,
     pub deduplication_id: String,
     pub trace_header: String,
@@ -76,6 +76,7 @@ pub struct PeekPage {
     pub unreadable: Vec<UnreadableMessage>,
     /// The position at which the next page starts, or `None` if this is the last page.
     pub next: Option<PeekPosition>,
-    /// Number of messages that were scanned, including those in other states.
+    /// Number of messages that were scanned, including any that were skipped because they were not
+    /// in the requested state.
     pub scanned: usize,
 }

@@ -1,7 +1,7 @@
 use crate::{AccountId, QueueArn, QueueAttributes, QueueId, QueueName, Region, Timestamp};
 
-/// One version of a queue's metadata. The front end validates requests against it, and the node
-/// detects when the version is out of date.
+/// A snapshot of a queue's metadata. The front end validates requests against this snapshot, and
+/// the node uses its version to detect whether it is out of date.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct QueueInfo {
     pub id: QueueId,
@@ -14,8 +14,8 @@ pub struct QueueInfo {
     /// Whether deduplication is scoped to the message group. This is fixed when the queue is
     /// created.
     pub deduplicates_by_group: bool,
-    /// The number of the key used for deduplication digests, or 0 if the digests are unkeyed. This
-    /// is fixed when the queue is created.
+    /// Identifies the key that is used to compute deduplication digests, or 0 if they are computed
+    /// without a key. This is fixed when the queue is created.
     pub deduplication_key: u32,
     /// Number of partitions. It never changes for a FIFO queue, because it determines which
     /// partition stores each message group.

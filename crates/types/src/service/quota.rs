@@ -51,8 +51,8 @@ pub enum QuotaError {
     StoredBytes { account: AccountId, limit_mib: u64 },
 }
 
-/// A guard that blocks other creations in the same account, so that their quota checks include the
-/// new resource. Hold it until the resource has been created.
+/// A guard that must be held until a new queue or topic has been created. Other requests to create
+/// resources in the same account wait for it, so that their quota checks count the new resource.
 #[derive(Debug, Default)]
 #[must_use]
 pub struct CreationPermit {

@@ -5,8 +5,8 @@ use bytes::Bytes;
 use super::{MoveTask, QueueInfo};
 use crate::{AttributeChanges, MessageId, QueueAttributes, QueueName, QueueTags, Timestamp};
 
-/// The effect of an earlier attempt at a call. It is returned to a retry that finds that the queue
-/// has been deleted.
+/// The result of an earlier attempt of a request. If a client retries a request after the queue has
+/// been deleted, this result is returned instead.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Effect {
     /// The move task that the call started or cancelled, if any.

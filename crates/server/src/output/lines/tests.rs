@@ -7,13 +7,14 @@ use super::*;
 /// A generous timeout that only a failing test reaches.
 const TIMEOUT: Duration = Duration::from_secs(60);
 
-/// The scripted result of the next write to the pipe.
+/// Tells the mock pipe how to respond to the next write.
 enum Reader {
     Accepts(usize),
     Fails(ErrorKind),
 }
 
-/// A pipe that follows a script of results and accepts every write once the script ends.
+/// A mock pipe that responds to each write as the test instructs. Once the instructions run out, it
+/// accepts every write.
 struct Pipe {
     reader: mpsc::Receiver<Reader>,
     read: Arc<Mutex<Vec<u8>>>,
@@ -101,7 +102,8 @@ fn a_stalled_reader_blocks_no_caller_and_forced_lines_are_kept() {
     assert_eq!(text(&read), "");
     let lost = lines.lost();
     assert_eq!(lost.bytes, lost.lines * line.len() as u64);
-    // The writer thread can hold one full batch in addition to a full queue.
+    // Allow for one extra batch, because the writer thread may have taken a batch off the queue
+    // already.
     let kept = pushed as u64 - lost.lines;
     let capacity = (QUEUED_BYTES_MAX / line.len()) as u64;
     assert!((capacity..=2 * capacity).contains(&kept), "{kept}");

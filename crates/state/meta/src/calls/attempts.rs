@@ -1,4 +1,5 @@
-//! Detects retries by clients. Requires feature level 2.
+//! Detects when a client retries a call, so that the call takes effect only once. This requires
+//! feature level 2.
 //!
 //! A client that receives no response retries its call, possibly through a different node. Every
 //! attempt carries the same call ID and an increasing attempt number. Three rules apply:
@@ -27,9 +28,10 @@ use crate::command::{Command, CreateQueueOutcome, DeleteQueueOutcome, RequestId}
 use crate::context::Context;
 use crate::{MetaRejection, Outcome, keys, rows};
 
-/// Time for which a client's call is retained after its latest attempt, measured by the log clock.
-/// The call is evicted earlier if [`ATTEMPTS_MAX`] is reached. SDKs stop retrying within a minute
-/// or two.
+/// How long we remember a client's call after its latest attempt, measured by the log clock.
+///
+/// SDKs stop retrying within a minute or two, so this is long enough. A call is evicted sooner if
+/// [`ATTEMPTS_MAX`] is reached.
 pub const ATTEMPT_RETENTION_MS: u64 = 5 * 60 * 1000;
 
 /// Maximum number of retained attempts, which is enough for over 200 attempts per second throughout
@@ -39,13 +41,14 @@ pub const ATTEMPT_RETENTION_MS: u64 = 5 * 60 * 1000;
 /// therefore use at most 25 MB of disk, and they are not held in memory.
 pub const ATTEMPTS_MAX: u64 = 65_536;
 
-/// Maximum number of expired attempts that one entry deletes. Attempts that are evicted to stay
-/// within [`ATTEMPTS_MAX`] are not counted.
+/// Maximum number of expired attempts to delete while applying a single log entry. This limit does
+/// not apply to attempts that are evicted because [`ATTEMPTS_MAX`] was reached.
 const SWEEP_ATTEMPTS_PER_ENTRY: usize = 64;
 
 const ROW_NAME: &str = "attempt row";
 
-/// Returns the outcome of a repeated or late attempt, or `None` if the command must be executed.
+/// Checks whether this attempt is a duplicate or has arrived too late, and returns the outcome to
+/// report if so. Returns `None` if the command still needs to be executed.
 pub(super) fn stored_outcome<V: View>(
     context: &Context<'_, V>,
     attempt: Attempt,
@@ -96,12 +99,13 @@ pub(super) fn store_outcome<V: View>(
 /// Encodes an outcome for storage. Returns `None` if the command had no effect.
 fn encode_outcome(outcome: &Outcome) -> Option<StoredOutcome> {
     match outcome {
-        // The client's request succeeded, even though a different call created the queue.
+        // Store this as a success, because the client's request succeeded even though the queue
+        // already existed.
         Outcome::CreateQueue(CreateQueueOutcome::Exists(record)) => {
             Some(StoredOutcome::Created(record.info.id.0))
         }
-        // A retry cannot look up the deleted queue by name, so it needs the ID to wait for the
-        // deletion to finish.
+        // Store the queue ID, because a retry can no longer find the deleted queue by name. The
+        // retry needs the ID in order to wait for the deletion to finish.
         Outcome::DeleteQueue(DeleteQueueOutcome::Dropping(queue)) => {
             Some(StoredOutcome::DroppingQueue(queue.0))
         }
@@ -141,8 +145,10 @@ fn delete_oldest<V: View>(context: &mut Context<'_, V>) -> Result<(), StoreError
     Ok(())
 }
 
-/// Returns the call ID and the row of the oldest retained attempt. The row is `None` if a later
-/// attempt has replaced it. At least one attempt must be stored.
+/// Returns the call ID and the row of the oldest stored attempt. The row is `None` if it has been
+/// overwritten by a later attempt of the same call.
+///
+/// Must not be called when no attempts are stored.
 fn oldest<V: View>(
     context: &Context<'_, V>,
 ) -> Result<(RequestId, Option<proto::AttemptRow>), StoreError> {

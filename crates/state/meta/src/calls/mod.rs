@@ -29,8 +29,8 @@ use crate::command::{Command, CreateQueueOutcome, DeleteQueueOutcome, RequestId}
 use crate::context::Context;
 use crate::{MetaRejection, Outcome, keys, rows};
 
-/// Time for which the outcome of a call is retained, measured by the log clock. The outcome is
-/// evicted earlier if [`CALLS_MAX`] is reached.
+/// How long we keep the outcome of a call, measured by the log clock. An outcome is evicted sooner
+/// if [`CALLS_MAX`] is reached.
 ///
 /// A node retries a proposal for 5 s. A duplicate can arrive later than that if a connection or a
 /// process stalls, but such stalls also last only seconds. The remaining time is a margin for clock
@@ -45,13 +45,13 @@ pub const CALL_RETENTION_MS: u64 = 60_000;
 /// megabytes of disk, and they are not held in memory.
 pub const CALLS_MAX: u64 = 16_384;
 
-/// Maximum number of expired calls that one entry deletes. Calls that are evicted to stay within
-/// [`CALLS_MAX`] are not counted.
+/// Maximum number of expired calls to delete while applying a single log entry. This limit does not
+/// apply to calls that are evicted because [`CALLS_MAX`] was reached.
 const SWEEP_CALLS_PER_ENTRY: usize = 64;
 
 const ROW_NAME: &str = "call row";
 
-/// Returns the stored outcome of `call`, if an earlier proposal of the call took effect.
+/// Checks whether `call` has already taken effect, and returns its stored outcome if so.
 fn stored_outcome<V: View>(
     context: &Context<'_, V>,
     call: RequestId,
@@ -112,7 +112,8 @@ fn store_outcome<V: View>(
     Ok(())
 }
 
-/// Deletes a bounded number of expired calls and attempts. Sets `background_work` if more remain.
+/// Deletes expired calls and attempts, up to a fixed limit per log entry. Sets `background_work` if
+/// there are more to delete.
 pub(crate) fn sweep<V: View>(context: &mut Context<'_, V>) -> Result<(), StoreError> {
     sweep_calls(context)?;
     attempts::sweep(context)
@@ -135,7 +136,8 @@ fn sweep_calls<V: View>(context: &mut Context<'_, V>) -> Result<(), StoreError> 
     Ok(())
 }
 
-/// Returns the ID and the time of the oldest retained call. At least one call must be stored.
+/// Returns the ID and timestamp of the oldest stored call. Must not be called when no calls are
+/// stored.
 fn oldest<V: View>(context: &Context<'_, V>) -> Result<(RequestId, Timestamp), StoreError> {
     let missing = || rows::corrupt(ROW_NAME, "the row is missing");
     let number = keys::call_number(context.state.first_call);

@@ -7,7 +7,7 @@ use crate::command::{Command, RequestId, attempt};
 use crate::context::Context;
 use crate::{MetaError, MetaRejection, Outcome};
 
-/// The optional IDs by which a repeated command is recognized.
+/// The IDs that are used to detect whether a command is a duplicate. Both are optional.
 pub(crate) struct Origin {
     /// The ID that the proposing node reuses each time it retries the proposal.
     call: Option<RequestId>,
@@ -16,7 +16,8 @@ pub(crate) struct Origin {
 }
 
 impl Origin {
-    /// Reads the IDs from a command. The client's attempt is ignored at feature level 1.
+    /// Reads the IDs from a command. The client's call ID and attempt number are ignored at feature
+    /// level 1, which does not support retry detection.
     pub(crate) fn decode<V>(
         context: &Context<'_, V>,
         command: &proto::Command,
@@ -64,10 +65,12 @@ impl Origin {
     }
 }
 
-/// Returns the outcome to report for a late attempt, given the outcome of a dry run of its command.
+/// Decides what to report for an attempt that arrived after the client had already sent a newer
+/// one.
 ///
-/// If the dry run failed, its error is reported. The higher-numbered attempt received the same
-/// error, unless other calls have changed the state since then.
+/// `outcome` is the result of a dry run of the command. If the dry run failed, we report its error,
+/// because the newer attempt received the same error unless other calls have changed the state
+/// since then.
 fn late_attempt_outcome(outcome: Outcome) -> Outcome {
     match stored::encode(&outcome) {
         None => outcome,

@@ -38,8 +38,8 @@ pub(super) fn encode(outcome: &Outcome) -> Option<StoredOutcome> {
         Outcome::Records(RecordsOutcome::Changed { revision }) => {
             StoredOutcome::RecordsChanged(*revision)
         }
-        // `Bootstrap` and `WorkDone` are idempotent, because they identify the cluster or the work
-        // item that they apply to.
+        // There is no need to store the outcome of `Bootstrap` or `WorkDone`. These commands
+        // identify the cluster or work item that they apply to, so they are already idempotent.
         Outcome::Rejected(_)
         | Outcome::RaiseFeatureLevel(_)
         | Outcome::CreateQueue(_)
@@ -58,8 +58,8 @@ pub(super) fn encode(outcome: &Outcome) -> Option<StoredOutcome> {
     })
 }
 
-/// Decodes a stored outcome. Fails for `Created` and `Dropping`, which can only be reconstructed
-/// with the help of the command.
+/// Decodes a stored outcome. Fails for `Created` and `Dropping`, because these outcomes cannot be
+/// reconstructed without the original command.
 pub(super) fn decode(stored: StoredOutcome) -> Result<Outcome, MalformedError> {
     let task = |task: proto::MoveTask| MoveTask::try_from(&task).map(Box::new);
     Ok(match stored {

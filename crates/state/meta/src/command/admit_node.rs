@@ -28,7 +28,7 @@ pub enum AdmitRejection {
     NoSuchMember(NodeId),
     #[error("node {0} is leaving the cluster")]
     IsLeaving(NodeId),
-    /// The member to be replaced already has a replacement, whose ID is given.
+    /// Another node is already joining to replace this member. Contains the ID of that node.
     #[error("the member is already being replaced by node {0}; remove that node first")]
     BeingReplaced(NodeId),
     #[error("a cluster can have at most {ACTIVE_MAX} members")]
@@ -66,8 +66,8 @@ impl From<&proto::AdmitNode> for AdmitNode {
     }
 }
 
-/// Handles a request to replace `old`, and returns the active member that the new node will
-/// replace, if any.
+/// Checks that `old` can be replaced, and works out which active member the new node will take over
+/// from. Returns `None` if there is no such member.
 fn replace(
     membership: &mut ClusterMembership,
     old: NodeId,
@@ -82,8 +82,8 @@ fn replace(
         MemberState::Leaving => return Err(AdmitRejection::IsLeaving(old)),
         MemberState::Admitted | MemberState::Joining => {}
     }
-    // The old node has not finished joining, so the new node inherits the member that the old node
-    // was going to replace.
+    // The old node never finished joining, so remove it. If it was meant to replace another member,
+    // the new node replaces that member instead.
     member.state = MemberState::Leaving;
     Ok(member.replaces.take())
 }
@@ -120,14 +120,14 @@ impl AdmitNode {
         Ok(result)
     }
 
-    /// Adds the node to `membership`, which is left unchanged on error.
+    /// Adds the node to `membership`. If this fails, `membership` is not modified.
     pub(crate) fn change(self, membership: &mut ClusterMembership) -> Result<(), AdmitRejection> {
         if membership.is_removed(self.node) {
             return Err(AdmitRejection::WasRemoved(self.node));
         }
         if let Some(member) = membership.member(self.node) {
-            // Node IDs are unique and only non-members request admission, so this command must be a
-            // retry.
+            // The node is already a member, so this command must be a retry. Node IDs are unique,
+            // and a member never requests admission.
             return match member.state {
                 MemberState::Leaving => Err(AdmitRejection::IsLeaving(self.node)),
                 _ => Ok(()),

@@ -1,5 +1,7 @@
-//! Compares queue attributes. Attributes are reported by their AWS names and checked in the order
-//! of the AWS reference for CreateQueue.
+//! Compares queue attributes.
+//!
+//! The attributes are checked in the order in which the AWS documentation for CreateQueue lists
+//! them. Differences are reported using the AWS attribute names.
 
 use squorum_types::{
     AttributeChanges, FifoAttributes, QueueArn, QueueAttributes, RedriveAllowPolicy,

@@ -10,7 +10,8 @@ use crate::{
     MetaError, cluster, keys, rows,
 };
 
-/// Initializes the cluster. Repeating the command does not initialize the cluster again.
+/// Initializes the cluster. It is safe to repeat this command, because a cluster is only
+/// initialized once.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Bootstrap {
     pub cluster_id: ClusterId,
@@ -23,15 +24,16 @@ pub struct Bootstrap {
     pub feature_level: FeatureLevel,
     /// The initial members, sorted by node ID.
     pub members: Vec<Member>,
-    /// Initial records, such as root access keys, that restrict access from the first request
-    /// onward. If `None`, the cluster starts with authentication disabled.
+    /// Records to create together with the cluster, such as the root access keys. This allows
+    /// authentication to be enforced from the very first request. If `None`, the cluster starts
+    /// with authentication disabled.
     pub records: Option<Box<ChangeRecords>>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum BootstrapOutcome {
-    /// The cluster was bootstrapped by this command or by an earlier command with the same cluster
-    /// ID. In the second case, the existing values are returned.
+    /// The cluster has been bootstrapped. If an earlier command with the same cluster ID had
+    /// already done so, this contains the existing configuration.
     Bootstrapped(Box<Cluster>),
     /// A cluster with a different ID already exists, so nothing was changed.
     OtherCluster(ClusterId),
@@ -77,7 +79,8 @@ impl Bootstrap {
                 return Ok(BootstrapOutcome::OtherCluster(cluster.id));
             }
             let bootstrapped = BootstrapOutcome::Bootstrapped(Box::new(cluster.clone()));
-            // Clusters that were bootstrapped by early versions have no membership row yet.
+            // Early versions did not store the membership at bootstrap, so add it now if it is
+            // missing.
             if context.membership()?.members.is_empty() {
                 put_initial_members(context, self.members);
             }

@@ -13,7 +13,8 @@ use squorum_types::Feature;
 use crate::context::Context;
 use crate::{Cluster, keys, rows};
 
-/// Maximum number of items in each of the three lists of a [`ChangeRecords`] command.
+/// Maximum length of each of the `expected`, `puts` and `deletes` lists in a [`ChangeRecords`]
+/// command.
 pub const RECORDS_PER_CHANGE_MAX: usize = 64;
 /// Maximum size of a record's key, in bytes.
 pub const RECORD_KEY_BYTES_MAX: usize = 512;
@@ -24,8 +25,8 @@ pub const RECORD_VALUE_BYTES_MAX: usize = 256 * 1024;
 /// the expected revision.
 #[derive(Clone, Default, PartialEq, Eq)]
 pub struct ChangeRecords {
-    /// Record keys and the revisions that the records must have. Revision 0 requires that the
-    /// record does not exist.
+    /// The revision that each of these records must have for the change to be applied. A revision
+    /// of 0 means that the record must not exist.
     pub expected: Vec<(Bytes, u64)>,
     pub puts: Vec<(Bytes, Bytes)>,
     pub deletes: Vec<Bytes>,

@@ -15,12 +15,13 @@ use crate::{
     Cluster, MetaRejection, Outcome, QueueKey, QueueRecord, WorkKind, deleted_names, keys, rows,
 };
 
-/// Creates a queue, or returns the existing queue if its name and the specified attributes match.
+/// Creates a queue. If a queue with the same name and matching attributes already exists, that
+/// queue is returned instead.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CreateQueue {
     pub key: QueueKey,
-    /// The specified attributes merged with the defaults. FIFO attributes are present if and only
-    /// if the name ends in `.fifo`.
+    /// The attributes of the new queue, with defaults filled in for any that the client did not
+    /// specify. FIFO attributes are present if and only if the name ends in `.fifo`.
     pub attributes: QueueAttributes,
     /// The attributes that the client specified. If the queue already exists, only these attributes
     /// are compared.
@@ -39,8 +40,9 @@ pub struct CreateQueue {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum CreateQueueOutcome {
-    /// The queue was created by this command or by an earlier proposal of the same call. The record
-    /// shows the current state, so after a retry the queue may already be modified or deleted.
+    /// The queue was created, either just now or when the command was first proposed. This contains
+    /// the queue's current state, so after a retry it may show that the queue has since been
+    /// modified or deleted.
     Created(Box<QueueRecord>),
     /// The queue already exists, and all specified attributes match.
     Exists(Box<QueueRecord>),
@@ -49,7 +51,7 @@ pub enum CreateQueueOutcome {
     NameExists { attribute: &'static str },
     /// The queue already exists, and a specified tag is missing or has a different value.
     TagsDiffer,
-    /// The queue cannot use the dead-letter queue in its redrive policy.
+    /// The redrive policy specifies a dead-letter queue that this queue cannot use.
     RedriveRejected(RedriveError),
     /// A queue with the same name was deleted less than 60 s ago.
     DeletedRecently,
@@ -159,7 +161,8 @@ impl CreateQueue {
         context: &mut Context<'_, V>,
         cluster: &Cluster,
     ) -> Result<CreateQueueOutcome, StoreError> {
-        // Check the time explicitly, because an expired row may not have been swept yet.
+        // The row of a deleted name can outlive its expiry until the next cleanup, so check its
+        // timestamp too.
         let clock = context.state.clock;
         let deleted = rows::get_deleted_name(&context.txn, &self.key)?;
         if let Some(deleted) = deleted.filter(|name| deleted_names::is_blocked(clock, name.at)) {
@@ -184,8 +187,8 @@ impl CreateQueue {
         Ok(CreateQueueOutcome::Created(Box::new(record)))
     }
 
-    /// Returns the queue that an earlier proposal of this call created. If the queue no longer
-    /// exists, its original record is reconstructed from the command.
+    /// Looks up the queue that was created when this command was first applied. If the queue no
+    /// longer exists, its original record is reconstructed from the command.
     pub(crate) fn created_queue<V: View>(
         &self,
         context: &Context<'_, V>,

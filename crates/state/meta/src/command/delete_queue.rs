@@ -14,13 +14,12 @@ pub struct DeleteQueue {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum DeleteQueueOutcome {
-    /// The deletion is in progress. It was started by this command, by an earlier proposal of the
-    /// same call, or by another call. The queue's work item lists the shards that have not dropped
-    /// the queue yet.
+    /// The queue is being deleted, whether as a result of this call or of another one. The queue's
+    /// work item lists the shards that have not dropped the queue yet.
     Dropping(QueueId),
     /// Another call deleted the queue, and every shard has already dropped it.
     Dropped,
-    /// The queue ID was never assigned.
+    /// No queue with this ID has ever existed.
     NoSuchQueue,
 }
 

@@ -129,9 +129,9 @@ impl Command {
         }
     }
 
-    /// Like [`encode_with_call`](Self::encode_with_call), but also includes the client's attempt.
-    /// At most one attempt of a client's call takes effect, even if the attempts arrive through
-    /// different nodes.
+    /// Like [`encode_with_call`](Self::encode_with_call), but also includes the call ID and attempt
+    /// number from the client. This ensures that the call takes effect at most once, even if the
+    /// client retries it through a different node.
     pub fn encode_with_attempt(&self, call: RequestId, attempt: Attempt) -> proto::Command {
         proto::Command {
             attempt: Some(attempt::encode(attempt)),
@@ -141,8 +141,9 @@ impl Command {
 
     /// Decodes a command.
     ///
-    /// The outer error means that a newer version wrote the command, and it is fatal. The inner
-    /// error means that the command is invalid in every version.
+    /// The outer error is fatal, and means that the command was written by a newer version of
+    /// Squorum. The inner error means that the command is malformed, so every version would reject
+    /// it.
     pub(crate) fn decode(
         command: &proto::Command,
     ) -> Result<Result<Command, MalformedError>, MetaError> {

@@ -1,5 +1,5 @@
-//! Message move tasks, which redrive the messages of a dead-letter queue. Clients start and cancel
-//! tasks, and a worker on the leader reports their progress.
+//! Commands for message move tasks, which move messages out of a dead-letter queue. Clients start
+//! and cancel these tasks, and a worker on the leader reports their progress.
 
 use squorum_proto::{MalformedError, meta as proto};
 use squorum_store::{Cursor, StoreError, View};
@@ -30,13 +30,13 @@ pub struct StartMove {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum StartMoveOutcome {
-    /// The task was started by this command or by an earlier proposal of the same call.
+    /// The task was started, either just now or when the command was first proposed.
     Started(Box<MoveTask>),
     AlreadyRunning,
     /// No queue uses this queue as its dead-letter queue.
     NotADeadLetterQueue,
-    /// The destination does not exist, or its type (standard or FIFO) differs from that of the
-    /// dead-letter queue.
+    /// The destination queue does not exist, or it is not of the same type (standard or FIFO) as
+    /// the dead-letter queue.
     NoSuchDestination,
     NoSuchQueue,
 }
@@ -49,7 +49,7 @@ pub struct CancelMove {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum CancelMoveOutcome {
-    /// The task is being cancelled, by this command or by another call.
+    /// The task is being cancelled. Another call may have requested this first.
     Cancelling(Box<MoveTask>),
     NotRunning,
     NoSuchTask,

@@ -28,8 +28,8 @@ impl From<&NameMembers> for proto::NameMembers {
 }
 
 impl NameMembers {
-    /// Returns a command that stores the names that members report, or `None` if `membership` is
-    /// already up to date.
+    /// Compares the name that each member reports with its stored name, and builds a command to
+    /// update any that have changed. Returns `None` if all names are up to date.
     pub fn for_changes(
         membership: &ClusterMembership,
         reported: impl Fn(NodeId) -> Option<String>,

@@ -30,7 +30,7 @@ pub struct RemovePermission {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum PermissionOutcome {
-    /// The policy was changed by this command or by an earlier proposal of the same call.
+    /// The policy was changed, either just now or when the command was first proposed.
     Changed,
     Rejected(PermissionError),
     /// The queue does not exist or has been deleted.
@@ -67,7 +67,8 @@ impl AddPermission {
         let accounts = add.accounts.iter().map(|account| AccountId::parse(account));
         let accounts = accounts.collect::<Option<Vec<_>>>();
         let accounts = accounts.filter(|all| (1..=PERMISSION_ACCOUNTS_MAX).contains(&all.len()));
-        // Action names are inserted into the JSON policy without escaping.
+        // Only allow letters or `*`, because action names are inserted into the JSON policy without
+        // escaping.
         let is_action = |action: &String| {
             action == "*" || action.bytes().all(|byte| byte.is_ascii_alphabetic())
         };

@@ -1,5 +1,5 @@
-//! Validates redrive policies and maintains the index from dead-letter queues to their source
-//! queues.
+//! Validates redrive policies, and maintains the index that is used to find the source queues of a
+//! dead-letter queue.
 
 use std::ops::Range;
 
@@ -41,7 +41,8 @@ pub(super) fn rejection<V: View>(
     Ok((!allowed).then_some(RedriveError::NotAllowed))
 }
 
-/// Updates the index of dead-letter sources after a queue's redrive policy has changed.
+/// Updates the dead-letter index after a queue's redrive policy has changed, so that the queue is
+/// listed under its new dead-letter queue.
 pub(super) fn retarget<V: View>(
     context: &mut Context<'_, V>,
     (key, queue): (&QueueKey, QueueId),
@@ -63,8 +64,8 @@ pub(super) fn retarget<V: View>(
     }
 }
 
-/// Reconfigures every queue whose redrive policy refers to `target`. This is needed when the
-/// dead-letter queue is recreated under the same name, because it then has a new ID.
+/// Reconfigures every queue that uses `target` as its dead-letter queue. This is needed when a
+/// dead-letter queue is deleted and created again, because the new queue has a different ID.
 pub(super) fn reconfigure_sources<V: View>(
     context: &mut Context<'_, V>,
     cluster: &Cluster,
@@ -76,8 +77,8 @@ pub(super) fn reconfigure_sources<V: View>(
     Ok(())
 }
 
-/// Reconfigures the source queues that gained or lost permission to use `target` when its redrive
-/// allow policy changed.
+/// Handles a change to the redrive allow policy of `target`. Any source queue that has gained or
+/// lost permission to use `target` is reconfigured.
 pub(super) fn apply_allow_policy<V: View>(
     context: &mut Context<'_, V>,
     cluster: &Cluster,

@@ -12,8 +12,8 @@ pub enum RemoveRejection {
     LastMember(NodeId),
 }
 
-/// Starts removing a member. If another node was joining to replace the member, that node continues
-/// to join as an additional member.
+/// Starts removing a member. If a replacement for this member is still joining, the replacement
+/// carries on and becomes an additional member.
 pub(super) fn apply<V: View>(
     context: &mut Context<'_, V>,
     node: NodeId,
@@ -27,7 +27,7 @@ pub(super) fn apply<V: View>(
     Ok(result)
 }
 
-/// Marks `node` as leaving. `membership` is left unchanged on error.
+/// Marks `node` as leaving. If this fails, `membership` is not modified.
 pub(crate) fn remove_member(
     membership: &mut ClusterMembership,
     node: NodeId,

@@ -8,8 +8,8 @@ use crate::context::Context;
 use crate::request_id::RequestId;
 use crate::{Cluster, MetaRejection, Outcome, QueueKey};
 
-/// Changes a queue's attributes, increments its version and schedules the new configuration for its
-/// shards.
+/// Changes a queue's attributes. This increments the queue's version and schedules an update of the
+/// shards that hold the queue.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SetAttributes {
     pub queue: QueueId,
@@ -23,10 +23,10 @@ pub struct SetAttributes {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum SetAttributesOutcome {
-    /// The attributes were set by this command or by an earlier proposal of the same call.
+    /// The attributes were set, either just now or when the command was first proposed.
     Set,
     Conflict(AttributeConflict),
-    /// The queue cannot use the dead-letter queue in the new redrive policy.
+    /// The new redrive policy specifies a dead-letter queue that this queue cannot use.
     RedriveRejected(RedriveError),
     /// The queue does not exist or has been deleted.
     NoSuchQueue,
@@ -75,8 +75,8 @@ impl SetAttributes {
                 return Ok(Outcome::SetAttributes(conflict));
             }
             let before = record.info.attributes.clone();
-            // Only the attributes change. Properties that were derived from them at creation, such
-            // as the partition count, stay the same.
+            // Update only the attributes. Anything that was derived from them when the queue was
+            // created, such as the partition count, stays the same.
             self.changes.apply_to(&mut record.info.attributes);
             let (key, attributes) = (QueueKey::from_info(&record.info), &record.info.attributes);
             if matches!(self.changes.redrive_policy, Some(Some(_)))

@@ -8,7 +8,7 @@ use squorum_types::{QueueId, ShardId};
 use crate::context::Context;
 use crate::{WorkKind, keys, rows};
 
-/// Reports that one or more shards have applied a work item. Proposed by the controller.
+/// Records that one or more shards have applied a work item. The controller proposes this command.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct WorkDone {
     pub queue: QueueId,

@@ -6,20 +6,20 @@ use squorum_types::{GroupId, NodeId};
 
 use crate::ClusterMembership;
 
-/// Minimum time for which a member must be reachable and caught up before it receives a leadership.
-/// This avoids transfers to unstable members, since every transfer briefly pauses clients.
+/// How long a member must have been reachable and caught up before we transfer leadership to it.
+/// Every transfer briefly pauses clients, so we avoid transferring to an unstable member.
 pub const STEADY_MS_MIN: u64 = 5_000;
 
-/// Maximum number of entries by which a successor can trail the most up-to-date candidate. The
-/// missing entries are sent before the transfer.
+/// How many entries a candidate can be behind the most up-to-date candidate and still be chosen as
+/// the next leader. The missing entries are sent to it before the transfer.
 const SUCCESSOR_LAG_MAX: u64 = 64;
 
 /// A group that this node leads, and the state of its followers.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LedGroup {
     pub group: GroupId,
-    /// The time for which each member has been continuously reachable and caught up. Members that
-    /// are unreachable or lagging are omitted.
+    /// How long each member has been continuously reachable and caught up. Members that are
+    /// unreachable or lagging are omitted.
     pub steady_ms: BTreeMap<NodeId, u64>,
 }
 
@@ -50,14 +50,16 @@ pub fn leaders(membership: &ClusterMembership) -> Vec<NodeId> {
     staying
 }
 
-/// Returns the member that should lead `group` in a healthy cluster, so that leaderships are spread
-/// evenly. `members` must be sorted by ID, so that every node computes the same result.
+/// Returns the member that should lead `group` when the cluster is healthy. Groups are spread
+/// evenly across the members.
+///
+/// `members` must be sorted by ID, so that every node computes the same result.
 pub fn preferred_leader(group: GroupId, members: &[NodeId]) -> Option<NodeId> {
     let index = (group.0 as usize).checked_rem(members.len())?;
     members.get(index).copied()
 }
 
-/// Returns the leadership transfers that `node` should start for the groups that it leads.
+/// Decides which of the groups that `node` leads should be transferred to another member.
 ///
 /// A group moves to its preferred leader once that member is stable, and otherwise keeps its
 /// current leader. If `node` is not in `members` because it is about to leave, it transfers its
@@ -107,8 +109,9 @@ mod tests {
         nodes.map(|(node, ms)| (NodeId(node), ms)).collect()
     }
 
-    /// If all members are stable, one round of transfers moves every group to its preferred leader.
-    /// Afterwards the leader counts differ by at most one, and no further transfers are planned.
+    /// Checks that when all members are stable, a single set of transfers moves every group to its
+    /// preferred leader. The groups should then be spread as evenly as possible, with no further
+    /// transfers planned.
     #[test]
     fn leadership_converges_to_a_balanced_state() {
         for member_count in 1..=3 {

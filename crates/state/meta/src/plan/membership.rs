@@ -28,8 +28,7 @@ pub struct ObservedGroup {
     /// Whether `membership` has been committed.
     pub is_committed: bool,
     pub last_log_index: u64,
-    /// For each of the other members, the index of the last entry that is known to be replicated to
-    /// it.
+    /// The index of the last entry that each follower or learner is known to have replicated.
     pub matched_indexes: BTreeMap<NodeId, u64>,
 }
 
@@ -78,8 +77,8 @@ pub fn membership_change(
     if (target != *voters || group.membership.is_joint) && has_quorum(&target) {
         return Some(MembershipChange::SetVoters(target));
     }
-    // Any other change would complete the pending joint change, even if the new voters have no
-    // quorum.
+    // Make no other change while the group is in joint consensus. Doing so would also complete the
+    // pending change of voters, even if the new voters have no quorum.
     if group.membership.is_joint {
         return None;
     }
@@ -138,11 +137,12 @@ fn is_caught_up(group: &ObservedGroup, node: NodeId) -> bool {
     matched.is_some_and(|matched| matched + LAG_ENTRIES_MAX >= group.last_log_index)
 }
 
-/// Returns a command that advances a member to its next state, if any member is ready to advance.
+/// Looks for a member that is ready to move to its next state, and returns the command that moves
+/// it.
 ///
 /// `groups` contains the committed membership of each group that has a known leader. `responding`
-/// contains the nodes that respond as members, which they do once they have learned of their
-/// admission.
+/// contains the nodes that identify themselves as members in their responses. A node starts doing
+/// so once it learns that it has been admitted.
 pub fn next_step(
     membership: &ClusterMembership,
     groups: &BTreeMap<GroupId, GroupMembership>,

@@ -37,7 +37,7 @@ fn replacing(node: u64, replaced: u64, state: MemberState) -> Member {
     }
 }
 
-/// Returns a group that is led by node 1 and whose replicas are all caught up.
+/// Builds a group in which node 1 is the leader and every replica is caught up.
 fn group(
     voters: impl IntoIterator<Item = u64>,
     learners: impl IntoIterator<Item = u64>,
@@ -76,7 +76,7 @@ fn a_joining_node_is_a_learner_until_it_catches_up() {
     let mut half_done = group(1..=4, []);
     half_done.membership.is_joint = true;
     assert_eq!(plan(half_done), Some(votes));
-    // Node 4 has not durably recorded its membership yet.
+    // Node 4 is not promoted until it has durably recorded that it is a member.
     let group = group(1..=3, [4]);
     assert_eq!(membership_change(&membership, &group, &nodes(1..=3)), None);
 }
@@ -122,7 +122,8 @@ fn a_leaving_member_is_removed_unless_it_is_the_leader() {
 
 #[test]
 fn no_change_loses_quorum() {
-    // One of the two remaining voters would be down.
+    // Node 3 must remain a voter for now. Node 2 is down, so nodes 1 and 2 alone would not have a
+    // quorum.
     let leaving = membership([member(3, MemberState::Leaving)]);
     let change =
         |membership, ready| membership_change(membership, &group(1..=3, [4]), &nodes(ready));
@@ -181,8 +182,9 @@ fn members_advance_once_every_group_has_added_or_removed_them() {
     assert_eq!(step(&leaving, group_of(&[1, 2], &[]), 2, &[]), left);
 }
 
-/// Applies random admissions, replacements, removals, outages and leader changes. Every new set of
-/// voters must have a live majority, and the voters must eventually equal the active members.
+/// Runs a random sequence of admissions, replacements, removals, outages and leader changes. Checks
+/// that a majority of the voters is up after every change, and that the active members eventually
+/// become the only voters.
 #[test]
 fn groups_converge_to_the_cluster_membership() {
     for seed in 0..2_000_u64 {
@@ -266,7 +268,7 @@ fn random_membership_change(
     let chosen = random.below(membership.members.len() as u64) as usize;
     let chosen = membership.members[chosen].node;
     if random.below(3) == 0 {
-        // Removing the last member fails, which is harmless in this test.
+        // Ignore the error if this is the last member, since it does not matter for this test.
         let _ = crate::command::remove_member(membership, chosen);
     } else {
         let admit = crate::command::AdmitNode {
@@ -276,7 +278,7 @@ fn random_membership_change(
             feature_level: 1,
         };
         *next += 1;
-        // Admission fails if the cluster is full or the member already has a replacement.
+        // Ignore the error if the cluster is full or the chosen member is already being replaced.
         let _ = admit.change(membership);
     }
 }

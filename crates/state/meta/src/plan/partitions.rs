@@ -4,9 +4,10 @@ use squorum_types::{DeduplicationScope, QueueAttributes};
 /// without increasing throughput.
 const FIFO_PARTITIONS_MAX: u16 = 8;
 
-/// Number of CPU cores that one partition can keep busy. Using more partitions than the cores
-/// warrant slows a queue down, because its messages are spread over more logs and each entry holds
-/// fewer of them.
+/// Number of CPU cores that one partition can keep busy.
+///
+/// Giving a queue more partitions than the available cores can use only slows it down. Its messages
+/// are then spread over more logs, so each log entry carries fewer messages.
 const CORES_PER_PARTITION: u32 = 4;
 
 /// Returns the number of partitions for a new queue.

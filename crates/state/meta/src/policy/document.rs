@@ -25,7 +25,8 @@ pub(super) struct Statement<'a> {
 #[derive(Debug)]
 enum Position {
     Value(Range<usize>),
-    /// The position of the closing brace. `first` is true if the object has no other members.
+    /// The policy has no `Statement`, so one must be inserted before the closing brace, which is at
+    /// offset `at`. `first` is true if the object is empty.
     NewMember {
         at: usize,
         first: bool,
@@ -43,7 +44,7 @@ impl<'a> Document<'a> {
         if scanner.at < text.len() {
             return None;
         }
-        // If a key occurs more than once, JSON parsers use the last occurrence.
+        // Search from the end, because JSON parsers use the last occurrence of a duplicate key.
         let position = members.iter().rfind(|(name, _)| name == "Statement");
         let Some((_, value)) = position else {
             let (at, first) = (end - 1, members.is_empty());

@@ -79,7 +79,8 @@ fn statement(queue: &QueueArn, permission: &Permission) -> String {
     )
 }
 
-/// Formats a single value as itself and several values as a JSON array, as AWS does.
+/// Formats the values as a JSON array. A single value is written without the brackets, to match
+/// AWS.
 fn one_or_list(values: impl Iterator<Item = String>) -> String {
     let mut values: Vec<String> = values.collect();
     match values.len() {

@@ -125,8 +125,8 @@ fn a_policy_is_limited_to_20_statements_and_8_kib() {
     assert_eq!(too_long, Err(PermissionError::PolicyTooLong));
 }
 
-/// A corrupted policy is either rejected or interpreted as a JSON parser would interpret it. An
-/// added statement can always be removed again.
+/// Corrupts a policy at random, and checks that we either reject it or read it the same way as a
+/// JSON parser. Also checks that any statement we add can be removed again.
 #[test]
 fn editing_a_corrupted_policy_preserves_its_contents() {
     let base = r#"{"Version":"x","Statement":[{"Sid":"a","Action":["b",{"Sid":"n"}]},{"Sid":"\"]}"}],"Id":1e5}"#;

@@ -22,7 +22,8 @@ const START_MS: u64 = 1_000_000;
 struct Run {
     store: MemoryStore,
     meta: Meta,
-    /// Counter for node-level call IDs. Each attempt by a client gets a new one.
+    /// Used to generate the call ID that a node attaches to its proposal. This ID is different for
+    /// each attempt that the client makes.
     calls: u64,
 }
 
@@ -85,7 +86,8 @@ impl Run {
     }
 }
 
-/// Returns a purge command. A node generates a new request ID for every attempt.
+/// Builds a purge command. The request ID is a parameter because a node generates a new one for
+/// every attempt.
 fn purge(number: u64) -> Command {
     Command::Purge(Purge {
         queue: QUEUE,
@@ -150,8 +152,9 @@ fn a_retry_returns_the_original_outcome() {
     assert_eq!(run.attempt(5, 1, &remove(13)), missing);
 }
 
-/// If a retry cannot find the queue by name, the node proposes deleting queue 0 and receives the
-/// original queue ID in the outcome.
+/// When a client retries a deletion, the node can no longer find the queue by name. It proposes
+/// deleting queue 0 instead, and should get back the outcome of the first attempt, including the
+/// real queue ID.
 #[test]
 fn a_retried_deletion_succeeds_after_the_queue_is_dropped() {
     let mut run = Run::new(2);

@@ -29,7 +29,7 @@ struct Run {
 }
 
 impl Run {
-    /// Creates a cluster with one queue, which is created by call 1.
+    /// Creates a cluster with one queue. The command that creates the queue uses call ID 1.
     fn new() -> Run {
         let (store, meta) = bootstrapped();
         let mut run = Run { store, meta };
@@ -206,7 +206,7 @@ fn permissions_are_added_and_removed_once() {
     assert_eq!(run.call(6, &remove("l")), changed);
     run.call(7, &set_delay(3));
     assert_eq!(run.call(6, &remove("l")), changed);
-    // Repeating the first call does not restore the removed statement.
+    // A duplicate of the call that added the statement must not bring it back.
     assert_eq!(run.call(2, &add("l")), changed);
     assert_eq!(run.attributes(), (6, 3, None));
 }
@@ -324,7 +324,8 @@ fn calls_are_bounded_and_swept_in_batches() {
         apply(&run.store, &mut run.meta, &entry).unwrap();
     }
     assert_eq!(run.rows(), 2 * most);
-    // The call that created the queue has been evicted, but the first tagging call has not.
+    // The table is full, so a new call evicts the oldest one. Call 11 is still stored, so repeating
+    // it must have no effect.
     run.call(9, &tag("last"));
     run.call(11, &tag("many"));
     assert_eq!(run.value("k").as_deref(), Some("last"));

@@ -312,8 +312,8 @@ impl Run {
         }
     }
 
-    /// Advances the log clock by a minute, ticks until cleanup is complete, and checks that no
-    /// expired rows remain.
+    /// Advances the log clock by a minute and applies ticks until the cleanup has finished. Then
+    /// checks that no expired rows remain.
     fn drain(&mut self) {
         self.apply(&entry(self.model.clock + 60_000, &[]));
         while self.apply(&entry(0, &[Command::Tick])).background_work {}

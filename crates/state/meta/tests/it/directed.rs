@@ -42,7 +42,7 @@ fn unsupported_entries_are_rejected() {
         minimum: FEATURE_LEVEL + 1,
         known: FEATURE_LEVEL,
     });
-    // An empty message in field 39 of `Command`, which is unassigned.
+    // These bytes encode a `Command` that uses field 39, which this version does not define.
     let command = proto::Command::decode([0xba, 0x02, 0x00].as_slice()).unwrap();
     let no_kind = proto::WorkDone {
         queue: 1,
@@ -141,8 +141,8 @@ fn the_log_clock_advances_in_bounded_steps() {
     run(u64::MAX, false, start + step * 10);
 }
 
-/// Checks the exact boundaries of AWS's 60-second limits on purging and recreating a queue, and the
-/// outcomes of retries.
+/// AWS enforces a 60-second wait before a queue can be purged again or recreated. Checks the exact
+/// boundaries of both waits, and that retries return the original outcome.
 #[test]
 fn a_queue_is_created_purged_deleted_and_recreated() {
     let (store, mut meta) = bootstrapped();
@@ -232,8 +232,8 @@ fn a_repeated_bootstrap_changes_nothing() {
     );
 }
 
-/// The state machine validates parameters that would permanently break a queue, instead of trusting
-/// the proposer.
+/// Some invalid parameters would break a queue permanently, so the state machine must check them
+/// itself rather than trust the proposer.
 #[test]
 fn invalid_queue_definitions_are_rejected() {
     let (store, mut meta) = bootstrapped();
@@ -268,8 +268,8 @@ fn invalid_queue_definitions_are_rejected() {
     assert_eq!(read::work(&store, None, 1).unwrap(), []);
 }
 
-/// Existing logs contain commands without a call ID. For these commands, only a retry of the most
-/// recent call is detected, and a retry of an older call is applied again.
+/// Logs written by earlier versions contain commands without a call ID. For these commands, we can
+/// only detect a retry of the most recent call. A retry of an older call is applied again.
 #[test]
 fn without_call_ids_only_the_last_change_is_deduplicated() {
     let (store, mut meta) = bootstrapped();

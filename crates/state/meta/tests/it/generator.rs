@@ -66,8 +66,7 @@ impl Generator {
             3..6 => self.bootstrap(),
             6..8 => {
                 let level = 1 + self.random.below(6) as u32;
-                // Level 6 is never required as the minimum, because the model does not implement
-                // it.
+                // The model does not implement level 6, so never make that the minimum level.
                 let minimum = if level < 6 { level } else { 1 };
                 Command::RaiseFeatureLevel(FeatureLevel { level, minimum })
             }
@@ -199,7 +198,8 @@ impl Generator {
         texts[self.random.below(texts.len() as u64) as usize]
     }
 
-    /// Returns a queue ID, which usually belongs to a recent queue and sometimes to no queue.
+    /// Picks a queue ID. It is usually the ID of a recently created queue, but sometimes one that
+    /// does not exist.
     fn queue(&mut self, model: &Model) -> QueueId {
         let count = model.queues.len() as u64;
         QueueId((count + 1).saturating_sub(self.random.below(12)))
@@ -249,7 +249,8 @@ impl Generator {
         }
     }
 
-    /// Returns a change to up to three records, usually with the correct expected revisions.
+    /// Generates a command that changes up to three records. The revisions that it expects are
+    /// usually correct.
     fn records(&mut self, model: &Model) -> Command {
         let mut change = ChangeRecords::default();
         for name in ["a", "b", "c"] {
@@ -360,7 +361,8 @@ impl Generator {
         changes
     }
 
-    /// Returns a completion report for a pending work item, sometimes with the wrong number.
+    /// Generates a `WorkDone` command for a pending work item. Some of these commands deliberately
+    /// use the wrong item number.
     fn work_done(&mut self, model: &Model) -> Command {
         let items = model.queues.iter().flat_map(|queue| {
             let work = queue.work.iter();
@@ -372,7 +374,8 @@ impl Generator {
         } else {
             items[self.random.below(items.len() as u64) as usize]
         };
-        // The encoding of a drop has no number.
+        // Occasionally report the wrong number. Skip this for drops, which are encoded without a
+        // number.
         if kind != WorkKind::Drop && self.random.once_in(8) {
             number = number.wrapping_add(self.random.below(3)).saturating_sub(1);
         }

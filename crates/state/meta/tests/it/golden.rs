@@ -61,7 +61,8 @@ fn without_redrive(changes: AttributeChanges) -> AttributeChanges {
     }
 }
 
-/// Returns commands that cover every original command type and row type.
+/// Returns a sequence of commands that exercises every command type and row type in the original
+/// format.
 #[allow(clippy::too_many_lines, reason = "the function is one long table")]
 fn commands() -> Vec<Command> {
     let id = QueueId;
@@ -250,7 +251,7 @@ fn later_commands() -> Vec<Command> {
     ]
 }
 
-/// Returns commands with call IDs that cover the stored outcomes.
+/// Returns commands that have call IDs, in order to test how their outcomes are stored.
 fn commands_with_call_ids() -> Vec<proto::Command> {
     let commands = [commands(), later_commands().split_off(4)].concat();
     let calls = (900..).map(request);

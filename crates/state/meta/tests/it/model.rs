@@ -246,7 +246,7 @@ pub(crate) struct Model {
     calls: VecDeque<ModelCall>,
 }
 
-/// A call whose outcome is retained.
+/// A past call and its outcome, kept in order to detect duplicates.
 #[derive(Clone, Debug)]
 struct ModelCall {
     id: RequestId,
@@ -255,8 +255,8 @@ struct ModelCall {
 }
 
 impl Model {
-    /// Applies a command that has a call ID, and deduplicates it if the call has already taken
-    /// effect.
+    /// Applies a command that has a call ID. If the call has already taken effect, its earlier
+    /// outcome is returned instead.
     pub(crate) fn apply_call(&mut self, command: &Command, id: RequestId) -> ModelOutcome {
         if matches!(command, Command::Tick | Command::Bootstrap(_)) || self.cluster.is_none() {
             return self.apply(command);

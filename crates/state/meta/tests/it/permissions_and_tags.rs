@@ -1,5 +1,5 @@
-//! Tests for permissions, tags and attribute conflicts that the randomized tests do not cover
-//! reliably.
+//! Tests for permissions, tags and attribute conflicts. The randomized tests do not reliably reach
+//! these cases.
 
 use squorum_meta::command::{
     AddPermission, CreateQueueOutcome, DeleteQueue, PermissionOutcome, Purge, PurgeOutcome,
@@ -91,8 +91,8 @@ fn tag(count: usize, value: &str) -> Command {
     }))
 }
 
-/// A gateway that receives no response proposes the command again. The retry must not fail because
-/// of the label that the first proposal added.
+/// A gateway proposes a command again if it receives no response. The retry must succeed, even
+/// though the first proposal has already added the label.
 #[test]
 fn a_permission_is_added_and_removed_once() {
     let mut run = Run::new("a");
@@ -227,8 +227,8 @@ fn tags_are_compared_on_creation_and_deleted_with_their_queue() {
     );
 }
 
-/// Each call is valid in isolation. The second call comes from a node that has not applied the
-/// first call yet.
+/// Two changes can each be valid on their own but conflict with each other. This happens when the
+/// second change comes from a node that has not applied the first one yet.
 #[test]
 fn conflicting_attributes_are_rejected_when_applied() {
     let mut run = Run::new("a.fifo");

@@ -11,7 +11,8 @@ use squorum_store::{Cursor, Overlay, Store, Txn, View};
 /// The key of the applied index, which is in the consensus layer's table.
 const APPLIED: &[u8] = &[0, 0, 0, 0, 0, b'a'];
 
-/// The encoded entries and the digest after each entry.
+/// The log that the test replicas share. It holds the encoded entries and the expected digest after
+/// each one.
 #[derive(Default)]
 pub(crate) struct Log {
     pub(crate) entries: Vec<Vec<u8>>,
@@ -36,8 +37,8 @@ impl Replica {
         }
     }
 
-    /// Applies the entries up to `end` in one batch. Checks each digest against that of the first
-    /// replica that applied the entry.
+    /// Applies the entries up to `end` in one batch. After each entry, checks that the digest
+    /// matches the one computed by the first replica to apply that entry.
     pub(crate) fn apply_to(&mut self, log: &mut Log, end: usize) -> Vec<MetaApplyResult> {
         let mut txn = Overlay::new(&self.store);
         let mut applied = Vec::new();

@@ -2,7 +2,7 @@ use std::fmt::Display;
 
 use thiserror::Error;
 
-/// Maximum length of an error message, which may quote the client's input.
+/// Error messages are truncated to this length, because they may quote the client's input.
 const CHARACTERS_MAX: usize = 1_024;
 
 /// Error returned for an invalid filter policy. The messages match those of AWS.

@@ -8,8 +8,8 @@ pub struct Filterable(pub(super) Content);
 
 #[derive(Clone, Debug)]
 pub(super) enum Content {
-    /// Content that no policy matches, because the body is not a JSON object or the message has no
-    /// filterable attributes.
+    /// There is nothing to filter on, so no policy matches. Either the body is not a JSON object,
+    /// or the message has no attributes that can be filtered.
     Nothing,
     Body(Document<'static>),
     Attributes(Vec<(String, Attribute)>),
@@ -41,8 +41,8 @@ impl Filterable {
     }
 }
 
-/// Returns the value to filter on, or `None` for a binary attribute or a `String.Array` that is not
-/// a valid JSON array.
+/// Converts an attribute to a value that a filter can test. Returns `None` for binary attributes,
+/// and for a `String.Array` attribute that does not contain a valid JSON array.
 fn value_of(attribute: &NotificationAttribute) -> Option<Attribute> {
     let text = attribute.value.as_str();
     match attribute.data_type.as_str() {

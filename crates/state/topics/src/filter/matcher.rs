@@ -1,4 +1,4 @@
-//! Matchers, each of which tests a single value in a message.
+//! Defines the matchers of a filter policy. Each matcher tests a single value in a message.
 
 use std::net::IpAddr;
 
@@ -29,8 +29,8 @@ pub(super) enum Matcher {
     Text(TextPattern),
     Network(IpNet),
     Present,
-    /// Never matches a value. Instead, its condition is satisfied when the message has no value at
-    /// the path.
+    /// Implements `"exists": false`. This never matches a value. Instead, the condition is
+    /// satisfied when the message has no value at the condition's path.
     Absent,
     NoneOf(Vec<Matcher>),
 }

@@ -25,11 +25,13 @@ type Conditions = u8;
 
 #[derive(Clone, Debug)]
 pub struct FilterPolicy {
-    /// The path of each condition, written as a sequence of keys that are each followed by a dot.
+    /// The path that each condition tests. Every key in a path is followed by a dot, as in
+    /// `order.status.`.
     paths: Vec<String>,
     tables: Tables,
-    /// The alternative sets of conditions. A message matches if it satisfies every condition in at
-    /// least one set.
+    /// The different ways in which the policy can be satisfied. Each element is a set of
+    /// conditions, and a message matches if it satisfies every condition in at least one of the
+    /// sets.
     alternatives: Vec<Conditions>,
     is_nested: bool,
 }

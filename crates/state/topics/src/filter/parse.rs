@@ -15,11 +15,12 @@ const COMPLEXITY_MAX: usize = 150;
 /// because it counts a whole `anything-but` list as one value.
 const COMPARISONS_MAX: usize = 1_000;
 const WILDCARD_POINTS_MAX: usize = 100;
-/// Maximum number of JSON keys and values in a policy. A policy within the other limits can only
-/// exceed this by repeating keys.
+/// Maximum number of JSON keys and values in a policy. This limit only matters for policies with
+/// duplicate keys, because any other policy would exceed one of the other limits too.
 const TOKENS_MAX: usize = 4_096;
 
-// The complexity limit bounds the number of matchers, and each matcher may need its own group.
+// Make sure that `Groups` has enough bits. Each matcher may need its own group, and the complexity
+// limit bounds the number of matchers.
 const _: () = assert!(COMPLEXITY_MAX + 2 * CONDITIONS_MAX <= Groups::MAX);
 
 /// Parser state that accumulates the conditions of a policy.
@@ -29,16 +30,15 @@ struct Reader {
     /// The matchers of each condition. A condition is satisfied if any of its matchers matches.
     matchers: Vec<Vec<Matcher>>,
     is_nested: bool,
-    /// The path of the current value, written as a sequence of keys that are each followed by a
-    /// dot.
+    /// The path to the value that is being parsed. Every key in the path is followed by a dot.
     path: String,
 }
 
 #[derive(Clone, Copy)]
 struct Alternative {
     conditions: Conditions,
-    /// The product, over all conditions in the alternative, of the number of values times the
-    /// nesting depth.
+    /// The complexity score of this alternative. Each condition scores its number of values times
+    /// its nesting depth, and these scores are multiplied together.
     complexity: usize,
 }
 
@@ -57,7 +57,8 @@ impl FilterPolicy {
         FilterPolicy::parse_stored(text)
     }
 
-    /// Parses a policy that was accepted earlier, possibly by a version with fewer limits.
+    /// Parses a policy that has already been accepted and stored. This skips some size checks,
+    /// because the policy may have been accepted by a version that did not have them.
     pub fn parse_stored(text: &str) -> Result<Option<FilterPolicy>, FilterError> {
         let members = match serde_json::from_str(text) {
             _ if text.is_empty() => return Ok(None),

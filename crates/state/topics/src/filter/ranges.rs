@@ -1,4 +1,5 @@
-//! A lookup table that finds all ranges containing a value with a single binary search.
+//! A lookup table for overlapping ranges. A single binary search finds every range that contains a
+//! given value.
 
 use std::ops::{BitOrAssign, Range};
 
@@ -38,7 +39,8 @@ impl BitOrAssign for Groups {
 pub(super) struct Ranges<K> {
     /// The endpoints of all ranges, sorted and deduplicated.
     bounds: Vec<K>,
-    /// For each bound, the groups that cover the interval from that bound to the next.
+    /// The groups that match between each pair of adjacent bounds. Element `i` applies to values
+    /// from `bounds[i]` up to the next bound.
     groups: Vec<Groups>,
 }
 
@@ -64,16 +66,16 @@ impl<K: Ord + Clone> Ranges<K> {
         self.bounds.is_empty()
     }
 
-    /// Returns the groups that contain a value. `is_reached` must return `true` for bounds that are
-    /// less than or equal to the value.
+    /// Returns the groups whose ranges contain a value. The value is given as a predicate, which
+    /// must return `true` for every bound that is less than or equal to the value.
     pub(super) fn find(&self, is_reached: impl FnMut(&K) -> bool) -> Groups {
         let last = self.bounds.partition_point(is_reached).checked_sub(1);
         last.map_or_else(Groups::default, |at| self.groups[at])
     }
 }
 
-/// A string that sorts in byte order. The first eight bytes are stored inline, because they decide
-/// most comparisons.
+/// A string that sorts in byte order. The first eight bytes are also stored inline, because most
+/// comparisons do not need to look any further.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct TextKey {
     start: u64,

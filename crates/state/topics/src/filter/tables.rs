@@ -1,5 +1,5 @@
-//! Lookup tables that test a value against all matchers of a policy without comparing it to each
-//! one.
+//! Lookup tables that find all of the matchers that accept a value, without having to try each
+//! matcher in turn.
 //!
 //! Almost every matcher can be expressed as a range. For example, the strings with the prefix `ab`
 //! form the range from `ab` to `ac`, and a suffix is a prefix of the reversed string. Each range
@@ -52,10 +52,11 @@ struct Unindexed {
     /// The groups that match `false` (index 0) and `true` (index 1).
     booleans: [Groups; 2],
     not_null: Groups,
-    /// Wildcard patterns that must be tested one by one. The wildcard complexity limit allows about
-    /// 20 of them.
+    /// Wildcard patterns that cannot be expressed as ranges, so they must be tested one by one.
+    /// Because of the limit on wildcard complexity, a policy can only have about 20 of them.
     wildcards: Vec<(TextPattern, Groups)>,
-    /// For each condition, the groups of its `anything-but` lists.
+    /// The groups that represent `anything-but` lists, indexed by the condition that the lists
+    /// belong to.
     excluded: Vec<Groups>,
 }
 
@@ -110,8 +111,8 @@ impl Tables {
         }
     }
 
-    /// Returns the conditions that `leaf` satisfies, ignoring their paths. Bits that do not
-    /// correspond to a condition are unspecified.
+    /// Returns the conditions that accept the value `leaf`. This does not check whether the value
+    /// is at the right path. Bits that do not correspond to a condition are unspecified.
     pub(super) fn matching(&self, leaf: Leaf<'_>, scratch: &mut Scratch) -> Conditions {
         let mut groups = match leaf {
             Leaf::Null => self.rest.null,

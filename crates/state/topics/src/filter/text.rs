@@ -63,8 +63,8 @@ impl TextPattern {
             return self.pieces == [text];
         };
         if self.pieces.iter().map(String::len).sum::<usize>() > text.len() {
-            // Returning early also avoids building a searcher, whose cost grows with the length of
-            // the piece.
+            // The text is too short to match. Checking this first also saves building a searcher,
+            // which is expensive for a long pattern.
             return false;
         }
         let rest = text.as_bytes().strip_prefix(first.as_bytes());
@@ -109,8 +109,8 @@ fn between_wildcards(pattern: &str) -> Result<Vec<String>, FilterError> {
                     "Consecutive wildcard characters at pos {position}"
                 ));
             }
-            // The caller rejects a pattern with this many wildcards, so further pieces need not be
-            // stored.
+            // Stop collecting pieces, because the caller will reject the pattern for having too
+            // many wildcards.
             '*' if pieces.len() > WILDCARDS_MAX => {}
             '*' => pieces.push(std::mem::take(&mut piece)),
             '\\' => match characters.next() {

@@ -1,36 +1,43 @@
-//! Traverses a message to find the combinations of conditions that it satisfies.
+//! Walks through a message to find out which of a policy's conditions it satisfies together.
 
 use super::filterable::{Attribute, Content};
 use super::tables::{Leaf, Scratch};
 use super::{Conditions, FilterPolicy};
 use crate::json::{self, Children, Node, Value};
 
-/// A set of [`Conditions`] values, with one bit for each of the 32 possible combinations.
+/// The combinations of conditions that a message can satisfy at the same time.
+///
+/// A policy has at most five conditions, so there are 32 possible [`Conditions`] values. This set
+/// uses one bit for each.
 #[derive(Clone, Copy, PartialEq)]
 pub(super) struct Choices(u32);
 
-/// A position in a message, described by how far it matches the path of each condition.
+/// Tracks how much of each condition's path has been matched while descending into a message.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct PathPosition {
-    /// The conditions whose paths pass through this position.
+    /// The conditions whose paths match the keys that we have followed so far.
     open: Conditions,
     /// Number of bytes of those paths that have been matched so far.
     offset: usize,
-    /// The subset of `open` whose paths end at this position.
+    /// The conditions whose paths have been matched completely, and which therefore apply to the
+    /// current value.
     ended: Conditions,
 }
 
 struct Walk<'a> {
     policy: &'a FilterPolicy,
-    /// The conditions whose paths lead to a non-null value.
+    /// The conditions for which we have found a non-null value in the message.
     present: Conditions,
-    /// A stack of object members that have not been visited yet, sorted within each object.
+    /// A stack of the object members that we still need to visit. The members of each object are
+    /// kept sorted.
     pending: Vec<(PathPosition, Node<'a>)>,
     scratch: Scratch,
 }
 
-/// Returns the combinations of conditions that the message satisfies, and the conditions for which
-/// the message has a value. Returns `None` if the content cannot match any policy.
+/// Evaluates a policy's conditions against a message.
+///
+/// Returns the combinations of conditions that the message satisfies, along with the conditions for
+/// which the message has a value. Returns `None` if the content cannot match any policy.
 pub(super) fn walk(policy: &FilterPolicy, content: &Content) -> Option<(Choices, Conditions)> {
     let mut walk = Walk {
         policy,
@@ -63,12 +70,12 @@ pub(super) fn walk(policy: &FilterPolicy, content: &Content) -> Option<(Choices,
 }
 
 impl<'a> Walk<'a> {
-    /// Evaluates a node recursively. The recursion is bounded, because a document's index has a
-    /// maximum depth.
+    /// Evaluates a node and its children. This cannot recurse too deeply, because a document is
+    /// only indexed up to a maximum depth.
     fn node(&mut self, node: Node<'a>, position: PathPosition) -> Choices {
         match node.value() {
-            // Conditions must be satisfied by the same array element, so the results for different
-            // elements are alternatives.
+            // Conditions only count as satisfied together if the same array element satisfies them,
+            // so treat each element as a separate alternative.
             Value::Array(elements) => {
                 elements.fold(Choices::NONE, |found, it| found.or(self.node(it, position)))
             }
@@ -86,7 +93,8 @@ impl<'a> Walk<'a> {
             let Some(position) = self.follow(position, &key) else {
                 continue;
             };
-            // Only duplicate keys map to the same position. The last occurrence wins.
+            // If this position is already on the stack, the object has a duplicate key. Keep the
+            // last occurrence.
             match self.pending[start..].binary_search_by_key(&position, |(position, _)| *position) {
                 Ok(at) => self.pending[start + at].1 = member,
                 Err(at) => self.pending.insert(start + at, (position, member)),
@@ -112,8 +120,8 @@ impl<'a> Walk<'a> {
         Choices::only(self.policy.tables.matching(leaf, &mut self.scratch) & here)
     }
 
-    /// Returns the position of the object member `key`, or `None` if no condition's path includes
-    /// it.
+    /// Descends into the object member `key` and returns the new position. Returns `None` if no
+    /// condition refers to that member.
     fn follow(&self, position: PathPosition, key: &str) -> Option<PathPosition> {
         let continues_with_key =
             |rest: &[u8]| rest.get(key.len()) == Some(&b'.') && rest.starts_with(key.as_bytes());
@@ -132,7 +140,8 @@ impl<'a> Walk<'a> {
         Some(below)
     }
 
-    /// Returns the open conditions whose remaining path satisfies `is_chosen`.
+    /// Calls `is_chosen` on the unmatched part of each path that still matches, and returns the
+    /// conditions for which it returns `true`.
     fn select(&self, position: PathPosition, is_chosen: impl Fn(&[u8]) -> bool) -> Conditions {
         let paths = self.policy.paths.iter().enumerate();
         let open = paths.filter(|(at, _)| position.open & (1 << at) != 0);
@@ -142,7 +151,8 @@ impl<'a> Walk<'a> {
 }
 
 impl Choices {
-    /// The set that contains only the empty combination, in which no condition is satisfied.
+    /// The result for a value that satisfies none of the conditions. This is not an empty set,
+    /// because it contains the combination with no conditions in it.
     const NONE: Choices = Choices::only(0);
 
     const fn only(held: Conditions) -> Choices {
@@ -161,7 +171,8 @@ impl Choices {
         Choices(self.0 | other.0)
     }
 
-    /// Returns the union of each combination in `self` with each combination in `other`.
+    /// Merges the results for two different members of an object. Their conditions can hold at the
+    /// same time, so every combination in `self` is joined with every combination in `other`.
     fn and(self, other: Choices) -> Choices {
         let pairs = self
             .iter()

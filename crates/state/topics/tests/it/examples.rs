@@ -1,4 +1,4 @@
-//! Edge cases that the random generator does not cover.
+//! Tests for edge cases that the randomly generated policies do not cover.
 
 use serde_json::{Value, json};
 use squorum_topics::{FilterPolicy, Filterable};
