@@ -1,14 +1,17 @@
-//! Installs jemalloc, with Squorum's settings, as the allocator of both Rust and RocksDB.
+//! Installs jemalloc, with Squorum's settings, as the allocator for both Rust code and RocksDB.
 //!
-//! glibc's allocator keeps memory that many threads have freed: after 4,000,000 messages, 463 MiB
-//! were resident and only 299 MiB were in use. A binary links this crate with
-//! `use squorum_allocator as _;`.
+//! We avoid glibc's allocator because it holds on to freed memory when many threads are allocating.
+//! In a test with 4,000,000 messages, it kept 463 MiB resident although only 299 MiB were in use.
+//!
+//! To link this crate into a binary, add `use squorum_allocator as _;`.
 
 #[global_allocator]
 static ALLOCATOR: tikv_jemallocator::Jemalloc = tikv_jemallocator::Jemalloc;
 
-/// Limits jemalloc to two arenas and returns unused memory to the kernel within half a second, so
-/// that resident memory follows the memory budget. The `MALLOC_CONF` variable overrides it.
+/// The jemalloc settings, which can be overridden with the `MALLOC_CONF` environment variable.
+///
+/// They limit jemalloc to two arenas and make it return unused memory to the kernel within half a
+/// second. This keeps the resident size of the process close to its memory budget.
 // SAFETY: jemalloc declares `malloc_conf` as a weak `const char *` for applications to define. A
 // reference to an array is a thin pointer, and the string ends with a NUL byte.
 #[expect(unsafe_code)]

@@ -1,4 +1,5 @@
-//! Caches the cluster's receipt-handle and deduplication keys.
+//! Caches the keys that the cluster uses to sign receipt handles and to compute deduplication
+//! digests.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -20,9 +21,11 @@ use crate::records::{RecordStore, service_error};
 /// The keys that sign receipt handles and derive deduplication digests.
 pub(crate) struct ClusterKeys<S> {
     records: Arc<RecordStore<S>>,
-    /// The receipt-handle key that was generated at bootstrap. It is used until a key ring exists.
+    /// The receipt-handle key that was generated when the cluster was bootstrapped. It is used for
+    /// as long as no key ring has been stored.
     original_receipt_handle_key: ReceiptHandleKey,
-    /// The cached receipt-handle keys, and the record store revision at which they were read.
+    /// The cached receipt-handle keys. They are paired with the revision of the record store, so
+    /// that we can tell when they need to be reloaded.
     receipt_handles: Mutex<Option<(u64, Arc<ReceiptHandleKeys>)>>,
     /// The cached deduplication keys, indexed by key number. Entries are never evicted because the
     /// keys are immutable and their key ring has a bounded size.
@@ -74,7 +77,10 @@ impl<S: Store> ClusterKeys<S> {
         }
     }
 
-    /// Like [`cluster_keys::load`], but includes the original receipt-handle key.
+    /// Loads the key ring for `purpose`.
+    ///
+    /// Unlike [`cluster_keys::load`], this falls back to the original receipt-handle key if no
+    /// receipt-handle keys have been stored.
     pub(crate) fn key_ring(&self, purpose: KeyPurpose) -> Result<Record<KeyRing>, RecordError> {
         let mut ring = cluster_keys::load(&*self.records, purpose)?;
         if purpose == KeyPurpose::ReceiptHandle && ring.value.keys.is_empty() {
@@ -123,7 +129,7 @@ impl<S: Store> ClusterKeys<S> {
         Ok(Some(key))
     }
 
-    /// Returns the number of the deduplication key for a new FIFO queue.
+    /// Returns the number of the current deduplication key, which newly created FIFO queues use.
     pub(crate) async fn current_deduplication_key(&self) -> Result<u32, ServiceError> {
         let number = Box::pin(current_deduplication_key(&*self.records)).await;
         number.map_err(|error| match error {

@@ -19,26 +19,28 @@ use squorum_store::DiskNeeds;
 
 const MIB: u64 = 1 << 20;
 
-/// Space reserved for a log segment and the memtables on the disk of a member that reports only its
-/// free and total space.
+/// Space that we assume a member needs for a log segment and its memtables. This is used for
+/// members that report only their free and total disk space.
 const PEER_RESERVE_BYTES: u64 = 192 * MIB;
 
 /// A queue requires one byte of headroom for every `QUEUE_SHARE` bytes that it stores.
 const QUEUE_SHARE: u64 = 32;
-/// Disk usage normally fluctuates by up to `1 / FLUCTUATION_SHARE` of the disk, because the log
-/// grows until it is purged and a flush writes accumulated data in one burst.
+/// Expected fluctuation in disk usage, as a divisor of the disk size. Usage fluctuates because the
+/// log grows between purges and because flushes write data in bursts.
 const FLUCTUATION_SHARE: u64 = 16;
 const FLUCTUATION_BYTES_MAX: u64 = 64 * MIB;
-/// The file system and the log's reserve are assumed to occupy `1 / OVERHEAD_SHARE` of the disk.
+/// Expected overhead of the file system and of the space reserved for the log, as a divisor of the
+/// disk size.
 const OVERHEAD_SHARE: u64 = 10;
 
-/// Returns the usable space that must remain for a queue of `held_bytes` to accept more messages.
+/// Returns how much usable space the disk must have before a queue that already holds `held_bytes`
+/// may accept more messages.
 pub(crate) fn required_headroom(held_bytes: u64, space: Space) -> u64 {
     let fluctuation_bytes = FLUCTUATION_BYTES_MAX.min(space.total_bytes / FLUCTUATION_SHARE);
     held_bytes / QUEUE_SHARE + held_bytes.min(fluctuation_bytes)
 }
 
-/// Returns the size of the largest state that a disk could hold if it had no other files.
+/// Returns how large the state store could grow on this disk if the disk contained no other files.
 pub(crate) fn state_bytes_max(space: Space, reserve_bytes: u64) -> u64 {
     let usable_bytes = space.total_bytes - space.total_bytes / OVERHEAD_SHARE;
     usable_bytes.saturating_sub(reserve_bytes)
@@ -47,8 +49,8 @@ pub(crate) fn state_bytes_max(space: Space, reserve_bytes: u64) -> u64 {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum SpaceLevel {
     Plenty,
-    /// Space is low. The node releases the space that it uses only for performance or for the
-    /// benefit of lagging followers.
+    /// Space is running low. The node frees any space that it was using only to improve performance
+    /// or to help lagging followers catch up.
     Tight,
     /// No usable space is left, and sends are rejected.
     Full,
@@ -63,7 +65,7 @@ pub(crate) struct Budget {
     pub(crate) reserve_bytes: u64,
     /// Space available for the output files of a compaction.
     pub(crate) rewrite_bytes: u64,
-    /// The sum of `compaction_bytes` and the space reserved for the log.
+    /// Space available to a compaction that also borrows the space reserved for the log.
     ///
     /// A compaction may use this much if deleted rows could not be reclaimed otherwise. This is
     /// safe because the log has a separate reserve and can wait for space.
@@ -90,8 +92,8 @@ impl Budget {
             reserve_bytes,
             rewrite_bytes,
             rewrite_bytes_max,
-            // Most compactions need only half of the worst-case space, and sends are rejected long
-            // before the free space falls this low.
+            // Require only half of the worst-case space, which is enough for most compactions.
+            // Sends are rejected long before the free space falls this low.
             allows_auto_compaction: rewrite_bytes >= needs.compaction_bytes / 2,
         }
     }

@@ -1,4 +1,5 @@
-//! Startup errors, and constructors for the errors returned to clients.
+//! Defines the errors that can occur while a node starts, along with helpers for building the
+//! errors that are returned to clients.
 
 use squorum_cluster::BootstrapError;
 use squorum_consensus::{InitializeError, StartError};
@@ -47,7 +48,8 @@ pub(crate) fn failed_read(error: StoreError) -> ServiceError {
     }
 }
 
-/// Returns the error for an outcome that does not match the proposed metadata command.
+/// Builds the error to return when the metadata group responds to a command with the wrong kind of
+/// outcome.
 pub(crate) fn unexpected_outcome(outcome: &Outcome) -> ServiceError {
     tracing::debug!(?outcome, "unexpected outcome of a metadata command");
     internal("the metadata group returned an unexpected outcome")

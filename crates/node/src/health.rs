@@ -1,4 +1,4 @@
-/// The readiness of a node to serve requests. If the node is not ready, `reason` explains why.
+/// Indicates whether a node is ready to serve requests. If it is not, `reason` explains why.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Health {
     pub ready: bool,

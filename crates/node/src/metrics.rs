@@ -26,8 +26,8 @@ pub(crate) struct NodeMetrics {
     pub(crate) receives_rejected: Counter,
     pub(crate) polls_waiting: Gauge,
     pub(crate) checkpoints: DurationHistogram,
-    /// Counters for discarded messages. Only the leader that proposed an entry increments them, so
-    /// each message is counted once across the cluster.
+    /// Counters for discarded messages. They are only incremented on the leader that proposed the
+    /// entry, so that a message is not counted again by every replica.
     pub(crate) discards: Mutex<Discards>,
     // This lock is only taken when a group starts and when metrics are collected.
     leader_changes: Mutex<BTreeMap<GroupId, Arc<Counter>>>,
@@ -86,7 +86,7 @@ pub struct CommandCounts {
     pub batches_abandoned: u64,
     /// Number of receives that were undone because the client had disconnected.
     pub releases: u64,
-    /// Number of sessions that were reopened because the shard no longer had a record of them.
+    /// Number of sessions that had to be reopened because the shard had discarded their state.
     pub sessions_reopened: u64,
 }
 

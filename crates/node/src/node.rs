@@ -87,8 +87,8 @@ impl<S: Store> Node<S> {
                 "the disk is full and the write-ahead log is waiting for space".to_owned(),
             );
         }
-        // A full disk does not make the node unready. Unflushed state stays in memory, and load
-        // balancers must keep sending consumers to this node.
+        // Keep reporting the node as ready when its disk is full. State that cannot be flushed
+        // stays in memory, and load balancers must keep sending consumers to this node.
         let failure = gateway.groups.store.failure();
         if let Some(error) = failure.filter(|it| !it.is_no_space()) {
             return Health::not_ready(format!("could not write to the state store: {error}"));
@@ -126,8 +126,8 @@ impl<S: Store> Node<S> {
     /// Returns the cluster's authentication state according to the local replica.
     pub fn access(&self) -> AccessState {
         let access = self.inner.gateway.access_now();
-        // The read fails if this node lacks the key that decrypts the record. The record exists in
-        // that case, which means that access keys have been created.
+        // If this node lacks the key to decrypt the record, the read fails. The record only exists
+        // once access keys have been created, so report authentication as enabled.
         access.map_or(AccessState::Closed, |access| access.state)
     }
 
@@ -142,8 +142,8 @@ impl<S: Store> Node<S> {
         }
     }
 
-    /// Waits until this node has replaced the member `lost`. The replacement is complete when this
-    /// node is a voter in every group and `lost` is no longer a voter in any.
+    /// Waits until this node has fully replaced the member `lost`. At that point this node is a
+    /// voter in every Raft group, and the old member is no longer a voter in any of them.
     pub async fn replaced(&self, lost: NodeId) {
         let mut membership = self.inner.members.membership.clone();
         let node = self.inner.members.node_id();

@@ -32,11 +32,12 @@ pub struct NodeOptions {
     pub advertise: String,
     /// Maximum number of connections from other nodes.
     pub peer_connections_max: usize,
-    /// The ID that this node had before it lost acknowledged data. The node requests to replace
-    /// that member.
+    /// If this node has lost acknowledged data and is rejoining under a new ID, this is its
+    /// previous ID. The node asks the cluster to let it replace that member.
     pub replaces: Option<NodeId>,
-    /// The incarnation of this process, derived from a counter in the data directory. Other members
-    /// use it to distinguish the node from a clone. It is `None` if no counter is available.
+    /// Identifies this run of the process, so that other members can tell the node apart from a
+    /// clone. It is derived from a counter in the data directory, and is `None` if no counter is
+    /// available.
     pub incarnation: Option<Incarnation>,
     /// Number of shards to create if this node bootstraps a cluster. The number cannot be changed
     /// afterwards.
@@ -88,7 +89,7 @@ pub struct BootstrapKeys {
 /// Settings for checkpoints, which flush the state store and purge the write-ahead log.
 #[derive(Clone, Copy, Debug)]
 pub struct CheckpointOptions {
-    /// Number of bytes written to the log that triggers a checkpoint.
+    /// A checkpoint is triggered once this many bytes have been written to the log.
     pub log_bytes: u64,
     /// Maximum time between checkpoints. No checkpoint is taken if nothing has been written.
     pub interval: Duration,

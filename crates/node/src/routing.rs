@@ -34,7 +34,8 @@ pub(crate) fn deduplication_hash(
     )
 }
 
-/// Returns the stored form of a deduplication hash. `owner` is the ID of the queue or topic.
+/// Converts a deduplication hash into the form in which it is stored. `owner` is the ID of the
+/// queue or topic.
 pub(crate) fn stored_digest(
     key: Option<&DigestKey>,
     owner: u128,

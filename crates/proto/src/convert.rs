@@ -5,8 +5,8 @@ use squorum_types::{MessageEnvelope, MessageId, PartitionId, QueueId};
 
 use crate::queue;
 
-/// Error returned when a stored or received value is invalid. No version of Squorum writes such a
-/// value.
+/// The error returned when a stored or received value is invalid. No version of Squorum ever
+/// produces such a value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct MalformedError(pub &'static str);
 

@@ -44,8 +44,8 @@ pub mod identity {
     include!(concat!(env!("OUT_DIR"), "/squorum.identity.rs"));
 }
 
-/// Topics and subscriptions, which the metadata group stores, and notifications, which queues
-/// store.
+/// The stored formats for SNS. Topics and subscriptions are stored by the metadata group, and
+/// notifications are stored in queues.
 #[allow(
     missing_debug_implementations,
     unreachable_pub,

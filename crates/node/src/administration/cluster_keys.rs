@@ -1,4 +1,4 @@
-//! Lists and rotates the keys that the cluster generates for its own use.
+//! Lists and rotates the cluster's internal keys, such as the key that signs receipt handles.
 
 use std::collections::BTreeSet;
 
@@ -15,7 +15,7 @@ use crate::node::Node;
 /// One phase of a key rotation, either [`stage`] or [`activate`].
 type Step = fn(&mut KeyRing, KeyPurpose, &ClusterKey, bool, Timestamp) -> Result<(), RotationError>;
 
-/// The metadata of a valid cluster key. The secret is not included.
+/// Describes a cluster key that is still valid, without revealing the key itself.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ClusterKeyInfo {
     pub purpose: KeyPurpose,

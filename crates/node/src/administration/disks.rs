@@ -1,4 +1,5 @@
-//! Status findings about full disks: members in standby and rejected sends.
+//! Builds the warnings that `squorum status` shows when a disk is full, either because a member has
+//! stopped replicating or because sends are being rejected.
 
 use squorum_cluster::{Finding, FindingKind};
 use squorum_store::Store;

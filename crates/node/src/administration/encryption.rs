@@ -8,11 +8,13 @@ use super::NodeKeys;
 use super::kms_findings::{self, Stage};
 use crate::node::Node;
 
-/// Number of days before a certificate expires at which the status starts to warn about it.
+/// `squorum status` warns about a certificate once it has fewer than this many days left.
 const DAYS_LEFT_MIN: i64 = 21;
 
-/// Returns a finding if a certificate has expired or expires soon. `purpose` completes the phrase
-/// "the certificate …", as in "for peer connections".
+/// Returns a finding if a certificate has expired or is about to expire.
+///
+/// `purpose` is inserted into the message after "the certificate", for example "for peer
+/// connections".
 pub fn certificate_finding(purpose: &str, seconds_left: i64) -> Option<Finding> {
     let days = seconds_left / 86_400;
     let expiry = match days {
@@ -96,7 +98,7 @@ impl<S: Store> Node<S> {
         })
     }
 
-    /// Returns a finding for each peer with which this node's last TLS handshake failed.
+    /// Returns a finding for each peer whose most recent TLS handshake with this node failed.
     fn handshake_findings(&self) -> Vec<Finding> {
         let Some(encryption) = &self.inner.peer_tls else {
             return Vec::new();
@@ -129,8 +131,8 @@ impl<S: Store> Node<S> {
         self.inner.peer_tls.as_ref()
     }
 
-    /// Returns one sentence for each part of the cluster that authentication and policies do not
-    /// protect.
+    /// Lists the parts of the cluster that remain unprotected even when authentication is enabled.
+    /// Each one is described in a sentence for the operator.
     pub(crate) fn security_gaps(&self) -> Vec<&'static str> {
         let encryption = self.inner.peer_tls.as_ref();
         let sides = [

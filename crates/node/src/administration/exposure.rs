@@ -23,13 +23,14 @@ const PAGE_ROWS: usize = 64;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ExposureReport {
-    /// The circumstances in which encryption at rest was enabled, or `None` if it is disabled.
+    /// Records how encryption at rest was first enabled. This is `None` if encryption is disabled.
     pub encryption_start: Option<EncryptionStart>,
     /// Secrets that are still valid and were, or may have been, stored in plaintext.
     pub secrets: Vec<(Secret, Exposure)>,
     /// Total number of exposed secrets, including any omitted from `secrets`.
     pub secret_count: usize,
-    /// The ARNs of FIFO queues and topics that store unkeyed deduplication digests.
+    /// The ARNs of the FIFO queues and topics whose deduplication digests are computed without a
+    /// secret key.
     pub unkeyed_digests: Vec<String>,
     pub unkeyed_digest_count: usize,
 }
@@ -48,8 +49,10 @@ pub enum Secret {
 }
 
 impl<S: Store> Node<S> {
-    /// Scans the metadata for exposed secrets and unkeyed digests. Fails if this node does not have
-    /// the master key.
+    /// Scans the metadata for secrets that may have been stored in plaintext, and for queues and
+    /// topics whose deduplication digests are computed without a key.
+    ///
+    /// Fails if this node does not have the master key.
     pub async fn exposure_report(&self) -> Result<ExposureReport, RecordError> {
         let gateway = Arc::clone(self.gateway());
         let report = tokio::task::spawn_blocking(move || {
@@ -101,7 +104,8 @@ impl<S: Store> Scan<'_, S> {
 
     fn add_access_keys(&mut self, owner: &str, keys: Vec<AccessKey>) -> Result<(), RecordError> {
         for key in keys {
-            // A missing owner record means that the key was deleted during the scan.
+            // Skip the key if it has no owner record, which means that it was deleted while we were
+            // scanning.
             if let Some((revision, _)) = self.gateway.read(&RecordKey::access_key_owner(&key.id))? {
                 let exposure =
                     exposure::access_key_exposure(self.encryption.as_ref(), &key, revision);

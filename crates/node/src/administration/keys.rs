@@ -7,7 +7,7 @@ use squorum_types::{AccountId, NodeId, Timestamp};
 
 use crate::node::Node;
 
-/// Maximum number of account keys in an overview.
+/// Maximum number of account keys to list in a [`KeyOverview`].
 const KEYS_MAX: usize = 10_000;
 
 /// A summary of the encryption keys in use and the nodes that have them. It contains no key
@@ -23,12 +23,12 @@ pub struct KeyOverview {
     /// The name and creation time of each account key. The keys of an account are ordered from
     /// oldest to newest.
     pub account_keys: Vec<(String, Timestamp)>,
-    /// Number of records with secrets that each master key encrypts. Plaintext records are counted
-    /// under the empty name.
+    /// For each master key, the number of secret records that are encrypted with it. Records that
+    /// are stored in plaintext are listed under an empty key name.
     pub secrets: Vec<(String, usize)>,
 }
 
-/// The master keys that a member reports having.
+/// The master keys that a member has, according to its latest report.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NodeKeys {
     pub node: NodeId,
@@ -45,7 +45,8 @@ impl<S: Store> Node<S> {
         let encryption = gateway.get::<EncryptionRecord>(&RecordKey::encryption())?;
         let encryption = encryption.map(|encryption| encryption.value);
         let current = encryption.as_ref().map(|it| it.master_key.as_str());
-        // A node that does not have the current key cannot determine whether its own key is newer.
+        // Report a pending key only if this node also has the cluster's current key. Without it, we
+        // cannot tell which of the two is newer.
         let pending = gateway.records.master_keys().filter(|keys| {
             current.is_none_or(|it| keys.newest() != it && keys.names().any(|name| name == it))
         });
@@ -76,8 +77,8 @@ impl<S: Store> Node<S> {
     fn account_keys(&self) -> Vec<(String, Timestamp)> {
         let all = RecordKey::all_of(RecordKind::AccountKey);
         let keys = self.gateway().list::<AccountKey>(&all, None, KEYS_MAX);
-        // Listing fails on a node without the master key, in which case the overview omits the
-        // account keys.
+        // A node without the master key cannot list the account keys. In that case, leave them out
+        // of the overview.
         let keys = keys.unwrap_or_default().into_iter();
         let named = keys.map(|key| {
             let name = format!("{}/{}", key.value.account, key.value.number);

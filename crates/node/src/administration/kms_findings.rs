@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use squorum_cluster::{Finding, FindingKind, NodeNames, NodeReport};
 use squorum_proto::cluster::UnreadableMessages;
 
-/// The progress of enabling encryption at rest.
+/// How far the cluster has progressed in enabling encryption at rest.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Stage {
     /// The cluster's current feature level does not support encryption.
@@ -71,8 +71,8 @@ fn pending(reports: &[&NodeReport], names: &NodeNames, stage: Stage) -> Option<F
         "Start every member with the same --master-key-file or with a working \
          --kms-endpoint. Run `squorum keys` to list the keys of each node.",
     );
-    // Warn only about mismatched keys, so that the cluster stays healthy during the rolling restart
-    // that enables encryption.
+    // Treat this as a warning only if the members have different keys. Otherwise the cluster would
+    // be reported as unhealthy throughout the rolling restart that enables encryption.
     Some(finding.escalate_if(others.is_empty() && stage != Stage::AwaitsUpgrade))
 }
 

@@ -23,8 +23,8 @@ const DATA_KEYS_MAX: usize = 4096;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct NeededKmsKeys {
-    /// The required KMS keys, indexed by ARN, or by configured name if this node has not received
-    /// the ARN from the KMS.
+    /// The KMS keys that are still needed, indexed by ARN. If the KMS has not returned a key's ARN
+    /// to this node yet, its configured name is used instead.
     pub keys: BTreeMap<String, KmsKeyUse>,
     /// The result of the message scan, or `None` if messages were not scanned.
     pub messages: Option<MessageScan>,
@@ -32,17 +32,18 @@ pub struct NeededKmsKeys {
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct KmsKeyUse {
-    /// The IDs of the master keys in use that this KMS key wraps.
+    /// The IDs of the master keys that are wrapped by this KMS key and are still in use.
     pub master_keys: Vec<String>,
     pub messages: u64,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct MessageScan {
-    /// Whether the scan covered all messages. If it reached one of its limits, additional keys may
-    /// be required.
+    /// Whether every message was scanned. If the scan stopped early, the cluster may need more keys
+    /// than the ones listed.
     pub is_complete: bool,
-    /// Number of messages whose KMS key is unknown because the KMS did not unwrap their data key.
+    /// Number of messages whose KMS key could not be identified, because the KMS did not unwrap
+    /// their data key.
     pub unidentified: u64,
 }
 
@@ -114,8 +115,8 @@ impl<S: Store> Node<S> {
     }
 }
 
-/// Counts the messages encrypted with each KMS data key. The returned flag is `true` if all
-/// messages were scanned. This function blocks.
+/// Counts how many messages are encrypted with each KMS data key, and also returns whether every
+/// message was scanned. This function performs blocking I/O.
 fn count_data_keys<S: Store>(
     store: &S,
     shards: usize,

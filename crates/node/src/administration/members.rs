@@ -79,9 +79,11 @@ impl<S: Store> Node<S> {
         self.remove(node).await
     }
 
-    /// Fails unless a majority of the other active members is running. The check is necessary
-    /// because a leaving member no longer counts toward the majority, and its departure cannot be
-    /// canceled.
+    /// Checks that a majority of the remaining members would still be running once `leaving` is
+    /// gone.
+    ///
+    /// We have to check this up front. A member stops counting toward the majority as soon as it
+    /// starts to leave, and its departure cannot be canceled.
     async fn check_majority_without(&self, leaving: NodeId) -> Result<(), AdministrationError> {
         let membership = self.inner.members.membership.get();
         let remaining: Vec<_> = membership
@@ -100,8 +102,10 @@ impl<S: Store> Node<S> {
         }
     }
 
-    /// Returns `true` if `node` responds to a request sent after this call. This is stricter than
-    /// `wait_until_alive`, which also succeeds for a member that has just failed.
+    /// Checks whether `node` is responding right now, by waiting for a fresh response from it.
+    ///
+    /// This is stricter than `wait_until_alive`, which still succeeds for a member that failed a
+    /// moment ago.
     async fn responds(&self, node: NodeId) -> bool {
         let (view, started) = (&self.inner.members.view, Instant::now());
         while started.elapsed() < 2 * LIVENESS_TIMEOUT {
@@ -120,8 +124,8 @@ impl<S: Store> Node<S> {
         self.remove(node).await
     }
 
-    /// Waits briefly for `node` to be alive, because a node that has just started may not have
-    /// responded yet.
+    /// Waits briefly for `node` to be reported as alive. A node that has only just started may not
+    /// have responded to us yet.
     async fn wait_until_alive(&self, node: NodeId) -> Result<(), AdministrationError> {
         let mut alive = self.inner.members.view.watch_alive();
         let alive = alive.wait_for(|alive| alive.contains(&node));
@@ -133,8 +137,8 @@ impl<S: Store> Node<S> {
         }
     }
 
-    /// Waits briefly for `node` to be unreachable, because a node that has just failed is
-    /// considered alive until it times out.
+    /// Waits briefly for `node` to be reported as unreachable. A node that has only just failed is
+    /// still considered alive until the liveness timeout expires.
     async fn wait_until_unreachable(&self, node: NodeId) -> Result<(), AdministrationError> {
         let silent = self.inner.members.view.wait_until_unreachable(node);
         let silent = tokio::time::timeout(2 * LIVENESS_TIMEOUT, silent).await;
@@ -146,8 +150,8 @@ impl<S: Store> Node<S> {
         node: Option<NodeId>,
         replaces: Option<NodeId>,
     ) -> Result<NodeId, AdministrationError> {
-        // If the command is repeated after it succeeded, the node is already a member and is no
-        // longer waiting.
+        // The operator may be repeating a command that has already succeeded. In that case the node
+        // is no longer waiting to join, so look for it among the members first.
         let membership = self.inner.members.membership.get();
         let is_same = |member: &&squorum_meta::Member| {
             member.replaces == replaces

@@ -1,4 +1,4 @@
-//! Finishes a rolling upgrade after all nodes run the new version.
+//! Finishes a rolling upgrade once every node is running the new version.
 
 use squorum_cluster::{LIVENESS_TIMEOUT, Straggler, straggler};
 use squorum_meta::{Command, FeatureLevel};

@@ -19,8 +19,8 @@ use squorum_types::{NodeId, QueueId};
 
 use crate::disk_budget::required_headroom;
 
-/// Number of disk space checks that it can take for an admitted message to be fully reflected in
-/// the free space. Each message is written twice, to the log and to the state store.
+/// It can take up to this many disk space checks before an admitted message shows up fully in the
+/// disk usage. Each message is written twice, first to the log and then to the state store.
 const CHECKS_UNTIL_VISIBLE: u64 = 4;
 
 /// The free and usable space on a member's disk.
@@ -32,7 +32,8 @@ pub(crate) struct MemberDisk {
 }
 
 impl MemberDisk {
-    /// Returns `true` if this disk lacks the headroom that a queue of `held_bytes` requires.
+    /// Returns `true` if this disk is too full to accept more messages for a queue that already
+    /// holds `held_bytes`.
     pub(super) fn lacks_headroom_for(&self, held_bytes: u64) -> bool {
         self.usable_bytes < required_headroom(held_bytes, self.space)
     }
@@ -48,8 +49,8 @@ pub(crate) struct Allowance {
 }
 
 impl Allowance {
-    /// Creates an allowance. `gateways` is the number of gateways that may be admitting messages
-    /// concurrently.
+    /// Creates this gateway's allowance. The usable space is shared evenly among `gateways`
+    /// gateways, because all of them may be accepting messages at the same time.
     pub(crate) fn new(
         fullest: MemberDisk,
         gateways: usize,
@@ -114,8 +115,8 @@ mod tests {
 
     #[test]
     fn the_largest_queue_is_rejected_first() {
-        // The largest queue requires 42 MiB of headroom: 1/32 of its 320 MiB, plus 1/16 of the
-        // disk.
+        // The largest queue holds 320 MiB and requires 42 MiB of headroom. That is 10 MiB for its
+        // size (1/32 of the queue) plus 32 MiB for fluctuations (1/16 of the disk).
         let plenty = allowance(42 * MIB);
         for queue in [1, 2, 3, 4].map(QueueId) {
             assert_eq!(plenty.admit(queue, 1_000), Ok(()));

@@ -31,8 +31,8 @@ const CHECK_INTERVAL: Duration = Duration::from_millis(250);
 /// Minimum interval between measurements of queue sizes. Measuring reads the state store's indexes,
 /// so it is done less often than the disk space check.
 const MEASURE_INTERVAL: Duration = Duration::from_secs(1);
-/// Usable space above which sends are not rationed, unless a queue is large enough to require more
-/// headroom than is available.
+/// Sends are not rationed as long as every disk has at least this much usable space. The exception
+/// is a queue so large that it needs even more headroom.
 const RATIONING_THRESHOLD_BYTES: u64 = 4 << 30;
 
 /// Admits or rejects sends based on the free disk space of the members.
@@ -97,10 +97,10 @@ impl<S: Store> DiskAdmission<S> {
         allowance.map_or(Ok(()), |allowance| allowance.admit(queue, bytes))
     }
 
-    /// Returns the reason why all sends are currently rejected, or `None` if an empty queue would
-    /// still accept one byte.
+    /// If the disks are so full that every send is being rejected, returns the reason. Returns
+    /// `None` if at least an empty queue would still accept a message.
     pub(crate) fn rejection_of_all_sends(&self) -> Option<String> {
-        // This ID is never assigned, so it behaves like an empty queue.
+        // Probe with a queue ID that is never assigned, so that it is treated as an empty queue.
         match self.admit(QueueId(u64::MAX), 1) {
             Err(ServiceError::DiskFull { reason }) => Some(reason),
             _ => None,
@@ -151,8 +151,8 @@ impl<S: Store> DiskAdmission<S> {
         let gateways = self.view.watch_alive().borrow().len();
         let space = self.log.space().unwrap_or(fullest.space);
         let used_bytes = space.total_bytes.saturating_sub(space.free_bytes);
-        // No queue can be larger than the used part of the disk. If there is enough headroom for a
-        // queue of that size, the queues do not need to be measured.
+        // Measuring the queues is only worthwhile if one of them could be too large. No queue can
+        // exceed the space that is in use on the disk, so check that upper bound first.
         let should_measure = fullest.lacks_headroom_for(used_bytes);
         if !should_measure && fullest.usable_bytes >= RATIONING_THRESHOLD_BYTES {
             return None;
@@ -182,8 +182,8 @@ impl<S: Store> DiskAdmission<S> {
         let others = alive.iter().filter(|node| **node != self.view.node());
         let others = others.filter_map(|node| {
             let report = self.view.report(*node)?;
-            // Some file systems report a size of 0, and older versions forward that value
-            // unchanged.
+            // Ignore a disk size of 0. Some file systems report this, and nodes that run an older
+            // version pass it on unchanged.
             let disk = report.disk.filter(|disk| disk.total_bytes > 0)?;
             // Nodes that run the first release do not report their usable space, so it has to be
             // estimated.

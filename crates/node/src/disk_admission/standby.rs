@@ -1,4 +1,4 @@
-//! Disk admission control while a member is in standby.
+//! Determines how a member in standby affects disk admission control.
 //!
 //! A member in standby does not store new messages, but it will need space for them when it catches
 //! up. Its usable space is therefore calculated as if the unrelated files that filled its disk had
@@ -9,7 +9,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use parking_lot::Mutex;
 use squorum_proto::cluster::SpaceReport;
 
-/// This node's standby state, as last determined by the worker that monitors the disk.
+/// Tracks whether this node is in standby. It is updated by the background worker that monitors the
+/// disk.
 #[derive(Debug, Default)]
 pub(crate) struct Standby {
     is_on: AtomicBool,

@@ -30,7 +30,7 @@ pub(crate) enum DecryptError {
     /// The message is corrupt and cannot be recovered.
     #[error("could not decrypt message {0}: it was corrupted on disk or in transit")]
     Corrupt(MessageId),
-    /// The message is so corrupt that its ID cannot be decoded.
+    /// The message is so badly corrupted that even its ID cannot be decoded.
     #[error("could not decode the message at position {0}: it was corrupted on disk or in transit")]
     Unreadable(u64),
 }
@@ -104,7 +104,7 @@ pub(crate) fn id_and_group(stored: &StoredMessage) -> Option<(MessageId, String)
     Some((labels.message_id(envelope.id)?, envelope.group_id))
 }
 
-/// Returns the name of the KMS data key that an encoded envelope needs, if any.
+/// If the envelope was encrypted with a KMS data key, returns the name of that key.
 pub(crate) fn kms_data_key_of(envelope: Bytes) -> Option<String> {
     let name = proto::MessageEnvelope::decode(envelope).ok()?.key_id;
     is_kms_data_key(&name).then_some(name)
@@ -115,8 +115,8 @@ fn decode(stored: &StoredMessage) -> Result<(MessageEnvelope, Labels), DecryptEr
     let labels = envelope.as_mut().map(Labels::take).unwrap_or_default();
     let envelope = envelope.and_then(|envelope| MessageEnvelope::try_from(envelope).ok());
     let envelope = envelope.ok_or(DecryptError::Unreadable(stored.seq))?;
-    // An encrypted message whose key name was lost to corruption must not be delivered as if its
-    // ciphertext were the body.
+    // If the digest is the placeholder but there is no key name, the message is encrypted and its
+    // key name has been corrupted. Fail rather than deliver the ciphertext as the body.
     match envelope.key_id.is_empty() && envelope.body_md5 == NO_DIGEST {
         true => Err(DecryptError::Corrupt(envelope.id)),
         false => Ok((envelope, labels)),

@@ -1,4 +1,5 @@
-//! Unwraps the KMS data keys of stored messages, and tracks the messages whose keys are unavailable.
+//! Uses the KMS to unwrap the data keys that stored messages were encrypted with, and keeps track
+//! of the messages whose keys are unavailable.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -14,7 +15,7 @@ use tokio::time::{Instant, timeout_at};
 
 use super::unreadable::Unreadable;
 
-/// Prefix of the name of a KMS data key. The rest of the name is the wrapped key in base64.
+/// The name of a KMS data key consists of this prefix followed by the wrapped key in base64.
 const PREFIX: &str = "kms:";
 /// Time for which a KMS error is cached. This prevents a backlog of messages with an unusable key
 /// from flooding the KMS with requests.
@@ -60,7 +61,8 @@ impl DataKeys {
         }
     }
 
-    /// Generates a data key. Returns the name to store in envelopes, and the key itself.
+    /// Asks the KMS for a new data key. Returns the key together with its name, which is stored
+    /// with each message that the key encrypts.
     pub(super) async fn generate(&self, key_id: &str) -> Result<(String, UnwrappedKey), KmsError> {
         let cluster = self.cluster.to_string();
         let generated = self.kms()?.generate(key_id, &cluster).await?;

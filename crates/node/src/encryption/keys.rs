@@ -21,8 +21,9 @@ const VERSIONS_MAX: usize = 1024;
 
 #[derive(Debug, Default)]
 pub(super) struct AccountKeyCache {
-    /// The current message key of each account, and the record store revision at which it was
-    /// looked up. The key is `None` if encryption at rest is disabled.
+    /// The key that currently encrypts each account's messages, or `None` if encryption at rest is
+    /// disabled. Each entry includes the revision of the record store, so that stale entries can be
+    /// detected.
     message_keys: HashMap<AccountId, (u64, Option<Arc<MessageKey>>)>,
     /// The account keys used for decryption, indexed by name.
     decryption_keys: HashMap<String, Arc<AccountKey>>,
@@ -47,8 +48,8 @@ impl<S: Store> Encryptor<S> {
     /// Returns the key that encrypts new messages for `queue`, or `None` if encryption at rest is
     /// disabled.
     ///
-    /// The key is normally cached. Only the first message of an account, or of a data key reuse
-    /// period, has to wait.
+    /// The key is normally cached, so this only has to wait for an account's first message and
+    /// whenever the data key reuse period expires.
     pub(crate) async fn message_key(
         &self,
         queue: &QueueInfo,
@@ -208,7 +209,7 @@ pub(super) fn reuse_period(queue: &QueueInfo) -> Duration {
     Duration::from_secs(queue.attributes.kms_data_key_reuse_period_seconds.into())
 }
 
-/// Returns the record key under which the named account key is stored.
+/// Converts the name of an account key into the key of the record that stores it.
 fn record_key_for(name: &str) -> Option<RecordKey> {
     let (account, number) = name.split_once('/')?;
     let account = AccountId::parse(account)?;

@@ -1,4 +1,5 @@
-//! Unencrypted fields that shards append to a stored envelope.
+//! Interprets the labels on a stored message. A label is an unencrypted field that a shard has
+//! appended to the envelope, for example to give the message a new ID.
 
 use squorum_proto::queue::id_change::Kind;
 use squorum_proto::queue::{self as proto, Addressee, IdChange};
@@ -19,8 +20,8 @@ impl Labels {
         }
     }
 
-    /// Returns the ID that the message will have after [`apply`](Self::apply). The message does not
-    /// have to be decrypted first.
+    /// Returns the message ID that consumers will see, without decrypting the message. This is the
+    /// same ID that [`apply`](Self::apply) assigns.
     pub(super) fn message_id(&self, stored: MessageId) -> Option<MessageId> {
         let mut newest_first = self.id_changes.iter().rev();
         let moved = newest_first.find_map(|change| match &change.kind {

@@ -47,8 +47,8 @@ pub(crate) struct Encryptor<S> {
     queue_keys: QueueKeys,
     pub(crate) data_keys: Arc<DataKeys>,
     pub(crate) kms_state: Mutex<KmsState>,
-    /// The cached name of the cluster's master key, if there is one, and the record store revision
-    /// at which it was read.
+    /// Caches the name of the cluster's master key, if it has one. The name is paired with the
+    /// revision of the record store, so that we can tell when it needs to be reloaded.
     current_master_key: Mutex<Option<(u64, Option<Arc<str>>)>>,
 }
 

@@ -1,4 +1,5 @@
-//! KMS settings, and the data keys of queues that select a KMS key with `KmsMasterKeyId`.
+//! Defines the KMS settings, and manages the data keys for queues that choose their own KMS key
+//! with the `KmsMasterKeyId` attribute.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -15,7 +16,7 @@ use super::keys::{MessageKey, reuse_period};
 
 /// The alias of the AWS managed key for SQS. Squorum uses the account key in its place.
 const AWS_MANAGED_ALIAS: &str = "alias/aws/sqs";
-/// Maximum number of queues with an unknown KMS key that `squorum status` lists.
+/// `squorum status` lists at most this many of the queues whose KMS key does not exist.
 const UNKNOWN_MAX: usize = 16;
 
 /// A KMS client, and the ID of the KMS key that wraps the cluster's master key.
@@ -33,14 +34,14 @@ pub(super) struct QueueKeys {
     /// Data keys for queues that were created before the cluster started using a KMS. A value of
     /// `None` means that the KMS key does not exist.
     legacy: KeyCache<Option<Arc<MessageKey>>>,
-    /// The queues whose KMS key does not exist, each with the key ID that it specifies.
+    /// The queues that refer to a KMS key that does not exist, mapped to the ID of that key.
     // This lock is only held for a single lookup or insertion.
     unknown: Mutex<BTreeMap<QueueId, String>>,
 }
 
 impl<S: Store> Encryptor<S> {
-    /// Returns the ID of the KMS key that `queue` selects. Returns `None` if the queue uses the
-    /// account key or no KMS is configured.
+    /// Returns the ID of the KMS key that `queue` is configured to use. Returns `None` if the queue
+    /// uses the account key or if this node has no KMS.
     pub(crate) fn kms_key_id<'a>(&self, queue: &'a QueueInfo) -> Option<&'a str> {
         self.kms_options.as_ref()?;
         let key_id = queue.attributes.kms_master_key_id.as_deref()?;

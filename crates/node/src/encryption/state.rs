@@ -10,7 +10,7 @@ use squorum_store::Store;
 
 use super::Encryptor;
 
-/// The results of this node's KMS requests for master keys.
+/// The results of this node's attempts to obtain master keys from the KMS.
 #[derive(Debug, Default)]
 pub(crate) struct KmsState {
     /// The ARN of the KMS key that wraps each master key, indexed by master key ID.
@@ -20,7 +20,8 @@ pub(crate) struct KmsState {
 }
 
 impl<S: Store> Encryptor<S> {
-    /// Returns the name of the cluster's master key if this node does not have that key.
+    /// Checks whether this node is missing the cluster's master key, and returns the name of the
+    /// key if so.
     pub(crate) fn missing_master_key(&self) -> Option<String> {
         let revision = self.records.meta.identities.revision();
         let cached = self.current_master_key.lock().clone();
@@ -41,8 +42,8 @@ impl<S: Store> Encryptor<S> {
         (!has_key).then(|| current.to_string())
     }
 
-    /// Returns the reason why this node is not ready if it lacks the master key, or `None`
-    /// otherwise.
+    /// If this node is missing the master key, returns an explanation to report in the readiness
+    /// check.
     pub(crate) fn master_key_problem(&self) -> Option<String> {
         let name = self.missing_master_key()?;
         let cause = match (&self.kms_options, self.records.master_keys()) {

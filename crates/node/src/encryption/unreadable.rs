@@ -1,5 +1,5 @@
-//! Tracks the messages that this node has recently failed to decrypt, for status findings and
-//! metrics.
+//! Tracks the messages that this node has recently failed to decrypt, so that they can be reported
+//! in the cluster status and in metrics.
 //!
 //! An entry is removed when its key becomes available, when its queue is empty, or when no receive
 //! or peek has needed the key for [`LIFETIME`].

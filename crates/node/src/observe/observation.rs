@@ -60,18 +60,19 @@ pub struct QueuesByName {
 #[derive(Clone, Debug)]
 pub struct NamedQueue {
     pub key: QueueKey,
-    /// The messages in those partitions of the queue that this node leads.
+    /// Message counts for the queue, including only the partitions that this node leads.
     pub messages: QueueMessages,
     /// Whether this queue is the dead-letter queue of another queue.
     pub is_dead_letter_queue: bool,
 }
 
-/// The number of active members, and the number that this node considers alive.
+/// Counts the cluster's active members, and how many of them this node considers alive.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct MemberCounts {
     pub all: usize,
     pub alive: usize,
-    /// Whether this node has been unable to reach a majority for so long that it rejects requests.
+    /// Whether this node is rejecting requests because it has been unable to reach a majority for
+    /// too long.
     pub cut_off: bool,
 }
 
@@ -115,7 +116,7 @@ pub struct LogObservation {
     pub syncs: u64,
     pub queued_bytes: u64,
     pub tail_bytes: u64,
-    /// Elapsed time of the write and sync that are currently in progress.
+    /// How long the current write and sync have been running.
     pub sync_in_progress: Duration,
     /// A histogram of the time taken to write and sync each batch.
     pub sync_times: DurationCounts,
@@ -133,10 +134,10 @@ pub struct MessageTotals {
     pub in_transfer: u64,
     /// Number of partitions that contain messages.
     pub partitions: u64,
-    /// Age of the oldest message that has not been deleted. After a restart, a partition is
-    /// included only once a log entry has been applied to it.
+    /// Age of the oldest message that has not been deleted. After a restart, this ignores a
+    /// partition until a log entry has been applied to it.
     pub oldest_age: Duration,
-    /// Number of noisy tenants in standard queues, whose messages are delivered after those of
-    /// other tenants. A tenant is counted once per partition.
+    /// Number of tenants in standard queues that are considered noisy, meaning that their messages
+    /// are delivered after those of other tenants. A tenant is counted once per partition.
     pub noisy_tenants: u64,
 }

@@ -13,8 +13,8 @@ use super::observation::{NamedQueue, QueuesByName};
 use crate::node::Inner;
 use crate::operations::QueueMessages;
 
-/// Number of queues selected by message count. The same number is selected by the age of their
-/// oldest message.
+/// Metrics are reported for this many of the largest queues, and for this many of the queues with
+/// the oldest messages.
 const TOP_QUEUES: usize = 200;
 
 impl<S: Store> Inner<S> {
@@ -22,8 +22,9 @@ impl<S: Store> Inner<S> {
         let counters = self.gateway.activity.traffic.counters();
         let led = self.gateway.queue_messages(leads);
         let mut named = BTreeMap::new();
-        // Rank queues by all of their partitions, not just the ones that this node leads. Every
-        // member then selects the same queues, so their per-node values can be summed.
+        // Rank the queues using all of their partitions, not just the ones that this node leads.
+        // That way every member selects the same queues, and their metrics can be summed across
+        // nodes.
         for queue in top_queues(&self.gateway.queue_messages(|_| true)) {
             if let Ok(Some(info)) = self.gateway.groups.meta.live_queue(queue) {
                 named.insert(QueueKey::from_info(&info), queue);

@@ -13,8 +13,8 @@ impl<S: Store> Node<S> {
         let (gateway, supported) = (&self.inner.gateway, self.inner.feature_level);
         let levels = feature_levels(supported, &gateway.groups.meta, &gateway.groups.shards);
         let mut status = self.inner.members.status(levels);
-        // Omit the authentication finding if there is no quorum, because the commands that it
-        // recommends would fail.
+        // Do not report on authentication while the cluster has no quorum, because the commands
+        // that we would recommend cannot succeed.
         if let Ok(access) = gateway.access_now()
             && status.health != ClusterHealth::NoQuorum
         {

@@ -1,5 +1,5 @@
-//! Handles a retried request whose queue no longer exists, possibly because an earlier attempt of
-//! the same request deleted it.
+//! Handles retries of a request for a queue that no longer exists. An earlier attempt may have
+//! succeeded, and may even be what deleted the queue.
 
 use squorum_meta::command::{
     CancelMoveOutcome, DeleteQueue, DeleteQueueOutcome, PermissionOutcome, PurgeOutcome,
@@ -13,13 +13,13 @@ use squorum_types::{Caller, QueueId};
 use crate::error::unexpected_outcome;
 use crate::operations::Gateway;
 
-/// An ID that is never assigned to a queue. A command that refers to it has no effect, but is still
-/// recorded as an attempt.
+/// An ID that is never assigned to a queue. A command that uses this ID changes nothing, but the
+/// metadata group still records it as an attempt of the request.
 const NO_QUEUE: QueueId = QueueId(0);
 
 impl<S: Store> Gateway<S> {
-    /// Returns the effect of another attempt of the caller's request, or `None` if no other attempt
-    /// has had an effect.
+    /// Checks whether another attempt of this request has already been applied, and returns its
+    /// effect if so.
     pub(crate) async fn effect_of_attempts(
         &self,
         caller: &Caller,

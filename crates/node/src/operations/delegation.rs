@@ -1,4 +1,4 @@
-//! Public traits and methods that the gateway forwards to its parts.
+//! Public traits and methods that the gateway implements by delegating to one of its components.
 
 use std::sync::Arc;
 

@@ -90,8 +90,8 @@ impl<S: Store> Gateway<S> {
         Ok((by_partition, results))
     }
 
-    /// Returns the error for a receipt handle that was issued by the queue `issuer` but used with
-    /// `queue`.
+    /// Returns the error to report when a client uses a receipt handle with the wrong queue.
+    /// `issuer` is the queue that the handle came from.
     fn foreign_handle_error(&self, queue: &QueueInfo, issuer: QueueId) -> MessageError {
         // Queue IDs are assigned in increasing order. The local replica contains `queue`, so a
         // missing queue with a lower ID must have been deleted.

@@ -1,4 +1,4 @@
-//! Collects, from all members, the requests that would be denied if authentication were enabled.
+//! Queries all members for the requests that they would have denied if authentication were enabled.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -22,8 +22,8 @@ impl<S: Store> Gateway<S> {
         &self.activity.denials
     }
 
-    /// Returns the denials recorded by all members, newest first, and the members that did not
-    /// respond.
+    /// Collects the denials that each member has recorded, newest first. Also returns the IDs of
+    /// any members that did not respond.
     pub async fn denials(&self) -> (Vec<ObservedDenial>, Vec<NodeId>) {
         let own = self.cluster.view.node();
         let deadline = Instant::now() + TIMEOUT;

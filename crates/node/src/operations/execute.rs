@@ -1,4 +1,5 @@
-//! Executes one operation on one partition, and retries it after recoverable rejections.
+//! Executes an operation on a single partition, retrying if the shard rejects it for a temporary
+//! reason.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -14,8 +15,8 @@ use crate::error::internal;
 use crate::operations::Gateway;
 use crate::proposals::{CommandResult, OperationError, RequestOptions, ShardHandle, unexpected};
 
-/// Maximum number of attempts for one operation. Each recoverable rejection is normally resolved
-/// within a few attempts.
+/// Maximum number of times to try an operation. A temporary rejection normally clears within a few
+/// attempts.
 const ATTEMPTS_MAX: usize = 16;
 const WINDOW_FULL_PAUSE: Duration = Duration::from_millis(10);
 

@@ -39,7 +39,8 @@ pub struct Gateway<S> {
     pub(crate) entropy: Arc<dyn Entropy>,
 }
 
-/// The cluster's fixed parameters, its members, and the client that reaches them.
+/// Information about the cluster that this node belongs to, along with an RPC client for reaching
+/// the other members.
 pub(crate) struct ClusterContext {
     pub(crate) id: ClusterId,
     pub(crate) shard_count: u16,
@@ -60,10 +61,10 @@ pub(crate) struct LocalGroups<S> {
     pub(crate) store: S,
 }
 
-/// The state that determines which partition a request tries first and how a long poll waits.
+/// State that the gateway uses to spread requests across partitions and to manage long polls.
 #[derive(Default)]
 pub(crate) struct Dispatch {
-    /// A counter that rotates requests among equally suitable partitions.
+    /// A round-robin counter for choosing between partitions that are equally suitable.
     pub(super) rotation: AtomicU64,
     pub(super) readiness_trust: ReadinessTrust,
     /// Whether the node is about to shut down. Long polls then return instead of waiting.

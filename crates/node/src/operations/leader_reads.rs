@@ -57,7 +57,8 @@ impl<S: Store> Gateway<S> {
         }
     }
 
-    /// Processes the expired timers of a partition by proposing a tick, if any are due.
+    /// Checks whether any of the partition's timers have expired, and proposes a tick to process
+    /// them if so.
     ///
     /// Fails if this node is not the leader of the shard. The error contains the current leader, if
     /// known.

@@ -35,7 +35,7 @@ pub(crate) struct LeaderService<S> {
     pub(crate) starting_meta: StartingMeta<S>,
 }
 
-/// The handle to the metadata group while the node is still starting.
+/// Provides access to the metadata group while the node is still starting.
 ///
 /// The leader of the metadata group may be unable to build the bootstrap command itself. It must
 /// therefore accept that command from another bootstrap node before its own gateway exists.

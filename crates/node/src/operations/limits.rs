@@ -18,7 +18,8 @@ pub(crate) struct Limits {
     pub(super) peeks: Semaphore,
     /// Maximum number of in-flight messages per queue.
     pub(super) in_flight_max: u64,
-    /// Whether the 60-second waits before recreating a queue and between purges are disabled.
+    /// Whether to skip the 60-second wait that normally applies before a deleted queue can be
+    /// recreated or a queue can be purged again.
     pub(super) immediate_recreate_and_purge: bool,
 }
 

@@ -39,8 +39,8 @@ impl<S: Store> Gateway<S> {
                 shard,
                 leader: handle
                     .and_then(|handle| handle.group.leadership().leader)
-                    // A replica that is partitioned from the cluster still reports the last leader
-                    // that it saw.
+                    // Ignore a leader that we cannot reach. A replica that is cut off from the
+                    // cluster keeps reporting the last leader that it saw.
                     .filter(|leader| self.cluster.view.is_alive(*leader)),
             }
         });

@@ -91,8 +91,8 @@ impl<S: Store> Gateway<S> {
             .map_err(failed_read)
     }
 
-    /// Returns the combined traffic statistics of all members, and the members that did not
-    /// respond.
+    /// Collects and combines the traffic statistics of all members. Also returns the IDs of any
+    /// members that did not respond.
     async fn all_traffic(&self) -> (BTreeMap<QueueId, QueueTraffic>, Vec<NodeId>) {
         let own = self.cluster.view.node();
         let deadline = Instant::now() + TIMEOUT;

@@ -11,8 +11,9 @@ use crate::operations::Gateway;
 use crate::proposals::ShardHandle;
 use crate::routing;
 
-/// One in every `FAIR_POLL_INTERVAL` polls does not prefer local partitions. Otherwise a partition
-/// would starve if no consumers were connected to its leader.
+/// Polls normally prefer the partitions that this node leads, but one poll in this many ignores
+/// that preference. Otherwise a partition would starve if no consumers were connected to its
+/// leader.
 const FAIR_POLL_INTERVAL: u64 = 4;
 
 /// The cost of reaching a partition's leader from this node. Variants are ordered from best to
@@ -27,8 +28,7 @@ enum Distance {
     Leaderless,
 }
 
-/// The messages that a partition has available for delivery. Variants are ordered from best to
-/// worst.
+/// Describes whether a partition has messages to deliver. Variants are ordered from best to worst.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Availability {
     Messages,
@@ -51,8 +51,8 @@ impl Availability {
 /// Returns the sort key of a partition. A poll tries partitions in ascending order of this key.
 fn sort_key(availability: Availability, distance: Distance, fair: bool) -> impl Ord {
     let remote = distance > Distance::Local;
-    // Checking the local readiness index is nearly free, so an empty local partition can be tried
-    // early without delaying the others.
+    // Rank an empty local partition as if it had messages. Checking it only reads the local
+    // readiness index, so trying it early does not delay the other partitions.
     let rank = match availability {
         Availability::Nothing if !remote && !fair => Availability::Messages,
         availability => availability,
@@ -72,7 +72,7 @@ fn distance(shard: &ShardHandle) -> Distance {
 }
 
 impl<S: Store> Gateway<S> {
-    /// Chooses the partition of a standard queue that receives the messages of one request.
+    /// Chooses which partition of a standard queue to send a request's messages to.
     ///
     /// All gateways prefer the first partition, so that their sends are batched into large log
     /// entries. A gateway moves on to the next partition when it already has many sends pending for

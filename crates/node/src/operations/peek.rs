@@ -159,7 +159,8 @@ impl<S: Store> Gateway<S> {
         match read.await {
             Ok(Ok(peeked)) => check_leader(shard).map(|()| Some(peeked)),
             Ok(Err(error)) => {
-                // Logging is sufficient here, because a state store failure stops the node.
+                // We only need to log this error, because a state store failure stops the node
+                // anyway.
                 tracing::warn!(%error, %partition, "could not read messages for a peek request");
                 Err(None)
             }

@@ -25,11 +25,11 @@ use crate::proposals::{RequestOptions, unexpected};
 use crate::quotas::Reservation;
 use crate::routing;
 
-/// Maximum time that a publish waits for its copies to reach their queues. This is long enough to
-/// cover a leader election. The copies are still delivered if the wait times out.
+/// Maximum time that a publish waits for the message to reach the subscribed queues. This is long
+/// enough to cover a leader election. If the wait times out, the message is still delivered later.
 const ARRIVAL_TIMEOUT: Duration = Duration::from_secs(1);
-/// Maximum size of a publish command, which must fit in one RPC message. The command contains a
-/// copy of the body for each distinct encryption key among the subscribed queues.
+/// Maximum size of a publish command, which must fit in one RPC message. A command can be large
+/// because it repeats the body for each encryption key that the subscribed queues use.
 const COMMAND_BYTES_MAX: usize = 8 << 20;
 
 impl<S: Store> Gateway<S> {
@@ -126,8 +126,8 @@ impl<S: Store> Gateway<S> {
             .unwrap_or_default()
     }
 
-    /// Builds one fan-out batch for each distinct encryption key. Each queue's copy is encrypted in
-    /// the same way as a message that is sent directly to that queue.
+    /// Groups the subscribed queues by encryption key and builds one fan-out batch for each key.
+    /// This way, each queue's copy is encrypted just as if it had been sent to that queue directly.
     async fn fan_out_batches(
         &self,
         publication: &Publication,
@@ -188,9 +188,10 @@ impl<S: Store> Gateway<S> {
         let partition = if queue.attributes.is_fifo() {
             PartitionId::for_message_group(queue.id, queue.partition_count, group_id)
         } else {
-            // The n partitions of a queue are placed on consecutive shards. Prefer a shard whose
-            // distance from the topic's shard is a multiple of n. Different queues then tend to
-            // pick the same shards, so the body is transferred fewer times.
+            // Try to pick partitions on the same few shards for all subscribed queues, so that the
+            // body is transferred fewer times. A queue with n partitions occupies n consecutive
+            // shards, so we prefer the shard whose distance from the topic's shard is a multiple of
+            // n.
             let offset = |partition: &PartitionId| {
                 let shard = usize::from(partition.shard(shard_count).0);
                 let distance =

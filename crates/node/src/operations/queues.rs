@@ -29,7 +29,8 @@ use crate::operations::Gateway;
 use crate::proposals::PROPOSAL_TIMEOUT;
 use crate::routing;
 
-/// Maximum number of dead-letter source queues that one request reconfigures concurrently.
+/// When a dead-letter queue changes, at most this many of its source queues are reconfigured
+/// concurrently.
 const CONCURRENT_SOURCES_MAX: usize = 32;
 
 impl<S: Store> Gateway<S> {
@@ -131,8 +132,9 @@ impl<S: Store> Gateway<S> {
     ) -> Result<(), ServiceError> {
         let command = Command::DeleteQueue(DeleteQueue { queue: queue.id });
         match self.groups.meta.propose_for(caller, &command).await? {
-            // Use the ID from the outcome. If an earlier attempt of this request deleted a queue
-            // with the same name, the outcome refers to that queue.
+            // Drop the queue that the outcome refers to, which may differ from the one we looked
+            // up. An earlier attempt of this request may have deleted an older queue with the same
+            // name.
             Outcome::DeleteQueue(DeleteQueueOutcome::Dropping(queue)) => {
                 self.groups.work.drive(queue, WorkKind::Drop).await
             }

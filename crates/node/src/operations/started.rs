@@ -3,7 +3,8 @@ use std::sync::{Arc, OnceLock, Weak};
 
 use super::Gateway;
 
-/// A weak reference to the gateway, for components that are created before it.
+/// A weak reference to the gateway. Components that are created before the gateway use this to
+/// access it later.
 ///
 /// The gateway is available from the end of startup until the node is dropped. Cloning the
 /// reference is cheap.

@@ -6,7 +6,8 @@ use thiserror::Error;
 
 use super::outcome::CommandResult;
 
-/// A batch of commands from one gateway session. Local and remote leaders receive the same type.
+/// A batch of commands from one gateway session. The same type is used whether the leader is local
+/// or remote.
 pub(crate) type Batch = SubmitRequest;
 
 /// The leader's response to one command.
@@ -16,8 +17,8 @@ pub(crate) enum CommandResponse {
     /// The receive was applied, but its messages did not fit in the response. The gateway can fetch
     /// them by resubmitting the command with the same sequence number.
     Omitted,
-    /// The leader did not propose this new receive, because the partition has no messages
-    /// available.
+    /// The partition has no messages available, so the leader responded to the receive without
+    /// writing it to the log.
     NoMessages {
         /// A log index at which the partition had no messages available. A replica that has applied
         /// the log up to this index will see the same state.

@@ -11,15 +11,15 @@ use crate::replicas::ReceivePermit;
 /// Maximum number of entries in flight. Two are enough to keep both the disk and the apply thread
 /// busy.
 const ENTRIES_IN_FLIGHT_MAX: usize = 2;
-/// Number of commands at which an entry is proposed without waiting for the previous entry. Adding
-/// more commands would barely reduce the cost per command.
+/// Once an entry has this many commands, it is proposed without waiting for the previous entry to
+/// be applied. Adding more commands would barely reduce the cost per command.
 const LARGE_COMMANDS: usize = 64;
 const LARGE_BYTES: usize = 64 * 1024;
 
 /// A batch that has been added to an entry and is waiting for its outcomes.
 pub(crate) struct AdmittedBatch {
-    /// One slot per command. A slot is `Some` if the leader responded to the command without
-    /// proposing it.
+    /// Has one element for each command in the batch. An element is `Some` if the leader was able
+    /// to respond to that command without proposing it.
     pub(crate) responses: Vec<Option<CommandResponse>>,
     pub(crate) reply: oneshot::Sender<SubmittedBatch>,
     /// The permits for the receives in this batch. They are released once the entry has been
@@ -81,8 +81,8 @@ impl EntryBuilder {
         }
     }
 
-    /// Encodes the entry with the given timestamp. Also returns the batches that are waiting for
-    /// its outcomes.
+    /// Encodes the entry with the given timestamp. The entry is returned together with its batches,
+    /// which are still waiting for a response.
     pub(crate) fn encode(
         self,
         stamp: Stamp,

@@ -1,4 +1,5 @@
-//! Decides how long a session or proposer lingers for more commands before it submits a batch.
+//! Decides how long to wait for more commands before submitting a batch. This wait is called
+//! lingering, and both sessions and proposers use it.
 //!
 //! Clients that receive their responses together tend to send their next requests at nearly the
 //! same time. Without lingering, the first request would form a tiny batch, and the rest would have
@@ -12,14 +13,15 @@ use tokio::time::Instant;
 
 /// Maximum time to linger, regardless of how long the previous round trip took.
 const WAIT_MAX: Duration = Duration::from_millis(20);
-/// Minimum number of outstanding commands at which lingering is worthwhile.
+/// We only linger if at least this many commands are outstanding. With fewer, waiting is not
+/// worthwhile.
 const COMMANDS_MIN: usize = 4;
 /// Maximum number of commands to wait for. A larger batch would barely reduce the cost per command.
 const COMMANDS_MAX: usize = 64;
-/// Number of consecutive linger timeouts after which clients are assumed to send at a fixed rate,
-/// independently of responses.
+/// If lingering times out this many times in a row, we assume that the clients are sending at a
+/// fixed rate rather than waiting for responses.
 const TIMEOUTS_MAX: usize = 3;
-/// Number of rounds to skip lingering once `TIMEOUTS_MAX` has been reached.
+/// After too many consecutive timeouts, lingering is turned off for this many round trips.
 const SKIPPED_ROUNDS: usize = 16;
 
 #[derive(Debug)]
@@ -66,8 +68,8 @@ impl Linger {
         self.skips_left = self.skips_left.saturating_sub(1);
     }
 
-    /// Returns the number of commands to wait for, or `None` if the `waiting` commands should be
-    /// submitted now.
+    /// Returns how many commands to wait for, given that `waiting` are already queued. Returns
+    /// `None` if the batch should be submitted now.
     pub(super) fn target(&mut self, waiting: usize) -> Option<usize> {
         if waiting >= self.target? {
             (self.target, self.timeouts) = (None, 0);
@@ -93,7 +95,7 @@ mod tests {
 
     const ROUND: Duration = Duration::from_millis(4);
 
-    /// Simulates a round trip that lasts for `took`, and returns the linger time when no further
+    /// Simulates a round trip of the given duration, then measures how long we linger if no more
     /// requests arrive.
     async fn wait_after(linger: &mut Linger, commands: usize, took: Duration) -> Duration {
         let began = Instant::now();

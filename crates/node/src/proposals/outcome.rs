@@ -37,8 +37,8 @@ impl CommandResult {
 pub(crate) enum OperationError {
     #[error("the shard rejected the operation: {}", .0.as_str_name())]
     Rejected(RejectionReason),
-    /// The leader did not propose a new receive, because the partition had no messages available at
-    /// `log_index`.
+    /// The leader did not write the receive to the log, because the partition had no messages
+    /// available at `log_index`.
     #[error("the partition has no messages available")]
     NoMessages { log_index: u64 },
     /// The operation failed, but it may have been applied already or may still be applied later.
@@ -46,7 +46,8 @@ pub(crate) enum OperationError {
     Failed(#[from] ServiceError),
 }
 
-/// The default conversion, for callers that cannot recover from the error.
+/// Converts the error into a response for the client. Callers use this when they cannot recover
+/// from the error themselves.
 impl From<OperationError> for ServiceError {
     fn from(error: OperationError) -> ServiceError {
         let rejection = match error {
@@ -70,7 +71,7 @@ impl From<OperationError> for ServiceError {
     }
 }
 
-/// Returns the error for an outcome whose type does not match the operation.
+/// Builds the error to return when a shard responds to an operation with the wrong kind of outcome.
 pub(crate) fn unexpected(kind: &Kind) -> ServiceError {
     tracing::debug!(?kind, "unexpected outcome from a shard");
     internal("the shard returned an outcome that does not match the operation")

@@ -1,10 +1,10 @@
-//! Tracks the volume of sends that a gateway has pending on a shard.
+//! Tracks how much message data a gateway has sent to a shard without receiving a response yet.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-/// Number of pending bytes at which one gateway fills entries on its own. Beyond this point there
-/// is no benefit in sharing entries with other gateways.
+/// A gateway with this many bytes pending fills whole log entries on its own, so it no longer
+/// benefits from sharing entries with other gateways.
 const FULL_BYTES: usize = 1024 * 1024;
 /// Fixed overhead that is counted for each message in addition to its size.
 const MESSAGE_BYTES: usize = 1024;

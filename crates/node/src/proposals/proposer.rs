@@ -29,16 +29,18 @@ use crate::replicas::{Arrivals, Outcomes, ReadinessIndex};
 /// Maximum number of queued batches. Senders wait when the queue is full.
 const BATCHES_MAX: usize = 256;
 
-/// Idle time after which the next entry is allowed to advance the log clock without a bound, as a
-/// new leader's first entry is.
+/// If the shard has been idle for this long, its next entry may move the log clock forward by any
+/// amount. The same exception applies to a new leader's first entry.
 ///
 /// A shard's clock advances only with its entries, and an ordinary entry advances it by at most
 /// twice this value. If the clock could not catch up, a message sent after an idle hour would
 /// appear to be an hour old, and timers would fire late.
 const IDLE_MS: u64 = 30_000;
 
-/// Maximum time that the response to a publish waits for its fan-out batches to be delivered. The
-/// wait also delays the gateway's subsequent publishes, including those whose target shards have a
+/// Maximum time that the leader holds back the response to a publish while the message is delivered
+/// to other shards.
+///
+/// This wait also delays the gateway's subsequent publishes, even those whose target shards have a
 /// leader.
 const ARRIVAL_TIMEOUT: Duration = Duration::from_millis(100);
 
@@ -63,14 +65,16 @@ impl ProposerHandle {
         let submission = Submission { batch, reply };
         let sent = self.submissions.send(submission).await;
         sent.map_err(|_| SubmitError::Stopped)?;
-        // If the proposer stopped without responding, it may already have proposed the batch.
+        // If the proposer stops without responding, the outcome is unknown, because it may already
+        // have proposed the batch.
         let mut responses = response.await.unwrap_or(Err(SubmitError::OutcomeUnknown))?;
         let _ = timeout(ARRIVAL_TIMEOUT, self.await_fan_out_batches(&mut responses)).await;
         Ok(responses)
     }
 
-    /// Waits for the transfers of each publish to reach their targets, and removes them from the
-    /// response. The leader does this because it learns of their arrival before any other node.
+    /// Waits for each published message to reach its target shards, then removes the completed
+    /// transfers from the response. We wait on the leader because it is the first node to learn
+    /// that they have arrived.
     async fn await_fan_out_batches(&self, responses: &mut [CommandResponse]) {
         for response in responses {
             if let CommandResponse::Applied(applied) = response
@@ -93,7 +97,8 @@ pub(crate) struct Proposer {
     submissions: mpsc::Receiver<Submission>,
     /// Large batches that did not fit in the entry being built.
     bulk: VecDeque<Submission>,
-    /// The term and timestamp of the last applied entry from this proposer.
+    /// The term and timestamp of the most recent entry that this proposer has seen through to being
+    /// applied.
     last: TermTime,
 }
 
@@ -105,7 +110,8 @@ struct TermTime {
 }
 
 impl TermTime {
-    /// Returns `true` if the log clock may advance from `self` to `next` without the usual bound.
+    /// Returns `true` if the log clock may jump straight to `next`, ignoring the usual limit on how
+    /// far one entry can advance it.
     fn may_jump_to(self, next: TermTime) -> bool {
         self.term != next.term || next.at.ms_since(self.at) >= IDLE_MS
     }
@@ -231,8 +237,8 @@ impl Proposer {
     fn admit(&self, submission: Submission, builder: &mut EntryBuilder) {
         let Submission { mut batch, reply } = submission;
         let fresh_receives = std::mem::take(&mut batch.fresh_receives);
-        // The readiness index can prove that a partition is empty only on a leader that is up to
-        // date in its current term.
+        // We can only rely on the readiness index to show that a partition is empty if this node is
+        // the leader and has caught up in its current term.
         if !fresh_receives.is_empty() && !self.group.can_serve_locally() {
             let leader = self.group.leadership().leader;
             let leader = leader.filter(|leader| *leader != self.group.node());
@@ -245,7 +251,7 @@ impl Proposer {
         let now = self.log_clock.now();
         for fresh in fresh_receives {
             let partition = fresh.partition.as_ref().map(PartitionId::try_from);
-            // Leave it to the shard to reject a receive without a valid partition.
+            // If the partition is invalid, propose the receive anyway and let the shard reject it.
             let Some(Ok(partition)) = partition else {
                 continue;
             };

@@ -1,4 +1,5 @@
-//! The requests that are queued in a session, and the guards that undo receives.
+//! Defines the requests that wait in a session's queue, and a guard that undoes a receive if its
+//! messages never reach the client.
 
 use std::sync::Arc;
 
@@ -23,8 +24,8 @@ pub(crate) struct Request {
 /// Data that accompanies an operation but is not written to the log.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct RequestOptions {
-    /// The operation's share of the gateway's capacity. The permit is held for as long as the
-    /// request exists, even if the caller has stopped waiting.
+    /// The permit that counts this operation against the gateway's capacity. It is held for as long
+    /// as the request exists, even if the caller has stopped waiting.
     #[expect(dead_code, reason = "held only to keep its permits")]
     pub(crate) admission: Option<Admission>,
     /// If set, the leader proposes this receive only if the given partition has messages available.
@@ -41,13 +42,15 @@ pub(crate) type Reply = Result<CommandResult, OperationError>;
 #[derive(Debug)]
 pub(crate) struct OpenReceive {
     pub(crate) number: Option<OpenNumber>,
-    /// The channel for releases. It is unbounded because a destructor cannot wait. Its length is
-    /// still limited by the number of admitted receives.
+    /// The channel on which to request that the receive be undone.
+    ///
+    /// The channel is unbounded because we send from a destructor, which cannot wait. Its length is
+    /// still limited by the number of receives that the gateway admits.
     pub(crate) releases: mpsc::UnboundedSender<PendingRelease>,
 }
 
-/// A request to undo a receive. It keeps the sequence number of the receive open until the release
-/// completes.
+/// A request to undo a receive. It holds on to the receive's sequence number, so that the shard
+/// keeps the receive's outcome until it has been undone.
 #[derive(Debug)]
 pub(crate) struct PendingRelease {
     pub(crate) number: OpenNumber,

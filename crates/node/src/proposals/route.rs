@@ -15,7 +15,7 @@ use crate::metrics::NodeMetrics;
 use crate::proposals::LeaderClient;
 use crate::replicas::Outcomes;
 
-/// Delay between retries when there is no event to wait for.
+/// How long to sleep before submitting a batch again.
 const RETRY_PAUSE: Duration = Duration::from_millis(10);
 
 /// Submits batches to the leader of one shard, whether it is local or remote. Cheap to clone.
@@ -76,8 +76,9 @@ impl Route {
             };
             if error == SubmitError::OutcomeUnknown {
                 may_be_applied = true;
-                // The receives may already have been applied. The leader must propose them again so
-                // that it returns their recorded outcomes.
+                // The receives may already have been applied, so the leader must not skip them just
+                // because a partition is now empty. Proposing them again returns their recorded
+                // outcomes.
                 batch.fresh_receives.clear();
             }
             if self.view.is_cut_off() {
@@ -131,15 +132,16 @@ impl Route {
     }
 }
 
-/// Waits until a term higher than `term` begins. After that, a response from the old leader may
-/// never arrive.
+/// Waits until the group moves past the given term. Once that happens, the old leader may never
+/// respond.
 async fn deposed(watch: &mut watch::Receiver<Leadership>, term: u64) {
     if watch
         .wait_for(|leadership| leadership.term > term)
         .await
         .is_err()
     {
-        // The group has stopped. The caller's deadline will end the wait.
+        // The group has stopped, so the term will never change. Wait forever and let the caller
+        // time out.
         std::future::pending().await
     }
 }

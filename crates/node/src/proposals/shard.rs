@@ -36,8 +36,8 @@ pub(crate) struct ShardHandle {
     pub(crate) proposer: ProposerHandle,
     /// The session through which this node's gateway reaches the current leader.
     pub(crate) session: SessionHandle,
-    /// A separate session for publishes. Their responses wait for other shards and must not delay
-    /// other operations.
+    /// A separate session that is used only for publishes. A publish has to wait for other shards,
+    /// and would hold up other operations if it shared their session.
     pub(crate) publish_session: SessionHandle,
     pub(crate) sends: PendingSends,
 }

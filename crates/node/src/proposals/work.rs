@@ -20,11 +20,11 @@ use squorum_types::{QueueId, ShardId};
 use super::{MetaHandle, OperationError, ShardHandle};
 use crate::error::unavailable;
 
-/// The set of work items that tasks on this node are currently driving.
+/// The work items that tasks on this node are currently processing.
 type ActiveItems = Arc<Mutex<BTreeSet<(QueueId, WorkKind)>>>;
 
-/// A guard that marks a work item as being driven. It removes the mark when dropped, even if the
-/// request is cancelled partway through.
+/// A guard that marks a work item as in progress. The mark is removed when the guard is dropped,
+/// even if the request is cancelled partway through.
 struct ActiveItemGuard {
     driven: ActiveItems,
     item: (QueueId, WorkKind),
@@ -63,7 +63,7 @@ impl<S: Store> WorkDriver<S> {
         }
     }
 
-    /// Returns `true` if a task on this node is already driving `item`.
+    /// Returns `true` if a task on this node is already processing `item`.
     pub(crate) fn is_driven(&self, item: &WorkItem) -> bool {
         self.driven.lock().contains(&(item.queue, item.kind))
     }
@@ -95,7 +95,8 @@ impl<S: Store> WorkDriver<S> {
         let handle = handle.ok_or(unavailable("the shard does not exist"))?;
         let operation = match item.kind {
             WorkKind::Configure => {
-                // If the queue has been deleted since, its drop item supersedes this one.
+                // There is nothing to configure if the queue has been deleted in the meantime. A
+                // separate work item removes it from the shard.
                 let Some(info) = self.meta.queue(item.queue)? else {
                     return Ok(());
                 };

@@ -55,7 +55,8 @@ impl CreationRules {
 }
 
 impl AccountQuotas {
-    /// Acquires the lock that serializes an account's creations on this node.
+    /// Acquires a lock that prevents an account from creating several queues or topics concurrently
+    /// through this node.
     pub(crate) async fn lock_creations(&self, account: &AccountId) -> OwnedMutexGuard<()> {
         let index = account.as_str().parse().unwrap_or(0_u64) % CREATION_LOCKS as u64;
         let lock = Arc::clone(&self.creation_locks[index as usize]);
@@ -89,9 +90,10 @@ impl AccountQuotas {
         };
         let allowed = &self.options.allowed_regions;
         let is_region_forbidden = !allowed.is_empty() && !allowed.contains(&caller.region);
-        // The limit on custom regions stops a caller from evading a policy that restricts it to
-        // certain names. It applies only to users and roles, because other callers are not
-        // restricted by name and can already create any number of resources in one region.
+        // We limit the number of custom regions because a caller whose policy only allows certain
+        // names could otherwise reuse those names in any number of regions. The limit applies only
+        // to users and roles. Other callers are not restricted by name, so they can already create
+        // any number of resources in one region.
         let counts_custom_regions =
             allowed.is_empty() && caller.is_user_or_role() && is_custom(&caller.region);
         (is_region_forbidden || counts_custom_regions || count_max.is_some()).then(|| {

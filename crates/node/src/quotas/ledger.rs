@@ -1,14 +1,15 @@
-//! Tracks the stored bytes of each partition and sums them by account.
+//! Tracks how many bytes each partition stores, and totals them by account.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use squorum_queue::{Generation, SizeChange};
 use squorum_types::{AccountId, PartitionId, QueueId, ShardId};
 
-/// Maximum number of partition owners to look up in one call to [`Ledger::assign`].
+/// Maximum number of partitions for which one call to [`Ledger::assign`] looks up the owning
+/// account.
 const LOOKUPS_MAX: usize = 256;
 
-/// The stored bytes of each partition and account.
+/// A running count of the bytes that each partition and each account stores.
 ///
 /// The totals are signed because a deletion can be recorded before the initial scan has counted the
 /// deleted message.
@@ -87,8 +88,8 @@ impl Ledger {
         }
     }
 
-    /// Looks up the accounts of unassigned partitions, and adds each partition's bytes to its
-    /// account.
+    /// Looks up the owning account of each partition that does not have one yet, and adds the
+    /// partition's bytes to that account's total.
     pub(super) fn assign(&mut self, owner_of: impl Fn(QueueId) -> Option<AccountId>) {
         for partition in Vec::from_iter(self.unassigned.iter().take(LOOKUPS_MAX).copied()) {
             if let Some(entry) = self.partitions.get_mut(&partition)

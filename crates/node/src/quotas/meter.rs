@@ -1,5 +1,5 @@
-//! Reports the stored bytes of one shard to the ledger. Meters are created only if a storage quota
-//! is configured.
+//! Measures how many bytes one shard stores, so that they can be counted against each account's
+//! quota. This is only done if a storage quota is configured.
 
 use std::ops::ControlFlow;
 use std::sync::{Arc, Weak};
@@ -11,7 +11,7 @@ use tokio::runtime::Handle;
 
 use super::StoredBytes;
 
-/// Number of bytes that the initial scan counts between updates to the ledger.
+/// The initial scan updates the totals each time it has counted this many bytes.
 const SCAN_STEP_BYTES: i64 = 4 << 20;
 
 #[derive(Debug)]
@@ -87,7 +87,8 @@ impl Meter {
     }
 }
 
-/// A background scan of the messages that a shard contained when its meter was started.
+/// A background scan that measures the messages that were already in a shard when we started
+/// tracking its size.
 struct Scan {
     stored: Arc<StoredBytes>,
     shard: ShardId,

@@ -36,8 +36,8 @@ pub struct QuotaOptions {
     pub stored_bytes_max: Option<u64>,
 }
 
-/// The number of requests that each quota has rejected on this node, and the storage used by each
-/// account.
+/// Quota metrics for this node, including how many requests each quota has rejected and how much
+/// storage each account uses.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QuotaObservation {
     pub rejected_by_regions: u64,
@@ -86,8 +86,8 @@ impl AccountQuotas {
         reserved.transpose().map_err(|error| self.reject(error))
     }
 
-    /// Returns `true` if a move task must pause because its destination belongs to another account
-    /// that has reached its storage quota.
+    /// Returns `true` if a move task has to pause. This happens when it moves messages to a
+    /// different account and that account has reached its storage quota.
     pub(crate) fn pauses_move(&self, source: &QueueInfo, task: &MoveTask) -> bool {
         let limited = self.stored_bytes.as_ref().zip(task.destination.as_ref());
         limited

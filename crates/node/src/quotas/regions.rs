@@ -2,8 +2,9 @@
 
 use squorum_types::Region;
 
-/// Maximum number of custom regions in which users and roles can create an account's queues. The
-/// same limit applies separately to topics. It does not apply if `--allowed-regions` is set.
+/// Maximum number of custom (non-AWS) regions in which an account's users and roles may create
+/// queues. Topics have a separate limit of the same size. Neither limit applies if
+/// `--allowed-regions` is set.
 pub(super) const CUSTOM_REGIONS_MAX: usize = 16;
 
 /// The regions listed in `partitions.json` in botocore 1.44.5. Newer AWS regions are treated as
@@ -24,8 +25,8 @@ pub(super) fn is_custom(region: &Region) -> bool {
     !AWS.split(' ').chain(LOCAL).any(|it| it == region.as_str())
 }
 
-/// Returns the number of distinct regions that must be read to check the limit. Any set of this
-/// size contains at least [`CUSTOM_REGIONS_MAX`] custom regions.
+/// Returns how many regions we have to read in order to check the limit. Even if the results
+/// include every well-known region, they will still contain [`CUSTOM_REGIONS_MAX`] custom ones.
 pub(super) fn regions_to_read() -> usize {
     AWS.split(' ').count() + LOCAL.len() + CUSTOM_REGIONS_MAX
 }

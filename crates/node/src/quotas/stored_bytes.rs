@@ -19,8 +19,8 @@ const OBSERVED_MAX: usize = 1_000;
 pub(crate) struct StoredBytes {
     bytes_max: u64,
     pub(super) ledger: Mutex<Ledger>,
-    /// The size of the pending sends that this node has admitted, by account. To avoid deadlock,
-    /// lock `ledger` first.
+    /// For each account, the total size of the sends that this node has accepted but not yet
+    /// completed. To avoid deadlock, always lock `ledger` before this field.
     reserved: Mutex<BTreeMap<AccountId, i64>>,
     /// Held during the initial scan of a shard, so that only one shard is scanned at a time.
     pub(super) scan_lock: Arc<tokio::sync::Mutex<()>>,
@@ -44,8 +44,8 @@ impl StoredBytes {
         })
     }
 
-    /// Locks the ledger and looks up the accounts of unassigned partitions. Failed lookups are
-    /// retried on the next call.
+    /// Locks the storage totals, after first looking up the owner of any partition whose account is
+    /// still unknown. A lookup that fails is retried on the next call.
     pub(super) fn lock_ledger(&self, meta: &impl View) -> MutexGuard<'_, Ledger> {
         let mut ledger = self.ledger.lock();
         ledger.assign(|queue| Some(read::queue(meta, queue).ok()??.info.account));

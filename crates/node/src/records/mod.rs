@@ -23,10 +23,10 @@ pub(crate) use self::rows::{encrypt_row, encrypted_by, is_secret};
 use crate::error::{failed_read, unexpected_outcome};
 use crate::proposals::MetaHandle;
 
-/// Maximum staleness of the metadata that a node uses to authorize requests.
+/// A node only authorizes requests if its copy of the metadata is out of date by less than this.
 const AGE_MAX: Duration = Duration::from_secs(1);
-/// Maximum staleness of the metadata while authentication is disabled. The limit is higher because
-/// the only change that matters in that state is enabling authentication.
+/// How far out of date a node's metadata may be while authentication is disabled. We can allow more
+/// in that state, because the only change that matters is authentication being enabled.
 const AGE_MAX_WITHOUT_AUTHENTICATION: Duration = Duration::from_secs(10);
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
@@ -178,8 +178,8 @@ impl<S: Store> RecordStore<S> {
         Ok(stored)
     }
 
-    /// Waits until no member can serve a request using older records than this node has. The
-    /// guarantee holds even while authentication is disabled.
+    /// Waits until every record change that this node has seen is in effect on all members that can
+    /// still serve requests. This guarantee holds even while authentication is disabled.
     pub(crate) async fn await_propagation(&self) -> Result<(), RecordError> {
         self.await_members(age_max(self.access_now()?.state)).await;
         Ok(())

@@ -41,7 +41,7 @@ fn parts(value: &[u8]) -> Option<(&str, &[u8])> {
     Some((std::str::from_utf8(name).ok()?, encrypted))
 }
 
-/// Encrypts a record's value with the key in `keys` whose name is `master_key`.
+/// Looks up the master key with the given name in `keys`, and uses it to encrypt a record's value.
 pub(crate) fn encrypt_row(
     keys: &MasterKeys,
     master_key: &str,

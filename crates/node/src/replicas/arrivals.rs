@@ -1,4 +1,4 @@
-//! Tracks which of a shard's outgoing transfers have reached their target shards.
+//! Tracks which of the messages that a shard has sent to other shards have arrived.
 
 use std::collections::BTreeMap;
 
@@ -6,17 +6,18 @@ use squorum_proto::queue::TransferReference;
 use squorum_types::ShardId;
 use tokio::sync::watch;
 
-/// A watermark of delivered transfers for each target shard. Cheap to clone.
+/// Records how far a shard's transfers to each of the other shards have progressed. Cheap to clone.
 ///
-/// On the leader, the outbox relay advances the watermarks. On followers, they advance when the
-/// subsequent outbox truncation is applied.
+/// On the leader, the outbox relay updates the progress directly. A follower updates it later, when
+/// it applies the entry that removes the delivered transfers from the outbox.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Arrivals {
     below: watch::Sender<BTreeMap<u32, u64>>,
 }
 
 impl Arrivals {
-    /// Records that `target` has acknowledged all transfers below `number`.
+    /// Records that the target shard has acknowledged every transfer with a number lower than
+    /// `number`.
     pub(crate) fn record(&self, target: ShardId, number: u64) {
         self.below.send_if_modified(|below| {
             let known = below.entry(target.0.into()).or_default();

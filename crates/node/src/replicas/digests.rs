@@ -48,7 +48,7 @@ impl Digests {
         self.inner.lock().latest
     }
 
-    /// Returns the digests at the most recent fixed indexes, oldest first.
+    /// Returns the digests that were retained at regular intervals in the log, oldest first.
     pub(crate) fn fixed(&self) -> Vec<DigestAt> {
         self.inner.lock().fixed.iter().copied().collect()
     }

@@ -10,8 +10,10 @@ use squorum_types::service::QueueInfo;
 /// Maximum number of cached queues.
 const CACHED_MAX: usize = 16 * 1024;
 
-/// A cache of queues by name. An entry is invalidated before a change to its queue is acknowledged,
-/// so the cache is never staler than the replica. Cheap to clone.
+/// A cache that maps queue names to queues. Cheap to clone.
+///
+/// An entry is invalidated before a change to its queue is acknowledged, so the cache is always as
+/// up to date as the replica.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Directory {
     // The lock is held only for a single lookup or insertion.

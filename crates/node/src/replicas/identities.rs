@@ -11,8 +11,10 @@ use squorum_identities::{AccessState, Credential, LastUse};
 /// Maximum number of cached credentials. Each one includes the policies of its principal.
 const CACHED_MAX: usize = 4096;
 
-/// A cache of credentials by access key ID. The cache is invalidated before a change to any
-/// identity is acknowledged, so it is never staler than the replica. Cheap to clone.
+/// A cache that maps access key IDs to credentials. Cheap to clone.
+///
+/// The cache is invalidated before a change to any identity is acknowledged, so it is always as up
+/// to date as the replica.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct IdentityCache {
     shared: Arc<Shared>,
@@ -32,7 +34,8 @@ struct Entries {
     /// Cached credentials, keyed by access key ID.
     credentials: HashMap<String, Cached>,
     access: Option<AccessState>,
-    /// The last uses of keys that have been evicted since the previous call to `take_uses`.
+    /// Records when evicted access keys were last used, so that the information survives until the
+    /// next call to `take_uses`.
     uses: BTreeMap<String, LastUse>,
 }
 
@@ -85,7 +88,7 @@ impl IdentityCache {
         }
     }
 
-    /// Invalidates the cache because the identities have changed to `revision`.
+    /// Clears the cache after an identity has changed, and records the new revision.
     pub(crate) fn invalidate(&self, revision: u64) {
         let mut entries = self.shared.entries.lock();
         self.shared.revision.store(revision, Ordering::Release);
@@ -93,7 +96,8 @@ impl IdentityCache {
         entries.invalidate();
     }
 
-    /// Returns the last use of each access key that has been used since the previous call.
+    /// Returns the access keys that have been used since the previous call, along with the most
+    /// recent use of each.
     pub(crate) fn take_uses(&self) -> BTreeMap<String, LastUse> {
         let mut entries = self.shared.entries.lock();
         entries.record_uses();

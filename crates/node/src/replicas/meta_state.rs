@@ -25,8 +25,8 @@ pub(crate) struct AppliedCommand {
     pub(crate) outcome: Outcome,
 }
 
-/// Applies entries to [`Meta`] and notifies the caches, the controller and the mover of the
-/// changes.
+/// Applies log entries to the [`Meta`] state machine, then notifies the caches and background
+/// workers that are affected by the changes.
 #[derive(Debug)]
 pub(crate) struct MetaState {
     meta: Meta,
@@ -49,9 +49,9 @@ pub(crate) struct MetaState {
 /// Notifiers that wake the workers responsible for metadata tasks. Cheap to clone.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct TaskNotifiers {
-    /// Wakes the controller when there are new work items.
+    /// Wakes the controller, which propagates queue changes to the shards, when it has new work.
     pub(crate) work: Arc<Notify>,
-    /// Wakes the mover when move tasks change.
+    /// Wakes the worker that runs move tasks whenever one of those tasks changes.
     pub(crate) moves: Arc<Notify>,
 }
 

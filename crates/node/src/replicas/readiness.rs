@@ -29,8 +29,8 @@ struct Shared {
     // The lock is held only for short, bounded work and never across an await. A permit must not be
     // dropped while the lock is held.
     inner: Mutex<Inner>,
-    /// Notified when the next timer becomes due sooner than before. Later due times do not
-    /// notify, because under load nearly every entry adds one.
+    /// Notified when the earliest timer moves to an earlier time. We do not notify for timers that
+    /// are due later, because under load nearly every entry adds one.
     due_changed: Notify,
 }
 
@@ -50,7 +50,8 @@ pub(crate) struct ReadinessTotals {
     /// Number of partitions that contain messages.
     pub(crate) partitions: u64,
     pub(crate) oldest_sent_at: Option<Timestamp>,
-    /// Number of noisy tenants. A tenant is counted once for each partition that deprioritizes it.
+    /// Number of tenants that are being deprioritized as noisy. A tenant is counted once for each
+    /// partition in which it is noisy.
     pub(crate) noisy_tenants: u64,
 }
 
@@ -95,8 +96,8 @@ impl Drop for ReceivePermit {
 }
 
 impl ReadinessIndex {
-    /// Updates the status of the partitions that applied entries have changed, and wakes their
-    /// waiters.
+    /// Stores the new status of each partition that has changed, and wakes any long polls that can
+    /// now receive messages.
     pub(crate) fn update(
         &self,
         statuses: Vec<(PartitionId, Option<PartitionStatus>)>,
@@ -142,9 +143,10 @@ impl ReadinessIndex {
             .unwrap_or_default()
     }
 
-    /// Tries to acquire a permit without waiting. Succeeds if the partition has deliverable
-    /// messages that are not covered by other permits, or if messages are due by `now`. Queued
-    /// waiters have priority.
+    /// Tries to acquire a permit without waiting.
+    ///
+    /// This succeeds if the partition has more deliverable messages than outstanding permits, or if
+    /// messages are due by `now`. Polls that are already waiting have priority.
     pub(crate) fn try_acquire(
         &self,
         partition: PartitionId,
@@ -218,8 +220,8 @@ impl ReadinessIndex {
         }
     }
 
-    /// Returns up to `count` partitions that have a timer due by `now`, and the next due time after
-    /// `now`.
+    /// Returns up to `count` partitions whose timers have expired, along with the time at which the
+    /// next timer expires.
     pub(crate) fn due(
         &self,
         now: Timestamp,
@@ -250,7 +252,7 @@ impl ReadinessIndex {
         queues
     }
 
-    /// Returns up to `count` partitions with the most messages.
+    /// Returns the partitions that contain the most messages, up to a maximum of `count`.
     pub(crate) fn largest(&self, count: usize) -> Vec<PartitionId> {
         let mut largest = BTreeSet::new();
         self.walk(|partition, status| {
@@ -286,7 +288,7 @@ impl ReadinessIndex {
         self.shared.inner.lock().background_work
     }
 
-    /// Waits until a timer may be due earlier than it was at the previous call.
+    /// Waits until a timer may have been scheduled ahead of the one that was previously due first.
     pub(crate) async fn due_changed(&self) {
         self.shared.due_changed.notified().await;
     }
@@ -373,7 +375,8 @@ mod tests {
         let mut third = waiter(&readiness);
         drop(first);
         visible(&readiness, 1);
-        // The second waiter holds the permit and is cancelled without using it.
+        // The permit has now gone to the second waiter. Cancel that waiter before it can use the
+        // permit.
         drop(second);
         assert!(third.try_recv().is_ok());
     }

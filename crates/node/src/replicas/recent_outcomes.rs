@@ -1,4 +1,4 @@
-//! The outcomes of the most recent metadata entries, as computed by the local replica.
+//! Stores the outcomes of the metadata entries that the local replica has applied most recently.
 //!
 //! When a gateway proposes a command to a remote leader, the leader returns only the index of the
 //! entry. The gateway waits until its own replica has applied that entry and then looks up the

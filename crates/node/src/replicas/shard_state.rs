@@ -40,7 +40,8 @@ pub(crate) struct ShardState {
     transfers: watch::Sender<u64>,
     arrivals: Arrivals,
     feature_level: watch::Sender<u32>,
-    /// The partition status changes from entries applied since the last commit.
+    /// Changes to the status of partitions that have been applied but not yet committed to the
+    /// state store.
     statuses: Vec<(PartitionId, Option<PartitionStatus>)>,
 }
 
@@ -150,8 +151,8 @@ impl<S: Store> ReplicatedState<S> for ShardState {
             ..
         } = self.shard.apply(txn, &entry, wants_outcome)?;
         if self.shard.wall_ahead_ms() != wall_ahead_ms {
-            // Scheduled messages follow the wall clock, so their due times change when its offset
-            // changes.
+            // The offset between the log clock and the wall clock has changed. Scheduled messages
+            // follow the wall clock, so we have to recompute when they are due.
             let waiting = read_scheduled_message_statuses(txn, self.id)?;
             let waiting = waiting.into_iter();
             self.statuses

@@ -4,8 +4,8 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use squorum_consensus::ApplyOn;
 use squorum_store::Store;
 
-/// The feature level of the metadata group that is durable in this node's state store. Cheap to
-/// clone.
+/// Tracks the metadata group's feature level as of the last time this node flushed it to disk.
+/// Cheap to clone.
 #[derive(Clone, Debug)]
 pub(crate) struct StoredLevel(Arc<AtomicU32>);
 
@@ -27,8 +27,7 @@ impl StoredLevel {
         let flushed = store.clone();
         match apply_on.run(move || flushed.flush()).await {
             Ok(()) => self.0.store(level, Ordering::Relaxed),
-            // A warning is enough, because a store failure shuts down the node through another
-            // path.
+            // We only need to log a warning, because a state store failure stops the node anyway.
             Err(error) => tracing::warn!(%error, "could not write the feature level to disk"),
         }
     }

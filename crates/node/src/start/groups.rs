@@ -79,8 +79,8 @@ pub(super) fn is_bootstrap_node(record: &ClusterRecord, node: NodeId) -> bool {
     is_initial_member && record.stage < Stage::Started
 }
 
-/// Waits until the log contains every group, then advances the cluster record to
-/// [`Stage::Started`].
+/// Waits until every Raft group has entries in the local log, then marks the node as
+/// [`Stage::Started`] in its cluster record.
 ///
 /// This completes immediately on a bootstrap node. A joining node must first be contacted by the
 /// leader of each group.
@@ -96,7 +96,8 @@ pub(super) async fn record_started<S: Store>(log: Log, introducer: Introducer, s
         if has_all_groups && is_synced(&log).await {
             if let Err(error) = introducer.update_record(&store, |record| record.at(Stage::Started))
             {
-                // Logging is sufficient here, because a state store failure stops the node.
+                // We only need to log this error, because a state store failure stops the node
+                // anyway.
                 tracing::warn!(%error, "could not record that the node has started");
             }
             return;
@@ -127,7 +128,8 @@ async fn initialize_group<O: Send + 'static>(
         return Ok(());
     }
     match group.initialize(record.nodes()).await {
-        // `AlreadyInitialized` means that an elected leader contacted this replica first.
+        // `AlreadyInitialized` is not a failure. It means that the group has already elected a
+        // leader, which contacted this replica before we got here.
         Ok(()) | Err(InitializeError::AlreadyInitialized) => Ok(()),
         Err(error) => Err(error.into()),
     }

@@ -22,8 +22,8 @@ use crate::records::{encrypt_row, is_secret};
 use crate::workers::service_key;
 
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
-/// Maximum time that a node without master keys waits for the other bootstrap nodes to report
-/// whether they have any.
+/// During bootstrap, a node that has no master keys waits up to this long to find out whether any
+/// of the other nodes have them.
 const REPORTS_TIMEOUT: Duration = Duration::from_secs(1);
 const REPORTS_PAUSE: Duration = Duration::from_millis(10);
 
@@ -64,8 +64,8 @@ impl InitialRecords<'_> {
         Err(NotYet)
     }
 
-    /// Fails if another bootstrap node has master keys. That node must create the cluster, so that
-    /// the data is encrypted from the start.
+    /// Checks that none of the other bootstrap nodes has master keys. If one does, we must let it
+    /// create the cluster, so that the data is encrypted from the start.
     async fn check_others(&self) -> Result<(), String> {
         let others = || self.record.nodes().filter(|node| *node != self.view.node());
         let deadline = Instant::now() + REPORTS_TIMEOUT;
@@ -104,9 +104,9 @@ impl InitialRecords<'_> {
         }
         let change = change.put(&RecordKey::encryption(), &Record::new(encryption));
         let mut records = root_keys.unwrap_or_default();
-        // A very large credentials file leaves no space in the command for the key rings. In that
-        // case the deduplication key is created later, and `squorum keys` reports the
-        // receipt-handle key as exposed.
+        // If the credentials file is very large, the key rings may not fit in the command, so we
+        // leave them out. The deduplication key is then created later, and `squorum keys` reports
+        // the receipt-handle key as exposed.
         let free_rows =
             RECORDS_PER_CHANGE_MAX.saturating_sub(records.puts.len() + change.puts.len());
         let added = change
@@ -130,8 +130,8 @@ impl InitialRecords<'_> {
         Ok(records)
     }
 
-    /// Returns the master keys to encrypt with. If a KMS is configured, this generates a new key
-    /// and also returns the change that stores its wrapped form.
+    /// Returns the master keys that will encrypt the initial records. If a KMS is configured, this
+    /// generates a new key and also returns a change that stores the wrapped key.
     async fn master_key(&self, ring: &MasterKeyRing) -> Result<(Arc<MasterKeys>, Change), String> {
         let Some(service) = &self.options.kms else {
             return Ok((ring.keys(), Change::default()));

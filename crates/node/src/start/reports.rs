@@ -76,8 +76,8 @@ impl<S: Store> ReportSource for Reports<S> {
 
     fn state_failure(&self) -> Option<String> {
         let failure = self.started.get()?.groups.store.failure()?;
-        // Do not report a full disk as a failure. It has its own findings, and the state store
-        // recovers when space is freed.
+        // Do not report a full disk as a failure. `squorum status` already warns about full disks
+        // separately, and the state store recovers once space is freed.
         (!failure.is_no_space()).then(|| failure.to_string())
     }
 

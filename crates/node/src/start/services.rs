@@ -1,4 +1,4 @@
-//! The services that start first, before the node has joined its cluster.
+//! Starts the services that must be running before the node can join its cluster.
 
 use std::sync::Arc;
 

@@ -16,10 +16,10 @@ use squorum_types::QueueId;
 
 use super::QueueActivity;
 
-/// Number of queues that get their own counters as soon as they are first used.
+/// The first queues to be used get their own counters immediately, up to this limit.
 const NAMED_ON_FIRST_USE: usize = 500;
-/// Maximum number of queues that have their own counters. The remaining slots are assigned to the
-/// busiest queues when metrics are collected.
+/// Maximum number of queues that have their own counters. Once `NAMED_ON_FIRST_USE` is reached,
+/// further counters go to the busiest queues whenever metrics are collected.
 const NAMED_MAX: usize = 1_000;
 
 /// Message counts for one queue or a set of queues.
@@ -43,8 +43,10 @@ pub struct QueueCounters {
 
 #[derive(Debug, Default)]
 pub(super) struct Counters {
-    /// The queues that have their own counters. Each value is the total of the evicted entries with
-    /// that name, including those of deleted queues.
+    /// The queues that have their own counters.
+    ///
+    /// Each value holds only the counts that were saved when statistics for that name were evicted.
+    /// This includes the counts of deleted queues with the same name.
     named: BTreeMap<QueueKey, QueueCounts>,
     rest: QueueCounts,
 }
@@ -57,7 +59,8 @@ impl Counters {
         }
     }
 
-    /// Preserves the counts of a queue whose statistics are being evicted.
+    /// Saves a queue's counts before its statistics are evicted, so that the exported counters
+    /// never decrease.
     pub(super) fn retain_counts(&mut self, key: &QueueKey, counts: QueueCounts) {
         *self.named.get_mut(key).unwrap_or(&mut self.rest) += counts;
     }
@@ -80,8 +83,8 @@ impl Counters {
         }
     }
 
-    /// Assigns the remaining slots to the busiest queues. Their activity up to this point stays in
-    /// the shared counters.
+    /// Gives the busiest queues their own counters, as far as the limit allows. Their activity up
+    /// to this point stays in the shared counters.
     fn name_busiest(
         &mut self,
         queues: &BTreeMap<QueueId, Arc<Mutex<QueueActivity>>>,

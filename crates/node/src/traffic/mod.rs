@@ -44,8 +44,8 @@ type Queues = BTreeMap<QueueId, Arc<Mutex<QueueActivity>>>;
 #[derive(Debug)]
 struct QueueActivity {
     key: QueueKey,
-    /// The counts since the queue got its own counters in metrics or, if it has none, since this
-    /// entry was created.
+    /// The message counts to export as metrics. They start at zero when this entry is created, and
+    /// are reset if the queue later gets its own counters.
     counts: QueueCounts,
     sent: Calls,
     received: Calls,
@@ -82,7 +82,7 @@ pub struct QueueTraffic {
 pub struct RecentCalls {
     /// Approximate number of messages in the last minute.
     pub messages_last_minute: u64,
-    /// The most recent request, or `None` if there has been none since the nodes started.
+    /// The most recent request, or `None` if no request has been made since the nodes started.
     pub last: Option<LastCall>,
 }
 

@@ -2,7 +2,8 @@
 
 use std::time::Duration;
 
-/// Counts events in the current and the previous fixed-length window.
+/// Approximates a sliding window by counting events in two fixed windows, the current one and the
+/// previous one.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct SlidingWindow<const WINDOW_SECONDS: u64> {
     window: u64,
@@ -13,8 +14,8 @@ pub(super) struct SlidingWindow<const WINDOW_SECONDS: u64> {
 impl<const WINDOW_SECONDS: u64> SlidingWindow<WINDOW_SECONDS> {
     const WINDOW_MS: u128 = WINDOW_SECONDS as u128 * 1000;
 
-    /// Adds `count` events at time `at`. Because threads race, `at` may be slightly earlier than in
-    /// the previous call.
+    /// Records `count` events at the given time. The time may be slightly earlier than in the
+    /// previous call, because several threads record events concurrently.
     pub(super) fn add(&mut self, count: u64, at: Duration) {
         self.advance(at);
         self.count += count;

@@ -36,8 +36,8 @@ fn send(traffic: &Traffic, queue: &QueueInfo, messages: usize) {
     traffic.sent(queue, &caller("a"), std::iter::repeat_n(10, messages));
 }
 
-/// Returns the sent count of the named queue, if it has its own counters, and the shared sent
-/// count.
+/// Returns the number of sent messages in the queue's own counter, if it has one, and the number in
+/// the shared counter.
 fn counted(traffic: &Traffic, name: &str) -> (Option<u64>, u64) {
     let counters = traffic.counters();
     let mut named = counters.named.iter();
@@ -77,7 +77,8 @@ async fn counters_never_decrease() {
     }
     let late = queue(1_000, "late");
     send(&traffic, &late, 5);
-    // Reading the counters gives the queue its own counter, which starts at zero.
+    // The queue is given its own counter when the metrics are read. That counter starts at zero, so
+    // the five earlier messages stay in the shared counter.
     assert_eq!(counted(&traffic, "late"), (Some(0), 5));
     send(&traffic, &late, 2);
     assert_eq!(counted(&traffic, "late"), (Some(2), 5));

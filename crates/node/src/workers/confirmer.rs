@@ -7,8 +7,8 @@ use tokio::time::{MissedTickBehavior, interval};
 
 use crate::proposals::MetaHandle;
 
-/// Interval between confirmations. Authorization may use metadata that is up to one second old, so
-/// the replica is confirmed several times per second.
+/// How often to confirm that the local replica is up to date. Requests may only be authorized with
+/// metadata that is at most one second old, so we check several times per second.
 const INTERVAL: Duration = Duration::from_millis(250);
 
 /// Periodically confirms that the local metadata replica is up to date, so that access revoked

@@ -1,5 +1,5 @@
-//! Finishes work items that were abandoned because their request was cancelled or their node
-//! failed.
+//! Finishes propagating queue changes to the shards when the original request could not, because it
+//! was cancelled or its node failed.
 
 use std::time::Duration;
 
@@ -10,12 +10,12 @@ use tokio::sync::watch;
 
 use crate::proposals::{MetaHandle, WorkDriver};
 
-/// Maximum number of work items to process in one round.
+/// Maximum number of work items to read and process at a time.
 const ITEMS_MAX: usize = 256;
-/// Delay before each round. It gives the request that created a work item time to finish the item
-/// itself.
+/// How long to wait before looking at new work items. This gives the request that created an item
+/// time to finish it.
 const ROUND_PAUSE: Duration = Duration::from_secs(1);
-/// Interval between rounds when no new work is signalled.
+/// How often to check for work items in the absence of a notification.
 const ROUND_INTERVAL: Duration = Duration::from_secs(10);
 
 pub(crate) struct Controller<S> {
@@ -24,8 +24,8 @@ pub(crate) struct Controller<S> {
 }
 
 impl<S: Store> Controller<S> {
-    /// Finishes work items left over from before a restart or from cancelled requests, until
-    /// shutdown.
+    /// Runs until shutdown, finishing any work items that were left behind by a restart or a
+    /// cancelled request.
     pub(crate) async fn run(self, mut shutdown: watch::Receiver<bool>) {
         loop {
             tokio::select! {
@@ -57,8 +57,8 @@ impl<S: Store> Controller<S> {
         }
     }
 
-    /// Drives each item to completion. Returns `true` if the round was full and every item
-    /// completed, in which case the next round should start immediately.
+    /// Processes the given work items. Returns `true` if the caller should fetch more immediately,
+    /// which is the case when we were given a full page of items and completed all of them.
     async fn finish(&self, items: Vec<WorkItem>) -> bool {
         let mut more = items.len() == ITEMS_MAX;
         for item in items {

@@ -25,8 +25,8 @@ const META_UNAVAILABLE: RecordError = RecordError::Unavailable {
     reason: "the metadata group is unavailable",
 };
 
-/// Switches the cluster to the newest master key once every member has it. Then re-wraps all
-/// secrets that are stored in plaintext or encrypted with an older key.
+/// A background worker that switches the cluster to the newest master key once every member has it.
+/// It then re-encrypts any secrets that are stored in plaintext or under an older key.
 pub(crate) struct KeyRewrapper<S> {
     pub(crate) records: Arc<RecordStore<S>>,
     pub(crate) cluster_keys: Arc<ClusterKeys<S>>,
@@ -54,8 +54,9 @@ impl<S: Store> KeyRewrapper<S> {
         }
     }
 
-    /// Updates `needed` to list the master keys that stored records are encrypted with. The scan is
-    /// skipped once all records use the current key.
+    /// Finds the master keys that stored records still depend on, and protects them from being
+    /// removed. The names are kept in `needed`, so that we can skip the scan once all records use
+    /// the current key.
     fn protect_needed_keys(&self, needed: &mut Vec<String>) -> Result<(), RecordError> {
         let records = &self.records;
         let Some(encryption) = records.get::<EncryptionRecord>(&RecordKey::encryption())? else {
@@ -71,8 +72,10 @@ impl<S: Store> KeyRewrapper<S> {
         Ok(())
     }
 
-    /// Runs one round of key rotation. `done` is the master key that this node last verified all
-    /// secrets to be encrypted with.
+    /// Switches to the newest master key if possible, and re-encrypts any secrets that do not use
+    /// the current key.
+    ///
+    /// `done` is the name of the key for which this node last completed that work.
     async fn round(&self, done: &mut String) -> Result<(), RecordError> {
         let records = &self.records;
         let Some(keys) = records.master_keys() else {
@@ -85,8 +88,8 @@ impl<S: Store> KeyRewrapper<S> {
         let encryption = records.get::<EncryptionRecord>(&RecordKey::encryption())?;
         let newest = keys.newest();
         let mut current = encryption.as_ref().map_or("", |it| &it.value.master_key);
-        // A node that lacks the current key cannot determine whether its own key is newer or simply
-        // wrong.
+        // Only switch keys if this node also has the current one. Without it, we cannot tell
+        // whether our key is newer or simply wrong.
         let has_current = current.is_empty() || keys.names().any(|name| name == current);
         if has_current && current != newest && self.all_members_have(newest) {
             let (now, level) = (records.now(), records.feature_level());
@@ -157,8 +160,8 @@ impl<S: Store> KeyRewrapper<S> {
                 let command = Command::ChangeRecords(Box::new(change));
                 match records.meta.propose(&command).await {
                     Ok(Outcome::Records(RecordsOutcome::Changed { .. })) => {}
-                    // A record changed concurrently. The next round starts again from the
-                    // beginning.
+                    // Another request modified one of the records while we were re-encrypting it.
+                    // Give up for now, and start again from the beginning on the next pass.
                     Ok(_) => return Err(CONCURRENT_CHANGE),
                     Err(_) => return Err(META_UNAVAILABLE),
                 }

@@ -14,8 +14,8 @@ use tokio::time::{MissedTickBehavior, interval};
 use crate::proposals::MetaHandle;
 
 const INTERVAL: Duration = Duration::from_secs(60);
-/// Maximum amount by which the stored last-used time of a key can lag behind its actual last use.
-/// Updates are infrequent because each one invalidates the credential cache on every node.
+/// We allow a key's recorded last-used time to be out of date by up to this much. Updates are kept
+/// infrequent because each one invalidates the credential cache on every node.
 const AGE_MAX_MS: u64 = 10 * 60 * 1000;
 
 /// Records when access keys were last used on this node, so that operators can find keys that are
@@ -73,7 +73,8 @@ impl<S: Store> KeyUseRecorder<S> {
     fn needs_update(&self, id: &str, used: &LastUse) -> Result<bool, StoreError> {
         let owner = RecordKey::access_key_owner(id);
         if read::record(&self.store, owner.as_bytes())?.is_none() {
-            // The key has been deleted along with its usage record, which must not be recreated.
+            // The key has been deleted, and so has the record of its last use. Do not recreate that
+            // record.
             return Ok(false);
         }
         let row = read::record(&self.store, RecordKey::key_use(id).as_bytes())?;

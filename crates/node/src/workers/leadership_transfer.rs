@@ -13,8 +13,8 @@ use squorum_types::NodeId;
 use crate::proposals::MetaHandle;
 use crate::proposals::ShardHandle;
 
-/// Timeout for transferring all groups. Any group that has not been transferred elects a new leader
-/// after this node stops.
+/// Maximum time to spend transferring leadership. If this node still leads a group after that, the
+/// group elects a new leader once the node stops.
 const TIMEOUT: Duration = Duration::from_secs(3);
 /// Delay between transfer attempts for one group.
 const PAUSE: Duration = Duration::from_millis(20);

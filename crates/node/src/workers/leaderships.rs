@@ -1,4 +1,4 @@
-//! Exposes the groups that this node leads to the leadership balancer.
+//! Gives the leadership balancer access to the Raft groups that this node leads.
 
 use std::sync::Arc;
 
@@ -15,8 +15,8 @@ use crate::proposals::ShardHandle;
 pub(crate) struct NodeLeaderships<M> {
     pub(crate) meta: Group<M>,
     pub(crate) shards: Arc<[ShardHandle]>,
-    /// Whether the node is shutting down. A draining node transfers all of its leaderships without
-    /// the balancer.
+    /// Whether the node is shutting down. In that case it transfers all of its leaderships itself,
+    /// and the balancer is not involved.
     pub(crate) draining: watch::Receiver<bool>,
 }
 

@@ -1,5 +1,5 @@
-//! Delivers transfers from a shard's outbox to their target shards. This runs on the leader of the
-//! source shard.
+//! Delivers the messages in a shard's outbox to the shards that they are addressed to. This runs on
+//! the leader of the source shard.
 //!
 //! Any step can safely be repeated or lost. The target accepts each transfer number only once, and
 //! it retains the result until the source has processed it.
@@ -28,14 +28,14 @@ use crate::error::{failed_read, unavailable};
 use crate::proposals::{MetaHandle, OperationError, ShardHandle, unexpected};
 use crate::traffic::Traffic;
 
-/// Maximum number of transfers sent to one target shard in a round. A message larger than
+/// Maximum number of transfers to send to a target shard at a time. A message that is larger than
 /// `BYTES_MAX` is sent on its own.
 const TRANSFERS_MAX: usize = 256;
 const BYTES_MAX: usize = 256 * 1024;
-/// Time to wait for more fan-out batches before truncating the outbox. Each truncation costs a log
-/// entry, and no client is waiting for it.
+/// How long to wait for more published messages before removing the delivered ones from the outbox.
+/// Each removal costs a log entry and no client is waiting for it, so it is worth batching.
 const LINGER: Duration = Duration::from_millis(50);
-/// Delay before retrying after a failed round.
+/// Delay before retrying a failed delivery.
 const RETRY_PAUSE: Duration = Duration::from_millis(100);
 
 /// The outbox relay of one shard.
@@ -55,8 +55,8 @@ impl<S: Store> OutboxRelay<S> {
         }
     }
 
-    /// Runs a separate transfer for each target shard that has pending messages, so that a shard
-    /// without a leader does not block the others.
+    /// Delivers to each target shard independently, so that a shard without a leader does not block
+    /// delivery to the others.
     async fn work(&self) {
         let Ok(own) = self.handle(self.shard) else {
             return;
@@ -106,8 +106,8 @@ impl<S: Store> OutboxRelay<S> {
         target
     }
 
-    /// Delivers the pending transfers to `target` and then truncates the outbox. Several rounds of
-    /// fan-out batches can share one truncation.
+    /// Delivers the pending transfers to `target`, then removes them from the outbox. For published
+    /// messages, we may make several deliveries before removing them all at once.
     async fn transfer(&self, target: ShardId) -> Result<(), ServiceError> {
         let mut transfers = self.read(target, 0)?;
         let Some(first) = transfers.first().map(|transfer| transfer.number) else {
@@ -167,8 +167,10 @@ impl<S: Store> OutboxRelay<S> {
         }
     }
 
-    /// Delivers one round of transfers to `target`. Transfers below `settled_below` have been
-    /// truncated from the outbox, so the target can discard their results.
+    /// Delivers a batch of transfers to `target`.
+    ///
+    /// `settled_below` tells the target which transfers have already been removed from the outbox,
+    /// so that it can discard their results.
     async fn deliver(
         &self,
         target: ShardId,
@@ -203,8 +205,8 @@ impl<S: Store> OutboxRelay<S> {
         }
     }
 
-    /// Proposes the transfers to `target`. Returns `None` if the target lacks the settings of one
-    /// of the destination queues.
+    /// Proposes the transfers to the target shard. Returns `None` if that shard has not received
+    /// the settings for one of the destination queues yet.
     async fn accept(
         &self,
         target: ShardId,
@@ -245,7 +247,8 @@ impl<S: Store> OutboxRelay<S> {
     }
 }
 
-/// Counts the transfers that are dead-lettered messages, grouped by source queue.
+/// Counts how many of the transfers are moving a message to a dead-letter queue, grouped by source
+/// queue.
 fn count_dead_letters(transfers: &[Transfer]) -> BTreeMap<QueueId, usize> {
     let mut counts = BTreeMap::new();
     for message in transfers.iter().filter_map(|it| it.message.as_ref()) {

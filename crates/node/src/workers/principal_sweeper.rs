@@ -1,4 +1,4 @@
-//! Deletes policy principal records that no queue needs.
+//! Cleans up leftover records that list the principals in a queue's policy.
 //!
 //! Before feature level 6, the principals in a queue's policy were stored in a separate record.
 //! That record was not deleted with the queue, and a rejected `CreateQueue` could also leave one
@@ -21,7 +21,7 @@ use crate::error::failed_read;
 use crate::proposals::MetaHandle;
 
 const INTERVAL: Duration = Duration::from_secs(15);
-/// Maximum number of records that one round examines.
+/// Maximum number of records to examine at a time.
 const RECORDS_MAX: usize = 1024;
 
 pub(crate) struct PrincipalSweeper<S> {
@@ -34,9 +34,10 @@ impl<S: Store> PrincipalSweeper<S> {
         let sweep = async {
             let mut start = None;
             loop {
-                // Check the level before sleeping. A node that has not seen level 6 yet may have
-                // written a record for a queue that it is about to create. That request will have
-                // finished by the end of the sleep.
+                // Check the feature level before sleeping rather than after. A node that has not
+                // seen level 6 yet may have written a record for a queue that it is about to
+                // create. Sleeping gives that request time to finish, so that we do not mistake its
+                // record for an unused one.
                 let is_due =
                     Feature::StoredAuthorization.is_enabled_at(*self.meta.feature_level.borrow());
                 sleep(INTERVAL).await;
@@ -55,7 +56,7 @@ impl<S: Store> PrincipalSweeper<S> {
     }
 
     /// Examines one page of records and deletes those that are unused. Returns the key at which the
-    /// next round should start, or `None` to start from the beginning.
+    /// next page starts, or `None` if this was the last page.
     async fn round(&self, start: Option<Bytes>) -> Result<Option<Bytes>, ServiceError> {
         let all = RecordKey::all_of(RecordKind::QueuePrincipals);
         let start = start.unwrap_or_else(|| all.as_bytes().clone());

@@ -86,8 +86,10 @@ async fn round<S: Store>(gateway: &Gateway<S>, schedule: &mut Schedule) {
     retry_unreadable(gateway, schedule.rounds).await;
 }
 
-/// Retries one unavailable data key per round. This clears the key's finding after a recovery, even
-/// if no consumer is using this node.
+/// Tries again to unwrap one of the data keys that were unavailable.
+///
+/// This clears the warning in `squorum status` once the key is available again, even if no consumer
+/// is receiving through this node.
 async fn retry_unreadable<S: Store>(gateway: &Gateway<S>, round_number: usize) {
     let data_keys = &gateway.encryptor.data_keys;
     let names = data_keys
@@ -112,7 +114,7 @@ fn has_messages<S: Store>(gateway: &Gateway<S>, queue: QueueId) -> bool {
     })
 }
 
-/// Builds the record for the cluster's master key with the given number.
+/// Builds the record that stores a newly generated master key, wrapped by the KMS.
 pub(crate) fn service_key(
     number: usize,
     service: &KmsOptions,
@@ -160,9 +162,11 @@ impl<S: Store> MasterKeys<'_, S> {
         checked
     }
 
-    /// Unwraps the keys that are missing from the key ring. They are loaded in order, because the
-    /// last key in the ring is used for encryption. Errors are ignored for older keys that are no
-    /// longer in use, since the KMS may have retired them.
+    /// Unwraps the keys that are missing from the key ring.
+    ///
+    /// The keys are loaded in order, because the last key in the ring is the one used for
+    /// encryption. We ignore errors for older keys that are no longer in use, since the KMS may
+    /// have retired them.
     async fn load_missing(&self, keys: &[ServiceKey]) -> Result<(), KmsError> {
         let last_loaded = keys.iter().rposition(|key| self.ring.has(&key.id));
         let missing = &keys[last_loaded.map_or(0, |index| index + 1)..];
@@ -201,7 +205,8 @@ impl<S: Store> MasterKeys<'_, S> {
         Ok(names.any(|name| name.split_once('/').is_some_and(|(id, _)| id == key.id)))
     }
 
-    /// Adds a master key if the newest one is not wrapped by the KMS key that `--kms-key` refers to.
+    /// Creates a new master key if `--kms-key` now refers to a different KMS key than the one that
+    /// wraps the newest master key.
     async fn rotate(
         &self,
         stored: Record<KeyRecords>,
@@ -220,8 +225,8 @@ impl<S: Store> MasterKeys<'_, S> {
         if !key_id.contains("alias/") || !is_due(schedule.alias_checked_at) {
             return Ok(());
         }
-        // Generating a key reveals the target of the alias without requiring the `DescribeKey`
-        // permission.
+        // Generate a key to find out which KMS key the alias points to. This avoids the need for
+        // the `DescribeKey` permission.
         let generated = self.generate().await?;
         let arns = self.gateway.encryptor.kms_state.lock().arns.clone();
         if let (Some(old), Some(new)) = (arns.get(&newest.id), &generated.plaintext.kms_key_arn)

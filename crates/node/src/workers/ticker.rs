@@ -1,5 +1,5 @@
-//! Advances the log clock of an otherwise idle shard. The ticker proposes a tick when a partition
-//! has a timer due or when the shard has cleanup work to do.
+//! Keeps time moving on a shard that is otherwise idle. When a timer expires or the shard has
+//! cleanup work to do, the ticker proposes a tick command, which advances the shard's log clock.
 
 use std::time::Duration;
 
@@ -16,8 +16,8 @@ use crate::replicas::{Outcomes, ReadinessIndex};
 const PARTITIONS_MAX: usize = 256;
 /// Maximum time to sleep between checks.
 const SLEEP_MAX: Duration = Duration::from_secs(60);
-/// Delay between ticks that only do cleanup. It limits cleanup to a small fraction of the shard's
-/// time.
+/// Delay between ticks whose only purpose is cleanup. This keeps cleanup from taking more than a
+/// small fraction of the shard's time.
 const SWEEP_PAUSE: Duration = Duration::from_millis(5);
 
 pub(crate) struct Ticker {

@@ -12,8 +12,8 @@ use tokio::time::{Instant, sleep};
 use crate::records::RecordStore;
 
 const INTERVAL: Duration = Duration::from_secs(1);
-/// Time for which all members must have been connected over TLS before plaintext connections are
-/// permanently disabled.
+/// Plaintext connections are permanently disabled once all members have been connected over TLS for
+/// this long.
 const STABLE_PERIOD: Duration = Duration::from_secs(10);
 
 /// Disables plaintext connections between nodes once every member uses TLS.
@@ -54,7 +54,8 @@ impl<S: Store> TlsEnforcer<S> {
             *stable_since = None;
             return Ok(());
         }
-        // Every node runs the timer, so that an election or an expired lease does not restart it.
+        // Track the elapsed time on every node, not just the leader, so that an election or an
+        // expired lease does not restart the wait.
         let is_due = stable_since.get_or_insert_with(Instant::now).elapsed() >= STABLE_PERIOD;
         if !is_due || !records.meta.group.can_serve_locally() {
             return Ok(());

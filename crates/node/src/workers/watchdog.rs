@@ -19,17 +19,19 @@ use super::leadership_transfer::transfer_all_leaderships;
 use crate::disk_admission::DiskAdmission;
 use crate::proposals::{MetaHandle, ShardHandle};
 
-/// Time to write and sync one log batch beyond which the node reports that it is not ready and
-/// transfers its leaderships. A slow but working disk can need up to four syncs of half a second
-/// each for one batch.
+/// If writing and syncing a log batch takes longer than this, the node reports that it is not ready
+/// and transfers its leaderships.
+///
+/// The value leaves room for a disk that is slow but working, which can need up to four syncs of
+/// half a second each for one batch.
 pub(crate) const SYNC_SLOW: Duration = Duration::from_millis(2500);
-/// The threshold for transferring leadership on a disk that has been fast until now.
+/// On a disk that has been fast so far, we transfer leadership as soon as a sync takes this long.
 const SYNC_SLOW_MIN: Duration = Duration::from_secs(1);
-/// Time to write and sync one log batch beyond which the node shuts down.
+/// If writing and syncing a log batch takes longer than this, the node shuts down.
 const SYNC_HUNG: Duration = Duration::from_secs(30);
 const INTERVAL: Duration = Duration::from_millis(250);
-/// If a sleep of `INTERVAL` takes longer than this, the whole process is assumed to have been
-/// paused, including any sync in progress.
+/// If the watchdog's own sleep takes longer than this, we assume that the whole process was paused,
+/// along with any sync that was in progress.
 const PAUSE_THRESHOLD: Duration = Duration::from_secs(1);
 
 pub(crate) struct Watchdog<S> {
@@ -55,8 +57,8 @@ impl<S: Store> Watchdog<S> {
             let health = self.log.health();
             let sync_in_progress =
                 pauses.exclude_pauses(health.sync_in_progress, sleep_started.elapsed());
-            // The disk is full rather than broken, so the log waits for space indefinitely.
-            // Transfer leadership, because other nodes may have space.
+            // A full disk is not a reason to shut down, because the log waits for space
+            // indefinitely. Transfer leadership instead, since other nodes may have space.
             if health
                 .out_of_space_for
                 .is_some_and(|time| time > SYNC_SLOW_MIN)

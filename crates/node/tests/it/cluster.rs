@@ -31,7 +31,7 @@ pub(crate) const NODES: usize = 3;
 /// failing test reaches it.
 pub(crate) const TIMEOUT: Duration = Duration::from_secs(60);
 
-/// The disk, state store and address of a node, all of which survive a restart.
+/// The parts of a test node that survive a restart, namely its disk, state store and address.
 struct Machine {
     id: NodeId,
     directory: TempDir,
@@ -222,8 +222,8 @@ impl Cluster {
     /// Kills a node abruptly. Any state that it had not flushed is lost.
     pub(crate) fn kill(&mut self, index: usize) {
         let (runtime, node) = self.machines[index].running.take().unwrap();
-        // Dropping the runtime stops the groups without flushing anything. Their watchers report
-        // that as a fatal error, which must not fail the test.
+        // Mark the node as killed first. Dropping the runtime stops its Raft groups abruptly, which
+        // is reported as a fatal error, and we do not want that to fail the test.
         self.machines[index].is_killed.store(true, Ordering::SeqCst);
         runtime.shutdown_timeout(TIMEOUT);
         drop(node);
@@ -414,7 +414,8 @@ impl Client {
             .collect()
     }
 
-    /// Receives and deletes messages until there are at least `count`, and returns their bodies.
+    /// Receives and deletes messages until it has collected at least `count`, then returns their
+    /// bodies.
     pub(crate) async fn drain(&self, queue: &Arc<QueueInfo>, count: usize) -> Vec<String> {
         let mut bodies = Vec::new();
         let drain = async {

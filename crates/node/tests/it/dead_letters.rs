@@ -112,7 +112,8 @@ fn messages_over_the_receive_limit_are_dead_lettered_once() {
     assert!(cluster.failures().is_empty());
 }
 
-/// A client may check the dead-letter queue immediately after the receive, through any node.
+/// Checks that a message is already in the dead-letter queue when the receive that moved it
+/// returns, no matter which node the client uses.
 #[test]
 fn dead_letters_are_available_when_the_receive_returns() {
     let cluster = Cluster::start();
@@ -170,7 +171,7 @@ fn dead_lettering_survives_leader_failures() {
     assert!(cluster.failures().is_empty());
 }
 
-/// No message may be lost or stuck when the dead-letter queue is deleted.
+/// Checks that no message is lost or stuck when the dead-letter queue is deleted.
 #[test]
 fn messages_stay_in_the_source_if_the_dead_letter_queue_is_deleted() {
     let cluster = Cluster::start();
@@ -185,7 +186,8 @@ fn messages_stay_in_the_source_if_the_dead_letter_queue_is_deleted() {
             .delete_queue(&caller(), &Authorized::new(Arc::clone(&dead)))
             .await
             .unwrap();
-        // The shards discover the deletion when the first transfers are returned.
+        // Trigger some moves to the dead-letter queue. The shards only discover that it has been
+        // deleted when the first of those messages are sent back.
         for _ in 0..30 {
             client.receive(&source, 0, "").await.unwrap();
         }
@@ -229,8 +231,8 @@ async fn start_move(client: &Client, queue: &Arc<QueueInfo>, rate: Option<u32>) 
         .unwrap()
 }
 
-/// Creates a source queue and its dead-letter queue, and dead-letters every message. Returns the
-/// dead-letter queue first.
+/// Creates a source queue and a dead-letter queue, then sends messages and receives them until they
+/// have all been dead-lettered. Returns the dead-letter queue and the source queue, in that order.
 async fn dead_letter_all(client: &Client, kind: &str) -> (Arc<QueueInfo>, Arc<QueueInfo>) {
     let dead = client.create(&format!("dead{kind}")).await;
     let source = client
@@ -266,7 +268,8 @@ fn a_task_sends_each_message_back_once() {
             (dead, source)
         });
         std::thread::sleep(Duration::from_millis(200));
-        // This node leads some of the shards, and possibly the metadata group.
+        // Kill a node while the task is running. It leads some of the shards, and possibly the
+        // metadata group.
         cluster.kill(1);
         block_on(async {
             let task = finished_task(&client, &dead).await;
@@ -321,7 +324,8 @@ fn cancelling_a_task_does_not_undo_its_moves() {
     assert!(cluster.failures().is_empty());
 }
 
-/// Covers a destination that is deleted during the task, and a message that has no source queue.
+/// Tests two ways in which a move task can fail. In the first, the destination is deleted while the
+/// task is running. In the second, a message has no source queue.
 #[test]
 fn a_failed_task_reports_the_reason_and_loses_no_messages() {
     let cluster = Cluster::start();
@@ -362,9 +366,10 @@ fn a_failed_task_reports_the_reason_and_loses_no_messages() {
     assert!(cluster.failures().is_empty());
 }
 
-/// The source queue is matched by name, because recreating it changes its ID. The new standard
-/// queue has a redrive policy and the new FIFO queue does not, which covers both ways of finding
-/// the source.
+/// Checks that a redrive finds the source queue by name, since recreating a queue changes its ID.
+///
+/// The new standard queue has a redrive policy and the new FIFO queue does not, which covers both
+/// ways of finding the source.
 #[test]
 fn a_recreated_source_queue_gets_its_messages_back() {
     let cluster = Cluster::start();

@@ -48,7 +48,8 @@ fn scheduled_messages_survive_node_failures() {
     });
     drop(client);
     for victim in 0..NODES {
-        // Restart the nodes one at a time, and restart all of them together in the last round.
+        // Restart a single node in each iteration except the last, which restarts the whole
+        // cluster.
         if victim + 1 < NODES {
             cluster.kill(victim);
             cluster.restart(victim);

@@ -106,8 +106,8 @@ fn queue_changes_are_immediately_visible_on_all_nodes() {
     });
 }
 
-/// A node must never expose an unacknowledged change to a queue, or make a decision based on a
-/// stale copy.
+/// Checks that a node never exposes an unacknowledged change to a queue, and never makes a decision
+/// based on a stale copy of the queue.
 #[test]
 #[allow(clippy::too_many_lines, reason = "the steps form a single scenario")]
 fn permissions_tags_and_conflicts_are_consistent_across_nodes() {

@@ -1,4 +1,4 @@
-//! Tests that a shard's log clock catches up after a period without entries.
+//! Tests that a shard's clock catches up with real time after the shard has been idle.
 
 use std::time::Duration;
 
@@ -26,8 +26,8 @@ fn a_send_after_a_long_idle_period_uses_the_current_time() {
             "the message appears to have been sent {age_ms} ms ago"
         );
 
-        // If the clock were still catching up, these entries would make the visibility timeout
-        // expire.
+        // Write a few more entries. If the clock had not fully caught up, they would advance it
+        // further and the first message would become visible again too early.
         client.send(&queue, "", "other").await.unwrap();
         assert_eq!(client.take(&queue).await, ["other"]);
         client.delete(&queue, &held).await.unwrap();

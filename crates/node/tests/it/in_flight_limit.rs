@@ -8,8 +8,8 @@ use squorum_types::service::ServiceError;
 use crate::cluster::{Client, Cluster, NODES, TIMEOUT, block_on};
 
 const LIMIT: usize = 100;
-/// Number of messages by which the limit may be exceeded, because a gateway's replica can lag by a
-/// few receives.
+/// How far we allow the limit to be exceeded. Some excess is expected, because a gateway's replica
+/// can be a few receives behind the leader.
 const LAG: usize = 50;
 
 fn cluster() -> Cluster {
@@ -19,8 +19,8 @@ fn cluster() -> Cluster {
     })
 }
 
-/// Waits until a node has applied every entry that any node has applied so far. On a busy machine,
-/// a follower can lag by any number of receives.
+/// Waits until the given node has caught up with the rest of the cluster. On a busy machine, a
+/// follower can fall arbitrarily far behind.
 async fn wait_until_caught_up(cluster: &Cluster, index: usize) {
     let applied = |index: usize| cluster.node(index).observe().groups;
     let wanted: Vec<_> = (0..NODES).flat_map(applied).collect();

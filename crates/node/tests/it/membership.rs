@@ -46,7 +46,8 @@ impl Load {
     }
 }
 
-/// Waits until `nodes` are exactly the active members and the voters of every group.
+/// Waits until the cluster's active members are exactly `nodes`, and every Raft group has the same
+/// nodes as its voters.
 fn wait_for_members(cluster: &Cluster, observer: usize, nodes: &[NodeId]) -> ClusterStatus {
     let expected: BTreeSet<_> = nodes.iter().map(ToString::to_string).collect();
     let deadline = Instant::now() + TIMEOUT;

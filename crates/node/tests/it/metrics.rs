@@ -53,8 +53,9 @@ fn node_metrics_add_up_to_cluster_totals() {
             && nodes.iter().any(|node| !node.messages.oldest_age.is_zero())
     });
     until(&cluster, "every replica has applied everything", |nodes| {
-        // Bootstrapping nodes propose during the first elections and repeat any lost proposals, so
-        // more commands can be proposed than applied.
+        // More commands may have been proposed than applied. During bootstrap, nodes start
+        // proposing while the first elections are still running, and they repeat any proposals that
+        // are lost.
         let proposed = sum(nodes, |node| node.commands.commands_proposed);
         let applied = nodes[0].commands.commands_applied;
         let applied_everywhere = |node: &Observation| node.commands.commands_applied == applied;
@@ -70,7 +71,8 @@ fn node_metrics_add_up_to_cluster_totals() {
                 && replicas.clone().all(|replica| replica.entries == 0)
         })
     });
-    // A node can start serving before it has received gossip from every member.
+    // Poll for this too, because a node can start serving before it has received gossip from every
+    // member.
     until(
         &cluster,
         "every node reports all members as alive",

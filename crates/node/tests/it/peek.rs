@@ -61,8 +61,8 @@ fn peek_returns_each_message_once_without_changing_it() {
         .collect();
     block_on(async {
         let queue = clients[0].create("standard").await;
-        // This many concurrent sends saturate the first partition, so the last ones go to another
-        // partition.
+        // Send enough messages concurrently to saturate the first partition, so that the last ones
+        // go to another partition.
         let all: Vec<_> = (0..1_050).map(|number| number.to_string()).collect();
         let sends = all.iter().map(|body| clients[0].send(&queue, "", body));
         join_all(sends).await.into_iter().for_each(Result::unwrap);

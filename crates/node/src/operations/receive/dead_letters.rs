@@ -1,4 +1,4 @@
-//! Waits for the messages that a receive has dead-lettered to reach the dead-letter queue.
+//! When a receive moves messages to a dead-letter queue, this module waits for them to arrive.
 //!
 //! Applications often check the dead-letter queue as soon as the receive returns, and expect to
 //! find the messages there.
@@ -12,9 +12,10 @@ use tokio::time::Instant;
 
 use crate::operations::Gateway;
 
-/// Maximum time to wait for a transfer. A transfer takes two commits, normally a few milliseconds.
-/// It takes longer if the target shard has no leader, and the receive does not wait for an
-/// election.
+/// Maximum time to wait for messages to reach the dead-letter queue.
+///
+/// The transfer needs two commits and normally takes a few milliseconds. It takes longer if the
+/// target shard has no leader, but we do not hold up the receive for an election.
 const ARRIVAL_TIMEOUT: Duration = Duration::from_millis(200);
 /// Timeout for the RPC to the leader. The leader responds within `ARRIVAL_TIMEOUT` unless it is
 /// hung.
@@ -38,8 +39,8 @@ impl<S: Store> Gateway<S> {
         }
     }
 
-    /// Waits briefly until all messages that are currently in the local replica of the shard's
-    /// outbox have been transferred.
+    /// Waits briefly until every message that is currently in the shard's outbox has been
+    /// transferred, according to the local replica.
     pub(crate) async fn transferred(&self, shard: ShardId) {
         let deadline = Instant::now() + ARRIVAL_TIMEOUT;
         // Read errors can be ignored here, because a state store failure stops the node.

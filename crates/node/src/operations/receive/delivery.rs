@@ -17,7 +17,8 @@ use crate::operations::Gateway;
 use crate::operations::send::sequence_number;
 use crate::proposals::{CommandResult, unexpected};
 
-/// The messages of one receive, separated by whether they could be decrypted.
+/// The messages that a receive returned, split into those that could be decrypted and those that
+/// could not.
 #[derive(Default)]
 struct Decrypted {
     readable: Vec<ReceivedMessage>,
@@ -29,8 +30,8 @@ struct Decrypted {
 }
 
 impl<S: Store> Gateway<S> {
-    /// Decrypts the messages of an applied receive. Returns `None` if there are no messages to
-    /// deliver.
+    /// Decrypts the messages that the shard returned for a receive. Returns `None` if there are no
+    /// messages to deliver.
     ///
     /// Dropping the returned [`Delivery`] without confirming it undoes the receive.
     pub(super) async fn delivery(
@@ -53,7 +54,7 @@ impl<S: Store> Gateway<S> {
         let keys = match self.cluster_keys.receipt_handle_keys() {
             Ok(keys) => keys,
             Err(error) => {
-                // Dropping an unconfirmed delivery undoes the receive.
+                // Undo the receive by dropping a delivery without confirming it.
                 drop(Delivery::new(Vec::new(), receive));
                 return Err(error);
             }
@@ -82,7 +83,8 @@ impl<S: Store> Gateway<S> {
             }
             None if has_effect => Ok(None),
             None => {
-                // The receive changed nothing, so confirm it to avoid proposing a needless release.
+                // The receive changed nothing, so there is nothing to undo. Confirm the delivery,
+                // or dropping it would propose an unnecessary release.
                 delivery.confirm();
                 Ok(None)
             }
@@ -109,7 +111,8 @@ impl<S: Store> Gateway<S> {
         let mut blocked_groups = Vec::new();
         for delivered in deliveries {
             let (seq, delivery_number) = (delivered.seq, delivered.delivery_number);
-            // The message may have been deleted in the meantime with an earlier receipt handle.
+            // Skip the message if it is gone. A consumer may have deleted it in the meantime, using
+            // the receipt handle from an earlier receive.
             let Some(message) = stored.remove(&seq) else {
                 continue;
             };

@@ -31,7 +31,8 @@ const KMS_WAIT: Duration = Duration::from_secs(1);
 const KMS_WAIT_IN_OUTAGE: Duration = Duration::from_millis(100);
 /// Maximum time that a short poll spends skipping unreadable messages.
 pub(super) const SKIP_TIME: Duration = Duration::from_secs(1);
-/// The visibility timeout that is used in place of 0 until the messages have been decrypted.
+/// Replaces a requested visibility timeout of 0, so that messages stay hidden while the gateway
+/// decrypts them.
 ///
 /// With a timeout of 0, concurrent receives could exhaust `maxReceiveCount` before the first
 /// receive of an unreadable message had been undone.
@@ -83,8 +84,8 @@ impl<S: Store> Gateway<S> {
         Ok(())
     }
 
-    /// Makes messages visible again after a receive whose visibility timeout of 0 was replaced by
-    /// [`HOLD_SECONDS`].
+    /// Makes messages visible again after they were hidden for decryption. The client requested a
+    /// visibility timeout of 0, which we temporarily replaced with [`HOLD_SECONDS`].
     pub(super) async fn end_hold(&self, queue: &Arc<QueueInfo>, held: &[ReceivedMessage]) {
         let entries = held.iter();
         let entries = entries.map(|message| ChangeVisibilityEntry {

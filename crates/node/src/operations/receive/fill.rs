@@ -1,4 +1,4 @@
-//! Fills a FIFO receive with messages from additional partitions.
+//! Tops up a receive on a FIFO queue with messages from the queue's other partitions.
 //!
 //! The message groups of a FIFO queue are spread across its partitions, and a receive starts with a
 //! single partition. If that partition returns fewer messages than the client requested, the
@@ -17,8 +17,8 @@ use super::ReceiveParams;
 use crate::operations::Gateway;
 use crate::routing;
 
-/// Maximum time by which the additional receives may delay the messages that have already been
-/// received.
+/// Maximum time to wait for the other partitions. The messages that we already have are held back
+/// during this wait.
 const TIME_MAX: Duration = Duration::from_millis(250);
 
 impl<S: Store> Gateway<S> {
@@ -66,8 +66,8 @@ impl<S: Store> Gateway<S> {
     }
 }
 
-/// Divides `missing` messages among the partitions, based on the number of deliverable message
-/// groups in each.
+/// Decides how many messages to request from each partition in order to get `missing` more in
+/// total. The split is based on how many message groups each partition has ready for delivery.
 fn shares(
     groups: impl Iterator<Item = (PartitionId, u64)>,
     mut missing: u64,
@@ -82,8 +82,8 @@ fn shares(
         shares.push((partition, share as u32));
     }
     if let Some((_, first)) = shares.first_mut() {
-        // A group can contain more than one message, so request the remainder from the first
-        // partition.
+        // We assumed one message per group, but a group can contain more. Request whatever is still
+        // missing from the first partition.
         *first += missing as u32;
     }
     shares

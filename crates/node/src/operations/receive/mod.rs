@@ -91,7 +91,8 @@ impl<S: Store> Gateway<S> {
         Ok(delivery)
     }
 
-    /// Receives messages, retrying while all of them are unreadable. See [`encrypted`] for details.
+    /// Receives messages, and tries again if none of them could be decrypted. See [`encrypted`] for
+    /// details.
     async fn receive_readable(
         &self,
         queue: &Arc<QueueInfo>,
@@ -131,8 +132,8 @@ impl<S: Store> Gateway<S> {
         Ok(delivery)
     }
 
-    /// Returns the messages that were previously received with the same attempt ID, from all
-    /// partitions.
+    /// Checks every partition for an earlier receive with the same `ReceiveRequestAttemptId`, and
+    /// returns the messages that it delivered.
     async fn replay(
         &self,
         queue: &Arc<QueueInfo>,

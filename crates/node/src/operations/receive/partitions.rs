@@ -17,8 +17,8 @@ use crate::operations::Gateway;
 use crate::proposals::{CommandResult, OperationError, RequestOptions, ShardHandle};
 use crate::replicas::ReceivePermit;
 
-/// Maximum time to wait for the local replica to catch up after an empty receive. If the replica
-/// lags by more than this, the only cost is an unnecessary query to the leader.
+/// Maximum time to wait for the local replica to catch up after the leader reports an empty
+/// partition. Giving up is harmless, because at worst it causes an extra query to the leader.
 const CATCH_UP_TIMEOUT: Duration = Duration::from_millis(100);
 const CATCH_UP_PAUSE: Duration = Duration::from_millis(1);
 
@@ -104,10 +104,10 @@ impl<S: Store> Gateway<S> {
         }
     }
 
-    /// Receives using a permit from the local readiness index.
+    /// Receives from a partition for which the local readiness index has issued a permit.
     ///
-    /// The index is authoritative only on the leader. On a follower, the leader checks again before
-    /// it proposes the receive.
+    /// The index is authoritative only on the leader. If this node is a follower, the leader checks
+    /// again before it proposes the receive.
     pub(super) async fn receive_with_permit(
         &self,
         queue: &Arc<QueueInfo>,
@@ -126,7 +126,8 @@ impl<S: Store> Gateway<S> {
         }
     }
 
-    /// Submits a receive that the leader proposes only if the partition has messages available.
+    /// Sends a receive to the partition's leader. The leader writes it to the log only if the
+    /// partition has messages available.
     async fn receive_via_leader(
         &self,
         queue: &Arc<QueueInfo>,
@@ -164,8 +165,8 @@ impl<S: Store> Gateway<S> {
         self.finish_receive(queue, partition, params, applied).await
     }
 
-    /// Converts an applied receive into a delivery. If the receive moved messages to a dead-letter
-    /// queue, this waits briefly for them to arrive.
+    /// Builds a delivery from the shard's result for a receive. If the receive moved messages to a
+    /// dead-letter queue, this waits briefly for them to arrive.
     async fn finish_receive(
         &self,
         queue: &Arc<QueueInfo>,
@@ -200,8 +201,10 @@ struct Tally {
 }
 
 impl Tally {
-    /// Records the result from one partition. Returns a delivery, or an error other than
-    /// unavailability, so that the caller can stop.
+    /// Records the result of trying one partition.
+    ///
+    /// Deliveries and errors are passed back so that the caller can stop early. The exception is an
+    /// unavailable partition, which is only recorded so that the caller moves on to the next one.
     fn record(
         &mut self,
         result: Result<Option<Delivery>, ServiceError>,
@@ -233,8 +236,8 @@ fn operation(
     })
 }
 
-/// Converts an in-flight limit error into an empty result for long polls. Only short polls report
-/// that error to the client.
+/// If a long poll hits the in-flight limit, returns an empty result instead of the error. Only
+/// short polls report that error to the client.
 fn ignore_limit_if_long_poll<T>(
     result: Result<Option<T>, ServiceError>,
     is_short_poll: bool,

@@ -10,8 +10,8 @@ use parking_lot::Mutex;
 use tokio::time::Instant;
 
 const INITIAL_WAIT: Duration = Duration::from_millis(100);
-/// Time for which polls query the leaders immediately after the local indexes have missed a
-/// message.
+/// After the local readiness indexes miss a message, polls stop relying on them for this long and
+/// query the leaders right away.
 const DISTRUST_PERIOD: Duration = Duration::from_secs(1);
 
 #[derive(Debug, Default)]
@@ -30,7 +30,8 @@ impl ReadinessTrust {
         is_trusted.then_some(now + INITIAL_WAIT)
     }
 
-    /// Records that a leader had a message that the local readiness indexes did not show.
+    /// Records that the local readiness indexes were out of date, because a leader returned a
+    /// message that they did not show.
     pub(super) fn record_miss(&self, now: Instant) {
         *self.missed_at.lock() = Some(now);
     }

@@ -16,9 +16,10 @@ use crate::error::unavailable;
 use crate::operations::Gateway;
 use crate::replicas::{ReadinessIndex, ReceivePermit};
 
-/// Initial backoff after a receive permit yields no messages. This happens if a poll on another
-/// node received them first, or if the in-flight limit has been reached. The backoff doubles each
-/// time.
+/// Initial delay before a long poll tries again after it was woken but found no messages.
+///
+/// This happens if a poll on another node received them first, or if the in-flight limit has been
+/// reached. The delay doubles each time.
 const BACKOFF_MIN: Duration = Duration::from_millis(10);
 const BACKOFF_MAX: Duration = Duration::from_millis(50);
 /// Interval between queries to the leaders when the local readiness indexes cannot be used.
@@ -53,7 +54,8 @@ impl<S: Store> Gateway<S> {
             }
             tokio::time::sleep(pause).await;
             pause = (2 * pause).min(BACKOFF_MAX);
-            // Messages may have arrived in any partition during the backoff.
+            // We were not listening for permits during the backoff, so check every partition for
+            // messages that arrived in the meantime.
             for partition in partitions {
                 if let Some(delivery) = self.try_local_index(queue, *partition, params).await? {
                     return Ok(Some(delivery));
@@ -95,7 +97,7 @@ impl<S: Store> Gateway<S> {
     }
 }
 
-/// The registration of a long poll with the readiness indexes of its partitions.
+/// Keeps a long poll registered as a waiter on each of its partitions until this value is dropped.
 struct Registration<'a> {
     permits: mpsc::Receiver<ReceivePermit>,
     parked: Vec<(&'a ReadinessIndex, PartitionId)>,

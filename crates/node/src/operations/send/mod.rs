@@ -60,7 +60,8 @@ impl<S: Store> Gateway<S> {
                 .await;
             match failed {
                 Some(ServiceError::QueueDoesNotExist) if attempt == 0 => {
-                    // The local replica may not contain the new queue yet.
+                    // Catch up with the leader first, because the local replica may not contain the
+                    // new queue yet.
                     Box::pin(self.groups.meta.confirm()).await?;
                     let found = self.groups.meta.find(&QueueKey::from_info(&queue)).await?;
                     if found.id == queue.id

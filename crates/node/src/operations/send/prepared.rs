@@ -1,4 +1,5 @@
-//! The parts of an outgoing message that do not depend on the queue's attributes.
+//! Prepares a message for sending. Work that does not depend on the queue's attributes, such as
+//! encoding, is done only once.
 
 use bytes::Bytes;
 use prost::Message;
@@ -23,7 +24,8 @@ pub(super) struct Prepared {
     deliver_at: Option<Timestamp>,
     deduplication_id: String,
     deduplicates_by_content: bool,
-    /// The message to propose, without its delay and deduplication hash.
+    /// The message to propose. Its delay and deduplication hash are filled in later, because they
+    /// depend on the queue's attributes.
     message: proto::NewMessage,
 }
 
@@ -64,8 +66,8 @@ impl Prepared {
             id: Bytes::copy_from_slice(&id.0),
             group_id,
             tenant,
-            // A value of 0 means that no delivery time is set. Use 1 instead, which is also in the
-            // past.
+            // The value 0 is reserved to mean "no delivery time". If the client actually requested
+            // time 0, use 1 instead, which is also in the past.
             deliver_at_ms: entry.deliver_at.map_or(0, |at| at.0.max(1)),
             ..proto::NewMessage::default()
         };
@@ -97,8 +99,8 @@ impl Prepared {
         if self.deduplicates_by_content && fifo.is_some_and(|it| !it.content_based_deduplication) {
             return Err(MessageError::NoDeduplicationId);
         }
-        // The retention period starts when the message is sent. A message that is scheduled for a
-        // later time would expire before it could be received.
+        // The retention period starts when the message is sent. Reject a delivery time beyond the
+        // end of that period, because the message would expire before it could be received.
         let retention_seconds = attributes.message_retention_seconds;
         let retention_ms = u64::from(retention_seconds) * 1000;
         match self.deliver_at {
@@ -112,8 +114,8 @@ impl Prepared {
         }
     }
 
-    /// Returns the message to propose, with the delay and deduplication hash for this version of
-    /// the queue.
+    /// Builds the message to propose, using the attributes of `queue` to fill in its delay and
+    /// deduplication hash.
     pub(super) fn message(&self, queue: &QueueInfo, key: Option<&DigestKey>) -> proto::NewMessage {
         let attributes = &queue.attributes;
         let delay_seconds = self.delay_seconds.unwrap_or(attributes.delay_seconds);

@@ -24,9 +24,10 @@ use crate::traffic::{self, QueueTraffic};
 
 type Client = GatewayClient<Connection>;
 
-/// Checks that the largest possible response to a batch fits in one RPC message. A response
-/// contains message bodies up to the response limit, the bodies of the receive that crosses the
-/// limit, and the outcomes.
+/// Checks at compile time that the largest possible response to a batch fits in one RPC message.
+///
+/// The message bodies in a response can exceed `RESPONSE_BYTES` by the size of one full receive,
+/// and the outcomes need some space as well.
 const _: () = {
     let receive_bytes = *RECEIVE_MESSAGES.end() as usize * limits::MESSAGE_BYTES_MAX;
     assert!(RESPONSE_BYTES + receive_bytes + (1 << 20) <= MESSAGE_BYTES_MAX);
@@ -58,8 +59,8 @@ impl LeaderClient {
         decode_responses(response.result, count)
     }
 
-    /// Waits until the transfers in the leader's outbox have reached their target shards, or until
-    /// the leader stops waiting for them.
+    /// Waits until the messages in the leader's outbox have reached their target shards, or until
+    /// the leader gives up waiting.
     pub(crate) async fn transferred(&self, leader: NodeId, shard: ShardId) {
         let request = SubmitRequest {
             shard: shard.0.into(),
@@ -182,7 +183,8 @@ impl LeaderClient {
         F: Future<Output = Result<Response<T>, Status>>,
     {
         let connection = self.peers.connection(leader, Lane::Request);
-        // The leader's address is not known yet. The caller retries until gossip provides it.
+        // This fails if we do not have the leader's address yet. Return a retryable error, because
+        // the address will arrive through gossip.
         let connection = connection.map_err(|_| SubmitError::NotLeader { leader: None })?;
         let client = GatewayClient::new(connection.clone())
             .max_decoding_message_size(MESSAGE_BYTES_MAX)

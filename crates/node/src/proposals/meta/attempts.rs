@@ -32,10 +32,11 @@ impl<S: Store> MetaHandle<S> {
         }
     }
 
-    /// Returns `true` if other attempts at the caller's current call may exist.
+    /// Returns `true` if the client may have made other attempts at this request.
     ///
-    /// A retry always has a predecessor. A first attempt has other attempts only if it was delayed
-    /// or its ID was reused, and in both cases the local replica has a record of them.
+    /// This is always true for a retry. It can be true for a first attempt only if that attempt was
+    /// delayed or its ID was reused. In both cases the local replica has a record of the other
+    /// attempts.
     pub(crate) fn may_have_other_attempts(&self, caller: &Caller) -> Result<bool, ServiceError> {
         match self.tracked_attempt(caller) {
             Some(attempt) if attempt.number == 1 => {

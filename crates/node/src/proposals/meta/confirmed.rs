@@ -15,12 +15,12 @@ use super::MetaHandle;
 use crate::error::unavailable;
 use crate::proposals::{PROPOSAL_TIMEOUT, SubmitError};
 
-/// The times of the most recent confirmations. Cheap to clone.
+/// Records when the local replica was last known to be up to date. Cheap to clone.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Confirmations {
     at: watch::Sender<Option<Instant>>,
-    /// The start time of the last successful catch-up. The task that holds the lock performs the
-    /// confirmation on behalf of all waiting tasks.
+    /// The time at which the last successful catch-up started. Whichever task holds this lock
+    /// contacts the leader on behalf of all the tasks that are waiting for it.
     last_catch_up: Arc<Mutex<Option<Instant>>>,
 }
 
@@ -52,8 +52,11 @@ impl<S: Store> MetaHandle<S> {
         Ok(())
     }
 
-    /// Like [`confirm`](Self::confirm), but cheap enough to call for every request. It relies on
-    /// the leader's lease, and all callers that arrive during one confirmation share the next one.
+    /// A cheaper version of [`confirm`](Self::confirm) that is suitable for calling on every
+    /// request.
+    ///
+    /// It relies on the leader's lease, and it batches concurrent calls. All callers that arrive
+    /// while a confirmation is in progress share the next one.
     pub(crate) async fn catch_up(&self) -> Result<(), ServiceError> {
         let requested_at = Instant::now();
         let (request, deadline) = (
@@ -90,8 +93,8 @@ impl<S: Store> MetaHandle<S> {
         self.wait_for_applied(index, deadline).await
     }
 
-    /// Confirms that this node is the leader and returns its applied index. Otherwise, returns the
-    /// current leader, if known, as the error.
+    /// Confirms that this node is still the leader, and returns its applied index. If it is not,
+    /// the error contains the current leader, if known.
     pub(crate) async fn confirm_locally(
         &self,
         request: ConfirmMetaRequest,
@@ -100,8 +103,8 @@ impl<S: Store> MetaHandle<S> {
         if request.by_lease
             && self.group.can_serve_locally()
             && let Some(applied) = self.group.applied_index()
-            // If the leader has unapplied entries, a follower may already have applied them and
-            // exposed the result to a client.
+            // The lease is not enough while the leader has unapplied entries, because a follower
+            // may already have applied them and shown the result to a client.
             && Some(applied) >= self.group.last_log_index()
         {
             return Ok(applied);
@@ -113,8 +116,9 @@ impl<S: Store> MetaHandle<S> {
         })
     }
 
-    /// Waits until the local replica has applied every write that was acknowledged more than `age`
-    /// ago. Returns immediately unless the replica is lagging.
+    /// Waits until the local replica is out of date by no more than `age`, meaning that it has
+    /// applied every write that was acknowledged longer ago than that. Returns immediately unless
+    /// the replica is lagging.
     pub(crate) async fn wait_until_fresh(&self, age: Duration) -> Result<(), ServiceError> {
         let is_known = |confirmed: &Option<Instant>| confirmed.is_some_and(|at| at.elapsed() < age);
         if is_known(&self.confirmed.at.borrow()) {

@@ -35,10 +35,11 @@ use crate::replicas::{
 };
 use crate::routing;
 
-/// Delay between retries when there is no event to wait for.
+/// How long to sleep before retrying, in cases where no notification would wake us.
 const RETRY_PAUSE: Duration = Duration::from_millis(20);
 
-// The metadata group must still remember the first proposal when the last retry arrives.
+// The metadata group can only detect a retry while it still has a record of the original proposal,
+// so check that the record outlives the last retry.
 const _: () = assert!(2 * PROPOSAL_TIMEOUT.as_millis() <= CALL_RETENTION_MS as u128);
 
 /// A handle for reading from and proposing to the metadata group. Cheap to clone.
@@ -137,8 +138,8 @@ impl<S: Store> MetaHandle<S> {
         let encoded = Bytes::from(command.encode_to_vec());
         let index = self.leaders.propose_meta(leader, encoded, deadline).await?;
         self.wait_for_applied(index, deadline).await?;
-        // The outcome is missing only if the entry arrived in a snapshot or was evicted by many
-        // later entries.
+        // Look up the outcome that the local replica computed. It is missing only if the entry
+        // arrived in a snapshot, or if many later entries have pushed it out of the buffer.
         self.recent.get(index).ok_or(SubmitError::OutcomeUnknown)
     }
 
@@ -151,9 +152,9 @@ impl<S: Store> MetaHandle<S> {
         let stamp = self.log_clock.stamp();
         let entry = Entry {
             now_ms: stamp.now.0,
-            // The metadata group uses its clock only for the one-minute limits on name reuse and
-            // purges. A leader can always set the clock without a bound, because its own timestamps
-            // never jump.
+            // Always let the clock advance by any amount. This is safe because the leader's own
+            // timestamps never jump, and the metadata group only uses its clock for the one-minute
+            // limits on name reuse and purges.
             first_stamp: true,
             wall_ahead_ms: stamp.wall_ahead_ms,
             commands: vec![command],
@@ -195,8 +196,8 @@ impl<S: Store> MetaHandle<S> {
             if Instant::now() >= deadline {
                 return Err(SubmitError::OutcomeUnknown);
             }
-            // Poll as well, because Raft's internal entries and snapshots do not trigger a
-            // notification.
+            // Use a timeout so that we check again periodically. No notification is sent when a
+            // snapshot or one of Raft's internal entries is applied.
             let _ = tokio::time::timeout(RETRY_PAUSE, changed).await;
         }
     }
@@ -351,7 +352,7 @@ impl<S: Store> MetaHandle<S> {
         self.notifiers.work.notified().await;
     }
 
-    /// Waits until the set of move tasks or their status may have changed.
+    /// Waits until a move task may have been added, removed or changed.
     pub(crate) async fn moves_changed(&self) {
         self.notifiers.moves.notified().await;
     }

@@ -1,4 +1,4 @@
-//! The sequence numbers of a gateway's session with one shard.
+//! Tracks the sequence numbers that a gateway assigns to its commands for one shard.
 //!
 //! A sequence number is *open* from the time its command is proposed until its outcome is no longer
 //! needed. The gateway acknowledges closed numbers to the shard. The shard then discards their
@@ -20,16 +20,19 @@ pub(crate) struct SequenceNumbers {
     pub(crate) session: u64,
     next: u64,
     open: BTreeSet<u64>,
-    /// The open numbers that are directly followed by closed numbers that the shard may not have
-    /// seen acknowledged. Tracking ranges this way ensures that there are never more ranges to send
-    /// than open numbers, however many acknowledgements are lost.
+    /// The ranges of closed sequence numbers that we still need to acknowledge to the shard. Each
+    /// range is identified by the open number that comes just before it.
+    ///
+    /// With this representation there are never more ranges to send than open numbers, no matter
+    /// how many acknowledgements are lost.
     due: BTreeSet<u64>,
-    /// The last element of `due` that was sent. The next acknowledgement resumes after it, so no
-    /// range is starved when they do not all fit in one acknowledgement.
+    /// The position in `due` at which the last acknowledgement stopped. The next one resumes from
+    /// here, so that every range is eventually sent even if they do not all fit at once.
     cursor: u64,
 }
 
-/// The closed sequence numbers that a batch acknowledges.
+/// Tells the shard which sequence numbers the gateway has finished with, so that their outcomes can
+/// be discarded.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Acknowledgement {
     pub(crate) below: u64,
@@ -58,8 +61,9 @@ impl SequenceNumbers {
         if !self.open.remove(&number) {
             return;
         }
-        // The closed numbers that followed `number` now extend the range after the previous open
-        // number. If there is no previous open number, the `below` watermark covers them.
+        // Closing this number joins the closed ranges on either side of it. The merged range is
+        // tracked under the previous open number. If there is none, the `below` watermark already
+        // covers the range.
         self.due.remove(&number);
         if let Some(&before) = self.open.range(..number).next_back() {
             self.due.insert(before);
@@ -71,8 +75,9 @@ impl SequenceNumbers {
         self.next == 1
     }
 
-    /// Returns the acknowledgement for the next batch. It consists of the lowest open number and
-    /// the ranges that still need to be sent.
+    /// Builds the acknowledgement to send with the next batch. It covers everything below the
+    /// lowest number that is still open, plus any higher ranges that the shard has not confirmed
+    /// yet.
     pub(crate) fn acknowledgement(&mut self) -> Acknowledgement {
         let below = self.open.first().copied().unwrap_or(self.next);
         let following = self.due.range((Excluded(self.cursor), Unbounded));
@@ -98,8 +103,8 @@ impl SequenceNumbers {
         }
     }
 
-    /// Returns the range of closed numbers between the open number `number` and the next open
-    /// number.
+    /// Returns the range of closed sequence numbers that directly follows `number`, which must
+    /// still be open.
     fn closed_after(&self, number: u64) -> Option<NumberRange> {
         let mut following = self.open.range((Excluded(number), Unbounded));
         let first = number + 1;

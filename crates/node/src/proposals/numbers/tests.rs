@@ -46,9 +46,10 @@ fn only_unconfirmed_ranges_are_sent_again() {
     numbers.close(5);
     let first = numbers.acknowledgement();
     assert_eq!(first.ranges.len(), 2);
-    // The first acknowledgement was lost or is still in flight, so it is repeated.
+    // The shard has not confirmed the first acknowledgement, so the next batch must repeat it.
     assert_eq!(numbers.acknowledgement(), first);
-    // A range grows while the acknowledgement is in flight, so the shard has seen only part of it.
+    // Extend a range while its acknowledgement is in flight. The shard has then seen only part of
+    // the range, so it must be sent again.
     numbers.close(6);
     numbers.acknowledged(&first);
     let second = numbers.acknowledgement();
@@ -60,7 +61,8 @@ fn only_unconfirmed_ranges_are_sent_again() {
     let third = numbers.acknowledgement();
     assert_eq!(third.ranges, [NumberRange { first: 3, last: 6 }]);
     numbers.acknowledged(&third);
-    // The last range ends just before the next number to be assigned.
+    // Closing the most recent number must not acknowledge any number that has not been assigned
+    // yet.
     numbers.close(9);
     let fourth = numbers.acknowledgement();
     assert_eq!(fourth.ranges, [NumberRange { first: 9, last: 9 }]);
@@ -93,7 +95,7 @@ fn no_range_is_starved() {
     }
 }
 
-/// A shard and one gateway session.
+/// A test fixture that consists of a shard and a single gateway session.
 struct Fixture {
     store: MemoryStore,
     shard: Shard,
@@ -115,8 +117,8 @@ impl Fixture {
         fixture
     }
 
-    /// Applies a batch of deletes and records its acknowledgement. If `lost` is set, the batch is
-    /// dropped instead.
+    /// Applies a batch of deletes to the shard and marks its acknowledgement as received. If `lost`
+    /// is set, this simulates losing the batch instead.
     fn delete(&mut self, numbers: &[u64], lost: bool) -> Vec<CommandOutcome> {
         let partition = PartitionId {
             queue: QueueId(1),
@@ -166,8 +168,10 @@ fn is_rejected_with(outcome: &CommandOutcome, rejection: RejectionReason) -> boo
     matches!(&outcome.outcome.kind, Some(Kind::Rejected(rejected)) if rejected.rejection() == rejection)
 }
 
-/// Keeps alternate sequence numbers open, as slow clients would, to produce the largest possible
-/// number of ranges. Some batches are lost along with their acknowledgements.
+/// Checks that slow clients cannot make the shard run out of space for outcomes.
+///
+/// The test leaves every second sequence number open, which produces the largest possible number of
+/// ranges to acknowledge. It also drops some batches along with their acknowledgements.
 #[test]
 fn open_numbers_do_not_fill_the_window_of_a_shard() {
     for stay_open in [1_000, 4_000] {
@@ -197,11 +201,12 @@ fn open_numbers_do_not_fill_the_window_of_a_shard() {
                 break;
             }
         }
-        // The shard must still have the outcome of an open number.
+        // Resubmitting a command whose sequence number is still open must return its original
+        // outcome.
         let first = *open.first().unwrap();
         let again = fixture.delete(&[first], false);
         assert!(is_rejected_with(&again[0], RejectionReason::VersionUnknown));
-        // A closed number must not be accepted again.
+        // Resubmitting a command whose sequence number has been closed must fail.
         let closed = fixture.delete(&[first + 1], false);
         assert!(is_rejected_with(&closed[0], RejectionReason::Session));
     }

@@ -34,8 +34,8 @@ use super::request::{PendingRelease, Reply, Request, RequestOptions};
 use super::route::Route;
 use crate::error::unavailable;
 
-/// Maximum number of bulk batches in flight. Two are enough to keep both the network and the
-/// leader's disk busy.
+/// Maximum number of batches of large messages that may be in flight. Two are enough to keep both
+/// the network and the leader's disk busy.
 ///
 /// Ordinary batches are sent one at a time. Their cost barely depends on their size, so it is
 /// better to let the next batch grow.
@@ -174,8 +174,8 @@ impl GatewaySession {
         }
     }
 
-    /// Submits a batch and returns a future for its result. The flag in the result is `true` if no
-    /// earlier attempt could have been applied.
+    /// Submits a batch and returns a future for its result. The result also indicates whether we
+    /// can be sure that no earlier attempt was applied.
     fn submit(
         &self,
         numbered: NumberedBatch,

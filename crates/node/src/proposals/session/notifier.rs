@@ -2,8 +2,8 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 use tokio::sync::Notify;
 
-/// Wakes a lingering session when enough requests are queued. This avoids waking the session for
-/// every request.
+/// Wakes a session that is waiting to fill a batch once enough requests have been queued. This
+/// avoids waking the session for every request.
 #[derive(Debug, Default)]
 pub(super) struct QueueNotifier {
     /// The queue length that the session is waiting for, or 0 if the session is not lingering.

@@ -26,7 +26,8 @@ pub(super) struct NumberedCommand {
     pub(super) is_receive: bool,
     pub(super) reply: Option<oneshot::Sender<Reply>>,
     pub(super) terms: RequestOptions,
-    /// For a release, keeps the sequence number of the receive open until the release completes.
+    /// If this command undoes a receive, this field keeps the receive's sequence number open until
+    /// the command completes.
     pub(super) _released: Option<PendingRelease>,
 }
 
@@ -36,14 +37,14 @@ pub(super) struct NumberedBatch {
     pub(super) commands: Vec<NumberedCommand>,
     pub(super) numbers: Arc<Mutex<SequenceNumbers>>,
     pub(super) deadline: Instant,
-    /// Whether the commands can be retried with new sequence numbers if the session has expired.
-    /// This requires that none of them has been executed or renumbered before.
+    /// Whether the commands may be retried in a new session if the current one has expired. This is
+    /// only allowed if none of them has been executed or given a new sequence number before.
     pub(super) may_be_renumbered: bool,
 }
 
 impl GatewaySession {
-    /// Returns the command that opens the session if this is its first batch, and nothing
-    /// otherwise.
+    /// Returns the commands that must come at the start of the next batch. The first batch starts
+    /// with a command that opens the session, and later batches need nothing.
     ///
     /// Call this before numbering any other command, because the shard rejects commands from a
     /// session that has not been opened.
@@ -128,8 +129,8 @@ impl GatewaySession {
         }
     }
 
-    /// Assigns a sequence number to a release. Returns `None` if the receive belongs to an expired
-    /// session, because it can no longer be undone.
+    /// Assigns a sequence number to a command that undoes a receive. Returns `None` if the
+    /// receive's session has expired, in which case it can no longer be undone.
     pub(super) fn number_release(&self, release: PendingRelease) -> Option<NumberedCommand> {
         if !release.is_of(&self.numbers) {
             return None;

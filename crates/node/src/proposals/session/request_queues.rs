@@ -11,7 +11,7 @@ use crate::proposals::request::Request;
 
 /// Maximum number of requests in each queue. Senders wait when the queue is full.
 const REQUESTS_MAX: usize = 4096;
-/// Payload size at which a request goes to the bulk queue.
+/// Requests with a payload of at least this size go to the bulk queue.
 const BULK_BYTES: usize = 32 * 1024;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -42,7 +42,7 @@ impl RequestClass {
     }
 }
 
-/// One value for each request class.
+/// Holds a separate value for ordinary requests and for bulk requests.
 #[derive(Clone, Debug, Default)]
 pub(super) struct PerClass<T> {
     pub(super) ordinary: T,

@@ -17,7 +17,7 @@ use crate::proposals::outcome::OperationError;
 use crate::proposals::request::OpenReceive;
 use crate::proposals::route::RouteError;
 
-/// A batch that has been submitted, with the acknowledgement that it carried and its result.
+/// A batch that has been submitted to the leader, together with the result of the submission.
 pub(super) struct SubmittedBatch {
     pub(super) numbered: NumberedBatch,
     pub(super) acknowledgement: Acknowledgement,
@@ -36,15 +36,16 @@ impl GatewaySession {
         } = proposed;
         match result {
             Ok((responses, is_only_attempt)) => {
-                // A batch that contains only receives on empty partitions is never written to the
-                // log, so the shard does not see its acknowledgement.
+                // The shard only sees our acknowledgement if the batch was written to the log. That
+                // does not happen if every command was a receive on an empty partition.
                 if responses.iter().any(CommandResponse::is_applied) {
                     numbered.numbers.lock().acknowledged(&acknowledgement);
                 }
                 self.reply_to_callers(numbered, responses, is_only_attempt)
             }
             Err(route_error) => {
-                // The command that opens the session may not have reached the shard.
+                // If this batch was supposed to open the session, we cannot tell whether it did, so
+                // start over with a new session.
                 if !self.is_open && Arc::ptr_eq(&numbered.numbers, &self.numbers) {
                     self.renew_session();
                 }
@@ -103,8 +104,9 @@ impl GatewaySession {
         omitted.into_iter().chain(again).collect()
     }
 
-    /// Marks the session as open if the shard applied a command. Starts a new session if the shard
-    /// no longer has this one.
+    /// Updates the session's state based on the shard's responses. The session is open once the
+    /// shard has applied one of its commands. If the shard reports that the session has expired, we
+    /// start a new one.
     fn update_session_state(&mut self, current: bool, responses: &[CommandResponse]) {
         if !current {
             return;
@@ -126,15 +128,16 @@ impl GatewaySession {
         self.is_open = false;
     }
 
-    /// Prepares an applied receive for resubmission. If its caller has stopped waiting, undoes the
-    /// receive and returns `None`.
+    /// Prepares to resubmit a receive whose messages did not fit in the response. If the caller has
+    /// stopped waiting, this undoes the receive and returns `None` instead.
     fn prepare_resubmission(&self, mut command: NumberedCommand) -> Option<NumberedCommand> {
         if command
             .reply
             .as_ref()
             .is_some_and(|reply| !reply.is_closed())
         {
-            // The leader must return the recorded outcome, even if the partition is now empty.
+            // Stop the leader from skipping the receive if the partition is now empty, because we
+            // need its recorded outcome.
             command.terms.fresh = None;
             return Some(command);
         }
@@ -156,7 +159,8 @@ impl GatewaySession {
             CommandResponse::NoMessages { log_index } => {
                 Err(OperationError::NoMessages { log_index })
             }
-            // Omitted receives are resubmitted instead of reaching this function.
+            // This case does not occur, because the caller resubmits receives whose messages were
+            // omitted.
             CommandResponse::Omitted => return,
             CommandResponse::Applied(mut applied) => {
                 applied.receive = command
@@ -168,7 +172,8 @@ impl GatewaySession {
                 }
             }
         };
-        // If the caller has stopped waiting, the response is dropped here, which undoes a receive.
+        // If the caller has stopped waiting, the response is dropped here. For a receive, that
+        // returns the messages to the queue.
         let _ = reply.send(response);
     }
 }

@@ -1,9 +1,10 @@
-//! A history of checkpoints, indexed by the number of bytes written to the shared log.
+//! Remembers past checkpoints and how much had been written to the log at each one, in order to
+//! decide which entries are old enough to purge.
 
 use std::collections::VecDeque;
 
-/// Number of checkpoints to remember across the log's retention size, regardless of how often
-/// checkpoints run.
+/// Approximate number of checkpoints to remember. They are spaced evenly across the retained part
+/// of the log, so the history stays small no matter how often checkpoints run.
 const STEPS: u64 = 16;
 
 /// The applied index of each group, or `None` for a group that had not applied any entries.
@@ -12,8 +13,8 @@ type Indexes = Vec<Option<u64>>;
 #[derive(Debug)]
 pub(crate) struct CheckpointHistory {
     kept_bytes: u64,
-    /// The remembered checkpoints, oldest first, each with the number of log bytes written at that
-    /// time.
+    /// Past checkpoints, oldest first. Each is paired with the number of bytes that had been
+    /// written to the log when it was taken.
     history: VecDeque<(u64, Indexes)>,
 }
 
@@ -25,8 +26,10 @@ impl CheckpointHistory {
         }
     }
 
-    /// Records a checkpoint. Returns the indexes of the newest checkpoint that has fallen outside
-    /// the retention size. Each checkpoint is returned at most once.
+    /// Records a checkpoint, and returns the indexes up to which the log can now be purged.
+    ///
+    /// The indexes come from the newest checkpoint that is older than the retained part of the log.
+    /// Each checkpoint is returned at most once.
     pub(crate) fn record(&mut self, written_bytes: u64, indexes: Indexes) -> Option<Indexes> {
         let since_last = self
             .history
@@ -60,7 +63,8 @@ mod tests {
             history.record(260, vec![Some(3), Some(9)]),
             Some(vec![Some(1), None])
         );
-        // The checkpoint at 260 was not remembered, because it was too close to the previous one.
+        // The checkpoint at 260 bytes was not recorded because it was too close to the one at 259,
+        // so we get the indexes of the earlier one.
         assert_eq!(
             history.record(420, vec![Some(4), Some(9)]),
             Some(vec![Some(2), Some(9)])

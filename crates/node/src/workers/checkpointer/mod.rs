@@ -66,8 +66,8 @@ impl<S: Store> Checkpointer<S> {
 
     async fn checkpoint_repeatedly(&self) {
         let mut last = Instant::now();
-        // Start at zero so that log written before the restart counts towards the threshold.
-        // Otherwise a crash loop would grow the log without limit.
+        // Start at zero so that anything written to the log before the restart counts towards the
+        // next checkpoint. Otherwise a node that keeps crashing would grow its log without limit.
         let mut written_at_last = 0;
         let mut history = CheckpointHistory::new(self.options.log_bytes_kept);
         let mut lacks_space = false;
@@ -103,9 +103,9 @@ impl<S: Store> Checkpointer<S> {
                              remain in memory and in the write-ahead log");
                     }
                 }
-                // Logging is enough. The groups and the log report their own failures as fatal. A
-                // store failure appears in the node's health and stops the process at the next
-                // commit.
+                // We only need to log the error here. Raft groups and the log report their own
+                // failures as fatal. A state store failure shows up in the health check and stops
+                // the process at the next commit.
                 Err(error) => tracing::error!(%error, "checkpoint failed"),
             }
         }
@@ -183,11 +183,11 @@ impl<S: Store> Checkpointer<S> {
     }
 }
 
-/// Sets the index up to which a group's log is purged regardless of the retention setting.
+/// Decides how much of a group's log to purge even if the group would normally retain it.
 ///
-/// The log is always purged up to `purge_index`. When disk space is low, it is also purged up to the
-/// last entry that all reachable followers have. Purging further would force a snapshot transfer,
-/// which needs even more space.
+/// The log is always purged up to `purge_index`. When disk space is low, it is also purged up to
+/// the last entry that all reachable followers have. Purging further would force a snapshot
+/// transfer, which needs even more space.
 fn giving_up<O: Send + 'static>(
     group: &Group<O>,
     mark: CheckpointMark,

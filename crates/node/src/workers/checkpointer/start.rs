@@ -27,8 +27,8 @@ pub(crate) fn free_space_before_start<S: Store>(
     tracing::warn!(
         "disk space is low; discarding log entries that were retained for lagging followers"
     );
-    // Compactions would compete with log replay for disk space. The checkpointer enables them again
-    // later.
+    // Pause compactions so that they do not compete with log replay for disk space. The
+    // checkpointer enables them again later.
     if let Err(error) = parts.store.allow_compactions(false) {
         tracing::debug!(%error, "could not pause compactions");
     }

@@ -16,8 +16,8 @@ const BALLAST_BYTES_MAX: u64 = 1024 * MIB;
 /// The ballast is limited to the size of the disk divided by this value.
 const DISK_SHARE: u64 = 8;
 const RELEASE_INTERVAL: Duration = Duration::from_secs(5);
-/// Number of ballast files that are released only if the write-ahead log is stalled or the node
-/// restarts.
+/// Number of ballast files to hold back as a last resort. They are released only if the write-ahead
+/// log stalls or the node restarts.
 const LAST_FILES: u64 = 2;
 /// If free space drops by more than this amount between two checks, the disk is assumed to still be
 /// filling up.
@@ -57,13 +57,15 @@ pub(super) fn next_step(disk: &Disk) -> Step {
     if is_starved && is_steady && disk.since_release >= RELEASE_INTERVAL && spare_bytes >= MIB {
         return Step::Release((disk.ballast_bytes / 2).min(spare_bytes));
     }
-    // A node that stores little data needs only a small ballast to let consumers drain its queues.
+    // The ballast only has to last until consumers have drained the queues, so keep it small if the
+    // node stores little data.
     let budget = Budget::new(space, disk.needs);
     let wanted_bytes = (budget.reserve_bytes)
         .min(disk.data_bytes.clamp(BALLAST_BYTES_MIN, BALLAST_BYTES_MAX))
         .min(space.total_bytes / DISK_SHARE);
     let missing_bytes = wanted_bytes.saturating_sub(disk.ballast_bytes);
-    // Growing the ballast must not cause sends to be rejected.
+    // Only grow the ballast into space that we can spare, so that it never causes sends to be
+    // rejected.
     let growable_bytes =
         (budget.usable_bytes).saturating_sub(2 * required_headroom(disk.data_bytes, space));
     match missing_bytes.min(growable_bytes) {

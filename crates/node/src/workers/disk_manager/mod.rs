@@ -29,8 +29,8 @@ const INTERVAL: Duration = Duration::from_millis(250);
 /// `fallocate`.
 const GROW_PAUSE: Duration = Duration::from_secs(60);
 
-/// The worker that manages the ballast and standby mode. It starts before the Raft groups, because
-/// starting them may require releasing the ballast.
+/// The worker that manages the ballast and standby mode. It is started before the Raft groups,
+/// which may be unable to start until some of the ballast has been released.
 pub(crate) struct DiskManager<S> {
     pub(crate) data_directory: PathBuf,
     pub(crate) log: Log,
@@ -111,8 +111,9 @@ impl<S: Store> DiskManager<S> {
     async fn update_standby(&self, space: Space, needs: DiskNeeds) {
         let budget = Budget::new(space, needs);
         let Some(gateway) = self.gateway.get() else {
-            // During startup, the node cannot tell yet whether it is needed for a quorum. Pause
-            // replication so that catching up does not consume its remaining space.
+            // We are still starting up and cannot tell yet whether this node is needed for a
+            // quorum. If the disk is full, pause replication so that catching up does not use the
+            // remaining space.
             let is_full = budget.usable_bytes == 0 && self.introducer.has_started();
             return self.transport.pause_shards(is_full);
         };

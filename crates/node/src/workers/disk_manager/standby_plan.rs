@@ -8,8 +8,8 @@ use squorum_log::Space;
 
 use crate::disk_budget::required_headroom;
 
-/// Unrelated files are ignored unless they exceed the size of the disk divided by this value. The
-/// margin is needed because file system overhead and reserved blocks look like unrelated files.
+/// Unrelated files only count as filling the disk if they take up more than one eighth of it. We
+/// need this margin because file system overhead and reserved blocks look like unrelated files.
 const OTHER_FILES_SHARE: u64 = 8;
 const USABLE_BYTES_MIN: u64 = 4 << 20;
 
@@ -20,8 +20,8 @@ pub(super) struct OwnDisk {
     pub(super) state_bytes: u64,
 }
 
-/// Another active member that is up, is replicating, and has not had its disk filled by unrelated
-/// files.
+/// Another member that could keep accepting messages without this node. It must be active, running
+/// and replicating, and its own disk must not have been filled by unrelated files.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Peer {
     pub(super) usable_bytes: u64,
@@ -67,8 +67,8 @@ pub(super) fn should_stand_by(situation: &Situation) -> bool {
     if !situation.is_filled_by_other_files() || peers.len() < situation.majority {
         return false;
     }
-    // A replica on standby does not apply deletes, so use the size that its state would have after
-    // catching up.
+    // A node in standby does not apply deletes, so the size of its own state is misleading. Use the
+    // size of the peers' state instead, since that is what we would have after catching up.
     let state_bytes = peers.iter().map(|peer| peer.state_bytes).max().unwrap_or(0);
     let (usable_bytes, needed_bytes) = (
         own.usable_bytes_with(state_bytes),
@@ -77,7 +77,8 @@ pub(super) fn should_stand_by(situation: &Situation) -> bool {
     if situation.is_standby {
         return usable_bytes < 2 * needed_bytes;
     }
-    // Give up redundancy only if doing so allows sends to continue.
+    // Entering standby reduces redundancy, so only do it if a majority has enough space to keep
+    // accepting sends.
     let with_space = peers
         .iter()
         .filter(|it| it.usable_bytes >= 2 * needed_bytes);

@@ -23,8 +23,8 @@ pub(crate) async fn bootstrap_shard_levels(shards: &[ShardHandle], level: u32) {
                 tokio::time::sleep(RETRY_PAUSE).await;
             }
         };
-        // A leader that is still starting rejects this node's proposal but submits its own, so also
-        // watch for the level to change.
+        // Watch the level in addition to proposing it. A leader that is still starting rejects our
+        // proposal, but it raises the level with a proposal of its own.
         tokio::select! {
             biased;
             _ = reached.wait_for(|reached| *reached >= level) => {}

@@ -15,9 +15,9 @@ use crate::proposals::{MetaHandle, ShardHandle, feature_levels};
 
 const INTERVAL: Duration = Duration::from_millis(250);
 
-/// Time for which all members must be healthy and running the new version before the feature level
-/// is raised automatically. Raising the level prevents a rollback, so the delay gives operators
-/// time to notice problems.
+/// The feature level is raised automatically once all members have been healthy on the new version
+/// for this long. Raising the level prevents a rollback, so the delay gives operators time to
+/// notice problems.
 const STABLE_PERIOD: Duration = Duration::from_secs(3_600);
 
 /// Raises the feature levels of the metadata group and the shards when it is safe to do so.

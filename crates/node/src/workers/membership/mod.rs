@@ -1,5 +1,5 @@
-//! Reconciles each Raft group with the cluster membership, and advances members through their
-//! states.
+//! Keeps each Raft group's configuration in line with the cluster membership, and moves members
+//! through the stages of joining and leaving.
 //!
 //! The work has two parts:
 //!
@@ -66,8 +66,8 @@ impl<S: Store> MembershipWorker<S> {
         .await;
     }
 
-    /// Returns the nodes that are up and have finished starting, so that their votes and
-    /// acknowledgements would survive a crash.
+    /// Returns the nodes that are running and have finished starting. Only these nodes are
+    /// guaranteed to remember their votes and acknowledgements after a crash.
     fn ready(&self) -> BTreeSet<NodeId> {
         let own = self.introducer.has_started().then_some(self.view.node());
         let members = self.membership.get();

@@ -1,5 +1,5 @@
-//! Advances members through their states, and automatically readmits members that return with a new
-//! node ID. This runs on the leader of the metadata group.
+//! Moves members through the stages of joining and leaving, and automatically readmits members that
+//! return with a new node ID. This runs on the leader of the metadata group.
 
 use std::collections::BTreeMap;
 
@@ -55,8 +55,8 @@ impl<S: Store> MembershipWorker<S> {
         Some(Command::AdvanceMember(advance))
     }
 
-    /// Returns the command to readmit a member that lost its data and is trying to join from its
-    /// old address. This does not require an operator's approval.
+    /// Checks whether a member that lost its data is trying to rejoin from its old address, and
+    /// returns a command to readmit it if so. This does not require an operator's approval.
     fn readmission(&self, membership: &ClusterMembership) -> Option<Command> {
         let waiting = self.introducer.joining_nodes().waiting();
         let returned = |joining_node: &JoiningNode| {
@@ -82,8 +82,8 @@ impl<S: Store> MembershipWorker<S> {
         waiting.iter().find_map(returned)
     }
 
-    /// Returns the command to store any changed member names, provided that the feature level
-    /// supports names.
+    /// If any member has changed its name, returns a command that stores the new names. Returns
+    /// `None` if the feature level does not support member names yet.
     fn new_names(&self, membership: &ClusterMembership) -> Option<Command> {
         if !Feature::MemberNames.is_enabled_at(*self.meta.feature_level.borrow()) {
             return None;
@@ -110,7 +110,8 @@ fn memberships<'a>(
     for report in reports {
         let led = report.groups.iter();
         let led = led.filter(|group| group.leader == Some(report.node));
-        // Older versions do not report the group's configuration.
+        // Skip reports without any voters. They come from older versions, which do not report the
+        // group's configuration.
         for group in led.filter(|group| !group.membership.voters.is_empty()) {
             let known = newest.get(&group.group);
             if known.is_none_or(|(term, _)| *term < group.term) {

@@ -35,9 +35,9 @@ use crate::routing;
 
 /// Maximum number of tasks that run concurrently. Additional tasks wait until others finish.
 const TASKS_MAX: usize = 64;
-/// Interval between the steps of a task.
+/// A task moves its messages in small steps, with this interval between them.
 const STEP: Duration = Duration::from_millis(100);
-/// Interval at which to check for tasks when no change is signalled.
+/// How often to check for new tasks in the absence of a notification.
 const ROUND_INTERVAL: Duration = Duration::from_secs(10);
 
 pub(crate) struct Mover<S> {
@@ -187,8 +187,8 @@ impl<S: Store> TaskStep<'_, S> {
         Ok(())
     }
 
-    /// Moves `count` messages in total, divided among the partitions. Returns the progress of each
-    /// partition, along with any message that the partition could not route.
+    /// Moves `count` messages, spread across the queue's partitions. Returns the progress of each
+    /// partition, along with any message for which the partition had no destination.
     async fn move_messages(
         &self,
         state: &mut TaskState,

@@ -1,4 +1,5 @@
-//! Finds the source queue of a message when that queue no longer refers to the dead-letter queue.
+//! Finds the queue that a dead-lettered message came from, in cases where that queue's redrive
+//! policy no longer points to the dead-letter queue.
 //!
 //! The shard stores the ID of the source queue, and the message stores its ARN. The ARN takes
 //! precedence because it is what consumers see. A source queue that was deleted and recreated
@@ -18,8 +19,8 @@ use super::TaskStep;
 use super::state::TaskState;
 
 impl<S: Store> TaskStep<'_, S> {
-    /// Records the source queue of an unrouted message, or returns the reason that the message
-    /// cannot be moved back.
+    /// Looks up the source queue of a message for which the shard had no destination, and remembers
+    /// it for later steps. If the message cannot be moved back, returns the reason.
     pub(super) async fn resolve_origin(
         &self,
         state: &mut TaskState,
@@ -29,8 +30,9 @@ impl<S: Store> TaskStep<'_, S> {
         if unrouted.origin == 0 {
             return Ok(Some(MoveFailure::NoSource));
         }
-        // The shard reports the unrouted message at every step, but returns its content only to a
-        // step that encounters it while moving messages. Wait for such a step.
+        // We need the message's content to find its source, but the shard only includes it in a
+        // step that actually tries to move the message. If this step did not, wait for one that
+        // does.
         let Some(message) = message else {
             return Ok(None);
         };

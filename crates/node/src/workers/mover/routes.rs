@@ -11,8 +11,9 @@ use super::state::TaskState;
 use crate::routing;
 
 impl<S: Store> TaskStep<'_, S> {
-    /// Returns the routes for the task's messages. The inner error is a permanent failure of the
-    /// task, and the outer error is transient.
+    /// Determines which queues the task's messages should be moved to.
+    ///
+    /// The outer error is transient. The inner error means that the task has failed permanently.
     pub(super) async fn routes(
         &self,
         state: &TaskState,
@@ -36,7 +37,8 @@ impl<S: Store> TaskStep<'_, S> {
             .map(|source| self.route(source.id.0, source))
             .collect();
         for (origin, name) in &state.origins {
-            // If the queue has been deleted again, its messages have no route and the task fails.
+            // The source queue may have been deleted since we found it. Its messages then have no
+            // destination, which causes the task to fail.
             let target = self.find_by_name(name).await?;
             let target = target.filter(|target| self.task.may_send_to(target.id));
             routes.extend(target.map(|target| self.route(origin.0, &target)));

@@ -1,4 +1,4 @@
-//! The rate limiter of a move task, and the state that the mover carries between steps.
+//! The in-memory state of a running move task, including its rate limiter.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -9,13 +9,14 @@ use squorum_types::limits::MOVES_PER_SECOND;
 use squorum_types::service::{MoveFailure, MoveTask};
 use tokio::time::Instant;
 
-/// Maximum time for which a task accumulates credit while the mover is delayed.
+/// If a task is delayed, its rate limiter makes up for at most this much lost time.
 const CREDIT_MAX: Duration = Duration::from_secs(1);
 const REPORT_INTERVAL: Duration = Duration::from_secs(1);
 
 #[derive(Debug)]
 pub(super) struct TaskState {
-    /// Number of messages that the task may move, in thousandths of a message.
+    /// How many messages the rate limit currently allows the task to move, measured in thousandths
+    /// of a message.
     credit: u64,
     counted_at: Instant,
     reported: u64,
@@ -24,8 +25,8 @@ pub(super) struct TaskState {
     next_partition: usize,
     /// Number of messages left to move in each partition. Empty until the partitions have reported.
     left: Vec<u64>,
-    /// The names of source queues that no longer refer to this dead-letter queue, keyed by their
-    /// original IDs.
+    /// Source queues whose redrive policy no longer points to this dead-letter queue. This maps
+    /// each queue's original ID to its name.
     pub(super) origins: BTreeMap<QueueId, QueueKey>,
     pub(super) failure: Option<MoveFailure>,
 }
@@ -58,7 +59,8 @@ impl TaskState {
         let passed = self.counted_at.elapsed().min(CREDIT_MAX);
         self.counted_at = Instant::now();
         self.credit = (self.credit + rate * passed.as_millis() as u64).min(rate * 1_000);
-        // The first step moves nothing, because the partitions have not reported their counts yet.
+        // Do not move anything in the first step, because we do not know yet how many messages each
+        // partition has.
         let count = match self.left.is_empty() {
             true => 0,
             false => self.credit / 1_000,
