@@ -30,7 +30,8 @@ use squorum_types::ShardId;
 
 const BODY_BYTES: usize = 1024;
 const GROUPS: u64 = 1_000;
-/// Typical number of commands that a loaded leader accumulates during one log sync.
+/// Number of commands in each entry. This is about as many as a busy leader collects while it waits
+/// for one log sync.
 const COMMANDS_PER_ENTRY: usize = 32;
 const PARTITION: Option<proto::Partition> = Some(proto::Partition { queue: 1, index: 0 });
 

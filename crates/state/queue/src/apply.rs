@@ -23,8 +23,8 @@ pub struct ShardApplyResult {
     /// The status of each partition that the entry accessed, or `None` for a partition that was
     /// dropped.
     pub statuses: Vec<(PartitionId, Option<PartitionStatus>)>,
-    /// Whether any rows are awaiting garbage collection. The leader proposes ticks until this is
-    /// `false`.
+    /// Whether any rows are still waiting to be garbage collected. As long as this is `true`, the
+    /// leader keeps proposing `Tick` commands, which delete those rows.
     pub background_work: bool,
     /// Number of transfers in the outbox. The leader's outbox relay delivers them to their target
     /// shards.
@@ -42,8 +42,8 @@ pub struct CommandOutcome {
     /// For a receive, these are the delivered messages that still exist. For a move task, this is
     /// the message that has no route. A retried move command does not return that message again.
     pub messages: Vec<StoredMessage>,
-    /// Whether the messages were omitted because earlier commands in the batch reached the response
-    /// size limit. The gateway can fetch them by retrying the command.
+    /// Whether `messages` was left empty because earlier commands in the batch had already filled
+    /// the response. The gateway can fetch the missing messages by retrying the command.
     pub messages_omitted: bool,
     /// Whether the command moved messages to other shards. Always `false` for a retried command.
     pub moved: bool,

@@ -1,4 +1,4 @@
-//! Counters for accepted messages that the shard removed before a consumer deleted them.
+//! Counts the messages that the shard discards without a consumer having deleted them.
 
 use std::ops::AddAssign;
 
@@ -10,9 +10,11 @@ pub struct Discards {
     pub retention: u64,
     /// Messages removed by a purge.
     pub purge: u64,
-    /// Messages that were stored in a queue, or in transit to it, when the queue was deleted.
+    /// Messages that were discarded because their queue was deleted. This includes messages that
+    /// were still on their way to the queue.
     pub queue_deleted: u64,
-    /// Messages whose deduplication ID had already been accepted by a FIFO queue or topic.
+    /// Messages that a FIFO queue or topic discarded because it had already seen their
+    /// deduplication ID.
     pub duplicate: u64,
 }
 

@@ -1,5 +1,5 @@
-//! Incremental garbage collection of the partition generations left over from purged and dropped
-//! queues.
+//! Garbage collection for purged and dropped queues. Their rows are deleted in the background, a
+//! limited number at a time.
 
 use std::collections::BTreeSet;
 
@@ -10,8 +10,8 @@ use squorum_types::{PartitionId, QueueId};
 use crate::keys::{GENERATION_TABLES, ShardKeys, Table};
 use crate::rows::{self, corrupt};
 
-/// The ordered set of generations awaiting garbage collection. The set stays small, because it only
-/// covers purges and drops whose rows have not been deleted yet.
+/// The partition generations whose rows still have to be deleted after a purge or drop. Each
+/// generation is removed from the set once its rows are gone, so the set stays small.
 #[derive(Debug)]
 pub(crate) struct Garbage {
     generations: BTreeSet<(PartitionId, u32)>,

@@ -36,13 +36,14 @@ impl Inbox {
         self.row.next_number
     }
 
-    /// Discards the rejected transfer numbers below `below`, which the source shard has already
-    /// processed.
+    /// Forgets the rejected transfers whose numbers are less than `below`. The source shard has
+    /// already handled those rejections, so they no longer need to be reported.
     pub(crate) fn settle(&mut self, below: u64) {
         self.row.gone.retain(|number| *number >= below);
     }
 
-    /// Records whether the next transfer was accepted, and advances the watermark.
+    /// Records whether the next transfer was accepted or rejected, and moves on to the following
+    /// transfer number.
     pub(crate) fn advance(&mut self, accepted: bool) {
         if !accepted {
             self.row.gone.push(self.row.next_number);
@@ -50,7 +51,8 @@ impl Inbox {
         self.row.next_number += 1;
     }
 
-    /// Returns the numbers of the rejected transfers that the source shard has not yet confirmed.
+    /// Returns the numbers of the transfers that this shard rejected. A number stays in the list
+    /// until the source shard confirms that it has handled the rejection.
     pub(crate) fn gone(&self) -> &[u64] {
         &self.row.gone
     }

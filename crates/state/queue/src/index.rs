@@ -22,16 +22,17 @@ use squorum_store::{Cursor, Key, StoreError, Txn, View};
 use crate::keys::{GenerationKeys, Table};
 use crate::rows::corrupt;
 
-/// An index key, consisting of a sort value (the order) followed by a unique suffix.
+/// A key in an [`Index`]. It consists of a number to sort by, called the *order*, and a suffix that
+/// makes the key unique.
 pub(crate) trait IndexKey: Copy + Ord {
-    /// Returns the lowest possible key with the given order.
+    /// Returns the lowest possible key whose sort value is `order`.
     fn lowest(order: u64) -> Self;
     fn order(self) -> u64;
     fn append_to(self, prefix: Key) -> Key;
     fn decode(suffix: &[u8]) -> Option<Self>;
 }
 
-/// A key made of an order and a message's sequence number.
+/// A key that consists of a sort value and a message's sequence number.
 impl IndexKey for (u64, u64) {
     fn lowest(order: u64) -> Self {
         (order, 0)
@@ -81,12 +82,15 @@ enum Covered<K> {
     All,
 }
 
-/// An index belonging to a single partition. The index's floor is stored in the partition row and
-/// passed to the methods that need it.
+/// An ordered set of keys that is stored on disk and belongs to a single partition.
+///
+/// Scans start at a lower bound called the *floor*. The floor is stored in the partition row, so
+/// the caller passes it to the methods that need it.
 #[derive(Debug)]
 pub(crate) struct Index<K> {
     table: Table,
-    /// The range of orders within the table that belongs to this index.
+    /// The range of sort values that this index uses. The rest of the table may belong to another
+    /// index.
     orders: Range<u64>,
     window: BTreeMap<K, Bytes>,
     covered: Covered<K>,
@@ -98,7 +102,8 @@ impl<K: IndexKey> Index<K> {
         Index::within(table, 0..u64::MAX, window_entries)
     }
 
-    /// Creates an index that covers only `orders`, so that several indexes can share one table.
+    /// Creates an index that only uses the sort values in `orders`. This allows several indexes to
+    /// share one table.
     pub(crate) fn within(table: Table, orders: Range<u64>, window_entries: usize) -> Index<K> {
         assert!(
             window_entries >= 2,
@@ -157,8 +162,10 @@ impl<K: IndexKey> Index<K> {
         view.contains(&self.disk_key(keys, key))
     }
 
-    /// Returns the lowest key and raises the floor to its order. If the index is empty, the floor
-    /// is set to `u64::MAX`.
+    /// Returns the lowest key in the index.
+    ///
+    /// This also moves `floor` up to that key, so that later scans can start there. If the index is
+    /// empty, `floor` is set to `u64::MAX`.
     pub(crate) fn first<V: View>(
         &mut self,
         view: &V,
@@ -192,7 +199,8 @@ impl<K: IndexKey> Index<K> {
             .collect())
     }
 
-    /// Loads keys from disk until the window has at least `count` keys or covers the whole index.
+    /// Loads keys from disk until at least `count` keys are cached, or until there are no more keys
+    /// to load.
     fn fill<V: View>(
         &mut self,
         view: &V,
@@ -232,8 +240,8 @@ impl<K: IndexKey> Index<K> {
         Ok(())
     }
 
-    /// Evicts the upper half of the window if it has grown too large. The evicted keys remain on
-    /// disk.
+    /// Evicts the upper half of the cached keys if there are too many of them. The evicted keys
+    /// remain on disk.
     fn shrink(&mut self) {
         if self.window.len() <= 2 * self.window_entries {
             return;

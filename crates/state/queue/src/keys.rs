@@ -27,7 +27,8 @@ pub(crate) enum Table {
     Shard = 1,
     /// Gateway sessions, keyed by session ID.
     Session = 2,
-    /// Unacknowledged outcomes, keyed by session ID and the first command number in the row.
+    /// Command outcomes that the gateway has not acknowledged yet. A row can hold several outcomes,
+    /// and is keyed by session ID and the number of its first command.
     Outcomes = 3,
     /// Queue settings, keyed by queue ID.
     Queue = 10,
@@ -40,7 +41,8 @@ pub(crate) enum Table {
     Delivery = 13,
     /// In-flight messages, keyed by partition, generation, visibility deadline and sequence number.
     Deadline = 14,
-    /// Visible messages that the cursor does not cover, keyed by partition, generation, order and
+    /// Visible messages that cannot be found by reading from the partition's cursor, such as those
+    /// whose visibility timeout has expired. Keyed by partition, generation, sort order and
     /// sequence number.
     Ready = 15,
     /// Delayed messages, keyed by partition, generation, due time and sequence number.
@@ -55,14 +57,16 @@ pub(crate) enum Table {
     /// The messages in each FIFO group, keyed by partition, generation, group ID, a NUL byte and
     /// sequence number.
     GroupMessage = 20,
-    /// FIFO groups that have a deliverable message, keyed by partition, generation, position and
-    /// the sequence number of the group's head.
+    /// FIFO message groups that have a message ready for delivery. The key consists of the
+    /// partition, the generation, the group's position in the queue and the sequence number of its
+    /// first message.
     Available = 21,
     /// Receive attempts, keyed by partition, generation and a 16-byte hash.
     Attempt = 22,
     /// Expiry index for receive attempts, keyed by partition, generation, expiry time and hash.
     AttemptExpiry = 23,
-    /// Transferred messages, which may be older than the messages stored before them. Keyed by
+    /// The send times of messages that were transferred from other queues. These messages can
+    /// expire before the ones stored ahead of them, so they need their own index. Keyed by
     /// partition, generation, send time and sequence number.
     Expiry = 24,
     /// Tenant state, keyed by partition, generation and tenant (4 bytes).
@@ -70,8 +74,8 @@ pub(crate) enum Table {
     /// The first visible message of each tenant, keyed by partition, generation, order and sequence
     /// number.
     TenantHead = 26,
-    /// The remaining visible messages of each tenant, keyed by partition, generation, tenant (4
-    /// bytes), order and sequence number.
+    /// All visible messages of each tenant except the first. Keyed by partition, generation, tenant
+    /// (4 bytes), sort order and sequence number.
     TenantMessage = 27,
     /// Generations awaiting garbage collection after a purge or drop, keyed by queue ID, partition
     /// index and generation.
@@ -80,9 +84,10 @@ pub(crate) enum Table {
     Outbox = 50,
     /// The range of pending transfer numbers, keyed by target shard.
     OutboxHead = 51,
-    /// Watermarks for incoming transfers, keyed by source shard.
+    /// The progress of incoming transfers, keyed by source shard.
     Inbox = 52,
-    /// The range of FIFO publications that have deduplication records, stored in a single row.
+    /// A single row that tracks which messages published to FIFO topics still have a deduplication
+    /// record.
     Publications = 53,
     /// Deduplication records of FIFO topics, keyed by a 16-byte hash.
     Publication = 54,
@@ -110,11 +115,12 @@ pub(crate) const GENERATION_TABLES: [Table; 16] = [
     Table::TenantMessage,
 ];
 
-/// The lane for messages that the cursor reads in send order.
+/// The lane (section of the message table) for ordinary messages. Receives read this lane in send
+/// order, starting at the partition's cursor.
 pub(crate) const ORDINARY_LANE: u32 = 0;
-/// The lane for messages that are located through an index instead of the cursor. These are
-/// messages that were sent with a delay, belong to a tenant, or were transferred from another
-/// queue.
+/// The lane (section of the message table) for messages that receives find through an index. A
+/// message is stored here if it was sent with a delay, belongs to a tenant, or was transferred from
+/// another queue.
 pub(crate) const INDEXED_LANE: u32 = u32::MAX;
 const ORDINARY_PRIORITY: u8 = 0;
 
@@ -131,7 +137,8 @@ pub fn messages_range(shard: ShardId, partition: PartitionId) -> Range<Bytes> {
         .start(Table::Message)
         .with(partition.queue.0.to_be_bytes())
         .with(partition.index.to_be_bytes());
-    // No generation ever reaches `u32::MAX`, so this bound covers all of them.
+    // The generation comes next in the key. It never reaches `u32::MAX`, so we can use that value
+    // as the upper bound.
     let end = start.clone().with([u8::MAX; 4]);
     start.into()..end.into()
 }
@@ -231,7 +238,8 @@ impl ShardKeys {
         prefix_range(self.start(table))
     }
 
-    /// Length of the group and table prefix that starts every key.
+    /// Length of the prefix that every key starts with. The prefix identifies the Raft group and
+    /// the table.
     pub(crate) const TABLE_PREFIX_BYTES: usize = 5;
 
     pub(crate) fn generation(&self, partition: PartitionId, generation: u32) -> GenerationKeys {
@@ -311,7 +319,8 @@ impl GenerationKeys {
     }
 
     pub(crate) fn group_message(&self, group_id: &str, seq: u64) -> Key {
-        // Group IDs cannot contain NUL, so this separator keeps the rows of each group contiguous.
+        // Terminate the group ID with a NUL byte. Group IDs cannot contain NUL, so the rows of
+        // different groups are never interleaved.
         self.start(Table::GroupMessage)
             .with(group_id)
             .with([0])

@@ -9,42 +9,47 @@ pub const RESPONSE_BYTES: usize = 4 << 20;
 /// affect the results of commands, so they must be identical on every replica.
 #[derive(Clone, Debug)]
 pub struct Limits {
-    /// Size of the in-memory window of each index, in keys.
+    /// Number of keys that each index caches in memory.
     pub window_entries: usize,
     /// Maximum total number of index keys cached in memory, not counting partitions that are in
     /// use.
     pub window_entries_total: usize,
     /// Maximum number of partitions cached in memory.
     pub cached_partitions: usize,
-    /// Limit on the total size of the message bodies returned for one batch. The receive that
-    /// reaches the limit is returned in full, and later receives in the batch are returned without
-    /// bodies.
+    /// Limit on the total size of the message bodies that are returned for one batch of commands.
+    ///
+    /// The receive that crosses the limit still returns all of its bodies. Later receives in the
+    /// same batch return no bodies.
     pub response_bytes: usize,
     /// Maximum number of unacknowledged outcomes per session.
     pub session_window: usize,
     pub sessions_max: usize,
     /// Idle time after which a session expires.
     pub session_ttl_ms: u64,
-    /// Minimum idle time before a session can be evicted. When the shard already has `sessions_max`
-    /// sessions, opening another evicts the one that has been idle longest. This value must be much
-    /// longer than a command can remain pending.
+    /// Minimum time for which a session must have been idle before it can be evicted.
+    ///
+    /// If the shard already has `sessions_max` sessions, opening a new one evicts the session that
+    /// has been idle the longest. This value must be much longer than the time for which a command
+    /// can remain pending.
     pub session_idle_ms: u64,
-    /// Maximum number of steps that one command spends on each kind of background work.
+    /// Limits how much background work a single command performs. Each kind of work, such as
+    /// expiring messages, may take up to this many steps.
     pub step_budget: usize,
-    /// Limit on the total size of the message bodies that one entry moves out of partitions. Once
-    /// the limit is reached, the entry moves no more messages.
+    /// Limit on the number of bytes of message bodies that a single log entry moves to other
+    /// queues. Once an entry reaches the limit, it stops moving messages.
     pub moved_bytes_max: usize,
     /// Maximum number of messages in the outbox. No messages are moved to other queues while the
     /// outbox is full.
     pub outbox_max: u64,
-    /// Maximum number of pending fan-out batches per target shard, counted separately from
-    /// `outbox_max`. Publishing to a shard's queues is rejected while that shard is at the limit.
+    /// Maximum number of fan-out batches that can wait in the outbox for any one target shard. When
+    /// a shard reaches this limit, publishing to its queues is rejected. These batches do not count
+    /// toward `outbox_max`.
     pub fan_out_batches_max: u64,
     /// Maximum number of in-flight messages per partition. Gateways enforce the same limit across
     /// all partitions of a queue.
     pub in_flight_max: u64,
-    /// Minimum number of in-flight messages that a tenant must have before its message count can
-    /// mark it as noisy.
+    /// Minimum number of in-flight messages at which a tenant can be considered noisy because of
+    /// its message count.
     pub noisy_in_flight_min: u64,
 }
 

@@ -23,16 +23,19 @@ use squorum_types::{PartitionId, ShardId};
 use crate::keys::{ShardKeys, Table};
 use crate::rows::{self, corrupt};
 
-/// Maximum ratio between the bytes that a target shard writes when it expands fan-out batches and
-/// the size limit of one transfer request.
+/// Limits the work that one transfer request causes on the target shard.
+///
+/// The target writes one copy of a published message per recipient. Those copies may add up to this
+/// many times the size limit of the request.
 const COPY_FACTOR: usize = 16;
 
-/// The in-memory head row for each target shard. The transfers themselves stay on disk.
+/// Tracks which transfers are pending for each target shard. Only the ranges of transfer numbers
+/// are kept in memory, and the transfers themselves stay on disk.
 #[derive(Debug)]
 pub(crate) struct Outbox {
     shard: ShardKeys,
     heads: BTreeMap<ShardId, OutboxHeadRow>,
-    /// The target shards whose head rows were modified by the current entry.
+    /// The target shards whose entries in `heads` have changed and still need to be saved.
     moved: BTreeSet<ShardId>,
 }
 
@@ -70,7 +73,7 @@ impl Outbox {
             .map(|(shard, head)| (*shard, head.first_number))
     }
 
-    /// Appends a message to the transfers for `shard`.
+    /// Adds a message to the outbox, to be transferred to `shard`.
     pub(crate) fn push<T: Txn>(
         &mut self,
         txn: &mut T,
@@ -87,7 +90,8 @@ impl Outbox {
         rows::put(txn, self.shard.outbox(shard, number), &row);
     }
 
-    /// Appends a fan-out batch to the transfers for `shard` and returns its transfer number.
+    /// Adds a fan-out batch to the outbox, to be transferred to `shard`. Returns the number of the
+    /// new transfer.
     pub(crate) fn push_fan_out_batch<T: Txn>(
         &mut self,
         txn: &mut T,
@@ -115,7 +119,8 @@ impl Outbox {
         head.next_number - 1
     }
 
-    /// Removes up to `count` transfers numbered below `below` and returns them with their numbers.
+    /// Removes up to `count` of the oldest transfers and returns them along with their numbers.
+    /// Only transfers whose numbers are less than `below` are removed.
     pub(crate) fn take<T: Txn>(
         &mut self,
         txn: &mut T,
@@ -142,8 +147,9 @@ impl Outbox {
         Ok(taken)
     }
 
-    /// Writes the head rows modified by the current entry. A head row is kept even when it has no
-    /// pending transfers, so that transfer numbers are never reused.
+    /// Saves the range of pending transfer numbers for each target shard that the current entry
+    /// affected. We keep the row even if the range is empty, so that transfer numbers are never
+    /// reused.
     pub(crate) fn save<T: Txn>(&mut self, txn: &mut T) {
         for shard in std::mem::take(&mut self.moved) {
             if let Some(head) = self.heads.get(&shard) {
@@ -184,7 +190,8 @@ pub fn read_outbox<V: View>(
         if bytes_read.max(copied / COPY_FACTOR) >= bytes {
             break;
         }
-        // The outbox may have been truncated since the head row was read.
+        // The row may be missing, because the outbox can be truncated after we read the range of
+        // pending transfers.
         let Some(row) = view.get(&keys.outbox(target, number))? else {
             break;
         };

@@ -18,7 +18,8 @@ use crate::step::EntryTime;
 #[derive(Debug)]
 struct Cached {
     partition: Partition,
-    /// The number of the entry that last used the partition.
+    /// Identifies the last entry that used the partition. The partition with the lowest value is
+    /// evicted first.
     used_at: u64,
     /// Number of index keys that the partition had in memory when it was last saved.
     window_len: usize,
@@ -86,8 +87,8 @@ impl Partitions {
         Ok(())
     }
 
-    /// Starts a new, empty generation of each partition of a queue. Returns the number of messages
-    /// removed.
+    /// Empties a queue by switching each of its partitions to a new generation. Returns the number
+    /// of messages that were removed.
     pub(crate) fn empty_queue<T: Txn>(
         &mut self,
         txn: &mut T,

@@ -25,7 +25,8 @@ use crate::stored_message::{MessageHead, StoredMessage};
 pub struct PeekBounds {
     /// Maximum number of messages to return.
     pub messages: usize,
-    /// Maximum number of messages to examine, including those in other states.
+    /// Maximum number of messages to examine, including those that are skipped because they are not
+    /// in the requested state.
     pub rows: usize,
     /// Maximum total size of the examined messages. The last message may exceed the limit.
     pub bytes: usize,
@@ -51,8 +52,10 @@ pub struct Peeked {
     pub rows: usize,
 }
 
-/// Returns the messages that are in `state`, starting at `from`. Starts at the beginning if `from`
-/// is `None` or if the partition has been purged since `from` was returned.
+/// Returns a page of the messages that are in the given state.
+///
+/// The page starts at `from`. If `from` is `None`, or if the partition has been purged since that
+/// position was returned, the page starts at the beginning.
 pub fn peek<V: View>(
     view: &V,
     shard: ShardId,
@@ -118,8 +121,10 @@ impl<V: View> Walk<'_, V> {
         Ok(peeked)
     }
 
-    /// Returns, in order, the key ranges that can contain messages in the requested state. No lane
-    /// has messages below the head, so the scans of the ordinary and indexed lanes start there.
+    /// Returns the key ranges to scan for messages in the requested state, in ascending order.
+    ///
+    /// The ranges for the ordinary and indexed lanes start at the head of the partition, because
+    /// there are no messages before it.
     fn ranges(&self) -> [Range<Key>; 3] {
         let (head, end) = (self.row.head_seq, u64::MAX);
         let mature = self.row.mature_seq.max(head);
@@ -187,7 +192,8 @@ impl<V: View> Walk<'_, V> {
         }))
     }
 
-    /// Returns `true` if a message that has never been received is in the delay index.
+    /// Returns `true` if a message is still delayed according to the delay index. Only call this
+    /// for messages that have never been received.
     fn is_delayed(&self, place: PeekPlace, head: &MessageHead) -> Result<bool, StoreError> {
         if head.due <= head.sent_at {
             return Ok(false);

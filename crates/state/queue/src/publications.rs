@@ -15,8 +15,8 @@ use squorum_types::limits::DEDUPLICATION_WINDOW_MS;
 use crate::keys::ShardKeys;
 use crate::rows::{self, corrupt};
 
-/// Assigns a sequence number to a new publication. For a duplicate, returns the sequence number and
-/// ID of the original instead.
+/// Assigns a sequence number to a message that is published to a FIFO topic. If the message is a
+/// duplicate, returns the sequence number and ID of the original instead.
 pub(crate) fn deduplicate<T: Txn>(
     txn: &mut T,
     keys: ShardKeys,
@@ -79,7 +79,8 @@ pub(crate) fn expire<T: Txn>(
             break;
         }
         let key = keys.publication(&expiry.deduplication_hash);
-        // A later publication with the same hash may have replaced the record.
+        // Only delete the record if it is still the one that expired. A later message with the same
+        // hash may have overwritten it.
         if rows::get::<DeduplicationRow, _>(txn, &key)?.is_some_and(|record| record.seq == seq) {
             txn.delete(key);
         }

@@ -1,4 +1,5 @@
-//! The shard's copy of each queue's settings, version and dropped flag.
+//! The shard's local copy of each queue's metadata, such as its settings and whether it has been
+//! dropped.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -27,8 +28,9 @@ pub(crate) fn read<V: View>(
 pub(crate) struct LiveQueue(Arc<QueueRow>);
 
 impl LiveQueue {
-    /// Returns `None` if the queue was dropped or has no settings. A row has no settings if a purge
-    /// reached the shard before the queue was configured.
+    /// Wraps a queue's row, or returns `None` if the queue was dropped or has not been configured.
+    ///
+    /// A queue can have a row without being configured if a purge reached the shard first.
     pub(crate) fn new(row: Arc<QueueRow>) -> Option<LiveQueue> {
         (!row.dropped && row.settings.is_some()).then_some(LiveQueue(row))
     }

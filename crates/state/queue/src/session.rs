@@ -27,11 +27,13 @@ use squorum_types::Timestamp;
 use crate::keys::{ShardKeys, trailing_seq};
 use crate::rows::{self, corrupt};
 
-/// Maximum number of acknowledged ranges above the watermark.
+/// Maximum number of ranges of acknowledged command numbers that a session stores above
+/// `acknowledged_below`.
 ///
-/// A gateway stops sending a range once it sees the acknowledgement applied, so no range may be
-/// dropped. Ranges are separated by outstanding commands, and a gateway has at most a full window
-/// plus its pending batches outstanding. This limit is larger than that.
+/// We must never drop a range, because the gateway stops sending it once the acknowledgement has
+/// been applied. There is at least one outstanding command between any two ranges, so the number of
+/// ranges is bounded by the number of outstanding commands. That is at most a full window plus the
+/// gateway's pending batches, which is less than this limit.
 const RANGES_MAX: usize = 16 * 1024;
 
 /// The status of a command number within a session.
@@ -46,8 +48,8 @@ pub(crate) enum CommandStatus {
 pub(crate) struct Session {
     id: u64,
     acknowledged_below: u64,
-    /// Disjoint ranges of acknowledged numbers above `acknowledged_below`, as a map from first to
-    /// last number.
+    /// The acknowledged command numbers above `acknowledged_below`. They are stored as disjoint
+    /// ranges, by mapping the first number of each range to the last.
     acknowledged: BTreeMap<u64, u64>,
     last_seen: Timestamp,
     /// Maps each command number to the row that stores its outcome. A row is identified by its
@@ -92,8 +94,8 @@ impl Session {
         Ok(session)
     }
 
-    /// Loads the command numbers of the outcome rows, starting at `first_kept`. All earlier rows
-    /// have been deleted.
+    /// Scans the session's stored outcomes to find out which row holds the outcome of each command.
+    /// The scan starts at `first_kept`, because all earlier rows have been deleted.
     fn load_outcomes<V: View>(
         &mut self,
         view: &V,
@@ -189,8 +191,8 @@ impl Session {
         Ok(())
     }
 
-    /// Discards the outcomes that the gateway has acknowledged, namely all numbers less than
-    /// `below` and all numbers in `ranges`.
+    /// Discards the outcomes that the gateway has acknowledged. A command counts as acknowledged if
+    /// its number is less than `below` or lies in one of `ranges`.
     pub(crate) fn acknowledge<T: Txn>(
         &mut self,
         txn: &mut T,
@@ -205,8 +207,9 @@ impl Session {
             self.add_range(range.first, range.last);
         }
         self.raise_watermark();
-        // A gateway can abandon a command by acknowledging it without having seen its outcome, and
-        // that command may have run earlier in this entry.
+        // Also discard outcomes that have not been saved yet. A gateway can give up on a command by
+        // acknowledging it without waiting for the outcome, and that command may have run earlier
+        // in this same entry.
         let unsaved = std::mem::take(&mut self.unsaved).into_iter();
         self.unsaved = unsaved
             .filter(|outcome| !self.is_acknowledged(outcome.number))
@@ -273,8 +276,8 @@ impl Session {
         number < self.acknowledged_below || range.is_some_and(|(_, last)| number <= *last)
     }
 
-    /// Adds an acknowledged range and merges it with any overlapping or adjacent ranges. Ranges are
-    /// never narrowed, because a delayed batch must not revoke an acknowledgement.
+    /// Marks a range of command numbers as acknowledged, merging it with any overlapping or
+    /// adjacent ranges. Ranges only ever grow, so a delayed batch cannot undo an acknowledgement.
     fn add_range(&mut self, mut first: u64, mut last: u64) {
         if first > last || last < self.acknowledged_below {
             return;
@@ -298,7 +301,8 @@ impl Session {
         }
     }
 
-    /// Advances `acknowledged_below` past any ranges that it has reached, and removes those ranges.
+    /// Merges any ranges that touch `acknowledged_below` into it, by advancing it to just past
+    /// their end.
     fn raise_watermark(&mut self) {
         while let Some((&first, &last)) = self.acknowledged.first_key_value() {
             if first > self.acknowledged_below {

@@ -48,8 +48,8 @@ pub struct Shard {
     pub(crate) partitions: Partitions,
     pub(crate) garbage: Garbage,
     pub(crate) outbox: Outbox,
-    /// Total size of the message bodies that the current entry has moved out of partitions or
-    /// copied for publications.
+    /// Number of bytes of message bodies that the current entry has written so far in order to move
+    /// messages or to copy published messages.
     pub(crate) moved_bytes: usize,
     /// Counts of the messages discarded by the current entry.
     pub(crate) discards: Discards,
@@ -121,7 +121,8 @@ impl Shard {
         Ok(())
     }
 
-    /// Returns `true` if a purge or drop has left rows to garbage collect.
+    /// Returns `true` if a purged or dropped queue still has rows that need to be garbage
+    /// collected.
     pub fn has_background_work(&self) -> bool {
         !self.garbage.is_empty()
     }
@@ -131,8 +132,8 @@ impl Shard {
         self.outbox.len()
     }
 
-    /// Returns, for each shard that has ever been a transfer target, the number below which all
-    /// transfers are complete.
+    /// Returns the progress of the transfers to each shard that this shard has ever transferred to.
+    /// All transfers with a lower number than the returned one are complete.
     pub fn transfers_settled(&self) -> impl Iterator<Item = (ShardId, u64)> {
         self.outbox.first_numbers()
     }

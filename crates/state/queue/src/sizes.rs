@@ -13,8 +13,8 @@ use squorum_types::{PartitionId, ShardId};
 use crate::keys::{GenerationKeys, ShardKeys, Table};
 use crate::rows::corrupt;
 
-/// One generation of a partition. Each purge starts a new generation and turns the rows of earlier
-/// generations into garbage.
+/// Identifies one generation of a partition. Each purge starts a new generation, after which the
+/// rows of the old one are garbage collected.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Generation {
     pub partition: PartitionId,
@@ -30,8 +30,8 @@ pub enum SizeChange {
     Bytes(Generation, i64),
 }
 
-/// Returns the size changes caused by a transaction. Changes to partitions are listed before
-/// changes to their messages.
+/// Returns the changes that a transaction makes to the storage size of each partition. Changes of
+/// generation and dropped partitions come first, followed by the changes in size.
 pub fn size_changes<V: View>(
     txn: &Overlay<'_, V>,
     shard: ShardId,
@@ -104,7 +104,7 @@ fn partition_of(keys: ShardKeys, key: &[u8]) -> Result<PartitionId, StoreError> 
         .ok_or_else(|| corrupt("malformed partition key"))
 }
 
-/// Decodes the generation from a message key, where it follows the partition ID.
+/// Extracts the partition and generation from the key of a message.
 fn generation_of(keys: ShardKeys, key: &[u8]) -> Result<Generation, StoreError> {
     let prefix = key.get(..GenerationKeys::PREFIX_BYTES);
     let number = prefix.and_then(<[u8]>::last_chunk);

@@ -56,11 +56,11 @@ pub(crate) struct Step<'a, T> {
     /// The next delivery number to allocate on this shard.
     pub(crate) next_delivery_number: &'a mut u64,
     pub(crate) outbox: &'a mut Outbox,
-    /// Total size of the message bodies that the current entry has moved out of partitions.
+    /// Number of bytes of message bodies that the current entry has moved to other queues so far.
     pub(crate) moved_bytes: &'a mut usize,
     pub(crate) discards: &'a mut Discards,
-    /// Whether the partition may still contain messages past their retention period. If so, each
-    /// selected message is checked and removed if it has expired.
+    /// Whether the partition may still contain messages past their retention period. If so, we
+    /// check each message before delivering it, and remove it if it has expired.
     pub(crate) may_be_expired: bool,
     /// Whether to collect the delivered messages in `messages`. This flag must not affect any
     /// write.
@@ -94,8 +94,8 @@ impl<T> Step<'_, T> {
         }
     }
 
-    /// Returns `true` if the current entry may move more messages out of partitions. Moves are
-    /// limited because each one rewrites the message body.
+    /// Returns `true` if the current entry is allowed to move more messages to other queues. There
+    /// is a limit because moving a message means writing its body again.
     pub(crate) fn has_move_budget(&self) -> bool {
         *self.moved_bytes < self.limits.moved_bytes_max
     }

@@ -11,7 +11,8 @@ use crate::rows::{corrupt, read_generation};
 use crate::step::EntryTime;
 
 const VERSION: u8 = 1;
-/// The row version in which a tenant field follows the message group ID.
+/// The format version for messages that belong to a tenant. In this version, the tenant is stored
+/// after the message group ID.
 const VERSION_WITH_TENANT: u8 = 2;
 const TENANT_BYTES: usize = 4;
 const FIXED_BYTES: usize = 1 + 8 + 8 + 1;
@@ -20,8 +21,8 @@ const FIXED_BYTES: usize = 1 + 8 + 8 + 1;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StoredMessage {
     pub seq: u64,
-    /// The send time. This is a log clock timestamp inside the state machine, and a wall-clock time
-    /// in outcomes and peek results.
+    /// The time at which the message was sent. The state machine uses the log clock for this field,
+    /// and converts it to wall-clock time before returning the message.
     pub sent_at: Timestamp,
     /// An encoded `MessageEnvelope`.
     pub envelope: Bytes,
@@ -113,7 +114,8 @@ impl StoredMessage {
     }
 }
 
-/// Reads a message referenced by an outcome. Returns `None` if the message no longer exists.
+/// Reads a message that a command's outcome refers to. Returns `None` if the message no longer
+/// exists.
 pub fn read_message<V: View>(
     view: &V,
     shard: ShardId,

@@ -43,8 +43,8 @@ impl fmt::Debug for Redacted {
 }
 
 impl Change {
-    /// Adds the precondition that the record has the given revision. A revision of 0 requires the
-    /// record not to exist.
+    /// Makes the change conditional on the record having the given revision. A revision of 0 means
+    /// that the record must not exist.
     pub fn expect(mut self, key: &RecordKey, revision: u64) -> Change {
         self.expected.push((key.as_bytes().clone(), revision));
         self
@@ -79,7 +79,7 @@ impl Change {
         self.puts.is_empty() && self.deletes.is_empty()
     }
 
-    /// Returns `true` if the change writes and deletes only topic-related records.
+    /// Returns `true` if every record that the change writes or deletes is related to topics.
     pub fn affects_only_topics(&self) -> bool {
         let kinds = RecordKind::TOPIC_KINDS.map(|kind| kind as u8);
         let mut keys = self.puts.iter().map(|(key, _)| key).chain(&self.deletes);

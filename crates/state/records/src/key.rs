@@ -20,7 +20,8 @@ pub enum RecordKind {
     AccountKey = 10,
     PeerEncryption = 11,
     ServiceKeys = 12,
-    /// The keys for this kind and the next three are built by `squorum-topics`.
+    /// An SNS topic. The `squorum-topics` crate builds the keys for this kind and for the three
+    /// kinds that follow.
     Topic = 13,
     Subscription = 14,
     OwnedSubscription = 15,
@@ -81,8 +82,8 @@ impl RecordKey {
         RecordKey::named(RecordKind::Role, account, name)
     }
 
-    /// Returns the key of the record that lists the principals of a queue. `queue` is the queue's
-    /// ARN.
+    /// Returns the key of the record that lists the users and roles in a queue's policy. `queue` is
+    /// the queue's ARN.
     pub fn queue_principals(queue: &str) -> RecordKey {
         RecordKey::new(RecordKind::QueuePrincipals, &[queue.as_bytes()])
     }
@@ -99,8 +100,8 @@ impl RecordKey {
         RecordKey::new(RecordKind::PeerEncryption, &[])
     }
 
-    /// Returns the record key for one of an account's encryption keys. The records sort by key
-    /// number, which starts at 1.
+    /// Returns the key of the record that stores one of an account's encryption keys. These are
+    /// numbered from 1, and the records sort by that number.
     pub fn account_key(account: &AccountId, number: u32) -> RecordKey {
         let parts = [
             account.as_str().as_bytes(),
@@ -110,7 +111,7 @@ impl RecordKey {
         RecordKey::new(RecordKind::AccountKey, &parts)
     }
 
-    /// Returns the key prefix shared by all of an account's encryption keys.
+    /// Returns the prefix of all records that store an account's encryption keys.
     pub fn account_keys(account: &AccountId) -> RecordKey {
         RecordKey::new(
             RecordKind::AccountKey,

@@ -17,7 +17,8 @@ const PAUSE_MS_MAX: u64 = 20;
 
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum RecordError {
-    /// This node's replica may be out of date. The client can retry the request.
+    /// The records cannot be accessed right now, for example because this node's replica may be out
+    /// of date. The client can retry the request.
     #[error("service is unavailable: {reason}")]
     Unavailable { reason: &'static str },
     #[error("internal error: {reason}")]
@@ -39,7 +40,8 @@ pub enum ChangeError {
     Store(#[from] RecordError),
 }
 
-/// Access to the records in the metadata group. Reads are served from the local replica.
+/// Provides access to the records that are stored in the metadata group. Reads are served from the
+/// local replica.
 pub trait Records: Send + Sync + 'static {
     /// Returns a record's revision and encoded value.
     fn read(&self, key: &RecordKey) -> Result<Option<(u64, Bytes)>, RecordError>;
@@ -84,11 +86,11 @@ pub trait Records: Send + Sync + 'static {
         rows.into_iter().map(decode).collect()
     }
 
-    /// Calls `plan` to compute a change from the current records, commits the change, and returns
-    /// the plan's result.
+    /// Performs a read-modify-write update, retrying on conflict.
     ///
-    /// If the commit conflicts with another change, `plan` is called again. An empty change is not
-    /// committed.
+    /// `plan` reads the current records and returns a change along with a result. The change is
+    /// committed unless it is empty, and the result is returned to the caller. If the commit
+    /// conflicts with another change, `plan` is called again.
     fn update<T: Send, E: From<ChangeError>>(
         &self,
         plan: impl Fn() -> Result<(Change, T), E> + Send,

@@ -31,8 +31,8 @@ pub(super) fn run<T: Txn>(
             return Ok(rejected(RejectionReason::Malformed));
         }
         for target in targets_of(transfer) {
-            // Reject the whole command before changing anything. The sender configures the missing
-            // queue on this shard and then retries.
+            // If we don't know one of the target queues yet, reject the whole command before
+            // changing anything. The sender will configure that queue on this shard and then retry.
             if !is_queue_known(shard, txn, QueueId(target.queue))? {
                 return Ok(rejected(RejectionReason::VersionUnknown));
             }
@@ -53,8 +53,11 @@ pub(super) fn run<T: Txn>(
     Ok(outcome)
 }
 
-/// Returns the transfers numbered `next` or higher. Returns `None` if the numbers have a gap or are
-/// out of order, or if there are too many transfers.
+/// Returns the transfers that have not been applied yet. `next` is the next transfer number that
+/// this shard expects.
+///
+/// Returns `None` if the numbers have a gap or are out of order, or if there are too many
+/// transfers.
 fn new_transfers(transfers: &[Transfer], next: u64) -> Option<&[Transfer]> {
     let first = transfers.first().map_or(next, |transfer| transfer.number);
     let known = usize::try_from(next.checked_sub(first)?).ok()?;
@@ -69,8 +72,7 @@ fn target_of(transfer: &Transfer) -> Option<PartitionId> {
     PartitionId::try_from(transfer.target.as_ref()?).ok()
 }
 
-/// Returns `true` if this shard has either the queue's settings or a record that the queue was
-/// dropped.
+/// Returns `true` if the queue has been configured or dropped on this shard.
 fn is_queue_known<T: Txn>(
     shard: &mut Shard,
     txn: &mut T,
@@ -80,8 +82,10 @@ fn is_queue_known<T: Txn>(
     Ok(row.is_some_and(|row| row.dropped || row.settings.is_some()))
 }
 
-/// Stores a transferred message, or delivers a fan-out batch to its recipients. Returns `false` if
-/// the message must be returned to the source shard.
+/// Stores the message of an incoming transfer. If the transfer carries a message that was published
+/// to a topic, each recipient gets a copy.
+///
+/// Returns `false` if the message cannot be stored and must go back to the source shard.
 fn store_transfer<T: Txn>(
     shard: &mut Shard,
     txn: &mut T,
@@ -97,7 +101,8 @@ fn store_transfer<T: Txn>(
         return Ok(false);
     };
     let queue = shard.queues.live(txn, shard.keys, target.queue)?;
-    // A FIFO queue requires a message group, and a standard queue does not accept one.
+    // Check that the message suits the type of the queue. FIFO queues require a message group ID,
+    // and standard queues do not accept one.
     let matches_queue_type = |fifo: bool| fifo != message.group_id.is_empty();
     let Some(queue) = queue.filter(|queue| matches_queue_type(queue.settings().fifo)) else {
         return Ok(false);
@@ -110,8 +115,8 @@ fn store_transfer<T: Txn>(
     Ok(true)
 }
 
-/// Delivers a copy of a publication to one recipient. The copy is discarded if the queue was
-/// deleted after the message was published.
+/// Delivers a copy of a published message to one subscribed queue. The copy is discarded if the
+/// queue has been deleted since the message was published.
 pub(super) fn deliver<T: Txn>(
     shard: &mut Shard,
     txn: &mut T,
@@ -125,8 +130,8 @@ pub(super) fn deliver<T: Txn>(
         shard.discards.queue_deleted += 1;
         return Ok(());
     };
-    // Concatenating two encoded protobuf messages merges their fields, so the addressee can be
-    // added without decoding the envelope.
+    // Add the `addressee` field by appending it to the encoded envelope. Protobuf merges the fields
+    // of concatenated messages, so we don't need to decode the envelope.
     let label = MessageEnvelope {
         addressee: Some(Addressee {
             subscription: recipient.subscription.clone(),

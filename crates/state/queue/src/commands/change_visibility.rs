@@ -33,8 +33,9 @@ fn change_one<T: Txn>(
     };
     let in_flight = delivery.deadline_ms > step.now.0;
     let current = delivery.delivery_number == reference.delivery_number;
-    // A FIFO queue accepts only the current receipt handle. A standard queue accepts any earlier
-    // handle, even if another consumer has received the message since.
+    // In a FIFO queue, the receipt handle must belong to the current delivery. A standard queue
+    // also accepts older handles, even if another consumer has received the message in the
+    // meantime.
     if step.settings.fifo && !(current && in_flight) {
         return Ok(EntryResult::NotAvailable);
     }
@@ -44,8 +45,8 @@ fn change_one<T: Txn>(
         return Ok(EntryResult::BeyondLimit);
     }
     if change.visibility_timeout_ms > 0 {
-        // In a standard queue, this also hides a message whose timeout has already expired and that
-        // has not been received again.
+        // In a standard queue, the old timeout may already have expired without the message being
+        // received again. In that case, the message is visible and we hide it again.
         partition.hide_until(step, reference.seq, delivery, deadline.0)?;
     } else if delivery.deadline_ms > 0 {
         partition.return_from_flight(step, reference.seq, delivery)?;

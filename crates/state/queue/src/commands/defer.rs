@@ -6,8 +6,8 @@ use super::{done, rejected};
 use crate::partition::Partition;
 use crate::step::Step;
 
-/// Revokes deliveries that never reached a consumer, and hides their messages for the requested
-/// delay.
+/// Takes back messages that were received but never reached a consumer, and hides them for the
+/// requested delay.
 pub(super) fn run<T: Txn>(
     partition: &mut Partition,
     step: &mut Step<'_, T>,

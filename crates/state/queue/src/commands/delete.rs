@@ -15,8 +15,8 @@ pub(super) fn run<T: Txn>(
     let mut results = Vec::with_capacity(delete.deliveries.len());
     for reference in &delete.deliveries {
         let Some(delivery) = partition.delivery_row(step.txn, reference.seq)? else {
-            // There is no delivery row if the message was already removed, or if its only receive
-            // was undone.
+            // The message has no delivery row. Either it has already been removed, or it was
+            // received only once and that receive was undone.
             let held = step.settings.fifo && partition.exists(step.txn, reference.seq)?;
             results.push(if held {
                 EntryResult::Expired
@@ -25,8 +25,9 @@ pub(super) fn run<T: Txn>(
             });
             continue;
         };
-        // A standard queue accepts any handle ever issued for the message. A FIFO queue requires
-        // the current handle, because another consumer may have received the message since.
+        // A standard queue accepts any receipt handle that was ever issued for the message. A FIFO
+        // queue only accepts the current handle, because another consumer may have received the
+        // message after an older handle was issued.
         let current = delivery.delivery_number == reference.delivery_number
             && delivery.deadline_ms > step.now.0;
         if step.settings.fifo && !current {

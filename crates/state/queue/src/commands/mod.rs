@@ -109,8 +109,10 @@ pub(crate) fn run<T: Txn>(
     }
 }
 
-/// Runs `operation` on a partition. Rejects the command if the queue is unknown or dropped, or if
-/// its version differs from the version that the gateway used.
+/// Runs `operation` on the partition that a command refers to.
+///
+/// The command is rejected if the queue is unknown or has been dropped. It is also rejected if the
+/// gateway and the shard have different versions of the queue's settings.
 fn with_partition<T: Txn>(
     shard: &mut Shard,
     txn: &mut T,

@@ -13,8 +13,8 @@ use super::rejected;
 use crate::publications;
 use crate::shard::Shard;
 
-/// Delivers publications to their recipients, either directly or through the outbox. The command is
-/// atomic, so it succeeds for all recipients or for none.
+/// Delivers published messages to the subscribed queues, either directly or through the outbox. The
+/// command is atomic, so it either succeeds for every recipient or has no effect.
 pub(super) fn run<T: Txn>(
     shard: &mut Shard,
     txn: &mut T,
@@ -71,11 +71,14 @@ pub(super) fn run<T: Txn>(
     })
 }
 
-/// Delivers a fan-out batch directly to queues on this shard, bypassing the outbox.
+/// Tries to deliver a published message directly to queues on this shard, bypassing the outbox.
 ///
-/// Returns `false` if the batch must go through the outbox instead. This happens if the batch would
-/// overtake earlier publications of a FIFO topic, if the entry has reached its limit on copied
-/// bytes, or if a recipient queue is not live on this shard, which the outbox relay has to resolve.
+/// Returns `false` if the batch must go through the outbox instead. This happens in three cases:
+///
+/// - The batch belongs to a FIFO topic and could overtake earlier messages in the outbox.
+/// - The current entry has already copied as many bytes as it is allowed to.
+/// - One of the queues is not configured on this shard or has been dropped. The outbox relay has to
+///   resolve this.
 fn deliver_locally<T: Txn>(
     shard: &mut Shard,
     txn: &mut T,
@@ -105,8 +108,8 @@ fn deliver_locally<T: Txn>(
     Ok(true)
 }
 
-/// Splits a fan-out batch into one batch per shard. A shard gets several batches if its copies
-/// would total more than `bytes_max` bytes.
+/// Splits a fan-out batch by destination shard. If the copies for one shard would add up to more
+/// than `bytes_max` bytes, that shard's recipients are spread over several batches.
 fn split(fan_out_batch: &FanOutBatch, seq: u64, bytes_max: usize) -> Vec<(ShardId, FanOutBatch)> {
     let mut recipients = fan_out_batch.recipients.clone();
     recipients.sort_by_key(shard_of);

@@ -5,8 +5,10 @@ use squorum_types::QueueId;
 use super::{done, rejected};
 use crate::shard::Shard;
 
-/// Purges a queue by starting a new generation of each of its partitions on this shard. The old
-/// generation becomes invisible immediately, and its rows are deleted in the background.
+/// Removes all messages that a queue has on this shard.
+///
+/// Each of the queue's partitions switches to a new, empty generation. The old messages therefore
+/// disappear immediately, and their rows are deleted later in the background.
 pub(super) fn run<T: Txn>(
     shard: &mut Shard,
     txn: &mut T,

@@ -42,7 +42,8 @@ pub(super) fn run<T: Txn>(
     } else {
         receive_standard(partition, step, count, timeout_ms)?
     };
-    // The receive may have expired or dead-lettered the message at the head.
+    // The receive may have removed the first message of the partition by expiring or dead-lettering
+    // it, so move the head forward.
     partition.advance_head(step)?;
     Ok(received(deliveries, receive))
 }

@@ -11,8 +11,8 @@ use crate::stored_message::MessageHead;
 
 const GROUP_ID_BYTES_MAX: usize = 128;
 
-/// Stores new messages. In a FIFO queue, a message is skipped if its hash matches an unexpired
-/// deduplication record.
+/// Stores new messages. A FIFO queue skips any message that duplicates one sent within the
+/// deduplication window.
 pub(super) fn run<T: Txn>(
     partition: &mut Partition,
     step: &mut Step<'_, T>,
@@ -106,8 +106,8 @@ fn send_one<T: Txn>(
     })
 }
 
-/// Returns the time at which a message sent at `sent_at` becomes visible. The result is never
-/// earlier than `sent_at`.
+/// Returns the time at which a new message should become visible. This is never earlier than the
+/// send time.
 fn due_of<T>(step: &Step<'_, T>, message: &NewMessage, sent_at: Timestamp) -> Timestamp {
     let deliver_at = Timestamp(message.deliver_at_ms);
     match message.deliver_at_ms {

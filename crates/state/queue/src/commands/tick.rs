@@ -6,7 +6,7 @@ use super::{done, rejected};
 use crate::publications;
 use crate::shard::Shard;
 
-/// Maximum number of partitions in a single tick.
+/// Maximum number of partitions that a single `Tick` command may list.
 const PARTITIONS_MAX: usize = 1024;
 
 /// Processes expired timeouts in the listed partitions, then performs one round of garbage

@@ -5,8 +5,8 @@ use squorum_types::{PartitionId, QueueId, ShardId};
 use super::{TRANSFERS_MAX, done, rejected};
 use crate::shard::Shard;
 
-/// Removes the transfers that the target shard has acknowledged from the outbox. Messages that the
-/// target rejected are returned to their source partitions.
+/// Removes transfers from the outbox after the target shard has acknowledged them. If the target
+/// rejected a message, the message is put back into the partition that it came from.
 pub(super) fn run<T: Txn>(
     shard: &mut Shard,
     txn: &mut T,
@@ -25,8 +25,8 @@ pub(super) fn run<T: Txn>(
     Ok(done())
 }
 
-/// Records the result of a transfer in the message's source partition, if the source queue still
-/// exists.
+/// Updates the partition that a message came from, once we know whether the transfer succeeded.
+/// There is nothing to update if the source queue has been deleted.
 fn settle<T: Txn>(
     shard: &mut Shard,
     txn: &mut T,

@@ -1,4 +1,5 @@
-//! Time-based state changes, which are processed before every command on a partition.
+//! Handles the state changes that are caused by the passage of time, such as expiring visibility
+//! timeouts. This runs before every command on a partition.
 
 use squorum_store::{StoreError, Txn};
 
@@ -10,8 +11,10 @@ use crate::step::Step;
 use crate::stored_message::MessageHead;
 
 impl Partition {
-    /// Processes all expired timeouts, delays and retention periods, spending at most one step
-    /// budget on each kind. Any remaining work is reported as due in the partition's status.
+    /// Processes the visibility timeouts, delays and retention periods that have expired.
+    ///
+    /// Each kind of work is limited to `step_budget` steps. If any work is left over, the
+    /// partition's status reports it as due.
     ///
     /// Returns `false` if the partition may still contain messages past their retention period.
     pub(crate) fn advance<T: Txn>(&mut self, step: &mut Step<'_, T>) -> Result<bool, StoreError> {
@@ -62,8 +65,8 @@ impl Partition {
         Ok(())
     }
 
-    /// Moves a message out of the delay index and makes it visible. `tenant` is the value stored
-    /// with the index key.
+    /// Removes a message from the delay index and makes it visible. `tenant` is the encoded tenant,
+    /// as stored in the message's index entry.
     pub(super) fn end_delay<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
@@ -80,11 +83,12 @@ impl Partition {
         self.change_state(step, seq, State::Delayed { tenant, due_ms }, ready)
     }
 
-    /// Advances the maturity watermark of a FIFO partition past the messages whose delay has
-    /// elapsed.
+    /// Makes the messages of a FIFO partition visible once their delay has elapsed, by advancing
+    /// the maturity watermark past them.
     ///
-    /// The queue's current delay setting is used, so changing it also affects stored messages. A
-    /// message that is already below the watermark is never delayed again.
+    /// This uses the queue's current delay setting, so changing the setting also affects messages
+    /// that are already stored. However, a message that is already below the watermark is never
+    /// delayed again.
     fn mature<T: Txn>(&mut self, step: &mut Step<'_, T>) -> Result<(), StoreError> {
         for _ in 0..step.limits.step_budget {
             let seq = self.row.mature_seq;

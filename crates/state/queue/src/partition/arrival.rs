@@ -1,4 +1,4 @@
-//! Messages transferred from another queue.
+//! Handles messages that arrive from another queue.
 //!
 //! A transferred message keeps its receive count, and in a standard queue it also keeps its
 //! original send time. It has a delivery row from the start, like a message that was received and
@@ -33,8 +33,8 @@ impl Partition {
         step: &mut Step<'_, T>,
         message: &TransferredMessage,
     ) -> Result<(), StoreError> {
-        // In protobuf, the last occurrence of a field wins, even if it is empty. Appending the
-        // field therefore overwrites it without decoding the envelope.
+        // Set the field by appending it to the encoded envelope, which saves us from decoding the
+        // envelope. Protobuf uses the last occurrence of a field, even if it is empty.
         let source = &message.dead_letter_source;
         let mut envelope = BytesMut::from(&message.envelope[..]);
         prost::encoding::string::encode(ENVELOPE_DEAD_LETTER_SOURCE, source, &mut envelope);
@@ -47,9 +47,11 @@ impl Partition {
         self.store_with_history(step, message, message.source, &envelope)
     }
 
-    /// Returns the ID change to record for an arriving message, if any. As on AWS, a message moved
-    /// by a task gets a new ID, and a dead-lettered FIFO message uses its message ID as its
-    /// deduplication ID.
+    /// Determines whether the IDs of a transferred message should change, and returns the change if
+    /// so.
+    ///
+    /// As on AWS, a message gets a new message ID when a move task redrives it. When a FIFO message
+    /// is dead-lettered, its message ID becomes its deduplication ID.
     fn id_change<T>(&self, step: &Step<'_, T>, message: &TransferredMessage) -> Option<IdChange> {
         let kind = if !Feature::NewIdsOnMove.is_enabled_at(step.feature_level) {
             None
@@ -65,8 +67,8 @@ impl Partition {
         })
     }
 
-    /// Restores a message whose destination queue no longer exists. The message is unchanged, but
-    /// it is appended to the end of the partition.
+    /// Puts a message back into this partition because its destination queue no longer exists. The
+    /// message is unchanged, but it goes to the end of the partition.
     pub(crate) fn restore_transfer<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
@@ -122,8 +124,8 @@ impl Partition {
         let sent_at = if fifo {
             self.send_time(step)
         } else {
-            // Clamp the send time to the present, so that it is never later than that of the next
-            // message, even if the wall clock has been adjusted.
+            // Don't let the send time lie in the future, which could happen after a wall-clock
+            // adjustment. Otherwise it could be later than the send time of the next message.
             Timestamp(step.to_log_ms(message.sent_at_ms)).min(step.now)
         };
         let lane = if fifo { ORDINARY_LANE } else { INDEXED_LANE };
@@ -161,8 +163,8 @@ impl Partition {
         self.put_visible(step, seq, State::Absent, delivery)
     }
 
-    /// Removes the messages in the expiry index whose retention period has expired. Returns `true`
-    /// if the step budget ran out first.
+    /// Removes transferred messages whose retention period has expired. Returns `true` if the step
+    /// budget ran out, in which case there may be more to remove.
     pub(super) fn expire_arrivals<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
@@ -184,8 +186,8 @@ impl Partition {
         &mut self,
         view: &V,
     ) -> Result<Option<(Timestamp, u64)>, StoreError> {
-        // A floor of 0 means that the partition has never received a transfer. Skip the lookup and
-        // leave the floor unchanged.
+        // The floor is 0 if no message has ever been transferred to this partition. In that case,
+        // skip the lookup so that the floor stays at 0.
         if self.row.expiry_floor == 0 {
             return Ok(None);
         }

@@ -1,8 +1,7 @@
-//! Receive attempts in FIFO queues.
+//! Allows a receive from a FIFO queue to be retried with the same `ReceiveRequestAttemptId`.
 //!
-//! Retrying a receive with the same attempt ID returns the same messages and receipt handles. The
-//! retry is rejected if any of those messages has since been deleted or had its visibility timeout
-//! changed.
+//! The retry returns the same messages and receipt handles as the original receive. It is rejected
+//! if any of those messages has since been deleted or had its visibility timeout changed.
 
 use bytes::Bytes;
 use squorum_proto::queue::{AttemptRow, DeliveredMessage, DeliveryRow};
@@ -28,8 +27,8 @@ pub(crate) enum Replay {
 }
 
 impl Partition {
-    /// Returns the deliveries previously made for this attempt and restarts their visibility
-    /// timeouts.
+    /// Handles a retried receive by returning the same messages as before and restarting their
+    /// visibility timeouts.
     pub(crate) fn replay_attempt<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
@@ -76,7 +75,8 @@ impl Partition {
         Ok(Replay::Repeated(attempt.deliveries))
     }
 
-    /// Records the deliveries made for an attempt so that a retry can return them.
+    /// Remembers which messages a receive delivered, so that a retry with the same attempt ID can
+    /// return them again.
     pub(crate) fn record_attempt<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
@@ -103,10 +103,11 @@ impl Partition {
         Ok(())
     }
 
-    /// Records that one of the receives that returned an attempt's deliveries was undone.
+    /// Records that a receive with an attempt ID has been undone.
     ///
-    /// Returns `true` if every such receive has now been undone, which means that no client holds
-    /// the deliveries. Returns `false` if the attempt's record no longer exists.
+    /// Retries with the same ID may have returned the same messages. This method returns `true`
+    /// only once all of those receives have been undone, because then no client holds the messages.
+    /// It returns `false` if the attempt's record no longer exists.
     pub(crate) fn release_attempt<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,

@@ -18,15 +18,18 @@ pub(super) enum Disposition {
     Deliver,
     /// The message expired or was dead-lettered, and is no longer in the partition.
     Removed,
-    /// The message must be dead-lettered, but the current entry has reached its limit on moved
-    /// bytes. This command delivers neither the message nor any that follow it.
+    /// The message should be dead-lettered, but the current entry has already moved as many bytes
+    /// as it is allowed to. The command stops here, without delivering this message or any later
+    /// ones.
     Blocked,
 }
 
 impl<T> Step<'_, T> {
-    /// Returns the dead-letter settings if `candidate` has reached its maximum receive count, or
-    /// `None` if it should be delivered. While the outbox is full, such a message is delivered
-    /// again and dead-lettered later.
+    /// Checks whether `candidate` should be dead-lettered, and returns the dead-letter settings if
+    /// so.
+    ///
+    /// A message is dead-lettered once it has reached its maximum receive count. If the outbox is
+    /// full, the message is delivered again instead, and is dead-lettered later.
     pub(crate) fn dead_letters_of(&self, candidate: &Candidate) -> Option<&DeadLetters> {
         let receives = candidate.delivery.as_ref()?.receive_count;
         let dead_letters = self.dead_letters?;
@@ -36,8 +39,9 @@ impl<T> Step<'_, T> {
 }
 
 impl Partition {
-    /// Deletes a visible message if it has expired, or moves it to the outbox if it has reached its
-    /// maximum receive count.
+    /// Checks whether a visible message can be delivered. An expired message is deleted instead. A
+    /// message that has reached its maximum receive count is moved to the outbox, on its way to the
+    /// dead-letter queue.
     pub(super) fn expire_or_move<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,

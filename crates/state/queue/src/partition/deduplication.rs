@@ -23,8 +23,8 @@ impl Partition {
         rows::get(step.txn, &self.keys.hashed(Table::Deduplication, hash))
     }
 
-    /// Creates the deduplication record for a new message. If an expired record with the same hash
-    /// has not been removed yet, it must be passed as `expired`.
+    /// Creates the deduplication record for a new message. If the store still has an expired record
+    /// with the same hash, the caller must pass that record in `expired`.
     pub(crate) fn record_deduplication<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,

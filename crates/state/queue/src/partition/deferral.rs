@@ -1,8 +1,8 @@
-//! Deferral of deliveries whose messages the gateway cannot decrypt.
+//! Defers messages that the gateway received but could not decrypt.
 //!
 //! A deferred message is in flight, but no consumer holds it. In a FIFO queue, it blocks only its
-//! own message group. In a standard queue, it returns at the back of the queue, so deferred
-//! messages cannot starve the others no matter how many there are.
+//! own message group. In a standard queue, it goes to the back of the queue when it becomes visible
+//! again. Deferred messages therefore cannot starve other messages, no matter how many there are.
 
 use squorum_proto::queue::{AttemptRow, DeliveryReference};
 use squorum_store::{StoreError, Txn};
@@ -14,7 +14,8 @@ use crate::rows;
 use crate::step::Step;
 
 impl Partition {
-    /// Subtracts a delivery from the message's receive count and hides the message until `until`.
+    /// Hides a message until the given time, and decrements its receive count so that the failed
+    /// delivery does not count.
     pub(crate) fn defer<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
@@ -24,24 +25,25 @@ impl Partition {
         let Some(mut row) = self.delivery_row(step.txn, delivery.seq)? else {
             return Ok(());
         };
-        // The visibility timeout may have expired, and another consumer may have received the
-        // message since.
+        // Check whether this is still the current delivery. Its visibility timeout may have
+        // expired, allowing another consumer to receive the message.
         let is_current = row.delivery_number == delivery.delivery_number;
         let has_other_delivery = !is_current && row.delivery_number != 0;
-        // Undoing a delivery deletes the row when its receive count drops to 0. A transferred
-        // message must keep its row, so its count is kept above 0.
+        // Don't let the receive count of a transferred message drop to 0. Undoing a delivery
+        // deletes the delivery row when the count reaches 0, and a transferred message must keep
+        // that row.
         let was_transferred = row.sent_at_ms > 0 || row.source.is_some();
         if row.receive_count > u64::from(has_other_delivery) + u64::from(was_transferred) {
             row.receive_count -= 1;
         }
         if is_current {
-            // No receipt handle has delivery number 0, so a later release of the receive skips this
-            // message.
+            // Reset the delivery number to 0, which no receipt handle uses. If the receive is
+            // released later, the release will then skip this message.
             row.delivery_number = 0;
             row.is_deferred = true;
         }
-        // If a FIFO message is already visible again, its group has already moved to the back of
-        // the queue, so the message does not need to be hidden.
+        // There is no need to hide a FIFO message that has already become visible again, because
+        // its group moved to the back of the queue when that happened.
         if is_current && (row.deadline_ms > 0 || !step.settings.fifo) {
             return self.hide_until(step, delivery.seq, row, until.0);
         }
@@ -49,8 +51,8 @@ impl Partition {
         Ok(())
     }
 
-    /// Removes deferred deliveries from an attempt's record, so that a retry of the attempt does
-    /// not return them.
+    /// Removes deferred messages from the record of a receive attempt, so that retrying the receive
+    /// does not return them.
     pub(crate) fn remove_from_attempt<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,

@@ -9,8 +9,8 @@ use crate::rows;
 use crate::step::Step;
 use crate::stored_message::StoredMessage;
 
-/// Receive count at which a message in a standard queue moves to the back of the queue when it
-/// becomes visible again. The value comes from the AWS documentation.
+/// Once a message in a standard queue has been received this many times, it goes to the back of the
+/// queue whenever it becomes visible again. The value comes from the AWS documentation.
 const BACK_OF_QUEUE_RECEIVE_COUNT: u64 = 3;
 
 /// A message selected for delivery.
@@ -41,15 +41,15 @@ impl Candidate {
         }
     }
 
-    /// Returns the `Ready` state for this message at the given order.
+    /// Returns the `Ready` state for this message, with `order` as its position in the queue.
     pub(super) fn ready(&self, order: u64) -> State {
         State::ready(self.tenant, order, self.lane)
     }
 }
 
 impl Partition {
-    /// Delivers a visible message. The caller must already have removed the message from the index
-    /// that listed it as visible.
+    /// Delivers a visible message to a consumer. If the message was in an index of visible
+    /// messages, the caller must already have removed it from there.
     pub(crate) fn deliver<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
@@ -98,8 +98,8 @@ impl Partition {
             lane,
         };
         if visibility_timeout_ms == 0 {
-            // With a zero timeout the message stays visible, so the delivery only increases its
-            // receive count.
+            // With a timeout of zero, the message stays visible. The only effect of the delivery is
+            // to increase its receive count.
             self.put_visible(step, seq, State::Visible, delivery)?;
         } else {
             let deadline_ms = now.saturating_add(visibility_timeout_ms);
@@ -210,8 +210,8 @@ impl Partition {
             "a delivered message must have a nonzero receive count"
         );
         delivery.receive_count -= 1;
-        // No receipt handle has delivery number 0, so this invalidates the handle of the undone
-        // delivery.
+        // Invalidate the receipt handle by resetting the delivery number to 0, which no handle
+        // uses.
         delivery.delivery_number = 0;
         if delivery.receive_count > 0 {
             return self.end_flight(step, seq, delivery, GroupOrder::OfHead);
@@ -223,7 +223,8 @@ impl Partition {
         if step.settings.fifo {
             return self.on_message_visible(step, &delivery.group_id, seq, GroupOrder::OfHead);
         }
-        // The cursor has already passed this message, so the message must be added to an index.
+        // The cursor has already moved past this message, so add the message to an index where
+        // receives can find it.
         let ready = State::ready(delivery.tenant, seq, delivery.lane);
         self.change_state(step, seq, State::Visible, ready)
     }

@@ -29,10 +29,12 @@ use crate::rows::corrupt;
 use crate::step::Step;
 use crate::stored_message::StoredMessage;
 
-/// A tenant is noisy when it uses more than `1 / NOISY_SHARE` of the consumers' capacity.
+/// A tenant is considered noisy when it uses more than `1 / NOISY_SHARE` of the consumers'
+/// capacity.
 const NOISY_SHARE: u64 = 10;
 
-/// Counts of the messages that the current receive has selected but not yet put in flight.
+/// Counts the messages that the current receive has selected so far. They are not in flight yet, so
+/// the partition's own counters do not include them.
 #[derive(Debug, Default)]
 struct Taken {
     by_tenant: BTreeMap<u32, u64>,
@@ -46,11 +48,13 @@ struct TenantHead {
     tenant: u32,
 }
 
-/// The load caused by a noisy tenant, used to rank it against other noisy tenants.
+/// The load that a noisy tenant puts on the consumers. It determines which noisy tenant is served
+/// first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 struct Noise {
     in_flight: u64,
-    /// The tenant's share of recent in-flight time, in parts per million.
+    /// The tenant's share of the total time that messages have recently spent in flight, in parts
+    /// per million.
     share: u64,
 }
 
@@ -59,9 +63,9 @@ struct Noise {
 struct TenantHeadScan {
     /// The earliest message that belongs to a quiet tenant.
     quiet: Option<TenantHead>,
-    /// The first message of the noisy tenant with the lowest load.
+    /// The least noisy of the noisy tenants, given as its load and its first message.
     noisy: Option<(Noise, TenantHead)>,
-    /// Number of noisy tenants whose first message precedes that of the first quiet tenant.
+    /// Number of noisy tenants that the scan skipped before it reached a quiet tenant.
     noisy_tenants: u64,
 }
 
@@ -72,13 +76,14 @@ enum Next {
     TenantHead(TenantHead),
 }
 
-/// The messages found by one scan from the cursor. They have never been received and have no
-/// tenant.
+/// An iterator over the messages that were read at the partition's cursor. These messages have
+/// never been received and do not belong to a tenant.
 type Fresh = std::iter::Peekable<std::vec::IntoIter<(u64, Option<StoredMessage>)>>;
 
 impl Partition {
-    /// Selects messages like [`choose_standard`](Self::choose_standard), for a partition in which
-    /// tenants have visible messages.
+    /// Selects up to `count` messages, giving priority to quiet tenants.
+    /// [`choose_standard`](Self::choose_standard) calls this when any visible message belongs to a
+    /// tenant.
     pub(super) fn choose_fairly<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
@@ -86,7 +91,8 @@ impl Partition {
     ) -> Result<Vec<Candidate>, StoreError> {
         let mut chosen = Vec::with_capacity(count);
         let mut taken = Taken::default();
-        // The scan can be skipped if every visible message belongs to a tenant.
+        // Only messages without a tenant are read at the cursor, so skip the scan if there are
+        // none.
         let others = self.row.visible - self.visible_of_tenants();
         let fresh = match others {
             0 => Vec::new(),
@@ -143,8 +149,8 @@ impl Partition {
         }))
     }
 
-    /// Scans the tenant head index up to the first quiet tenant, and ranks the noisy tenants
-    /// skipped along the way.
+    /// Looks at the first message of each tenant, in order, until it finds one from a quiet tenant.
+    /// Along the way, it keeps track of the noisy tenant with the lowest load.
     fn scan_tenant_heads<V: View>(
         &mut self,
         view: &V,
@@ -203,8 +209,8 @@ impl Partition {
         }))
     }
 
-    /// Returns the number of tenants that are being skipped because they are noisy, and whether all
-    /// visible messages belong to noisy tenants.
+    /// Returns two values for the partition's status: the number of noisy tenants that receives
+    /// currently skip, and whether only noisy tenants have visible messages.
     pub(super) fn noisy_status<V: View>(
         &mut self,
         view: &V,
@@ -224,8 +230,8 @@ impl Partition {
         self.row.flight.map_or(0, |flight| flight.visible)
     }
 
-    /// Returns the candidate for `next` along with its sort key. A message read at the cursor has
-    /// no sort key.
+    /// Builds the [`Candidate`] for the next message and returns it along with its sort key. The
+    /// sort key is `None` if the message was read at the cursor and not from an index.
     fn candidate<T: Txn>(
         &self,
         step: &Step<'_, T>,

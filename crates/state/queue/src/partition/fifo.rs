@@ -1,4 +1,5 @@
-//! Message selection in FIFO partitions, where messages are located through their message groups.
+//! Selects the messages to deliver from a FIFO partition, working through one message group at a
+//! time.
 //!
 //! Invariants:
 //!
@@ -24,8 +25,8 @@ use crate::keys::{ORDINARY_LANE, trailing_seq};
 use crate::rows::{self, corrupt};
 use crate::step::Step;
 
-/// Number of messages to read ahead when scanning a group. This covers the rest of a full receive
-/// plus the group's next head.
+/// Number of messages to read ahead when scanning a group. This is enough to fill the largest
+/// possible receive and still know which message comes next.
 const READ_AHEAD: usize = 10;
 
 /// A message group from which the current receive takes messages.
@@ -35,18 +36,20 @@ pub(crate) struct Served {
     row: GroupRow,
 }
 
-/// The position at which a group is inserted into the available index.
+/// Specifies where a message group is placed among the groups that are waiting to be served.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum GroupOrder {
-    /// The group is ordered by the age of its head message.
+    /// The group is placed according to the age of its first message.
     OfHead,
     /// The group is placed after all other groups.
     Last,
 }
 
 impl Partition {
-    /// Selects up to `count` messages from the available groups, expiring or dead-lettering
-    /// messages along the way. The selected groups are not locked until the caller invokes
+    /// Selects up to `count` messages from the groups that are not locked. Messages that have
+    /// expired or must be dead-lettered are removed along the way.
+    ///
+    /// This does not lock the selected groups. The caller must do that by calling
     /// [`groups_served`](Self::groups_served).
     pub(crate) fn choose_fifo<T: Txn>(
         &mut self,
@@ -127,8 +130,8 @@ impl Partition {
         Ok(())
     }
 
-    /// Appends a new message to its group. The message starts out delayed unless the queue has no
-    /// delay.
+    /// Appends a new message to its group. If the queue has a delivery delay, the message starts
+    /// out delayed.
     pub(crate) fn join_group<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
@@ -195,7 +198,8 @@ impl Partition {
         Ok(())
     }
 
-    /// Makes a group available if the message that just became visible is the group's head.
+    /// Called when a message becomes visible. If it is the first message in its group, the group
+    /// becomes available to receives.
     pub(crate) fn on_message_visible<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
@@ -215,7 +219,8 @@ impl Partition {
         Ok(())
     }
 
-    /// Makes a group available, at the position of its head, if the head is deliverable.
+    /// Makes a group available to receives if its first message is neither in flight nor delayed.
+    /// The age of that message determines the group's position.
     fn make_available_if_ready<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
@@ -282,8 +287,10 @@ impl Partition {
         Ok(seqs)
     }
 
-    /// Returns the sequence number that follows `seq` in a group, which must have a later message.
-    /// If a scan is needed, it reads ahead and caches the results for subsequent calls.
+    /// Returns the sequence number of the next message in a group. The caller must ensure that
+    /// `seq` is not the group's last message.
+    ///
+    /// If this requires a scan, we read ahead and cache the results for later calls.
     fn next_in_group<V: View>(
         &mut self,
         view: &V,

@@ -11,8 +11,8 @@ use std::collections::btree_map::Entry;
 const WORDS_MAX: usize = 8 * 1024;
 const WORD_BITS: u64 = u64::BITS as u64;
 
-/// A subset of the sequence numbers that have no row in a table. The numbers tend to be clustered,
-/// so they are stored as a sparse bitmap.
+/// A set of sequence numbers that are known to have no row in a table. The set may be incomplete.
+/// The numbers tend to be close together, so they are stored as a sparse bitmap.
 #[derive(Debug, Default)]
 pub(super) struct MissingRows(BTreeMap<u64, u64>);
 

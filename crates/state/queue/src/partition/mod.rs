@@ -62,13 +62,14 @@ pub(crate) use scheduled_messages::{scheduled_due, scheduled_time};
 pub(crate) use state::State;
 pub use status::{PartitionStatus, read_scheduled_message_statuses, read_status, read_statuses};
 
-/// The in-memory state of a partition, consisting of its row and the cached windows of its indexes.
+/// The in-memory state of a partition. This includes the partition's row and the cached keys of its
+/// indexes.
 #[derive(Debug)]
 pub(crate) struct Partition {
     pub(crate) id: PartitionId,
     pub(crate) keys: GenerationKeys,
     pub(crate) row: PartitionRow,
-    /// The row as it was last read from or written to the transaction.
+    /// A copy of `row` from when it was last loaded or saved, which we use to detect changes.
     saved: Option<PartitionRow>,
     deadlines: Index<(u64, u64)>,
     ready: Index<(u64, u64)>,
@@ -79,19 +80,21 @@ pub(crate) struct Partition {
     available: Index<(u64, u64)>,
     deduplication_expiries: Index<(u64, [u8; 16])>,
     attempt_expiries: Index<(u64, [u8; 16])>,
-    /// Transferred messages, ordered by send time. They may be older than the messages stored
-    /// before them.
+    /// Messages that were transferred from other queues, ordered by send time. They need their own
+    /// index because they can expire before the messages stored ahead of them.
     expiries: Index<(u64, u64)>,
     /// Index of the first visible message of each tenant.
     tenant_heads: Index<(u64, u64)>,
     tenants: Tenants,
     /// Cached links between consecutive messages of a group. Used only by FIFO queues.
     successors: Successors,
-    /// Sequence numbers of removed messages that the head has not passed yet.
+    /// Caches which messages have been removed, so that we can skip looking them up. An entry is
+    /// dropped once the head of the partition moves past it.
     missing_messages: MissingRows,
-    /// Sequence numbers of FIFO messages that have never been received.
+    /// Caches which FIFO messages have never been received, so that we can skip looking up their
+    /// delivery rows.
     missing_deliveries: MissingRows,
-    /// The cached send time of the message at the head, if known.
+    /// The send time of the first message in the partition, if it is cached.
     head_sent_at_ms: Option<u64>,
 }
 
@@ -137,8 +140,7 @@ impl Partition {
         }
     }
 
-    /// Returns the number of cached entries, counting index keys, successor links and the negative
-    /// caches.
+    /// Returns the total number of entries in all of the partition's in-memory caches.
     pub(crate) fn window_len(&self) -> usize {
         self.deadlines.len()
             + self.ready.len()
@@ -185,15 +187,15 @@ impl Partition {
         seq
     }
 
-    /// Allocates an order that sorts after every stored message, including those previously moved
-    /// to the back of the queue.
+    /// Returns a new position at the back of the queue. It sorts after every stored message,
+    /// including messages that were moved to the back earlier.
     fn next_back_order(&mut self) -> u64 {
         self.row.last_back_order = self.row.next_seq.max(self.row.last_back_order + 1);
         self.row.last_back_order
     }
 
-    /// Returns the send time for a new message. Send times never decrease as sequence numbers
-    /// increase.
+    /// Returns the send time to assign to a new message. It is never earlier than the send time of
+    /// the previous message.
     pub(crate) fn send_time<T>(&mut self, step: &Step<'_, T>) -> Timestamp {
         let sent_at = Timestamp(self.row.last_sent_at_ms).max(step.now);
         self.row.last_sent_at_ms = sent_at.0;
@@ -217,7 +219,8 @@ impl Partition {
         let lanes = match self.row.flight {
             _ if seq > self.row.last_indexed_seq => &[ORDINARY_LANE][..],
             None => &[ORDINARY_LANE, INDEXED_LANE],
-            // If the partition has tenants, most messages are likely to be in the indexed lane.
+            // Messages that belong to a tenant are stored in the indexed lane, so try that lane
+            // first if the partition has tenants.
             Some(_) => &[INDEXED_LANE, ORDINARY_LANE],
         };
         for lane in lanes {

@@ -1,5 +1,5 @@
-//! Message move tasks, which redrive the messages in a dead-letter queue to other queues as new
-//! messages.
+//! Implements message move tasks. A task moves the messages in a dead-letter queue to other queues,
+//! where they arrive as new messages.
 
 use squorum_proto::queue::{
     Move, MoveMessages, MoveProgress, MoveRoute, TransferTarget, TransferredMessage, Unrouted,
@@ -26,12 +26,12 @@ impl Partition {
         }
     }
 
-    /// Moves up to `command.count` visible messages to the outbox, each according to its matching
-    /// route.
+    /// Moves up to `command.count` visible messages to the outbox. The routes in the command
+    /// determine the destination of each message.
     ///
-    /// Stops at the first message that has no route and returns that message to the caller. The
-    /// caller needs the source queue's name from the message to find a route, because the queue
-    /// may have been recreated under the same name with a new ID.
+    /// If a message matches none of the routes, we stop and return that message to the caller. The
+    /// caller needs the name of the source queue, which is in the message, to find a route. The ID
+    /// is not enough, because the queue may have been recreated under the same name with a new ID.
     pub(crate) fn move_out<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
@@ -95,8 +95,8 @@ impl Partition {
         }
     }
 
-    /// Returns a selected message to its index. This is a no-op for FIFO queues, where selection
-    /// does not remove a message from its group.
+    /// Puts a selected message back into its index. This does nothing in a FIFO queue, because
+    /// selecting a message does not remove it from its group.
     fn put_back<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
@@ -168,7 +168,8 @@ impl Partition {
     }
 }
 
-/// Returns the ID of the queue that a message was transferred from, or 0 if it was sent directly.
+/// Returns the ID of the queue that a message was transferred from, or 0 if the message was sent
+/// directly to this queue.
 fn origin_of(candidate: &Candidate) -> u64 {
     let source = candidate.delivery.as_ref().and_then(|row| row.source);
     source.map_or(0, |source| source.queue)

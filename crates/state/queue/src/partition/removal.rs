@@ -24,8 +24,8 @@ impl Partition {
         self.remove_rows(step, delivery.lane, seq, &delivery.group_id)
     }
 
-    /// Removes a selected message from a standard queue. Selection has already taken the message
-    /// out of its index.
+    /// Removes a message that the current command has selected from a standard queue. The message
+    /// was already taken out of its index when it was selected.
     pub(super) fn remove_chosen<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
@@ -51,7 +51,8 @@ impl Partition {
         step.txn.delete(self.keys.delivery(seq));
     }
 
-    /// Removes a message that has never been received, or whose only receive was undone.
+    /// Removes a message that has no delivery row. Either the message has never been received, or
+    /// its only receive was undone.
     pub(super) fn remove_unreceived<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
@@ -73,8 +74,10 @@ impl Partition {
         self.remove_rows(step, lane, seq, &head.group_id)
     }
 
-    /// Returns `true` if a message is visible, or `false` if it is delayed. Applies only to
-    /// standard messages that have never been received and are not covered by the cursor.
+    /// Returns `true` if a message in a standard queue is visible, or `false` if it is delayed.
+    ///
+    /// This only works for messages that have never been received and that are tracked by an index,
+    /// not by the cursor.
     fn is_visible<T: Txn>(
         &self,
         step: &Step<'_, T>,
@@ -107,11 +110,12 @@ impl Partition {
         Ok(())
     }
 
-    /// Advances the head to the earliest stored message, removing expired messages along the way.
+    /// Moves the head of the partition forward to the first message that still exists, removing
+    /// expired messages along the way.
     ///
-    /// Returns `true` if the step budget ran out and expired messages may remain. Send times
-    /// increase with the sequence number, so no expired messages remain if the last message
-    /// examined had not expired.
+    /// Returns `true` if the step budget ran out and expired messages may remain. Messages are
+    /// stored in order of send time, so if the last message we examined has not expired, neither
+    /// has any later one.
     pub(crate) fn advance_head<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
@@ -148,8 +152,9 @@ impl Partition {
         Ok(step.is_expired(Timestamp(self.row.sent_floor_ms)))
     }
 
-    /// Returns the time at which the head message expires, or `None` if the partition is empty. If
-    /// the head has not yet been advanced to a stored message, the result is in the past.
+    /// Returns the time at which the first message in the partition expires, or `None` if the
+    /// partition is empty. If the head still points to a message that has been removed, this
+    /// returns a time in the past.
     pub(super) fn head_expires_at<V: View>(
         &mut self,
         view: &V,

@@ -1,40 +1,44 @@
-//! Measures a tenant's recent share of consumer time.
+//! Measures how much of the consumers' time has recently been spent on each tenant.
 //!
-//! A sample compares the in-flight time of the tenant's messages with that of all messages. It
-//! covers the period during which the tenant has continuously had visible messages.
+//! We compare the time that the tenant's messages have spent in flight with the total for all
+//! messages. This measurement is called a *sample*. It covers the period during which the tenant
+//! has continuously had visible messages.
 //!
 //! Small samples can be misleading. For example, if three messages are in flight, a tenant that
-//! owns one of them has a one-third share, even if it rarely sends anything. To compensate, the
-//! tenant's first few messages (ten, for a threshold of one tenth) are discounted until the sample
+//! owns one of them has a one-third share, even if it rarely sends anything. To compensate, we
+//! ignore the tenant's first few messages (ten, for a threshold of one tenth) until the sample
 //! covers a long enough period.
 
 use squorum_proto::queue::{FlightStats, TenantRow};
 use squorum_types::Timestamp;
 
-/// Sample duration at which the accumulated times are halved, so that older activity gradually
-/// loses weight.
+/// Once a tenant's usage has been measured for this long, the accumulated times are halved. This
+/// gives older activity less and less weight.
 const SAMPLE_MS_MAX: u64 = 60_000;
-/// Sample duration after which the first messages are no longer discounted. If a sample this long
-/// has only a few messages, those messages are slow to process.
+/// Once a tenant's usage has been measured for this long, we stop ignoring its first few messages.
+/// A tenant that has had only a few messages in all that time must have messages that are slow to
+/// process.
 const SAMPLE_MS_LONG: u64 = SAMPLE_MS_MAX / 2;
 
-/// Operations on the sample fields of a `TenantRow`.
+/// Functions that read and update the usage statistics in a `TenantRow`.
 pub(super) struct Sample;
 
 impl Sample {
-    /// Returns the total in-flight time of all messages in the partition, up to `now`.
+    /// Returns the total time that the partition's messages have spent in flight, as of `now`.
     pub(super) fn sum(flight: &FlightStats, in_flight: u64, now: Timestamp) -> u64 {
         flight.message_ms + in_flight * (now.0 - flight.at_ms)
     }
 
-    /// Starts a new sample. `flight_ms` is the partition's total in-flight time.
+    /// Starts measuring a tenant's usage from scratch. `flight_ms` is the total time that the
+    /// partition's messages have spent in flight so far.
     pub(super) fn begin(row: &mut TenantRow, flight_ms: u64, now: Timestamp) {
         (row.tenant_ms, row.total_ms) = (0, 0);
         (row.since_ms, row.at_ms, row.flight_ms) = (now.0, now.0, flight_ms);
         row.messages = row.in_flight;
     }
 
-    /// Adds the in-flight time that has accumulated since the last update.
+    /// Updates a tenant's statistics with the time that messages have spent in flight since the
+    /// last update.
     pub(super) fn count(row: &mut TenantRow, flight_ms: u64, now: Timestamp) {
         (row.tenant_ms, row.total_ms) = Sample::until(row, flight_ms, now);
         (row.at_ms, row.flight_ms) = (now.0, flight_ms);
@@ -65,7 +69,8 @@ impl Sample {
         u64::try_from(share).unwrap_or(u64::MAX)
     }
 
-    /// Returns the in-flight time of the tenant's messages and of all messages, up to `now`.
+    /// Returns the time that the tenant's messages have spent in flight, and the same figure for
+    /// all messages, as of `now`.
     fn until(row: &TenantRow, flight_ms: u64, now: Timestamp) -> (u64, u64) {
         let tenant_ms = row.tenant_ms + row.in_flight * (now.0 - row.at_ms);
         (tenant_ms, row.total_ms + (flight_ms - row.flight_ms))

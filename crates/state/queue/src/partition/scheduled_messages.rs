@@ -64,8 +64,8 @@ impl Partition {
         view: &V,
     ) -> Result<Option<(Timestamp, u64, bytes::Bytes)>, StoreError> {
         let floor = &mut self.row.schedule_floor;
-        // A floor of 0 means that the partition has never had a scheduled message. Skip the lookup
-        // and leave the floor unchanged.
+        // The floor is 0 if the partition has never had a scheduled message. In that case, skip the
+        // lookup so that the floor stays at 0.
         if *floor == 0 {
             return Ok(None);
         }

@@ -17,8 +17,10 @@ use crate::step::Step;
 use crate::stored_message::StoredMessage;
 
 impl Partition {
-    /// Selects up to `count` visible messages from the ready index and the cursor. Messages that
-    /// have reached their maximum receive count are dead-lettered instead, up to the step budget.
+    /// Selects up to `count` visible messages from a standard partition.
+    ///
+    /// Messages that have reached their maximum receive count are dead-lettered and not selected.
+    /// The step budget limits how much of this work one call does.
     pub(crate) fn choose_standard<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
@@ -38,8 +40,8 @@ impl Partition {
         Ok(chosen)
     }
 
-    /// Runs one round of selection. Returns `true` if a message was removed instead of selected, in
-    /// which case another round may find more.
+    /// Makes one attempt to select `count` messages. Returns `true` if any candidate had to be
+    /// removed from the queue, in which case trying again may find more messages.
     fn choose_round<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
@@ -49,8 +51,8 @@ impl Partition {
         let floor = &mut self.row.ready_floor;
         let ready = self.ready.first_many(step.txn, self.keys, floor, count)?;
         let mut ready = ready.into_iter().peekable();
-        // Fresh messages never sort below the cursor, so the scan can be skipped if enough ready
-        // messages do.
+        // Skip the scan if the ready index has enough messages that sort ahead of the cursor. Any
+        // message that the scan could find would come after them.
         let below_cursor = |key: &(u64, u64)| key.0 <= self.row.cursor_seq;
         let scan = ready.len() < count || !ready.clone().all(|(key, _)| below_cursor(&key));
         let fresh = if scan {
@@ -85,8 +87,8 @@ impl Partition {
         Ok(removed_any)
     }
 
-    /// Takes a candidate out of its index, or advances the cursor past it. A blocked candidate is
-    /// left in place.
+    /// Selects a message by removing it from its index or by moving the cursor past it. If the
+    /// result is [`Disposition::Blocked`], the message stays where it is.
     pub(super) fn take_candidate<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
@@ -153,7 +155,8 @@ impl Partition {
         Ok(fresh)
     }
 
-    /// Adds a message to the ready index, which makes it visible independently of the cursor.
+    /// Adds a visible message to the ready index, so that receives can find it regardless of the
+    /// cursor's position.
     pub(super) fn insert_ready<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,

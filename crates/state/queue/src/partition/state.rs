@@ -8,22 +8,24 @@ use super::Partition;
 use super::scheduled_messages::SCHEDULED;
 use crate::step::Step;
 
-/// The state of a message, which determines the counter and the index that include it. A `tenant`
-/// of 0 means that the message has no tenant.
+/// The state of a message. It determines which of the partition's counters and indexes the message
+/// appears in.
+///
+/// In all variants, a `tenant` of 0 means that the message has no tenant.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum State {
     /// The message has not been stored yet, or has been removed.
     Absent,
-    /// The message is visible but not in any index. It is reachable through the cursor or its
-    /// group, or the current command has selected it.
+    /// The message is visible, but is not in any index. Either receives find it through the cursor
+    /// or its message group, or the current command has already selected it.
     Visible,
     /// The message is visible and is in the ready index or its tenant's index. Used only by
     /// standard queues.
     Ready { tenant: u32, order: u64, lane: u32 },
     /// The message is in the delay index. Used only by standard queues.
     Delayed { tenant: u32, due_ms: u64 },
-    /// The message is delayed because it is at or above the maturity watermark. Used only by FIFO
-    /// queues.
+    /// The message is waiting for the queue's delivery delay to elapse, so the maturity watermark
+    /// has not passed it yet. Used only by FIFO queues.
     Immature,
     /// The message is in flight and is in the deadline index.
     InFlight { tenant: u32, deadline_ms: u64 },

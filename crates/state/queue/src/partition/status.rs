@@ -18,8 +18,9 @@ pub struct PartitionStatus {
     pub visible: u64,
     pub in_flight: u64,
     pub delayed: u64,
-    /// Maximum number of receives that could each return a message. This is the number of visible
-    /// messages in a standard queue, or the number of available groups in a FIFO queue.
+    /// Number of receives that the partition could satisfy with at least one message each. In a
+    /// standard queue, this is the number of visible messages. In a FIFO queue, it is the number of
+    /// groups that have a message ready.
     pub deliverable: u64,
     /// The next time at which a timeout, delay or retention period expires. The time is in the past
     /// if the last entry left work unfinished.
@@ -27,8 +28,8 @@ pub struct PartitionStatus {
     /// The send time of the oldest message. `None` if the partition is empty, or if no entry has
     /// accessed it yet.
     pub oldest_sent_at: Option<Timestamp>,
-    /// Number of tenants whose messages are next in order but are being skipped because the tenants
-    /// are noisy.
+    /// Number of noisy tenants that receives currently skip, even though their messages are at the
+    /// front of the queue.
     pub noisy_tenants: u64,
     /// Whether all visible messages belong to noisy tenants.
     pub noisy_only: bool,
@@ -54,8 +55,10 @@ impl PartitionStatus {
 }
 
 impl Partition {
-    /// Computes the partition's status. This also raises the index floors, which are persisted, so
-    /// every replica must call it as part of applying an entry.
+    /// Computes the partition's status.
+    ///
+    /// As a side effect, this updates the floors of the indexes, which are part of the replicated
+    /// state. Every replica must therefore call it when applying an entry.
     pub(crate) fn status<V: View>(
         &mut self,
         view: &V,

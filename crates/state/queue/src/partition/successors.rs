@@ -1,4 +1,4 @@
-//! A cache of the links between consecutive messages in a FIFO group.
+//! Caches which message comes next after a given message in a FIFO group.
 //!
 //! The cache avoids scans of the group message table. Its contents depend on the replica's recent
 //! activity, so they must never affect the result of a command. Callers must verify that a cached
@@ -27,8 +27,8 @@ impl Successors {
         }
     }
 
-    /// Records a run of consecutive messages found by scanning a group. Messages are only ever
-    /// appended, so no message can be inserted into the run later.
+    /// Caches a series of consecutive messages that were found by scanning a group. New messages
+    /// are always added at the end of a group, so none can appear between these later.
     pub(super) fn record_run(&mut self, seqs: &[u64]) {
         self.clear_if_full();
         self.next

@@ -28,7 +28,8 @@ use crate::keys::{GenerationKeys, INDEXED_LANE};
 use crate::rows::{self, corrupt};
 use crate::step::Step;
 
-/// The sort key of a visible message, consisting of its order and its sequence number.
+/// The key by which visible messages are sorted. It consists of the message's position in the queue
+/// and its sequence number.
 pub(super) type SortKey = (u64, u64);
 
 /// The tenant rows accessed by the current entry. They are written back at the end of the entry.
@@ -40,7 +41,7 @@ pub(super) struct Tenants {
 #[derive(Debug)]
 struct Loaded {
     row: TenantRow,
-    /// The row as it was read from the transaction.
+    /// A copy of `row` from when it was loaded, which we use to detect changes.
     saved: Option<TenantRow>,
 }
 
@@ -149,7 +150,7 @@ impl Partition {
         Ok(())
     }
 
-    /// Makes a newly stored standard message visible.
+    /// Makes a newly stored message visible in a standard queue.
     pub(crate) fn add_new_visible<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
@@ -157,7 +158,8 @@ impl Partition {
         tenant: u32,
     ) -> Result<(), StoreError> {
         if tenant == 0 {
-            // Messages without a tenant are read at the cursor, so they need no index entry.
+            // Receives find messages without a tenant by reading from the cursor, so there is no
+            // need for an index entry.
             return self.change_state(step, seq, State::Absent, State::Visible);
         }
         self.row.last_indexed_seq = seq;
@@ -189,8 +191,8 @@ impl Partition {
         })
     }
 
-    /// Updates the counters and the tenant's sample when a message enters (`change` is 1) or leaves
-    /// (`change` is -1) the in-flight state.
+    /// Updates the in-flight counters and the tenant's usage statistics. `change` is 1 if a message
+    /// has been put in flight, or -1 if a message is no longer in flight.
     pub(super) fn update_in_flight<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,

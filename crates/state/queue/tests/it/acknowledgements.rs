@@ -1,5 +1,5 @@
-//! Tests a gateway with many outstanding commands that acknowledges them in fragments and out of
-//! order.
+//! Tests for a gateway that has many outstanding commands and acknowledges them a few at a time,
+//! out of order.
 
 use squorum_proto::queue as proto;
 use squorum_proto::queue::command::Operation;
@@ -60,7 +60,8 @@ fn no_acknowledgement_is_dropped() {
         let rejected = apply(&mut replica, [*number], &[]);
         assert_eq!(rejected, Some(proto::RejectionReason::Session), "{number}");
     }
-    // Each acknowledged outcome frees one slot in the window.
+    // The acknowledged commands should no longer count toward the session's limit on unacknowledged
+    // outcomes.
     let capacity = 8_192 - OPEN;
     let next = 2 * OPEN + 1;
     let last = apply(&mut replica, next..next + capacity, &[]);

@@ -1,5 +1,5 @@
-//! Tests that the cost of an entry is bounded, regardless of message sizes and gaps in the
-//! sequence.
+//! Tests that applying an entry takes a bounded amount of work, even if messages are large or many
+//! consecutive messages have been deleted.
 
 use squorum_proto::queue as proto;
 use squorum_proto::queue::outcome::Kind;
@@ -39,8 +39,8 @@ fn bodies_omitted_from_a_full_response_are_returned_on_retry() {
             })
             .collect()
     };
-    // The second receive is the last to include bodies. The fourth finds no messages, so it has
-    // nothing to omit.
+    // The first two receives fill the response, so the third has its bodies omitted. The fourth
+    // finds no messages and has nothing to omit.
     let expected = [
         (10, 10, false),
         (10, 10, false),
@@ -77,8 +77,8 @@ fn dead_letters() -> proto::QueueSettings {
     }
 }
 
-/// Moves messages to a dead-letter queue when their combined size exceeds the limit for a single
-/// entry.
+/// If the messages to be dead-lettered are too large to move in one entry, they are moved over
+/// several entries.
 #[test]
 fn an_entry_moves_a_limited_number_of_bytes() {
     for tenant in [NO_TENANT, 5] {
@@ -91,8 +91,8 @@ fn an_entry_moves_a_limited_number_of_bytes() {
         scenario.now_ms += 1_000;
         scenario.send_envelopes(tenant, body(), 5);
         for left in [20, 40, 60] {
-            // No message is delivered twice, and the new messages wait until the old ones have been
-            // moved.
+            // The old messages must not be delivered a second time. The new messages should only be
+            // delivered once all of the old ones have been moved.
             let outcomes = scenario.run_together(vec![receive(10, 1_000); 3]);
             let fresh = outcomes.iter().map(delivered_count).sum::<usize>();
             assert_eq!(scenario.replica.shard.pending_transfers(), left);
@@ -101,8 +101,10 @@ fn an_entry_moves_a_limited_number_of_bytes() {
     }
 }
 
-/// An undeleted message at the head expires, and is followed by more deleted messages than one
-/// entry can skip. Newer messages must still be delivered.
+/// Checks that a long run of deleted messages does not block receives.
+///
+/// The first message in the queue expires. It is followed by more deleted messages than a single
+/// entry can skip, but the messages after those must still be delivered.
 #[test]
 fn a_long_gap_after_an_expired_head_does_not_block_receives() {
     for (fifo, tenant) in [(true, NO_TENANT), (false, NO_TENANT), (false, 5)] {
@@ -140,8 +142,9 @@ fn a_long_gap_after_an_expired_head_does_not_block_receives() {
     }
 }
 
-/// The shard allows two sessions, and the scenario has already opened session 1. A third session
-/// can open only after session 1 has been idle for ten minutes.
+/// When the shard is at its session limit, a new session can only be opened by evicting one that
+/// has been idle for ten minutes. The limit in this test is two sessions, and the fixture has
+/// already opened session 1.
 #[test]
 fn the_longest_idle_session_is_evicted_at_the_session_limit() {
     let mut scenario = Scenario::standard();
@@ -159,8 +162,9 @@ fn the_longest_idle_session_is_evicted_at_the_session_limit() {
     assert!(!scenario.opens(1));
 }
 
-/// Scans are the most expensive store operation. A restart clears the successor cache, so
-/// read-ahead must keep the number of scans low.
+/// Checks that draining a FIFO group needs only one scan per ten messages, since scans are the most
+/// expensive store operation. The test restarts the replica to clear its caches, so it has to rely
+/// on read-ahead.
 #[test]
 fn a_fifo_backlog_takes_one_scan_for_ten_messages() {
     let fifo = proto::QueueSettings {
@@ -181,7 +185,7 @@ fn a_fifo_backlog_takes_one_scan_for_ten_messages() {
             }
             scenario.replica.scans.get()
         };
-        // Warm up, because the first receives also load the indexes.
+        // Don't count the first few receives, because they need extra scans to load the indexes.
         scans_for(10);
         assert_eq!(scans_for(90), 9, "in batches of {batch}");
     }

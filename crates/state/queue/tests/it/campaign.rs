@@ -11,13 +11,14 @@ use crate::{seed, size};
 
 const COMMANDS_PER_RUN: usize = 2_000;
 
-/// The configuration of a series of runs, consisting of the checks to perform and the work budget
-/// per command.
+/// The configuration for a series of randomized runs. It specifies which checks to perform and how
+/// much work each command may do.
 #[derive(Clone, Copy, Debug)]
 struct Campaign {
     checks: Checks,
     step_budget: usize,
-    /// Maximum number of ticks allowed for all records to expire and all purged rows to be deleted.
+    /// Maximum number of ticks that the final cleanup may take to remove all expired records and
+    /// purged rows.
     ticks_to_sweep: usize,
 }
 
@@ -27,9 +28,10 @@ const UNBOUNDED: Campaign = Campaign {
     ticks_to_sweep: 100,
 };
 
-/// A campaign whose budget is so small that commands constantly leave work unfinished. The
-/// reference model has no budgets, so this campaign checks only the history properties, the
-/// agreement between replicas, and the final state.
+/// A configuration with such a small step budget that commands constantly leave work unfinished.
+///
+/// The reference model does not simulate budgets, so we cannot compare against it. We only check
+/// the history properties, the agreement between replicas, and the final state.
 const TIGHT: Campaign = Campaign {
     checks: Checks {
         reference: false,
@@ -48,8 +50,8 @@ fn play(
     played: &mut usize,
 ) -> Result<(), String> {
     let mut checks = campaign.checks.chosen();
-    // The history check cannot track transfers, because outcomes do not identify the moved
-    // messages. Only the reference model can.
+    // Skip the history check if the run includes transfers. The check only sees outcomes, which
+    // don't say which messages were moved, so only the reference model can track them.
     checks.history &= !profile.transfers;
     let mut run = Run::new(profile.rules, checks, campaign.step_budget);
     for step in steps {
@@ -63,7 +65,7 @@ fn play(
     Ok(())
 }
 
-/// Executes `runs` random runs and stops at the first failure.
+/// Runs the randomized test with `runs` different seeds, stopping at the first failure.
 fn play_all(campaign: Campaign, runs: u64) {
     let seeds = match seed() {
         Some(seed) => seed..seed + 1,

@@ -1,4 +1,5 @@
-//! Tests how a shard handles wall-clock adjustments, which it tracks from feature level 2.
+//! Tests for how a shard handles adjustments to the wall clock. Shards track the wall clock at
+//! feature level 2 and above.
 
 use squorum_proto::queue as proto;
 use squorum_proto::queue::command::Operation;
@@ -40,7 +41,8 @@ fn can_receive(scenario: &mut Scenario) -> bool {
 
 #[test]
 fn a_scheduled_message_follows_wall_clock_adjustments() {
-    // The wall clock moves forward by 30 seconds, moves back by a minute, or stays unchanged.
+    // Try three cases: the wall clock jumps forward by 30 seconds, jumps back by a minute, or does
+    // not change.
     for (step_ms, waits_ms) in [
         (30_000, MINUTE_MS - 30_000),
         (-60_000, 2 * MINUTE_MS),

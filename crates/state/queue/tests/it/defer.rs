@@ -1,4 +1,4 @@
-//! Tests deferral of deliveries that the gateway cannot decrypt.
+//! Tests for deferring messages that the gateway cannot decrypt.
 
 use squorum_proto::queue as proto;
 use squorum_proto::queue::command::Operation;

@@ -23,7 +23,8 @@ struct Drainer<'a> {
 /// Receives and deletes all messages. Checks that no message was lost and that the store contains
 /// only the expected permanent rows.
 pub(crate) fn drain(run: &mut Run, ticks_to_sweep: usize) -> Result<(), String> {
-    // This entry expires the existing sessions, so that the drainer can open its own.
+    // Apply an empty entry far in the future to expire the existing sessions. Otherwise we might
+    // not be able to open our own.
     let now_ms = run.clock_ms() + IDLE_MS;
     run.apply(
         &proto::Entry {
@@ -81,8 +82,8 @@ impl Drainer<'_> {
             queue: key.0,
             index: key.1,
         });
-        // This bound is generous, because each round either receives a message or makes progress on
-        // unfinished work.
+        // Each iteration either receives a message or makes progress on unfinished work, so this is
+        // far more iterations than we should need.
         for _ in 0..100_000 {
             let receive = proto::Receive {
                 partition,
@@ -113,8 +114,8 @@ impl Drainer<'_> {
                 }
                 let status = self.run.status(key);
                 if status.deliverable > 0 {
-                    // This receive spent its budget on advancing the head. A later receive will
-                    // return messages.
+                    // The receive returned nothing because it used up its budget skipping removed
+                    // messages. Try again.
                     continue;
                 }
                 let empty = PartitionStatus::default();
@@ -164,8 +165,8 @@ impl Drainer<'_> {
         let tick = proto::Tick {
             partitions: named.collect(),
         };
-        // The shard row, the session row and the outcome of the last tick remain, along with the
-        // permanent partition and queue rows.
+        // Only the permanent partition and queue rows should remain, plus three others: the shard
+        // row, our session's row and the outcome of the last tick.
         let kept = 3 + partitions.len() + self.run.history.queues_count();
         for _ in 0..self.ticks_to_sweep {
             self.command(Operation::Tick(tick.clone()))?;

@@ -1,6 +1,8 @@
-//! Scenario tests for fair queues as AWS documents them. When one tenant floods a standard queue,
-//! messages from other tenants are delivered first. The randomized tests check each rule against
-//! the reference model.
+//! Tests that fair queues behave as AWS documents: when one tenant floods a standard queue,
+//! messages from other tenants are delivered first.
+//!
+//! These tests cover specific scenarios. The randomized tests check each rule against the reference
+//! model.
 
 mod dwell;
 
@@ -26,8 +28,8 @@ fn a_tenant_with_many_messages_in_flight_is_noisy() {
     let mut scenario = Scenario::standard();
     scenario.send(FLOOD, 100);
     scenario.send(QUIET, 3);
-    // No time passes, so only message counts matter. The quiet tenant gets priority once the
-    // flooding tenant has 30 messages in flight.
+    // The clock does not advance in this test, so a tenant can only become noisy through its
+    // message count. That happens once it has 30 messages in flight.
     for _ in 0..3 {
         assert_eq!(scenario.receive(10, 30_000).0, [FLOOD; 10]);
     }
@@ -57,11 +59,12 @@ fn the_first_ten_messages_of_a_backlog_are_discounted() {
     assert_eq!(scenario.receive(10, 600_000).0, [FLOOD; 10]);
     scenario.send(QUIET, 1);
     scenario.now_ms += 1_000;
-    // The flooding tenant owns all of the in-flight time, but its first ten messages are
-    // discounted.
+    // All of the consumers' time has gone to the flooding tenant. It is not considered noisy yet,
+    // because its first ten messages are ignored.
     assert_eq!(scenario.receive(1, 600_000).0, [FLOOD]);
-    // With 1 of 11 messages counted, the tenant's share is below a tenth. With 2 of 12, it is
-    // above.
+    // Only the messages after the first ten count toward the tenant's share. That share is now
+    // 1/11, which is below the threshold of 10%. The next receive raises it to 2/12, which makes
+    // the tenant noisy.
     assert_eq!(scenario.receive(1, 600_000).0, [FLOOD]);
     assert_eq!(scenario.receive(2, 600_000).0, [QUIET, FLOOD]);
 }
@@ -74,11 +77,11 @@ fn a_noisy_tenant_gets_spare_capacity_and_becomes_quiet_once_drained() {
     held.extend(scenario.receive(5, 600_000).1);
     scenario.send(QUIET, 1);
     scenario.now_ms += 50;
-    // The noisy tenant gets all the capacity that no other tenant needs.
+    // The noisy tenant's messages are still delivered when no other tenant has any waiting.
     let (tenants, more) = scenario.receive(10, 600_000);
     assert_eq!(tenants, [QUIET, FLOOD, FLOOD]);
     scenario.delete([held, more].concat());
-    // The tenant's backlog has been drained, so it starts with a new sample.
+    // Now that the tenant's backlog is gone, its earlier usage should be forgotten.
     scenario.send(FLOOD, 1);
     scenario.send(QUIET, 1);
     assert_eq!(scenario.receive(2, 600_000).0, [FLOOD, QUIET]);
@@ -93,8 +96,9 @@ fn redelivered_noisy_messages_do_not_overtake_quiet_tenants() {
     scenario.now_ms += 500;
     scenario.send(QUIET, 1);
     scenario.now_ms += 500;
-    // The flooding tenant's messages are visible again and sort first, but that tenant used all of
-    // the in-flight time.
+    // The flooding tenant's messages are visible again and are the oldest in the queue. The quiet
+    // tenant should still go first, because all of the consumers' time has gone to the flooding
+    // tenant.
     assert_eq!(scenario.receive(3, 1_000).0, [QUIET, FLOOD, FLOOD]);
 }
 
@@ -108,7 +112,7 @@ fn the_noisy_tenant_with_the_fewest_messages_in_flight_goes_first() {
     }
     scenario.send(FLOOD, 10);
     scenario.now_ms += 50;
-    // The second tenant is still considered quiet, because its first ten messages are discounted.
+    // The second tenant is not considered noisy yet, because its first ten messages are ignored.
     for _ in 0..2 {
         assert_eq!(scenario.receive(7, 600_000).0, [OTHER; 7]);
     }

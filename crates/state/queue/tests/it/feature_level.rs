@@ -1,4 +1,4 @@
-//! Tests raising a shard's feature level.
+//! Tests for raising a shard's feature level.
 
 use squorum_proto::queue as proto;
 use squorum_proto::queue::command::Operation;
@@ -23,7 +23,8 @@ fn the_feature_level_never_decreases() {
     }
 }
 
-/// A replica that continued without the new features would diverge from the other replicas.
+/// A replica must stop if it does not support the new feature level. If it carried on without the
+/// new features, its state would diverge from the other replicas.
 #[test]
 fn an_unsupported_feature_level_is_a_fatal_error() {
     let mut scenario = Scenario::standard();

@@ -1,5 +1,7 @@
-//! Golden tests for all persisted formats. Changing the expected bytes breaks compatibility with
-//! every existing log and store. The test values set each field to a distinct value.
+//! Golden tests for all persisted formats.
+//!
+//! Do not change the expected bytes, because that would break compatibility with every existing log
+//! and store. The tests give each field a different value.
 
 mod entry;
 mod outcome;

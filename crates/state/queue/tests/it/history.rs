@@ -69,7 +69,8 @@ impl History {
         self.queues.len()
     }
 
-    /// Checks property P1. Call this after all messages have been received and deleted.
+    /// Checks that no message was lost (property P1). Call this after all messages have been
+    /// received and deleted.
     pub(crate) fn nothing_lost(&self) -> Result<(), String> {
         for (key, partition) in &self.partitions {
             if let Some(lost) = partition
@@ -269,8 +270,8 @@ impl History {
         let key = key_of(&receive.partition)?;
         let settings = self.settings(key)?;
         if received.messages.len() > receive.messages_max as usize {
-            // A retried attempt returns its original messages, regardless of the count requested
-            // now.
+            // A retry with the same attempt ID returns the original messages, so it can return more
+            // than were requested this time.
             if receive.attempt_hash.is_empty() {
                 return Err("received more messages than requested".to_owned());
             }

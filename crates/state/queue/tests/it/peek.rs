@@ -47,8 +47,8 @@ fn peek_all<V: View>(
     }
 }
 
-/// Checks the peeked messages in each state against the partition's counts, and against the
-/// reference model if one is given.
+/// Peeks at the messages in each state and checks that their number matches the partition's status.
+/// If a reference model is given, the messages are also compared with it.
 pub(crate) fn check_peek<V: View>(
     view: &V,
     id: PartitionId,

@@ -1,4 +1,5 @@
-//! Tests how the topic's shard and the recipient's shard process publications.
+//! Tests for publishing to a topic, covering both the topic's shard and the shards of the
+//! subscribed queues.
 
 use bytes::Bytes;
 use prost::Message;
@@ -20,8 +21,8 @@ fn scenario(limits: impl FnOnce(&mut Limits), settings: proto::QueueSettings) ->
     scenario
 }
 
-/// Publishes a 100-byte envelope to the given `(queue, shard)` pairs. A `hash` of 0 selects a
-/// standard topic.
+/// Publishes a 100-byte envelope to the given `(queue, shard)` pairs. `hash` is the deduplication
+/// hash for a FIFO topic, or 0 for a standard topic.
 fn publish(
     scenario: &mut Scenario,
     hash: u8,

@@ -51,7 +51,8 @@ pub(crate) fn limits(rules: Rules, caches: Caches, step_budget: usize) -> Limits
         session_ttl_ms: rules.session_ttl_ms,
         session_idle_ms: rules.session_idle_ms,
         step_budget,
-        // With a small step budget, allow only a few messages to move per entry.
+        // Scale this limit with the step budget, so that tests with a small budget can only move a
+        // few messages per entry.
         moved_bytes_max: step_budget.saturating_mul(16),
         response_bytes: usize::MAX,
         in_flight_max: rules.in_flight_max,
@@ -106,8 +107,8 @@ impl Replica {
         }
     }
 
-    /// Applies several entries in one transaction. Returns the result of each entry and the digest
-    /// after it.
+    /// Applies several entries in one transaction. For each entry, returns its result and the
+    /// shard's digest at that point.
     pub(crate) fn apply<'a>(
         &mut self,
         entries: impl IntoIterator<Item = (&'a proto::Entry, bool)>,

@@ -1,5 +1,5 @@
-//! Executes steps on three replicas and checks them against the reference model, each other and the
-//! history properties.
+//! Runs a test on three replicas. The results are compared between the replicas and checked against
+//! the reference model and the guarantees in `history`.
 //!
 //! The first replica commits each entry separately. The second has tiny caches and never returns
 //! bodies. The third has large caches and always returns bodies. The second and third replicas lag
@@ -38,8 +38,8 @@ impl Checks {
         replicas: true,
     };
 
-    /// Returns these checks, restricted to the one named in `SQUORUM_CHECKS` if that variable is
-    /// set.
+    /// Applies the `SQUORUM_CHECKS` environment variable. If it is set, all checks except the one
+    /// that it names are disabled.
     pub(crate) fn chosen(self) -> Checks {
         let Ok(chosen) = std::env::var("SQUORUM_CHECKS") else {
             return self;
@@ -158,7 +158,8 @@ impl Run {
         self.positions[0] += 1;
         for replica in 1..3 {
             let lag = self.done.len() - self.positions[replica];
-            // Vary the number of entries between catch-ups.
+            // Catch up at irregular intervals, so that the number of entries per transaction
+            // varies.
             if lag >= LAG_MAX || (self.done.len() * 7 + replica * 3).is_multiple_of(11) {
                 self.catch_up(replica)?;
             }
@@ -176,8 +177,8 @@ impl Run {
             return same(&format!("status of dropped partition {id}"), &None, status);
         };
         let expected = partition.status();
-        // An entry can access a partition without advancing it, so advance a copy to the current
-        // time.
+        // An entry can access a partition without updating its clock, so make a copy and bring that
+        // up to the current time.
         let mut now = partition.clone();
         now.pass_time(self.model.clock_ms());
         let deliverable = match self.model.queues[&key.0].settings.fifo {
@@ -322,7 +323,7 @@ impl Run {
         self.statuses.get(&key).copied().unwrap_or_default()
     }
 
-    /// Returns `true` if the last entry left rows to garbage collect.
+    /// Returns `true` if there were still rows to garbage collect after the last entry.
     pub(crate) fn background_work(&self) -> bool {
         self.done
             .last()

@@ -131,7 +131,8 @@ impl Scenario {
         });
     }
 
-    /// Sends messages to `group` in a FIFO queue, or for `tenant` in a standard queue.
+    /// Sends `count` messages. A FIFO queue uses `group` and ignores `tenant`, and a standard queue
+    /// does the opposite.
     pub(crate) fn send_to_group(&mut self, tenant: u32, group: &str, count: u64) {
         self.send_messages(count, |id| proto::NewMessage {
             envelope: vec![0].into(),

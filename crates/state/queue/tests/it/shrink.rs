@@ -7,7 +7,7 @@ use squorum_proto::queue as proto;
 
 use crate::generator::Step;
 
-/// Maximum number of shorter candidates to try.
+/// Maximum number of times to rerun the test while looking for a shorter reproduction.
 const ATTEMPTS_MAX: u32 = 2_000;
 
 /// A function that executes steps and counts how many it has started.

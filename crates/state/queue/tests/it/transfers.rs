@@ -1,5 +1,7 @@
-//! Simulates three shards whose outbox relays crash, repeat requests and deliver them late. Checks
-//! that every message ends up in exactly one place, no matter which requests or responses are lost.
+//! Simulates transfers between three shards over unreliable outbox relays.
+//!
+//! The relays crash, repeat their requests and deliver them late. Every message must end up in
+//! exactly one place, no matter which requests or responses are lost.
 
 mod world;
 

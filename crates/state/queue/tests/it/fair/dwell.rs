@@ -15,7 +15,7 @@ use crate::{seed, size};
 const WORK_MS: u64 = 10;
 const SENT_AT: usize = 1;
 
-/// The consumers and quiet tenants in a simulation.
+/// The parameters of a simulation.
 #[derive(Clone, Copy)]
 struct Setting {
     consumers: usize,
@@ -29,13 +29,14 @@ const MANY: Setting = Setting {
     quiet_tenants: 5,
     quiet_percent: 40,
 };
-/// A setting with so few consumers that a single in-flight message is a third of the total.
+/// A simulation with only three consumers, so that a single message makes up a third of everything
+/// in flight.
 const FEW: Setting = Setting {
     consumers: 3,
     quiet_tenants: 3,
     quiet_percent: 24,
 };
-/// A setting in which each of three tenants needs 15% of the consumers' capacity.
+/// A simulation with three tenants that each need 15% of the consumers' capacity.
 const BUSY: Setting = Setting {
     consumers: 3,
     quiet_tenants: 3,
@@ -48,8 +49,8 @@ struct LoadResult {
     handled: u64,
 }
 
-/// Simulates quiet tenants competing with one tenant's backlog for the given duration. If
-/// `with_groups` is `false`, all messages are sent without a tenant.
+/// Simulates a queue in which quiet tenants keep sending messages while another tenant has a large
+/// backlog. If `with_groups` is `false`, all messages are sent without a tenant.
 fn load(
     setting: Setting,
     seed: u64,
@@ -90,7 +91,8 @@ fn load(
             working.insert((scenario.now_ms + work_ms, delivery.seq), *delivery);
             free -= 1;
         }
-        // Messages sent here can be received starting in the next millisecond.
+        // Send the quiet tenants' messages last, so that they can be received in the next
+        // millisecond at the earliest.
         for _ in 0..setting.consumers {
             if random.below(100 * WORK_MS) < setting.quiet_percent {
                 let tenant = FLOOD + 1 + random.below(setting.quiet_tenants) as u32;
@@ -128,7 +130,8 @@ fn a_flood_at_most_doubles_the_dwell_time_of_quiet_tenants() {
     assert!(handled[1] * 10 > handled[2] * 9, "{handled:?}");
 }
 
-/// Returns the 99th percentile dwell time of quiet tenants during a flood, in milliseconds.
+/// Returns the 99th percentile of the time that the quiet tenants' messages wait during a flood, in
+/// milliseconds.
 fn p99_during_flood(setting: Setting) -> u64 {
     let seed = seed().unwrap_or(1);
     let backlog = size(10_000, 100_000) as u64;
@@ -136,16 +139,16 @@ fn p99_during_flood(setting: Setting) -> u64 {
     load(setting, seed, backlog, true, milliseconds).dwell_p99_ms
 }
 
-/// With only three consumers, even a quiet tenant has a third of the in-flight messages whenever it
-/// has any.
+/// Checks that quiet tenants keep their priority when there are only three consumers. In that case,
+/// a single message already gives a tenant a third of the in-flight messages.
 #[test]
 fn quiet_tenants_only_wait_for_the_next_free_consumer() {
     let p99_ms = p99_during_flood(FEW);
     assert!(p99_ms <= WORK_MS * 3 / 2, "{p99_ms} ms");
 }
 
-/// Tenants that each use more than a tenth of the capacity are noisy too, but they have a lower
-/// load than the flooding tenant.
+/// A tenant that uses more than a tenth of the consumers' capacity counts as noisy. It should still
+/// be served before the flooding tenant, whose load is higher.
 #[test]
 fn a_slightly_noisy_tenant_does_not_wait_behind_the_flood() {
     let p99_ms = p99_during_flood(BUSY);

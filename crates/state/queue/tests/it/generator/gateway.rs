@@ -36,8 +36,8 @@ impl Gateway {
         }
     }
 
-    /// Starts a batch. The batch contains either acknowledgements or, for a new session, the
-    /// `OpenSession` command.
+    /// Starts a new batch. If the session is not open yet, the batch begins with an `OpenSession`
+    /// command. Otherwise, it carries the gateway's acknowledgements.
     pub(super) fn batch(&mut self, random: &mut Random, percent: u64) -> proto::SessionBatch {
         let mut batch = proto::SessionBatch {
             session: self.session,
@@ -62,13 +62,13 @@ impl Gateway {
             }
         }
         if !self.held.is_empty() && random.once_in(100) {
-            // Acknowledge a number that has not been used. A delayed command may still arrive with
-            // that number.
+            // Acknowledge a number that we have not used yet. If a command with that number is sent
+            // later, it will look like one that was delayed.
             self.acknowledged.insert(self.held[0]);
         }
         if !self.pending.is_empty() && random.once_in(40) {
-            // Abandon a command without waiting for its outcome. The command may be part of the
-            // same entry.
+            // Give up on a command by acknowledging it without waiting for its outcome. The command
+            // may even be in the same entry as the acknowledgement.
             let at = random.below(self.pending.len() as u64) as usize;
             let number = *self.pending.keys().nth(at).unwrap();
             self.pending.remove(&number);
@@ -114,8 +114,8 @@ impl Gateway {
         self.pending.values().nth(at).cloned()
     }
 
-    /// Returns a command number to release. It may refer to a past receive, a future command, or no
-    /// receive at all.
+    /// Picks the command number for a `Release` command. The number may belong to an earlier
+    /// receive, to a command that has not been sent yet, or to no receive at all.
     pub(super) fn receive_to_release(&self, random: &mut Random) -> u64 {
         let receives: Vec<u64> = self
             .pending

@@ -173,8 +173,8 @@ impl Generator {
             };
             let opens = matches!(command.operation, Some(Operation::OpenSession(_)));
             if opens && batch.commands.is_empty() {
-                // As the first command in a batch, `OpenSession` would revive an expired session
-                // and reset its command numbers. Real gateways never reuse a session ID.
+                // Don't start a batch with `OpenSession`, because that would revive an expired
+                // session and reset its command numbers. Real gateways never reuse a session ID.
                 continue;
             }
             gateway.sent(&command);
@@ -214,8 +214,8 @@ impl Generator {
             400..700 => (clock_ms + random.below(self.profile.step_ms), false),
             700..720 => (clock_ms - random.below(100_000), random.once_in(2)),
             720..960 if !due_ms.is_empty() => {
-                // Prefer due times in the near future, because clock jumps reach the later ones
-                // often enough.
+                // Prefer timeouts that expire soon. The later ones are already covered often enough
+                // by the random clock jumps.
                 let soon = due_ms
                     .len()
                     .min(1 + random.below(due_ms.len() as u64) as usize)
@@ -237,8 +237,8 @@ impl Generator {
         }
     }
 
-    /// Updates the simulated gateways and the list of receipt handles from the outcomes of an
-    /// entry.
+    /// Passes the outcomes of an entry to the simulated gateways, and collects any receipt handles
+    /// that were returned.
     fn observe(&mut self, entry: &proto::Entry, expected: &[Expected]) {
         let commands = entry.batches.iter().flat_map(|batch| {
             batch

@@ -1,4 +1,5 @@
-//! Generates commands for queues, based on the gateways' view of each queue.
+//! Generates random queue commands, using the versions and settings that the simulated gateways
+//! currently have for each queue.
 
 use bytes::Bytes;
 use squorum_proto::queue as proto;
@@ -342,8 +343,9 @@ fn visibility_timeout_ms(random: &mut Random) -> u64 {
     }
 }
 
-/// Returns a random delivery time, which is usually unset. The time may be in the past, in the
-/// present, in the near future or beyond the maximum delay. FIFO queues must ignore it.
+/// Returns a random value for `deliver_at_ms`, which is usually 0 (not scheduled). Otherwise, the
+/// time may be in the past, right now, soon, or later than the maximum delay allows. FIFO queues
+/// are expected to ignore it.
 fn deliver_at_ms(clock_ms: u64, random: &mut Random) -> u64 {
     match random.below(24) {
         0 => 1 + random.below(clock_ms + 1),

@@ -85,8 +85,8 @@ impl Generator {
         })
     }
 
-    /// Generates a truncation for some of the pending transfers and marks some of them as rejected.
-    /// The truncation may also repeat an earlier one.
+    /// Generates a `TruncateOutbox` command that acknowledges a few pending transfers and randomly
+    /// marks some as rejected. The command may also repeat an earlier acknowledgement.
     pub(super) fn truncate_outbox(&mut self) -> Operation {
         let waiting = self.model.outbox.waiting.iter();
         let mut targets: Vec<(u16, u64)> = waiting

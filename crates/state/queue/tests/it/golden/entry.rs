@@ -1,4 +1,4 @@
-//! Golden encodings of log entries and of each command.
+//! Golden tests for the encoding of log entries and commands.
 
 use squorum_proto::queue as proto;
 use squorum_proto::queue::command::Operation;
@@ -151,7 +151,8 @@ fn send() {
     );
 }
 
-/// The delivery time is an optional field, so a send without one keeps its original encoding.
+/// Checks the encoding of a send with a delivery time. The field is optional, so adding it did not
+/// change the encoding of other sends.
 #[test]
 fn scheduled_send() {
     let message = proto::NewMessage {

@@ -1,4 +1,5 @@
-//! Golden encodings of the outcomes that a session stores until they are acknowledged.
+//! Golden tests for the encoding of command outcomes, which are stored until the gateway
+//! acknowledges them.
 
 use squorum_proto::queue as proto;
 use squorum_proto::queue::outcome::Kind;

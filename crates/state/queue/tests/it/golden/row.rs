@@ -1,4 +1,4 @@
-//! Golden encodings of state rows. The keys are tested in `keys.rs`.
+//! Golden tests for the encoding of stored rows. The keys are tested in `keys.rs`.
 
 use squorum_proto::queue as proto;
 

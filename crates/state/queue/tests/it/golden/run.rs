@@ -86,7 +86,8 @@ fn change(partition: proto::Partition, seq: u64, delivery_number: u64) -> Operat
     })
 }
 
-/// Returns a log that exercises each basic command, in most cases with several effects.
+/// Returns a log that uses each of the basic commands. Most commands are exercised in several
+/// different ways.
 fn operations() -> Vec<Operation> {
     vec![
         Operation::OpenSession(proto::OpenSession {}),
@@ -154,8 +155,8 @@ fn operations_with_tenants() -> Vec<Operation> {
     ]
 }
 
-/// Returns a log with messages scheduled for the past, the present, the near future and a later
-/// time. One of the messages also has a delay.
+/// Returns a log with four scheduled messages. One is overdue, one is due immediately, one is due
+/// soon and one is due later. One of the messages also has a delay.
 fn operations_with_times() -> Vec<Operation> {
     let deliver_at_ms = |number: u8| match number {
         0 => 1,

@@ -1,5 +1,5 @@
-//! Golden encodings of the tenant fields in entries and rows. These fields are omitted for messages
-//! without a tenant.
+//! Golden tests for the encoding of the tenant fields in entries and rows. These fields are omitted
+//! for messages without a tenant.
 
 use squorum_proto::queue as proto;
 

@@ -8,10 +8,11 @@ use squorum_proto::queue as proto;
 #[derive(Clone, Debug)]
 struct Delivery {
     number: u64,
-    /// The receives that returned this delivery and have not been undone.
+    /// The receives that returned this delivery, excluding any that were undone later. There can be
+    /// several if the client retried with the same attempt ID.
     holders: BTreeSet<ReceiveId>,
-    /// The time before which the message must not be delivered again, or 0 if the delivery was
-    /// ended early.
+    /// The earliest time at which the message may be delivered again, or 0 if the delivery ended
+    /// early.
     deadline_ms: u64,
 }
 
@@ -26,8 +27,8 @@ pub(super) struct MessageHistory {
     visible_at_ms: u64,
     delivery: Option<Delivery>,
     receive_count: u64,
-    /// Whether the checker cannot determine if the delivery was undone. No client holds the
-    /// delivery in either case.
+    /// Set when the delivery may have been undone, but the checker has no way to tell. Either way,
+    /// no client holds the message.
     is_in_doubt: bool,
     pub(super) removed: bool,
     pub(super) may_have_expired: bool,
@@ -104,7 +105,7 @@ impl MessageHistory {
         Ok(())
     }
 
-    /// Records that a retried attempt returned the message again.
+    /// Records that the message was returned again by a retry with the same attempt ID.
     pub(super) fn replayed(
         &mut self,
         delivered: &proto::DeliveredMessage,
@@ -130,7 +131,7 @@ impl MessageHistory {
         Ok(())
     }
 
-    /// Records a visibility change that hides the message until `deadline_ms`, regardless of which
+    /// Records a visibility change. The message is now hidden until `deadline_ms`, no matter which
     /// consumer holds it.
     pub(super) fn changed(&mut self, deadline_ms: u64) -> Result<(), String> {
         if self.removed || self.receive_count == 0 {
@@ -141,7 +142,8 @@ impl MessageHistory {
         self.is_in_doubt = false;
         match &mut self.delivery {
             Some(delivery) => delivery.deadline_ms = deadline_ms,
-            // The message's most recent receive was undone.
+            // There is no current delivery because the most recent receive was undone, so treat the
+            // message as delayed.
             None => self.visible_at_ms = deadline_ms,
         }
         Ok(())

@@ -79,7 +79,8 @@ impl Partition {
         }
     }
 
-    /// Returns the visible messages at the front of each group, one group at a time.
+    /// Selects messages by going through the groups in order and taking the visible messages at the
+    /// front of each.
     fn choose(&self, messages_max: usize) -> Vec<u64> {
         let mut groups: BTreeMap<&str, Vec<(u64, State)>> = BTreeMap::new();
         for message in &self.messages {
@@ -111,8 +112,8 @@ impl Partition {
             .collect()
     }
 
-    /// Returns `true` if any message of the attempt was removed, or changed for a reason other than
-    /// its visibility timeout expiring.
+    /// Returns `true` if any message that this receive attempt originally returned has since been
+    /// removed or modified. An expired visibility timeout does not count as a modification.
     fn is_modified(&self, clock_ms: u64, receive: &proto::Receive) -> bool {
         let mut attempts = self.attempts.iter();
         let Some(attempt) = attempts.find(|attempt| attempt.hash == receive.attempt_hash) else {
@@ -129,7 +130,8 @@ impl Partition {
         })
     }
 
-    /// Returns the previous result of the attempt, if none of its messages has changed since.
+    /// Returns the original result of a retried receive, provided that none of its messages have
+    /// changed since then.
     fn replay(&mut self, clock_ms: u64, receive: &proto::Receive) -> Option<proto::Received> {
         let found = self.attempts.iter().position(|attempt| {
             !receive.attempt_hash.is_empty() && attempt.hash == receive.attempt_hash
@@ -141,7 +143,8 @@ impl Partition {
                     && message.state == State::InFlight(attempt.deadline_ms)
             })
         });
-        // A zero timeout would end the deliveries instead of renewing them.
+        // Don't replay the result if the timeout is zero, because that would make the messages
+        // visible instead of keeping them in flight.
         if !unchanged || receive.visibility_timeout_ms == 0 {
             return None;
         }
@@ -155,7 +158,7 @@ impl Partition {
         Some(self.attempts[found].received.clone())
     }
 
-    /// Returns the number of groups whose head can be received.
+    /// Returns the number of groups whose first message can be received.
     pub(crate) fn available_groups(&self) -> u64 {
         let mut heads: BTreeMap<&str, State> = BTreeMap::new();
         for message in &self.messages {

@@ -28,7 +28,7 @@ use self::session::Session;
 use self::transfers::{Inbox, Outbox, envelope_of, id_change_of};
 use crate::outcome::{done, rejected, rejected_with_version, results};
 
-/// Maximum amount by which an ordinary entry can advance the clock.
+/// Maximum amount by which an entry can advance the clock, unless its `first_stamp` flag is set.
 const CLOCK_STEP_MS_MAX: u64 = 60_000;
 
 /// The subset of the limits that affects the results of commands.
@@ -49,8 +49,8 @@ pub(crate) struct Expected {
     pub(crate) session: u64,
     pub(crate) number: u64,
     pub(crate) outcome: proto::Outcome,
-    /// The send time and envelope of each message in the response. These are the messages of a
-    /// receive, or the unroutable message of a move command.
+    /// The send time and envelope of each message in the response. A receive returns the messages
+    /// that it delivered. A move command returns the message for which it had no route, if any.
     pub(crate) messages: Vec<(u64, bytes::Bytes)>,
 }
 
@@ -141,7 +141,8 @@ impl Model {
         queue.is_some_and(|queue| queue.settings.fifo)
     }
 
-    /// Returns the next time at which a timeout changes the partition's counts.
+    /// Returns the next time at which the partition's message counts will change because a timeout
+    /// expires.
     pub(crate) fn next_due_ms(&self, key: PartitionKey) -> Option<u64> {
         self.partitions[&key].next_due_ms(&self.queues[&key.0].settings)
     }
@@ -228,8 +229,8 @@ impl Model {
         self.sessions.insert(id, Session::new(clock_ms));
     }
 
-    /// Returns the outcome of a command under exactly-once semantics. The command is executed,
-    /// served from its stored outcome, or rejected.
+    /// Returns the outcome of a command, making sure that it is executed at most once. A retry
+    /// either gets the stored outcome or is rejected.
     fn outcome_of(&mut self, session_id: u64, command: &proto::Command) -> proto::Outcome {
         let Some(session) = self.sessions.get(&session_id) else {
             return rejected(RejectionReason::Session);
@@ -347,8 +348,8 @@ impl Model {
         done()
     }
 
-    /// Returns the command's partition, advanced to the current time, or the outcome that rejects
-    /// the command.
+    /// Looks up the partition for a command and advances it to the current time. If the command
+    /// must be rejected, returns the rejection as the error.
     fn partition(
         &mut self,
         partition: &Option<proto::Partition>,
@@ -573,7 +574,7 @@ impl Model {
         }
     }
 
-    /// Returns the messages in a receive's outcome that still exist.
+    /// Returns the messages that a receive delivered, skipping any that no longer exist.
     fn bodies(
         &self,
         command: &proto::Command,

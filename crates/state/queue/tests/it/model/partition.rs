@@ -11,10 +11,11 @@ use super::ReceiveContext;
 use super::tenants::Tenants;
 use crate::outcome::sent;
 
-/// Receive count at which a message moves to the back of a standard queue when it becomes visible
-/// again.
+/// Once a message in a standard queue has been received this many times, it goes to the back of the
+/// queue whenever it becomes visible again.
 const RECEIVES_BEFORE_BACK_OF_QUEUE: u64 = 3;
-/// The lane for standard messages that are delayed, belong to a tenant or were transferred.
+/// The lane in which a standard queue stores a message that was delayed, belongs to a tenant or was
+/// transferred.
 const INDEXED_LANE: u32 = u32::MAX;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -84,10 +85,10 @@ pub(crate) struct Partition {
     pub(super) messages: Vec<Message>,
     deduplication: Vec<Deduplication>,
     pub(super) attempts: Vec<Attempt>,
-    /// The positions of FIFO groups that moved to the back of the queue because their head became
-    /// visible again.
+    /// The positions of the FIFO groups that have been moved to the back of the queue. A group is
+    /// moved when its first message becomes visible again after a receive.
     pub(super) rotated: BTreeMap<String, u64>,
-    /// The order most recently assigned at the back of the queue.
+    /// The last position that was assigned at the back of the queue.
     back_order: u64,
     /// Number of times the partition has been purged.
     pub(crate) purges: u32,
@@ -116,8 +117,8 @@ impl Partition {
     /// Processes all timeouts, delays and retention periods that have expired by `clock_ms`.
     pub(super) fn advance(&mut self, clock_ms: u64, settings: &proto::QueueSettings) {
         self.pass_time(clock_ms);
-        // Process messages in deadline order, because that determines their order at the back of
-        // the queue.
+        // Process the messages in the order of their deadlines, so that any that move to the back
+        // of the queue end up in the right order.
         let ends = self.messages.iter().map(|message| match message.state {
             State::InFlight(deadline) => deadline,
             _ => u64::MAX,
@@ -163,7 +164,7 @@ impl Partition {
         }
     }
 
-    /// Moves a message's group to the back of the queue if the message is the group's head.
+    /// If the message is the first in its group, moves the group to the back of the queue.
     fn move_group_to_back(&mut self, at: usize) {
         let group_id = self.messages[at].group_id.clone();
         let mut before = self.messages[..at].iter();
@@ -173,8 +174,8 @@ impl Partition {
         }
     }
 
-    /// Allocates an order that sorts after every message, including those previously moved to the
-    /// back.
+    /// Returns a new position at the back of the queue. It sorts after every message, including
+    /// messages that were moved to the back earlier.
     pub(super) fn back_order(&mut self) -> u64 {
         self.back_order = self.next_seq().max(self.back_order + 1);
         self.back_order
@@ -185,7 +186,8 @@ impl Partition {
         let message = self.messages.remove(at);
         let mut before = self.messages[..at].iter();
         if before.all(|other| other.group_id != message.group_id) {
-            // The group has a new head, so it is ordered by that head's sequence number again.
+            // We removed the first message in the group, so the next message now determines the
+            // group's position.
             self.rotated.remove(&message.group_id);
         }
     }
@@ -320,7 +322,8 @@ impl Partition {
         self.restore_history(clock_ms, settings, message, message.source);
     }
 
-    /// Restores the receive history of the most recently stored message.
+    /// Copies the receive count and related fields of a transferred message to the message that was
+    /// just stored.
     fn restore_history(
         &mut self,
         clock_ms: u64,
@@ -339,7 +342,7 @@ impl Partition {
         }
     }
 
-    /// Restores a message whose destination queue no longer exists.
+    /// Puts a message back into this partition because its destination queue no longer exists.
     pub(super) fn restore_transfer(
         &mut self,
         clock_ms: u64,
@@ -431,8 +434,8 @@ impl Partition {
         delivered
     }
 
-    /// Returns the maximum number of messages that a receive may take, which is 0 at the in-flight
-    /// limit.
+    /// Returns the maximum number of messages that a receive may deliver. This is 0 if the
+    /// partition has reached its limit on in-flight messages.
     pub(super) fn take_max(&self, in_flight_max: u64, receive: &proto::Receive) -> usize {
         let capacity = in_flight_max.saturating_sub(self.status().in_flight);
         capacity.min(receive.messages_max.into()) as usize
@@ -489,15 +492,15 @@ impl Partition {
         proto::EntryResult::Ok
     }
 
-    /// Undoes the deliveries of a receive that are still current.
+    /// Undoes a receive. Messages that are no longer in flight from that receive are left alone.
     pub(super) fn release(&mut self, fifo: bool, received: &proto::Received) {
         if !received.attempt_hash.is_empty() {
             let same = |attempt: &&mut Attempt| {
                 attempt.hash == received.attempt_hash
                     && attempt.received.messages == received.messages
             };
-            // Without the attempt's record, another receive may hold the same deliveries, so they
-            // are kept.
+            // If the attempt's record is gone, we can't tell whether a retry returned the same
+            // messages, so leave them in flight.
             let Some(attempt) = self.attempts.iter_mut().find(same) else {
                 return;
             };
@@ -543,7 +546,8 @@ impl Partition {
         status
     }
 
-    /// Returns the next time at which a timeout changes the partition's counts.
+    /// Returns the next time at which the partition's message counts will change because a timeout
+    /// expires.
     pub(super) fn next_due_ms(&self, settings: &proto::QueueSettings) -> Option<u64> {
         let mut dues_ms: Vec<u64> = Vec::new();
         let oldest = self.oldest_sent_at_ms();

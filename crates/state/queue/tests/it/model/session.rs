@@ -48,8 +48,8 @@ impl Session {
                 .any(|range| (range.first..=range.last).contains(&number))
     }
 
-    /// Marks a receive as released, whether or not it has run yet. Returns its deliveries if it
-    /// has.
+    /// Marks a receive as released, whether or not it has run yet. If it has already run, returns
+    /// the messages that it delivered.
     pub(super) fn release(&mut self, number: u64) -> Option<(PartitionKey, proto::Received)> {
         if self.is_acknowledged(number) {
             return None;

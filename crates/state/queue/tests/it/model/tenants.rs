@@ -5,16 +5,18 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::Rules;
 use super::partition::{Message, Partition, State};
 
-/// A tenant is noisy when it uses more than `1 / NOISY_SHARE` of the consumers' capacity.
+/// A tenant is considered noisy when it uses more than `1 / NOISY_SHARE` of the consumers'
+/// capacity.
 const NOISY_SHARE: u64 = 10;
-/// Sample duration at which the accumulated times are halved.
+/// Once a tenant's usage has been measured for this long, the accumulated times are halved.
 const SAMPLE_MS_MAX: u64 = 60_000;
 
-/// A noisy tenant's number of in-flight messages and its share of in-flight time in parts per
-/// million.
+/// The load of a noisy tenant. The first value is its number of in-flight messages, and the second
+/// is its share of the consumers' time in parts per million.
 type Noise = (u64, u64);
 
-/// Consumer activity during the period in which a tenant has continuously had visible messages.
+/// A tenant's usage statistics. They cover the period during which the tenant has continuously had
+/// visible messages.
 #[derive(Clone, Copy, Debug)]
 struct Backlog {
     since_ms: u64,
@@ -52,8 +54,8 @@ impl Partition {
         self.tenants.clock_ms = clock_ms;
     }
 
-    /// Starts a new sample if the tenant has no visible messages. Call this just before one of its
-    /// messages becomes visible.
+    /// Resets a tenant's usage statistics if it has no visible messages. Call this just before one
+    /// of the tenant's messages becomes visible.
     pub(super) fn start_sample_if_idle(&mut self, tenant: u32) {
         let visible = |message: &Message| message.state == State::Visible;
         let mut messages = self.messages.iter();
@@ -69,8 +71,8 @@ impl Partition {
         self.tenants.backlogs.insert(tenant, backlog);
     }
 
-    /// Halves the tenant's sample if it is old enough. Call this whenever a message enters or
-    /// leaves the in-flight state.
+    /// Halves a tenant's accumulated times if they cover a long enough period. Call this whenever a
+    /// message enters or leaves the in-flight state.
     fn decay_sample(&mut self, at: usize) {
         let clock_ms = self.tenants.clock_ms;
         let tenant = self.messages[at].tenant;
@@ -100,15 +102,18 @@ impl Partition {
     pub(super) fn make_visible(&mut self, at: usize) {
         self.leave_flight(at);
         if self.messages[at].state != State::Visible {
-            // The message must not be counted as in flight when the new sample starts.
+            // Change the state first, so that the message is not counted as in flight if the
+            // tenant's statistics are reset.
             self.messages[at].state = State::Chosen;
             self.start_sample_if_idle(self.messages[at].tenant);
         }
         self.messages[at].state = State::Visible;
     }
 
-    /// Returns the visible messages in delivery order, as tuples of noise, order, sequence number
-    /// and tenant. The noise of a quiet tenant is `None`, which sorts first.
+    /// Returns the visible messages in the order in which they should be delivered.
+    ///
+    /// Each element is a `(noise, order, seq, tenant)` tuple. The noise is `None` for quiet
+    /// tenants, so their messages sort first.
     fn delivery_order(&self, rules: Rules) -> BTreeSet<(Option<Noise>, u64, u64, u32)> {
         let visible = self.messages.iter();
         let visible = visible.filter(|message| message.state == State::Visible);
@@ -130,8 +135,8 @@ impl Partition {
         first.is_some_and(|(noise, ..)| noise.is_some())
     }
 
-    /// Returns the number of noisy tenants with a visible message that precedes all messages of
-    /// quiet tenants.
+    /// Returns the number of noisy tenants that have a visible message ahead of the first message
+    /// from a quiet tenant.
     pub(crate) fn noisy_tenants(&self, rules: Rules) -> u64 {
         let all = self.delivery_order(rules);
         let of_tenants = all.iter().filter(|(.., tenant)| *tenant != 0);
@@ -152,7 +157,8 @@ impl Partition {
         let own = self.messages.iter().filter(busy);
         let own = own.filter(|message| message.tenant == tenant).count() as u64;
         let has_many_in_flight = own >= rules.noisy_in_flight_min && own * NOISY_SHARE > all;
-        // The first `NOISY_SHARE` messages are discounted until the sample is long enough.
+        // Ignore the tenant's first `NOISY_SHARE` messages until we have measured its usage for
+        // long enough.
         let is_long = self.tenants.clock_ms - backlog.since_ms >= SAMPLE_MS_MAX / 2;
         let discounted = if is_long { 0.0 } else { NOISY_SHARE as f64 };
         let messages = backlog.messages as f64;

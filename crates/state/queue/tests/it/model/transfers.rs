@@ -82,8 +82,9 @@ pub(super) fn envelope_of(message: &proto::TransferredMessage) -> Bytes {
     [&message.envelope[..], &field].concat().into()
 }
 
-/// Returns the encoded `id_changes` field for a message that arrives with the given partition and
-/// sequence number. The field is appended from feature level 5.
+/// Returns the encoded `id_changes` field that the shard appends to a transferred message at
+/// feature level 5 and above. `partition` and `seq` identify where the message is stored on
+/// arrival.
 pub(super) fn id_change_of(
     message: &proto::TransferredMessage,
     (partition, seq): (&proto::Partition, u64),

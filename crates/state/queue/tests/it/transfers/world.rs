@@ -19,7 +19,7 @@ const SESSION: u64 = 1;
 /// The IDs of the two source queues. The first is a standard queue and the second is FIFO.
 const SOURCES: [u64; 2] = [1, 2];
 
-/// A shard and the next command number of its only session.
+/// A shard with a single session, along with the next command number to use in that session.
 struct Machine {
     replica: Replica,
     next_number: u64,
@@ -37,7 +37,8 @@ pub(super) struct World {
     machines: Vec<Machine>,
     now_ms: u64,
     receives_max: u64,
-    /// The dead-letter queue and settings version of each source queue.
+    /// Maps each source queue to the ID of its dead-letter queue and the version of its own
+    /// settings.
     targets: BTreeMap<u64, (u64, u64)>,
     next_queue: u64,
     dropped: BTreeSet<u64>,
