@@ -32,9 +32,9 @@ impl DeduplicationHash {
 /// Maps a message group ID to a tenant number. Standard queues use the group ID to identify
 /// tenants.
 ///
-/// The tenant is the first 4 bytes of the SHA-256 hash of the ID, or 0 if the ID is empty. Groups
-/// whose hashes collide are treated as one tenant. The mapping is part of the on-disk format and
-/// must never change.
+/// The tenant is the first 4 bytes of the SHA-256 hash of the ID, or 0 if the ID is empty. A hash
+/// of 0 is mapped to 1. Groups whose hashes collide are treated as one tenant. The mapping is part
+/// of the on-disk format and must never change.
 pub fn tenant_of(group_id: &str) -> u32 {
     use sha2::{Digest, Sha256};
     if group_id.is_empty() {

@@ -56,7 +56,7 @@ pub(crate) struct Step<'a, T> {
     /// The next delivery number to allocate on this shard.
     pub(crate) next_delivery_number: &'a mut u64,
     pub(crate) outbox: &'a mut Outbox,
-    /// Number of bytes of message bodies that the current entry has moved to other queues so far.
+    /// Number of bytes of message bodies that the current entry has moved or published so far.
     pub(crate) moved_bytes: &'a mut usize,
     pub(crate) discards: &'a mut Discards,
     /// Whether the partition may still contain messages past their retention period. If so, we

@@ -38,8 +38,8 @@ const COUNTERS: [Counter; 5] = [
     ),
     (
         "squorum_queue_dead_letters",
-        "Number of messages moved to the queue's dead-letter queue by shards that this \
-         node led",
+        "Number of messages moved to the queue's dead-letter queue while this node was the \
+         shard's leader",
         |counts| counts.dead_letters,
     ),
 ];

@@ -12,8 +12,8 @@ pub(super) fn write(encoder: &mut MetricsEncoder<'_>, node: &Observation) -> fmt
     let discards = &node.discards;
     encoder.counters(
         "squorum_messages_discarded",
-        "Number of accepted messages that were discarded before a consumer deleted them, \
-         in shards that this node led",
+        "Number of accepted messages that were discarded before a consumer deleted them. \
+         Counted by the leader of each shard",
         [
             ([("reason", "retention")], discards.retention),
             ([("reason", "purge")], discards.purge),

@@ -33,7 +33,7 @@ pub(crate) async fn metrics<S: Store>(
         Some(_) => {
             return rejection(
                 StatusCode::BAD_REQUEST,
-                "the only supported value of names is cloudwatch",
+                "the `names` parameter only supports the value `cloudwatch`",
             );
         }
     };

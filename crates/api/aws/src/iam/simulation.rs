@@ -27,7 +27,7 @@ const POLICIES_BYTES_MAX: usize = 131_072;
 /// early once the limit is exceeded.
 const PAGE_STEPS_MAX: usize = Budget::STEPS_MAX / 2;
 /// The cost, in [`Budget`] steps, of each byte of a resource name or context key name in a result.
-/// Charging for names limits their total size to under 1 MiB per page.
+/// Because names count toward the limit, a page ends once it contains about 750 kB of them.
 const RESULT_BYTE_STEPS: usize = 16;
 /// Memory overhead of each missing context key in a result, excluding its name.
 const MISSING_KEY_BYTES: usize = 32;

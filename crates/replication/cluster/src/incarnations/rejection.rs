@@ -8,8 +8,8 @@ use thiserror::Error;
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum IdentityConflict {
     #[error(
-        "its data directory is an old backup or a copy, and the member has been restarted \
-         since it was made"
+        "its data directory is an old backup or a copy, made before the member was last \
+         restarted"
     )]
     Outdated,
     #[error(

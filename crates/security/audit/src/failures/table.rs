@@ -1,6 +1,6 @@
 //! Tracks recent signature failures and computes the delay for each error response.
 //!
-//! Each failure from a network is assigned a time slot, which is at least one interval after that
+//! Each failure from a network is assigned a time slot, normally one interval after that
 //! network's previous slot. If the slot falls within the next second, the error is returned
 //! immediately, so a client with a wrong key sees it without delay. Otherwise, the response is
 //! delayed by up to a few seconds. As a result, a client that retries in a loop gets ten responses

@@ -34,7 +34,7 @@ impl Replay {
             }
             Kind::Append => {
                 if !record.follows(header.id.index) {
-                    return Err("an entry is not consecutive with the previous one");
+                    return Err("there is a gap in the sequence of log entries");
                 }
                 record.append(header.id);
                 self.index_entry(group, header.id.index, offset);

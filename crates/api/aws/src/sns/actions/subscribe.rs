@@ -102,7 +102,8 @@ fn endpoint(topic: &TopicArn, request: &Request) -> Result<QueueArn, SnsError> {
 }
 
 /// Finds the topic's subscriptions that expired before they were confirmed, and builds a change
-/// that deletes them. Returns that change and the subscriptions that have not expired.
+/// that deletes up to [`DELETE_BATCH_SIZE`] of them. Returns that change and the subscriptions that
+/// have not expired.
 fn without_expired(
     context: &Context<'_, impl Backend>,
     topic: &Topic,

@@ -131,8 +131,8 @@ async fn an_old_copy_is_rejected_while_the_member_is_down() {
     third.stop();
     for (at, started, reason) in [
         ("copy:1", incarnation(6, 30), "missing entry 1040 of meta"),
-        ("copy:2", incarnation(5, 31), "has been restarted since"),
-        ("copy:3", incarnation(4, 32), "has been restarted since"),
+        ("copy:2", incarnation(5, 31), "was last restarted"),
+        ("copy:3", incarnation(4, 32), "was last restarted"),
         // This copy runs at the member's own address.
         (
             "node0000000000000003:9326",
