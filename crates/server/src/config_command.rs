@@ -18,10 +18,9 @@ pub(crate) struct ConfigArguments {
 enum Action {
     /// Validate a configuration file
     ///
-    /// Also loads the keys, certificates and credentials that the file refers to. Run the command
-    /// as the node's user to check file permissions too.
-    ///
-    /// Exits with 0 if the configuration is valid, and with 1 otherwise.
+    /// This command also loads the keys, certificates and credentials that the file refers to. To
+    /// check file permissions as well, run it as the user that the node runs as. The exit code is 0
+    /// if the configuration is valid, and 1 otherwise.
     Check {
         /// Path to the TOML configuration file
         #[arg(value_name = "FILE")]

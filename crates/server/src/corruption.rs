@@ -51,8 +51,8 @@ impl CorruptionMonitor {
             return;
         };
         if let Err(error) = fs::write(&self.marker, format!("{corruption}\n")) {
-            tracing::warn!(%error, "could not record that the state store is corrupt, so the next start will not \
-                 verify it");
+            tracing::warn!(%error, "could not mark the state store as corrupt, so it will not be checked when the \
+                 node next starts");
         }
     }
 }

@@ -6,9 +6,9 @@ use std::path::Path;
 use rustix::fs::statfs;
 
 const COPY_ON_WRITE: &str =
-    "it is a copy-on-write file system, so a full disk can stop the node until space is freed";
-const NETWORK: &str = "it is a network file system, and Squorum has not been tested with its sync and \
-     locking behavior";
+    "on a copy-on-write file system, the node may stop working when the disk fills up, and \
+     cannot recover until space is freed";
+const NETWORK: &str = "Squorum has not been tested with the sync and locking behavior of network file systems";
 /// The file systems that we do not support. Each entry has the `statfs(2)` magic number, the name
 /// and a description of the problem.
 const UNSUPPORTED: [(u32, &str, &str); 6] = [

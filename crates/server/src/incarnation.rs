@@ -24,7 +24,8 @@ pub(crate) fn next_incarnation(directory: &Path, entropy: &dyn Entropy) -> Optio
     match write(directory, incarnation) {
         Ok(()) => Some(incarnation),
         Err(error) => {
-            tracing::warn!(%error, "could not store the node's new incarnation; reusing the previous one");
+            tracing::warn!(%error, "could not update the start counter in the data directory; continuing with the \
+                 previous value");
             last
         }
     }

@@ -35,8 +35,8 @@ impl Links {
             |_| false,
             move |error| {
                 counted.identity().record_failed_reload();
-                tracing::error!(%error, "could not reload the cluster certificate; using the previous one and \
-                     retrying");
+                tracing::error!(%error, "could not reload the cluster certificate; the previous certificate will \
+                     be used until a retry succeeds");
             },
         )?;
         Ok(Links {

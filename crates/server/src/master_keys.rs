@@ -32,7 +32,7 @@ pub(crate) fn open(configuration: &Configuration) -> anyhow::Result<Option<Arc<M
         // Treat a missing key as a transient error. `squorum keys` can report that a key is unused
         // shortly before this node has applied that change, so the error may go away on its own.
         |error| matches!(error, MasterKeyError::LacksNeededKey { .. }),
-        |error| tracing::error!(%error, "cannot reload the master keys; using the previous keys and retrying"),
+        |error| tracing::error!(%error, "cannot reload the master keys; the previous keys will be used until a retry succeeds"),
     )?;
     Ok(Some(ring))
 }

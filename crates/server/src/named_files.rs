@@ -31,7 +31,8 @@ pub(crate) fn check(configuration: &Configuration) -> anyhow::Result<()> {
         for section in keys.skipped {
             let file = file.display();
             complain(format!(
-                "squorum: warning: section {section:?} of {file} defines no root access key"
+                "squorum: warning: section {section:?} of {file} does not define a root \
+                 access key"
             ));
         }
     }

@@ -54,8 +54,8 @@ impl OpenFiles {
         let segments = log_segments(log_retention_bytes, checkpoint_bytes);
         let wanted = OpenFiles::default().total(segments);
         let advice = format!(
-            "raise it to at least {wanted} with `ulimit -n`, LimitNOFILE= in the systemd unit, or \
-             `docker run --ulimit nofile=`"
+            "raise the limit to at least {wanted} using `ulimit -n`, the systemd setting \
+             LimitNOFILE=, or `docker run --ulimit nofile=`"
         );
         let Some(shares) = OpenFiles::within(limit, segments) else {
             anyhow::bail!("the limit of {limit} open files is too low to run a node; {advice}");

@@ -31,12 +31,14 @@ impl RootKeys {
             Ok(keys) => {
                 if !keys.skipped.is_empty() {
                     let sections = keys.skipped.join(", ");
-                    tracing::warn!(sections, file = %file.display(), "skipping sections that define no root access key");
+                    tracing::warn!(sections, file = %file.display(), "skipping sections of the root credentials file that do not define a \
+                         root access key");
                 }
                 Ok(Some(keys))
             }
             Err(error) if squorum_node::is_bootstrapped(store)? => {
-                tracing::warn!("{error:#}; ignoring it because the cluster already exists");
+                tracing::warn!("{error:#}; ignoring the file because it is only needed to bootstrap a new \
+                     cluster");
                 Ok(None)
             }
             Err(error) => Err(error),
@@ -115,7 +117,7 @@ async fn profile(section: &Section) -> anyhow::Result<Option<Profile>> {
     let printed = process_credentials(&profile.name, command).await?;
     anyhow::ensure!(
         printed.session_token().is_none_or(str::is_empty),
-        "the credential_process of section [{}] returns temporary credentials, which \
+        "the credential_process in section [{}] returned temporary credentials, which \
          cannot be used as root access keys",
         section.name
     );

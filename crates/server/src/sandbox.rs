@@ -33,10 +33,11 @@ fn check(setting: &str, path: &Path, directory: &Path) -> anyhow::Result<()> {
         return Ok(());
     };
     anyhow::bail!(
-        "{setting} {path} is not writable: {error}. The packaged systemd unit can write only to \
-         /var/lib/squorum and /var/log/squorum. Create {directory} for the service's user, run \
-         `systemctl edit squorum`, and add `ReadWritePaths={directory}` under [Service]. A path below \
-         /home also needs `ProtectHome=read-only`",
+        "{setting} {path} is not writable: {error}. The packaged systemd unit allows \
+         writes only to /var/lib/squorum and /var/log/squorum. To use {directory}, create \
+         it and make the service's user its owner. Then run `systemctl edit squorum` and \
+         add `ReadWritePaths={directory}` under [Service]. If the directory is under \
+         /home, also add `ProtectHome=read-only`",
         path = path.display(),
         directory = directory.display(),
     )

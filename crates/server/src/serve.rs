@@ -53,8 +53,8 @@ pub(crate) fn run(
         let names = unknown_variables.join(", ");
         tracing::warn!(
             names,
-            "ignoring unknown environment variables; run `squorum serve --help` for the \
-             supported ones"
+            "ignoring unknown environment variables; run `squorum serve --help` to list \
+             the supported variables"
         );
     }
     sandbox::check_writable(&configuration)?;

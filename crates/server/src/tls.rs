@@ -23,7 +23,8 @@ pub(crate) fn open(
         |_| false,
         move |error| {
             counted.record_failed_reload();
-            tracing::error!(%error, "could not reload the TLS certificate; serving the previous one and retrying");
+            tracing::error!(%error, "could not reload the TLS certificate; the previous certificate will be used \
+                 until a retry succeeds");
         },
     )?;
     Ok(Some(certificate))

@@ -75,10 +75,12 @@ pub struct AccessReport {
     /// Topic policy statements that grant access to every account in the cluster.
     #[serde(default)]
     pub public_topic_policies: Vec<TopicStatement>,
-    /// Subscriptions whose messages are dropped or dead-lettered once authentication is enabled.
+    /// Subscriptions that cannot deliver messages while authentication is enabled. Their messages
+    /// are dropped or sent to a dead-letter queue.
     #[serde(default)]
     pub denied_subscriptions: Vec<DeniedSubscription>,
-    /// The IDs of the members that did not respond. Their requests are missing from `denials`.
+    /// The IDs of the members that did not respond. Requests that these members handled are not
+    /// included in `denials`.
     #[serde(flatten, with = "crate::renamed::unreachable_nodes")]
     #[schemars(!flatten, with = "Vec<String>")]
     pub unreachable_nodes: Vec<String>,
@@ -91,7 +93,8 @@ pub struct DeniedRequest {
     pub access_key_id: String,
     /// The client's IP address.
     pub source_address: String,
-    /// The requested action. Empty if the request would already fail authentication.
+    /// The requested action. Empty if the request would be denied because of its credentials,
+    /// regardless of the action.
     pub action: String,
     /// The resource that the request accessed.
     pub resource: String,

@@ -19,10 +19,11 @@ pub struct KeyReport {
     pub since_ms: Option<u64>,
     /// The master keys that each member has loaded.
     pub nodes: Vec<MemberKeys>,
-    /// The account keys. An account's highest-numbered key encrypts its new messages, and the
-    /// earlier keys remain available for decryption.
+    /// The keys that encrypt each account's messages. New messages are encrypted with the account's
+    /// highest-numbered key. Earlier keys are kept so that existing messages can be decrypted.
     pub account_keys: Vec<AccountKey>,
-    /// Counts of the records that contain secrets, grouped by master key.
+    /// The number of stored records that contain secrets, grouped by the master key that encrypts
+    /// them.
     pub secrets: Vec<SecretRecords>,
     /// The KMS keys that are needed to decrypt stored data.
     #[serde(default)]
@@ -52,7 +53,7 @@ pub enum ClusterKeyKind {
     ReceiptHandle,
     /// Signs SNS notifications.
     Sns,
-    /// Used to compute the deduplication digests of new FIFO queues and topics.
+    /// Generates the deduplication digests for new FIFO queues and topics.
     Deduplication,
 }
 
@@ -77,8 +78,8 @@ pub struct ClusterKey {
     pub number: u32,
     /// Whether this is the active key of its kind.
     pub is_current: bool,
-    /// The time at which signatures made with a retired key stop being accepted, in milliseconds
-    /// since the Unix epoch. Null for all other keys.
+    /// If the key has been retired, the time after which its signatures are no longer accepted, in
+    /// milliseconds since the Unix epoch. Null otherwise.
     pub expires_at_ms: Option<u64>,
 }
 
@@ -103,7 +104,8 @@ pub struct KeyExposure {
 /// A secret that may have been written to disk in plaintext, and that is still valid.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct ExposedSecret {
-    /// Either `access-key` or the kind of a cluster key.
+    /// `access-key` if the secret is an access key. For a cluster key, this is the key's kind, such
+    /// as `session`.
     pub kind: String,
     /// The access key ID, or `KIND/NUMBER` for a cluster key.
     pub name: String,
@@ -127,7 +129,8 @@ pub enum Plaintext {
 pub struct KmsKey {
     /// The ARN of the key, or its configured name if the ARN is unknown.
     pub key: String,
-    /// The IDs of the master keys that are in use and are wrapped by this key.
+    /// The IDs of the master keys that this KMS key encrypts. Only master keys that are in use are
+    /// listed.
     pub master_keys: Vec<String>,
     /// The number of stored messages that depend on this key. Null if messages were not scanned.
     pub messages: Option<u64>,
@@ -139,8 +142,8 @@ pub struct KmsKey {
 pub struct KmsMessageScan {
     /// Whether every message was scanned.
     pub is_complete: bool,
-    /// The number of messages whose KMS key could not be identified, because the KMS did not
-    /// decrypt their data key.
+    /// The number of messages whose KMS key is unknown. To identify a message's KMS key, the node
+    /// asks the KMS to decrypt the message's data key, and that request failed for these messages.
     pub unidentified: u64,
 }
 
@@ -187,8 +190,8 @@ pub struct KeyRotation {
     /// The cluster keys to rotate.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub keys: BTreeSet<ClusterKeyKind>,
-    /// Whether to reject signatures made with the previous cluster keys immediately. Valid only
-    /// together with `keys`. Defaults to false.
+    /// If true, signatures made with the previous cluster keys are rejected immediately. This field
+    /// can only be used together with `keys`. Defaults to false.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub revoke: bool,
 }
@@ -203,6 +206,6 @@ pub struct KeyRotated {
 /// The response to `POST /keys` when cluster keys were rotated.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct ClusterKeysRotated {
-    /// The valid keys of each rotated kind. Present only if the request set `keys`.
+    /// All valid keys of the kinds that were rotated. Present only if the request set `keys`.
     pub cluster_keys: Vec<ClusterKey>,
 }

@@ -23,7 +23,8 @@ pub struct MessagesPage {
     #[serde(flatten, with = "crate::renamed::scanned")]
     #[schemars(!flatten, with = "usize")]
     pub scanned: usize,
-    /// Messages that could not be decrypted, and therefore could not be filtered. Omitted if empty.
+    /// Messages that could not be decrypted. The node cannot tell whether these messages match the
+    /// filters. Omitted if empty.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub unreadable: Vec<UndecryptableMessage>,
 }

@@ -37,7 +37,7 @@ pub enum NodeChange {
 pub struct NodeChanged {
     /// The ID of the node that is joining or leaving.
     pub node: String,
-    /// A warning that the remaining members cannot tolerate a failure. Omitted if they can.
+    /// A warning that is included if too few members remain for the cluster to tolerate a failure.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub warning: Option<String>,
 }

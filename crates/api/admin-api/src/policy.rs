@@ -22,11 +22,12 @@ pub struct Explanation {
     #[serde(flatten, with = "crate::renamed::denial_message")]
     #[schemars(!flatten, with = "Option<String>")]
     pub denial_message: Option<String>,
-    /// The statement that determined the decision. Null if no statement applies. An account's root
-    /// user does not need an `Allow` statement.
+    /// The statement that allowed or denied the request. Null if no statement applies. This can
+    /// happen even for an allowed request, because an account's root user does not need an `Allow`
+    /// statement.
     pub decided_by: Option<DecidingStatement>,
-    /// Condition keys that appear in a policy but were not set in the simulated request. A real
-    /// request may set them.
+    /// Condition keys that appear in a policy but were not set in the simulated request. If a real
+    /// request sets these keys, the decision may be different.
     pub missing_keys: Vec<String>,
     /// Condition keys that were set in the simulated request but were not tested by any policy.
     pub unused_keys: Vec<String>,
@@ -42,7 +43,7 @@ pub struct Explanation {
 pub enum Decision {
     /// The request is allowed.
     Allowed,
-    /// A `Deny` statement matches the request, which overrides any `Allow`.
+    /// The request is denied because it matches a `Deny` statement. A `Deny` overrides any `Allow`.
     Denied,
     /// The request is denied because a required `Allow` statement is missing.
     NotAllowed,
@@ -53,8 +54,8 @@ pub enum Decision {
 pub struct DecidingStatement {
     /// The type of the policy, such as `identity-based policy`.
     pub policy_type: String,
-    /// The ARN of a managed policy or the name of an inline policy. Null for the policy of the queue
-    /// or topic itself.
+    /// The ARN of a managed policy or the name of an inline policy. Null if the statement is in the
+    /// queue's or topic's own policy.
     pub policy: Option<String>,
     /// The statement's `Sid`, if it has one.
     pub sid: Option<String>,

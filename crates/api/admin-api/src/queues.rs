@@ -23,8 +23,8 @@ pub struct QueueList {
     #[serde(flatten, with = "crate::renamed::problem_count")]
     #[schemars(!flatten, with = "usize")]
     pub problem_count: usize,
-    /// The IDs of the members that did not respond. Their requests are missing from the activity
-    /// counts.
+    /// The IDs of the members that did not respond. Requests that these members handled are not
+    /// included in the activity counts.
     #[serde(flatten, with = "crate::renamed::unreachable_nodes")]
     #[schemars(!flatten, with = "Vec<String>")]
     pub unreachable_nodes: Vec<String>,
@@ -161,9 +161,9 @@ pub enum Order {
     Problem,
     /// Oldest message first
     Age,
-    /// Most messages first
+    /// Largest number of messages first
     Size,
-    /// Most messages sent, received and deleted in the last minute first
+    /// Busiest first, based on the messages sent, received and deleted in the last minute
     Traffic,
     /// Alphabetically by name
     Name,

@@ -54,8 +54,8 @@ pub(crate) struct ServeArguments {
 
     /// Addresses on which to serve the SQS and SNS APIs [default: 127.0.0.1:9324]
     ///
-    /// Write NAME=ADDRESS to give an address an endpoint name, which policy conditions can refer
-    /// to.
+    /// To name an address, write it as NAME=ADDRESS. A named address is called an endpoint. Policy
+    /// conditions can test which endpoint a request arrived on.
     #[arg(
         long,
         env = "SQUORUM_LISTEN",
@@ -68,7 +68,8 @@ pub(crate) struct ServeArguments {
 
     /// Assign endpoints to named networks, for use in policy conditions
     ///
-    /// NAME is an endpoint name from --listen, or an endpoint ID that a load balancer sends.
+    /// NAME is either an endpoint name from --listen, or a VPC endpoint ID that a load balancer
+    /// sends in the PROXY protocol header.
     #[arg(
         long,
         env = "SQUORUM_NETWORK",
@@ -117,7 +118,7 @@ pub(crate) struct ServeArguments {
 
     /// Advertised addresses of the nodes that bootstrap the cluster, including this node
     ///
-    /// Without seeds, the node runs as a single-node cluster.
+    /// If this is not set, the node runs as a single-node cluster.
     #[arg(
         long,
         env = "SQUORUM_SEEDS",
@@ -180,18 +181,19 @@ pub(crate) struct ServeArguments {
     #[arg(help_heading = TLS)]
     pub(super) cluster_tls_directory: Option<PathBuf>,
 
-    /// File of root access keys with which to bootstrap a new cluster
+    /// File containing the root access keys for a new cluster
     ///
-    /// The file has the format of `~/.aws/credentials`. A cluster that is bootstrapped with it has
-    /// authentication enabled and accepts only signed requests.
+    /// The file uses the same format as `~/.aws/credentials`. If this is set when the cluster is
+    /// bootstrapped, authentication is enabled from the start, and the cluster accepts only signed
+    /// requests.
     #[arg(long, env = "SQUORUM_ROOT_CREDENTIALS_FILE", value_name = "FILE")]
     #[arg(help_heading = ACCESS)]
     pub(super) root_credentials_file: Option<PathBuf>,
 
     /// File to write the audit log to, or "-" for standard output
     ///
-    /// Every management request and every denied request is logged as one line of JSON with
-    /// CloudTrail's field names. The file is reopened on SIGHUP.
+    /// Every management request and every denied request is logged as one line of JSON, using the
+    /// same field names as CloudTrail. The file is reopened on SIGHUP.
     #[arg(long, env = "SQUORUM_AUDIT_LOG", value_name = "FILE")]
     #[arg(help_heading = ACCESS)]
     pub(super) audit_log: Option<PathBuf>,
@@ -209,7 +211,8 @@ pub(crate) struct ServeArguments {
     #[serde(default, deserialize_with = "list")]
     pub(super) allowed_hosts: Vec<String>,
 
-    /// Accept unsigned Unsubscribe requests that lack the token from an UnsubscribeURL
+    /// Accept unsigned Unsubscribe requests even if they do not include the token from an
+    /// UnsubscribeURL
     #[arg(
         long,
         env = "SQUORUM_ALLOW_UNSIGNED_UNSUBSCRIBE",
@@ -230,8 +233,8 @@ pub(crate) struct ServeArguments {
 
     /// URL of a key management service (KMS) that implements the AWS KMS API
     ///
-    /// The KMS generates the master key and provides the keys that queues refer to. Requires
-    /// --kms-key.
+    /// The KMS is used to generate the master key. It also holds any KMS keys that are configured
+    /// on individual queues. Requires --kms-key.
     #[arg(long, env = "SQUORUM_KMS_ENDPOINT", value_name = "URL")]
     #[arg(help_heading = ENCRYPTION)]
     pub(super) kms_endpoint: Option<String>,
@@ -241,8 +244,8 @@ pub(crate) struct ServeArguments {
     #[arg(help_heading = ENCRYPTION)]
     pub(super) kms_key: Option<String>,
 
-    /// Memory for buffering writes to the state store, in MiB [default: 1/32 of memory, from 128 to
-    /// 512]
+    /// Memory for buffering writes to the state store, in MiB [default: 1/32 of memory, at least
+    /// 128 and at most 512]
     #[arg(long, env = "SQUORUM_MEMTABLE_MIB", value_name = "MIB")]
     #[arg(value_parser = clap::value_parser!(u32).range(MEMORY_MIB))]
     #[arg(help_heading = STORAGE)]
@@ -260,8 +263,8 @@ pub(crate) struct ServeArguments {
     #[arg(help_heading = STORAGE)]
     pub(super) log_tail_mib: Option<u32>,
 
-    /// Amount of log to write between checkpoints, in MiB [default: 1/32 of memory, from 128 to
-    /// 512]
+    /// Amount of log to write between checkpoints, in MiB [default: 1/32 of memory, at least 128
+    /// and at most 512]
     ///
     /// A checkpoint flushes the state store to disk.
     #[arg(long, env = "SQUORUM_CHECKPOINT_MIB", value_name = "MIB")]
@@ -318,8 +321,8 @@ pub(crate) struct ServeArguments {
     #[arg(help_heading = LIMITS)]
     pub(super) max_requests_per_second: Option<u32>,
 
-    /// Maximum number of connections per client address to this node's SQS port [default:
-    /// unlimited]
+    /// Maximum number of connections that each client address can open to this node's SQS port
+    /// [default: unlimited]
     #[arg(
         long,
         env = "SQUORUM_MAX_CONNECTIONS_PER_ADDRESS",
@@ -339,7 +342,7 @@ pub(crate) struct ServeArguments {
 
     /// Skip the 60-second wait before a queue can be re-created or purged again
     ///
-    /// This setting is intended for tests and applies only to clients of this node.
+    /// This setting is intended for tests. It affects only the requests that are sent to this node.
     #[arg(
         long,
         env = "SQUORUM_IMMEDIATE_RECREATE_AND_PURGE",
@@ -352,7 +355,7 @@ pub(crate) struct ServeArguments {
 
     /// Start even if the write-ahead log has lost acknowledged data
     ///
-    /// The node serves the data that remains. This flag cannot be combined with --seeds.
+    /// The node continues with whatever data is left. This flag cannot be combined with --seeds.
     #[arg(
         long,
         env = "SQUORUM_ACCEPT_LOSS",

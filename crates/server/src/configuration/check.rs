@@ -88,8 +88,8 @@ impl ServeArguments {
         self.check_encryption()?;
         anyhow::ensure!(
             self.seeds.is_empty() || !self.accept_loss,
-            "--accept-loss cannot be used with seeds: a cluster node recovers lost data \
-             automatically by rejoining as a new member"
+            "--accept-loss cannot be used with seeds, because a cluster member that loses \
+             data automatically recovers it from the other members"
         );
         Ok(())
     }
@@ -101,8 +101,9 @@ impl ServeArguments {
         );
         anyhow::ensure!(
             self.tls_certificate.is_some() || !self.require_tls || !self.trusted_proxies.is_empty(),
-            "require-tls needs either tls-certificate and tls-key, or trusted-proxies that \
-             terminate TLS"
+            "require-tls needs either tls-certificate or trusted-proxies; set \
+             tls-certificate and tls-key to serve TLS on this node, or set trusted-proxies \
+             if a proxy terminates TLS"
         );
         anyhow::ensure!(
             self.kms_endpoint.is_some() == self.kms_key.is_some(),

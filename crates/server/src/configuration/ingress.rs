@@ -28,8 +28,8 @@ impl ServeArguments {
             }
             anyhow::ensure!(
                 is_known,
-                "invalid value \"{name}\" for proxy-protocol: expected an endpoint name \
-                 from listen, for example \"balanced\" if listen contains \
+                "invalid value \"{name}\" for proxy-protocol: expected the name of an \
+                 endpoint defined in the listen setting, such as \"balanced\" for \
                  balanced=0.0.0.0:9327"
             );
         }
@@ -60,9 +60,9 @@ impl ServeArguments {
             });
             let (name, network) = parts.with_context(|| {
                 format!(
-                    "invalid value \"{text}\" for network: expected an endpoint name and a \
-                     network name, each of 1 to 63 letters, digits or hyphens, for example \
-                     inside=office"
+                    "invalid value \"{text}\" for network: expected ENDPOINT=NETWORK, for \
+                     example inside=office; each name must consist of 1 to 63 letters, \
+                     digits or hyphens"
                 )
             })?;
             let other = networks.insert(name.into(), network.into());

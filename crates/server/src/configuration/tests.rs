@@ -156,7 +156,7 @@ fn endpoint_errors_include_an_example() {
         ),
         (
             "--proxy-protocol=inside",
-            "for example \"balanced\" if listen contains balanced=",
+            "such as \"balanced\" for balanced=",
         ),
         ("--trusted-proxies=10.0.0.0/33", "for example 10.0.0.0/8"),
     ] {

@@ -192,7 +192,7 @@ impl<W: Write> Writer<W> {
         tracing::warn!(
             lines,
             bytes,
-            "dropped earlier log lines because the output was blocked or could not be written"
+            "some log lines were dropped because the output was blocked or returned an error"
         );
     }
 }

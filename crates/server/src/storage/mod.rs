@@ -111,7 +111,8 @@ fn others(configuration: &Configuration, dialer: &Arc<dyn Dialer>) -> Option<Ava
 /// Returns a message that explains why the node is waiting and what the operator can do.
 fn waiting_message(reason: String) -> String {
     format!(
-        "this node will keep its data and retry until a majority of the other members is \
-         available; start those members or repair this node's disk ({reason})"
+        "this node cannot rejoin as a new member until a majority of the other members is \
+         available, so it will keep its data and retry; start the other members or repair \
+         this node's disk ({reason})"
     )
 }

@@ -47,9 +47,9 @@ pub(super) fn open(
         (Err(error), Some(node)) if may_quarantine && Fault::classify(&error).is_some() => {
             tracing::error!(
                 error = format!("{error:#}"), %node,
-                "this node has lost acknowledged data, but the other members are \
-                 available; quarantining its data in the `lost` directory and rejoining \
-                 the cluster with a new ID"
+                "this node has lost acknowledged data and will recover it from the other \
+                 members; moving the local data to the `lost` directory and rejoining the \
+                 cluster with a new ID"
             );
             directory.quarantine(node)?;
             replaces = Some(node);

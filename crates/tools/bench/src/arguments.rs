@@ -35,11 +35,13 @@ const OUTPUT: &str = "Output";
 pub enum Mode {
     /// Send messages without receiving them
     Send,
-    /// Send, receive and delete concurrently, with a bounded backlog
+    /// Send, receive and delete messages concurrently, while limiting the size of the backlog
     Pipeline,
-    /// Receive and delete the messages in --queue, or fill a temporary queue and then empty it
+    /// Receive and delete all messages in a queue; without --queue, a temporary queue is filled
+    /// first
     Drain,
-    /// Run a pipeline on a FIFO queue with many message groups and verify the order
+    /// Run the pipeline workload on a FIFO queue with many message groups, and verify the message
+    /// order
     Fifo,
 }
 
@@ -58,8 +60,8 @@ pub struct Arguments {
 
     /// Endpoint URLs, separated by commas
     ///
-    /// Connections are distributed evenly across the endpoints and fail over to the next endpoint
-    /// after an error.
+    /// Connections are distributed evenly across the endpoints. If a connection encounters an
+    /// error, it fails over to the next endpoint.
     #[arg(
         long = "endpoint",
         env = "AWS_ENDPOINT_URL_SQS",
@@ -100,8 +102,8 @@ pub struct Arguments {
 
     /// Send at a fixed rate, in messages per second [default: as fast as possible]
     ///
-    /// The schedule does not slow down if the server falls behind. Latency is measured from the
-    /// time at which each send was scheduled.
+    /// Sends are scheduled at this rate even if the server cannot keep up. Latency is measured from
+    /// each send's scheduled time.
     #[arg(long, value_name = "MESSAGES")]
     #[arg(help_heading = LOAD)]
     pub rate: Option<f64>,
@@ -122,7 +124,7 @@ pub struct Arguments {
 
     /// Total number of connections
     ///
-    /// In a pipeline, half of the connections send and half receive.
+    /// In pipeline mode, half of the connections send messages and the other half receive them.
     #[arg(long, default_value_t = 64, value_parser = clap::value_parser!(u64).range(1..=CONNECTIONS_MAX))]
     #[arg(help_heading = LOAD)]
     pub connections: u64,
@@ -137,7 +139,7 @@ pub struct Arguments {
     #[arg(help_heading = LOAD)]
     pub consumers: Option<u64>,
 
-    /// Maximum number of messages in a pipeline that have been sent but not yet deleted
+    /// Maximum backlog in pipeline mode, counting messages that have been sent but not yet deleted
     #[arg(long = "max-backlog", alias = "backlog-max")]
     #[arg(value_name = "MESSAGES", default_value_t = 5_000, value_parser = clap::value_parser!(u64).range(1..))]
     #[arg(help_heading = LOAD)]
@@ -153,7 +155,8 @@ pub struct Arguments {
     #[arg(help_heading = FIFO)]
     pub groups: Option<u64>,
 
-    /// Create a high-throughput FIFO queue, with deduplication and limits per message group
+    /// Create a high-throughput FIFO queue, in which deduplication and throughput limits apply to
+    /// each message group separately
     #[arg(long)]
     #[arg(help_heading = FIFO)]
     pub high_throughput: bool,
@@ -166,20 +169,23 @@ pub struct Arguments {
     #[arg(help_heading = TOPICS)]
     pub fan_out: Option<u16>,
 
-    /// Deliver SNS envelopes with this signature version (1 or 2) instead of raw messages
+    /// Wrap each message in an SNS envelope with this signature version (1 or 2), instead of using
+    /// raw delivery
     #[arg(long = "sns-signature-version", alias = "enveloped")]
     #[arg(value_name = "VERSION", requires = "fan_out", value_parser = clap::value_parser!(u8).range(1..=2))]
     #[arg(help_heading = TOPICS)]
     pub enveloped: Option<u8>,
 
-    /// Send to each queue in turn instead of publishing to a topic, for comparison
+    /// Send each message directly to every queue instead of publishing it, to provide a baseline
+    /// for --fan-out
     #[arg(long, requires = "fan_out", conflicts_with = "enveloped")]
     #[arg(help_heading = TOPICS)]
     pub without_topic: bool,
 
     /// Stop waiting for missing messages if nothing is received for this long
     ///
-    /// The default is the visibility timeout plus 5s, or 3s when draining a queue of unknown size.
+    /// The default is the visibility timeout plus 5s. When draining a queue of unknown size, the
+    /// default is 3s.
     #[arg(long = "idle-timeout", alias = "idle")]
     #[arg(value_name = "DURATION", value_parser = parse_duration)]
     #[arg(help_heading = VERIFICATION)]
@@ -216,7 +222,7 @@ pub struct Arguments {
     #[arg(help_heading = CREDENTIALS)]
     pub region: Option<String>,
 
-    /// Do not sign requests, in order to measure the cost of signatures
+    /// Send unsigned requests, which is useful for measuring the overhead of signing
     #[arg(long)]
     #[arg(help_heading = CREDENTIALS)]
     pub unsigned: bool,
@@ -226,12 +232,12 @@ pub struct Arguments {
     #[arg(help_heading = OUTPUT)]
     pub json: bool,
 
-    /// Add message counts for each interval of this length to the report (requires --json)
+    /// Also report message counts over time, using intervals of this length (requires --json)
     #[arg(long, value_name = "INTERVAL", value_parser = parse_duration, conflicts_with = "messages", requires = "json")]
     #[arg(help_heading = OUTPUT)]
     pub timeline: Option<Duration>,
 
-    /// Server process IDs, separated by commas, for reporting CPU time per message
+    /// Comma-separated IDs of the server processes, used to report their CPU time per message
     #[arg(
         long,
         env = "SQUORUM_SERVER_PIDS",
@@ -266,7 +272,8 @@ impl Arguments {
         };
         if named_fifo.is_some_and(|is_fifo| is_fifo != (groups > 0)) {
             let reason =
-                "the queue name must end with .fifo if and only if --groups or fifo mode is used";
+                "the queue name must end with .fifo when --groups or fifo mode is used, \
+                 and must not end with .fifo otherwise";
             return Err(Error::Argument(reason.to_owned()));
         }
         if self.high_throughput && groups == 0 {

@@ -38,10 +38,11 @@ On a new cluster, you can run `squorum secure` alone to create the keys and enab
 
 const PREPARED: &str = "\
 The root access keys exist, but authentication is not enabled yet. Give each client an access key, and
-run `squorum secure --check` to find any that would be denied. Then run `squorum secure` to enable it.
+run `squorum secure --check` to find clients that would still be denied. Then run `squorum secure` to
+enable authentication.
 ";
 const ENABLED: &str = "\
-Authentication is enabled. Every request is now checked against its signature and your policies.
+Authentication is enabled. The cluster now verifies request signatures and enforces your policies.
 To secure traffic between nodes, set --cluster-tls-directory on every node. To encrypt messages and
 secrets on disk, set --master-key-file on every node. `squorum status` lists any remaining steps.
 ";
@@ -66,7 +67,8 @@ pub struct SecureArguments {
     #[arg(long, conflicts_with_all = ["check", "new_root_key"])]
     prepare: bool,
 
-    /// List the clients and subscriptions that would be denied, and the policies that allow public access
+    /// List the clients and subscriptions that authentication would block, and any policies that
+    /// allow public access
     #[arg(long, conflicts_with = "new_root_key")]
     check: bool,
 
@@ -105,8 +107,9 @@ fn secure(arguments: &SecureArguments) -> Result<String, RequestError> {
     if !text.is_empty() {
         print(&text).map_err(|error| {
             RequestError::Other(format!(
-                "cannot write the new root access keys to standard output: {error}; they cannot be shown \
-                 again, so create another key with `squorum secure --new-root-key`"
+                "cannot write the new root access keys to standard output: {error}; the \
+                 keys cannot be shown again, so create another one with `squorum secure \
+                 --new-root-key`"
             ))
         })?;
     }
@@ -162,7 +165,8 @@ fn check(admin: &AdminClient, output: Output) -> Result<String, RequestError> {
         if !report.unreachable_nodes.is_empty() {
             let nodes = NodeNames::fetch(admin).list(&report.unreachable_nodes);
             text += &format!(
-                "\nThis report omits requests to these nodes, which did not respond: {nodes}\n"
+                "\nSome nodes did not respond, so this report does not include their \
+                 requests. Unreachable nodes: {nodes}\n"
             );
         }
         text
@@ -181,7 +185,8 @@ fn denied_requests(report: &AccessReport) -> String {
     };
     match &report.denials[..] {
         [] => format!(
-            "{mode}\nNo request that would be denied has been accepted since the keys were created.\n"
+            "{mode}\nAll requests accepted since the keys were created would also be \
+             allowed with authentication enabled.\n"
         ),
         denials => format!(
             "{mode}\n\nThese requests were accepted, but would be denied with authentication enabled:\n{}",
@@ -250,10 +255,10 @@ fn denied_subscriptions(report: &AccessReport) -> String {
         rows.add_row([denied.topic.as_str(), &denied.queue, role]);
     }
     format!(
-        "\nWith authentication enabled, these queues receive no messages from their topics, even though Publish succeeds:\n\
+        "\nWhile authentication is enabled, Publish succeeds but messages are not delivered to these queues:\n\
          {}\
-         Give each queue a policy that allows sqs:SendMessage for the service sns.amazonaws.com when aws:SourceArn\n\
-         is the topic. The policy must not contain a matching or invalid Deny statement.\n",
+         Give each queue a policy that allows sns.amazonaws.com to call sqs:SendMessage when aws:SourceArn is the\n\
+         topic's ARN. Also check that the policy has no Deny statement that is invalid or that matches the delivery.\n",
         table::text(&rows)
     )
 }

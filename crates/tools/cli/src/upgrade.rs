@@ -27,8 +27,9 @@ pub struct UpgradeArguments {
 enum UpgradeCommand {
     /// Enable the features of the new version
     ///
-    /// Run this command after every node has been restarted on the new version. It raises the cluster's
-    /// feature level, after which you can no longer roll back to the previous version.
+    /// Run this command after every node has been restarted on the new version. It raises the
+    /// cluster's feature level. Once the level has been raised, you can no longer roll back to the
+    /// previous version.
     Finish,
 }
 
@@ -50,7 +51,8 @@ fn finish(admin: &AdminClient) -> Result<String, RequestError> {
         std::thread::sleep(POLL_INTERVAL);
     }
     Ok(format!(
-        "The upgrade to feature level {feature_level} is committed, but some shards have not switched yet.\n\
-         They switch automatically once every node has stored the new level. Run `squorum status` to check."
+        "The upgrade to feature level {feature_level} is committed, but some shards still \
+         use the previous level.\nThey will switch automatically once every node has \
+         stored the new level. Run `squorum status` to check."
     ))
 }

@@ -22,8 +22,8 @@ const COUNTERS: [Counter; 5] = [
     ),
     (
         "squorum_queue_sent_bytes",
-        "Total size of the bodies and attributes of the messages sent to the queue through \
-         this node",
+        "Total size of the messages sent to the queue through this node, including bodies \
+         and attributes",
         |counts| counts.sent_bytes,
     ),
     (
@@ -38,8 +38,8 @@ const COUNTERS: [Counter; 5] = [
     ),
     (
         "squorum_queue_dead_letters",
-        "Number of messages moved to the queue's dead-letter queue while this node was the \
-         shard's leader",
+        "Number of messages moved from the queue to its dead-letter queue. Each move is \
+         counted by the node that was leading the shard at the time",
         |counts| counts.dead_letters,
     ),
 ];
@@ -69,8 +69,8 @@ pub(super) fn write(encoder: &mut MetricsEncoder<'_>, queues: &QueuesByName) -> 
     });
     encoder.gauges(
         "squorum_queue_oldest_message_age_seconds",
-        "Age of the queue's oldest message in the partitions that this node leads, or 0 if \
-         they are empty",
+        "Age of the queue's oldest message, counting only the partitions that this node \
+         leads. The value is 0 if those partitions are empty",
         ages,
     )?;
     let dead_letter_queues = named.iter();

@@ -18,8 +18,8 @@ const COUNTERS: [Counter; 6] = [
     ),
     (
         "squorum_topic_published_bytes",
-        "Total size of the bodies and attributes of the messages published to the topic \
-         through this node",
+        "Total size of the messages published to the topic through this node, including \
+         bodies and attributes",
         |counts| counts.published_bytes,
     ),
     (

@@ -41,8 +41,8 @@ pub(super) fn write(
     )?;
     encoder.counter(
         "squorum_tls_certificate_failed_reads",
-        "Number of failed attempts to reload the certificate presented to clients. The \
-         previous certificate stays in use",
+        "Number of failed attempts to reload the certificate presented to clients. After a \
+         failure, the node keeps using the previous certificate",
         certificate.failed_reads,
     )
 }
@@ -59,8 +59,8 @@ pub(super) fn write_cluster(
     )?;
     encoder.counter(
         "squorum_cluster_tls_certificate_failed_reads",
-        "Number of failed attempts to reload the cluster TLS directory. The previous files \
-         stay in use",
+        "Number of failed attempts to reload the certificates in the cluster TLS \
+         directory. After a failure, the node keeps using the previous certificates",
         certificate.failed_reads,
     )
 }

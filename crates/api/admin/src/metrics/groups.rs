@@ -11,7 +11,7 @@ pub(super) fn write(encoder: &mut MetricsEncoder<'_>, node: &Observation) -> fmt
     let groups = &node.groups;
     encoder.gauges(
         "squorum_group_has_leader",
-        "1 if the Raft group has a leader that is known to this node, otherwise 0",
+        "1 if this node knows the current leader of the Raft group, otherwise 0",
         per_group(groups, |group| group.has_leader.into()),
     )?;
     encoder.gauges(

@@ -31,8 +31,8 @@ pub(super) fn write(encoder: &mut MetricsEncoder<'_>, limits: &LimitMetrics) -> 
     ];
     encoder.counters(
         "squorum_limit_rejections",
-        "Number of requests and connections rejected because of a limit, labeled with the \
-         name of the setting",
+        "Number of requests and connections rejected because they exceeded a limit. The \
+         label identifies the setting that defines the limit",
         rejections.map(|(limit, count)| ([("limit", limit)], count)),
     )?;
     let evictions = [
@@ -43,7 +43,8 @@ pub(super) fn write(encoder: &mut MetricsEncoder<'_>, limits: &LimitMetrics) -> 
     ];
     encoder.counters(
         "squorum_connections_evicted",
-        "Number of idle or slow connections closed to free a connection slot or memory",
+        "Number of idle or slow connections that were closed to free memory or to make \
+         room for new connections",
         evictions.map(|(port, reason, count)| ([("port", port), ("reason", reason)], count)),
     )?;
     let Some(bytes_max) = quotas.stored_bytes_max else {

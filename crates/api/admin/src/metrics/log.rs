@@ -41,7 +41,7 @@ pub(super) fn write(encoder: &mut MetricsEncoder<'_>, node: &Observation) -> fmt
     )?;
     encoder.gauge(
         "squorum_log_sync_in_progress_seconds",
-        "Elapsed time of the log sync that is currently in progress",
+        "How long the current write-ahead log sync has been running",
         log.sync_in_progress.as_secs_f64(),
     )?;
     encoder.gauge(
@@ -76,15 +76,15 @@ fn disk(encoder: &mut MetricsEncoder<'_>, log: &LogObservation) -> fmt::Result {
         )?;
         encoder.gauge(
             "squorum_disk_room_bytes",
-            "Disk space that is still usable for messages. Sends are rejected when it \
-             reaches 0",
+            "Disk space that is still available for storing messages. Send requests are \
+             rejected when this value reaches 0",
             log.usable_bytes,
         )?;
     }
     encoder.gauge(
         "squorum_disk_standby",
-        "1 if this node has stopped replicating messages because other files have filled \
-         its disk, otherwise 0",
+        "1 if this node has stopped replicating messages because its disk is full of files \
+         that do not belong to Squorum, otherwise 0",
         u64::from(log.is_standby),
     )
 }

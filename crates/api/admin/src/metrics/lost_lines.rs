@@ -26,8 +26,8 @@ impl Add for LostLines {
 pub(super) fn write(encoder: &mut MetricsEncoder<'_>, lost: LostLines) -> fmt::Result {
     encoder.counter(
         "squorum_output_lost_lines",
-        "Number of lines dropped from standard output and standard error because writing \
-         failed or was too slow",
+        "Number of lines dropped because standard output or standard error was blocked or \
+         returned an error",
         lost.lines,
     )?;
     encoder.counter(
@@ -40,7 +40,8 @@ pub(super) fn write(encoder: &mut MetricsEncoder<'_>, lost: LostLines) -> fmt::R
 pub(super) fn write_audit(encoder: &mut MetricsEncoder<'_>, lines: u64) -> fmt::Result {
     encoder.counter(
         "squorum_audit_log_lost_lines",
-        "Number of audit log lines dropped because writing failed or was too slow",
+        "Number of audit log lines dropped because the log could not be written, or could \
+         not be written fast enough",
         lines,
     )
 }

@@ -12,8 +12,8 @@ pub(super) fn write(encoder: &mut MetricsEncoder<'_>, node: &Observation) -> fmt
     let discards = &node.discards;
     encoder.counters(
         "squorum_messages_discarded",
-        "Number of accepted messages that were discarded before a consumer deleted them. \
-         Counted by the leader of each shard",
+        "Number of messages that were discarded without being deleted by a consumer. Each \
+         node counts only the shards that it leads",
         [
             ([("reason", "retention")], discards.retention),
             ([("reason", "purge")], discards.purge),
@@ -32,7 +32,8 @@ pub(super) fn write(encoder: &mut MetricsEncoder<'_>, node: &Observation) -> fmt
     )?;
     encoder.counter(
         "squorum_disk_refusals",
-        "Number of sends that this node rejected because a member's disk was nearly full",
+        "Number of send requests that this node rejected because a member's disk was \
+         nearly full",
         admission.sends_rejected_by_disk,
     )?;
     encoder.gauge(
@@ -55,8 +56,8 @@ fn messages(encoder: &mut MetricsEncoder<'_>, node: &Observation) -> fmt::Result
     )?;
     encoder.gauge(
         "squorum_messages_in_transfer",
-        "Number of messages, such as dead letters, that are waiting to be transferred out \
-         of shards that this node leads",
+        "Number of messages waiting to be transferred to another queue, such as a \
+         dead-letter queue. Each node counts only the shards that it leads",
         messages.in_transfer,
     )?;
     encoder.gauge(
@@ -66,14 +67,15 @@ fn messages(encoder: &mut MetricsEncoder<'_>, node: &Observation) -> fmt::Result
     )?;
     encoder.gauge(
         "squorum_oldest_message_age_seconds",
-        "Age of the oldest message in the partitions that this node leads, or 0 if they \
-         are empty",
+        "Age of the oldest message in the partitions that this node leads, or 0 if those \
+         partitions are empty",
         messages.oldest_age.as_secs_f64(),
     )?;
     encoder.gauge(
         "squorum_noisy_tenants",
-        "Number of standard-queue tenants that are deprioritized as noisy, counted once \
-         for each partition that this node leads",
+        "Number of tenants in standard queues whose messages are delivered last because \
+         the tenant is considered noisy. A tenant is counted separately in each partition \
+         that this node leads",
         messages.noisy_tenants,
     )
 }
@@ -96,7 +98,7 @@ fn commands(encoder: &mut MetricsEncoder<'_>, commands: &CommandCounts) -> fmt::
     )?;
     encoder.counters(
         "squorum_batches_resubmitted",
-        "Number of command batches that this node has resubmitted",
+        "Number of command batches that this node had to send to a shard again",
         [
             (
                 [("reason", "not_leader")],
@@ -110,17 +112,19 @@ fn commands(encoder: &mut MetricsEncoder<'_>, commands: &CommandCounts) -> fmt::
     )?;
     encoder.counter(
         "squorum_batches_given_up",
-        "Number of command batches that timed out before a leader accepted them",
+        "Number of command batches that were abandoned because they did not complete \
+         before the request deadline",
         commands.batches_abandoned,
     )?;
     encoder.counter(
         "squorum_releases",
-        "Number of receives that were rolled back because the client disconnected",
+        "Number of receive requests that were rolled back because the client disconnected",
         commands.releases,
     )?;
     encoder.counter(
         "squorum_sessions_reopened",
-        "Number of sessions that this node reopened because the shard no longer had them",
+        "Number of times this node had to reopen its session with a shard because the \
+         shard had discarded the session",
         commands.sessions_reopened,
     )
 }

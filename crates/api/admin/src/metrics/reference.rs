@@ -28,9 +28,10 @@ sections \"Process\" and \"TLS for clients\".
 const SECTIONS: &[(&str, &str, &str)] = &[
     ("squorum_build_info", "Process", ""),
     ("squorum_tls_certificate_expires_at_seconds", "TLS for clients",
-        "These metrics are exported only if the node has a certificate for clients."),
+        "These metrics are exported only if the node is started with `--tls-certificate`."),
     ("squorum_cluster_tls_certificate_expires_at_seconds", "TLS between nodes",
-        "These metrics are exported only if the node has a cluster TLS directory."),
+        "These metrics are exported only if the node is started with \
+         `--cluster-tls-directory`."),
     ("squorum_audit_log_lost_lines_total", "Access control",
         "Rejected requests are counted whether or not the audit log is enabled."),
     ("squorum_limit_rejections_total", "Quotas and limits", ""),
@@ -39,29 +40,36 @@ const SECTIONS: &[(&str, &str, &str)] = &[
          node ID."),
     ("squorum_disk_free_bytes", "Disk, log and snapshots", ""),
     ("squorum_messages", "Messages and commands",
-        "Each node counts only the partitions that it leads, so sum `squorum_messages` over all nodes to get the \
-         cluster total. The age of the oldest message covers only partitions that have been modified since the \
-         node started."),
+        "Each node counts only the partitions that it leads, so sum `squorum_messages` \
+         over all nodes to get the cluster total. Note that a partition is not included in \
+         the age of the oldest message until the partition has been modified at least once \
+         since the node started."),
     ("squorum_encryption_pending", "Encryption at rest", ""),
     ("squorum_queue_messages", "Queues",
-        "Sum these metrics over all nodes to get a queue's totals, and take the maximum for its age.\n\n\
-         The number of series is bounded, regardless of the number of queues. Each node keeps counters for up to \
-         1,000 queues: the first 500 that are used, and then the busiest. A queue keeps its counters until the \
-         process exits. All other queues are aggregated under `queue=\"(others)\"`. Gauges cover the same queues, \
-         plus the 200 with the most messages and the 200 with the oldest messages.\n\n\
-         The counters of a queue or topic first appear when it is used, often with a value above zero. \
-         `increase()` misses that initial value. The example alert rules show how to account for it."),
+        "To get the totals for a queue, sum these metrics over all nodes. For the age of \
+         the oldest message, take the maximum instead of the sum.\n\nTo limit the number \
+         of series, each node keeps separate counters for at most 1,000 queues. The first \
+         500 queues to be used get counters automatically, and the remaining slots go to \
+         the busiest queues. Once a queue has its own counters, it keeps them until the \
+         process exits. All other queues are aggregated under `queue=\"(others)\"`. Gauges \
+         are exported for every queue that has its own counters, as well as for the 200 \
+         queues with the most messages and the 200 queues with the oldest messages.\n\nA \
+         counter is not exported until its queue or topic has been used, so its first \
+         sample is often greater than zero. The Prometheus `increase()` function does not \
+         count this initial value. The example alert rules show how to account for it."),
     ("squorum_connections", "Connections and requests",
         "These metrics cover the SQS port. The `answer` label is the outcome of the request."),
     ("squorum_topic_messages_published_total", "Topics",
-        "A notification is the copy of a published message for one subscription. As with queues, the number of \
-         series is bounded, and the remaining topics are aggregated under `topic=\"(others)\"`."),
+        "When a message is published, each subscription gets its own copy, which is called \
+         a notification. As with the queue metrics, only a limited number of topics have \
+         their own series. All other topics are aggregated under `topic=\"(others)\"`."),
     ("aws_sqs_approximate_number_of_messages_visible_average", "CloudWatch names",
-        "`GET /metrics?names=cloudwatch` returns these metrics instead of those above. They use the same names as \
-         CloudWatch exporters, so that dashboards written for Amazon SQS keep working. The response covers the \
-         1,000 queues with the oldest messages. Every node reports values for the whole cluster, so scrape only \
-         one node.\n\n\
-         Each series has the labels `account_id`, `region`, `queue_name` and `dimension_QueueName`."),
+        "`GET /metrics?names=cloudwatch` returns the following metrics instead of the \
+         standard ones. They use the same names as CloudWatch exporters, so that \
+         dashboards written for Amazon SQS keep working. The response covers the 1,000 \
+         queues with the oldest messages. Every node reports values for the whole cluster, \
+         so scrape only one node.\n\nEach series has the labels `account_id`, `region`, \
+         `queue_name` and `dimension_QueueName`."),
 ];
 
 /// Labels that have a fixed set of values. For these labels, the page also lists the possible

@@ -32,8 +32,8 @@ pub(super) fn write(encoder: &mut MetricsEncoder<'_>, requests: &Requests) -> fm
     let durations = durations.map(|counts| ([("action", counts.action)], &counts.durations));
     encoder.duration_series(
         "squorum_request_duration_seconds",
-        "Time from reading the last byte of a request to responding, including the wait \
-         time of long polls",
+        "Time taken to respond to a request after it has been fully read. For long polls, \
+         this includes the time spent waiting for messages",
         durations,
     )
 }

@@ -44,7 +44,7 @@ The body of an error response is plain text:
 | 500 | An internal error occurred. |
 | 503 | The node is starting, or it cannot reach a quorum or a shard's leader. |
 
-Strings in responses can contain text that clients chose, such as message bodies. The API applies only
+Strings in responses can contain untrusted text from clients, such as message bodies. The API applies only
 standard JSON escaping, so take care when you print these strings to a terminal.
 
 ## Authentication
@@ -52,7 +52,8 @@ standard JSON escaping, so take care when you print these strings to a terminal.
 There are two ways to authenticate:
 
 - **Signature.** Sign the request with AWS Signature Version 4, using the service name `squorum`. The caller's
-  policies must allow the route's permission. Unless a route applies to a single queue, the resource is
+  policies must allow the route's permission. If the route applies to a single queue, the permission is checked
+  against that queue. Otherwise, it is checked against the resource
   `arn:aws:squorum:us-east-1:000000000000:cluster`. `AdministratorAccess` is the only AWS managed policy that
   includes these permissions.
 - **Owner token.** Send the contents of the file `owner-token`, from the node's data directory, in the
@@ -70,9 +71,10 @@ Whether credentials are required depends on the cluster's authentication mode:
 In every mode, `/access` requires the owner token and the health checks require no credentials. Until
 authentication is enabled, any client that can reach the admin port can read every message.
 
-When authentication is enabled, a node that cannot reach a quorum cannot verify signatures, and returns 503 for
-signed requests. You can still read `/status` with the owner token. A node that is starting, or that was
-partitioned before authentication was enabled, serves `/status` and `/metrics` without credentials.
+When authentication is enabled, a node must be able to reach a quorum in order to verify signatures. Without a
+quorum, it returns 503 for signed requests, but you can still read `/status` with the owner token. Note that a
+node does not require credentials for `/status` and `/metrics` while it is starting. The same applies to a node
+that has been cut off from the cluster since before authentication was enabled.
 ";
 
 /// Compares `docs/reference/{name}` with `body`, or overwrites it if `SQUORUM_WRITE_DOCS=1` is set.

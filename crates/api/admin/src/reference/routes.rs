@@ -75,21 +75,26 @@ pub(super) fn all() -> Vec<RouteDoc> {
 fn monitoring() -> Vec<RouteDoc> {
     vec![
         route("GET /health/live", "Checks that the process is running.")
-            .details("The response is always 200 with the text `live`, even while the node is starting. \
-                Both health checks accept plain HTTP on a node that otherwise requires TLS."),
+            .details("The response always has status 200 and the body `live`, even while the node \
+                 is starting. The liveness and readiness checks accept plain HTTP even if the \
+                 node requires TLS for other requests."),
         route("GET /health/ready", "Checks that the node can serve requests.")
-            .details("The response is 200 with the text `ready` if every Raft group is available, the node has \
-                the master key that the cluster uses, and its disk works. Otherwise the response is 503 with \
-                the text `not ready:` followed by the reason."),
+            .details("If every Raft group is available, the node has the cluster's master key, and \
+                 the node's disk is working, the response has status 200 and the body `ready`. \
+                 Otherwise, the status is 503 and the body is `not ready:` followed by the \
+                 reason."),
         route("GET /metrics", "Returns metrics for Prometheus.")
-            .details("The response is OpenMetrics text, or the Prometheus text format if the `Accept` header \
-                lists `text/plain` but not OpenMetrics. See [Metrics](metrics.md). This route also accepts HTTP \
-                Basic authentication, with an access key ID as the user name and its secret as the password.")
-            .parameters(&[("names", "Set to `cloudwatch` to get queue metrics under their CloudWatch names instead.")]),
+            .details("The response uses the OpenMetrics format by default. If the `Accept` header \
+                 lists `text/plain` but not OpenMetrics, the Prometheus text format is used \
+                 instead. See [Metrics](metrics.md). This route also accepts HTTP Basic \
+                 authentication. Use an access key ID as the user name and the secret access \
+                 key as the password.")
+            .parameters(&[("names", "Set to `cloudwatch` to return queue metrics with CloudWatch names instead of \
+                 the standard metrics.")]),
         route("GET /status", "Returns the health of the cluster, as seen by this node.")
             .details("The HTTP status is 200 even if the cluster is unhealthy. `squorum status` uses this route.")
             .response::<Status>(),
-        route("GET /status/queue", "Returns the shard and leader of each partition of a queue.")
+        route("GET /status/queue", "Lists a queue's partitions, along with each partition's shard and leader.")
             .parameters(&[
                 ("name", "The name of the queue. Required."),
                 ("account", "The account ID. Defaults to `000000000000`."),
@@ -103,8 +108,9 @@ fn monitoring() -> Vec<RouteDoc> {
 fn queues() -> Vec<RouteDoc> {
     vec![
         route("GET /queues", "Lists queues with their message counts, activity and problems.")
-            .details("The response covers the whole cluster. Each node keeps activity counts in memory for its \
-                16,384 most recently used queues, and resets them when it restarts.")
+            .details("The response covers the whole cluster. Each node tracks activity for the \
+                 16,384 queues that it has served most recently. These counts are kept in \
+                 memory, so they are reset when the node restarts.")
             .parameters(&[
                 ("order", "The sort order: `problem` (the default), `age`, `size`, `traffic` or `name`."),
                 ("limit", "The maximum number of queues to return, from 1 to 10,000. Defaults to 20."),
@@ -112,30 +118,35 @@ fn queues() -> Vec<RouteDoc> {
                 ("region", "Lists only the queues in this region."),
             ])
             .response::<QueueList>(),
-        route("GET /queues/{account}/{name}", "Returns the message counts, activity and problem of one queue.")
+        route("GET /queues/{account}/{name}", "Returns a queue's message counts and recent activity, and reports whether it has \
+             a problem.")
             .parameters(&[ACCOUNT, QUEUE, REGION])
             .response::<QueueSummary>(),
         route("GET /queues/{account}/{name}/messages", "Reads messages without receiving them.")
-            .details("Peeking does not change receive counts, visibility timeouts or message order. It is \
-                recorded in the audit log. The request is denied if an identity policy or the queue's policy \
-                denies `sqs:ReceiveMessage` to the caller.\n\n\
-                Messages are returned one partition at a time. Within a partition, messages that were sent \
-                without a delay or a tenant come first, followed by the others, and both groups are in the \
-                order in which they were sent. A message that stays in the queue appears exactly once across \
-                all pages.\n\n\
-                A page ends after about 2 seconds, 50,000 scanned messages or 2 MiB of content, so a page can \
-                be empty even though more messages follow. Continue until `next_token` is null. If you specify \
-                several filters, a message must match all of them.")
+            .details("Peeking does not change receive counts, visibility timeouts or message order. \
+                 Each request is recorded in the audit log. The request is denied if an \
+                 identity policy or the queue's policy denies `sqs:ReceiveMessage` to the \
+                 caller.\n\nMessages are returned one partition at a time. Within a partition, \
+                 messages that have neither a delay nor a tenant are returned first, in the \
+                 order in which they were sent. The remaining messages follow, also in the \
+                 order in which they were sent. If a message stays in the queue while you page \
+                 through the results, it appears exactly once.\n\nThe node ends a page after \
+                 it has spent about 2 seconds, scanned 50,000 messages or collected 2 MiB of \
+                 content. This means that a page can be empty even though there are more \
+                 matching messages. Keep requesting pages until `next_token` is null. If you \
+                 specify several filters, a message must match all of them.")
             .parameters(&[
                 ACCOUNT,
                 QUEUE,
                 REGION,
                 ("state", "The state of the messages to return: `visible` (the default), `in-flight` or `delayed`."),
                 ("limit", "The maximum number of messages to return, from 1 to 1,000. Defaults to 10."),
-                ("token", "The `next_token` of the previous page."),
+                ("token", "To fetch the next page, set this to the `next_token` value from the \
+                     previous response."),
                 ("body", "Returns only messages whose body contains this text."),
-                ("attribute.NAME", "Returns only messages whose message attribute or system attribute `NAME` has \
-                    exactly this value. Binary values are compared in base64. Can be repeated."),
+                ("attribute.NAME", "Returns only messages in which the attribute `NAME` has exactly this \
+                     value. Both message attributes and system attributes can be matched. \
+                     Specify binary values in base64. Can be repeated."),
             ])
             .response::<MessagesPage>(),
     ]
@@ -145,7 +156,7 @@ fn queues() -> Vec<RouteDoc> {
 fn topics() -> Vec<RouteDoc> {
     vec![
         route("GET /topics", "Lists topics with their subscription counts.")
-            .parameters(&[("after", "The `next` value of the previous page.")])
+            .parameters(&[("after", "To fetch the next page, set this to the `next` value from the previous response.")])
             .response::<TopicList>(),
         route("GET /topics/{account}/{name}", "Returns a topic's subscriptions and their delivery problems.")
             .parameters(&[ACCOUNT, ("{name}", "The name of the topic."), REGION])
@@ -157,8 +168,9 @@ fn topics() -> Vec<RouteDoc> {
 fn security() -> Vec<RouteDoc> {
     vec![
         route("GET /policy/explain", "Evaluates policies for a simulated request.")
-            .details("Specify the caller with exactly one of `user`, `role`, `access-key` and `anonymous`. \
-                Specify `queue` or `topic` unless the action applies to a whole account.")
+            .details("To identify the caller, set exactly one of `user`, `role`, `access-key` or \
+                 `anonymous`. You must also set `queue` or `topic`, unless the action applies \
+                 to a whole account.")
             .parameters(&[
                 ("user", "The name of the calling user."),
                 ("role", "The name of the role that the caller has assumed."),
@@ -167,18 +179,20 @@ fn security() -> Vec<RouteDoc> {
                 ("action", "The action, such as `sqs:SendMessage`, `SendMessage` or `sns:Publish`. Required."),
                 ("queue", "The name of the queue."),
                 ("topic", "The name of the topic."),
-                ("account", "The account of the queue or topic, and of the user or role. Defaults to `000000000000`."),
+                ("account", "The account that contains both the resource (the queue or topic) and the \
+                     caller (the user or role). Defaults to `000000000000`."),
                 REGION,
                 ("set.KEY", "The value of a condition key, as in `set.aws:SourceIp=192.0.2.7`. Can be repeated."),
             ])
             .response::<Explanation>(),
         route("GET /keys", "Lists the encryption keys in use and the nodes that have them.")
             .details("The response never contains key material.")
-            .parameters(&[("messages", "Set to `true` to scan stored messages for the KMS keys that they depend on.")])
+            .parameters(&[("messages", "Set to `true` to scan the stored messages and report which KMS keys are \
+                 needed to decrypt them.")])
             .response::<KeyReport>(),
-        route("POST /keys", "Rotates an account key or cluster keys.")
-            .details("Set exactly one of `account` and `keys`. Existing messages remain readable after an \
-                account key is rotated.")
+        route("POST /keys", "Rotates either an account's key or the specified cluster keys.")
+            .details("The request must set either `account` or `keys`, but not both. Existing \
+                 messages remain readable after an account key is rotated.")
             .request::<KeyRotation>()
             .response::<KeyRotated>()
             .response::<ClusterKeysRotated>(),
@@ -189,13 +203,15 @@ fn security() -> Vec<RouteDoc> {
 fn administration() -> Vec<RouteDoc> {
     vec![
         route("POST /nodes", "Adds, replaces, decommissions or removes a member.")
-            .details("The response is sent once the change has been committed. Replicas then move in the \
-                background, and `GET /status` reports the progress.")
+            .details("The response is sent as soon as the membership change has been committed. \
+                 Replicas are then added or removed in the background. Use `GET /status` to \
+                 follow the progress.")
             .request::<NodeChange>()
             .response::<NodeChanged>(),
         route("POST /upgrade", "Finishes a rolling upgrade.")
-            .details("After this request succeeds, you can no longer roll back to the previous version. The \
-                response is 409 if a member is not ready for the new feature level.")
+            .details("After this request succeeds, you can no longer roll back to the previous \
+                 version. The request fails with status 409 if any member is not ready for the \
+                 new feature level.")
             .request::<UpgradeStep>()
             .response::<Upgraded>(),
         route("GET /access", "Reports the clients, policies and subscriptions that authentication would affect.")

@@ -47,7 +47,7 @@ pub(super) struct Status {
 enum Health {
     /// No action is needed.
     Healthy,
-    /// The cluster is serving requests, but a finding needs attention.
+    /// The cluster is serving requests, but a problem needs attention. See `findings` for details.
     Degraded,
     /// The responding node cannot reach a quorum, or no Raft group has a leader.
     Unavailable,
@@ -78,7 +78,8 @@ struct Node {
     disk_free_bytes: Option<u64>,
     /// The size of the node's data disk.
     disk_total_bytes: Option<u64>,
-    /// The offset of the node's clock from the responding node's clock. Positive if it is ahead.
+    /// The difference between the member's clock and the responding node's clock. Positive if the
+    /// member's clock is ahead.
     clock_offset_ms: Option<i64>,
 }
 
@@ -120,7 +121,8 @@ struct Replica {
 
 #[derive(JsonSchema)]
 struct Finding {
-    /// A stable identifier for the kind of finding. Match on this field rather than on the text.
+    /// A stable identifier for the kind of finding. Scripts should check this field rather than the
+    /// descriptive text.
     code: String,
     /// One of `info`, `warning` or `critical`.
     severity: String,

@@ -59,8 +59,8 @@ pub(crate) async fn rotate<S: Store>(
         (Some(account), true, false) => rotate_account_key(&running.node, &account).await,
         (None, false, revoke) => cluster_keys::rotate(&running.node, &rotation.keys, revoke).await,
         _ => {
-            let reason = "the request must set exactly one of `account` and `keys`, and `revoke` \
-                 requires `keys`";
+            let reason = "the request must set exactly one of `account` and `keys`; `revoke` can only \
+                 be used together with `keys`";
             rejection(StatusCode::BAD_REQUEST, reason)
         }
     }
@@ -73,8 +73,8 @@ async fn rotate_account_key<S: Store>(node: &Node<S>, account: &str) -> Response
     match node.rotate_account_key(&account).await {
         Ok(account_key) => json(&KeyRotated { account_key }),
         Err(ChangeError::FeatureNotEnabled) => {
-            let reason = "encryption at rest is not enabled yet; it is enabled a few seconds after all \
-                 nodes have the same --master-key-file";
+            let reason = "encryption at rest is not enabled yet; start all nodes with the same \
+                 --master-key-file, and then wait a few seconds";
             rejection(StatusCode::CONFLICT, reason)
         }
         Err(error) => change_error_response(&error),

@@ -14,7 +14,7 @@ use super::response::{json, rejection};
 use crate::state::AdminState;
 
 const NO_MAJORITY: &str = "cannot change the membership because this node cannot reach a majority of the cluster; \
-     restart the unreachable members with their data directories";
+     restart the unreachable members with their data directories intact";
 
 pub(crate) async fn change<S: Store>(
     State(state): State<AdminState<S>>,

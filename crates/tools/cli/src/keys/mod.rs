@@ -30,7 +30,8 @@ To rotate the master key:
   3. Wait until `squorum keys` shows that the new key is active and that no secret uses the old key.
   4. Remove the old key's line from the file on every node.
 
-Messages are not rewritten. They are encrypted with account keys, which are re-wrapped with the new master key.";
+Rotating the master key does not rewrite any messages. Messages are encrypted with account keys, so only the
+account keys and other secrets need to be re-encrypted with the new master key.";
 
 #[derive(Debug, Args)]
 #[command(after_help = AFTER_HELP)]
@@ -61,14 +62,16 @@ enum KeysCommand {
     },
     /// Rotate cluster keys, or the key that encrypts an account's messages
     Rotate {
-        /// Cluster keys to rotate; if none is given, the key of --account is rotated
+        /// Cluster keys to rotate; if you omit this argument, the account key for --account is
+        /// rotated instead
         #[arg(value_name = "KEY", value_enum)]
         keys: Vec<RotatedKey>,
-        /// Immediately reject everything that was signed with the old keys, instead of accepting it
-        /// until it expires
+        /// Invalidate the old keys immediately
+        ///
+        /// By default, anything that was signed with an old key is still accepted until it expires.
         #[arg(long, requires = "keys", conflicts_with = "account")]
         revoke: bool,
-        /// Account whose key to rotate; its existing messages remain readable
+        /// Rotate this account's key; existing messages remain readable
         #[arg(long, value_name = "ID", default_value = AccountId::DEFAULT, conflicts_with = "keys")]
         account: String,
     },
@@ -82,7 +85,7 @@ enum RotatedKey {
     ReceiptHandle,
     /// Signs SNS notifications
     Sns,
-    /// Used to compute the deduplication digests of new FIFO queues and topics
+    /// Generates the deduplication digests for new FIFO queues and topics
     Deduplication,
 }
 
@@ -179,8 +182,9 @@ fn keys_if_allowed(arguments: &KeysArguments) -> Option<KeyReport> {
 fn warn_of_pending_master_key(keys: &KeyReport) {
     if let Some(key) = &keys.pending_master_key {
         complain(format!(
-            "warning: the master key {key} is not in use yet, so it does not protect the new keys; repeat this \
-             rotation once every member is running and has loaded it"
+            "warning: the master key {key} is not in use yet, so the new keys are not \
+             encrypted with it; repeat this rotation once all members are running and have \
+             loaded that master key"
         ));
     }
 }

@@ -43,7 +43,8 @@ pub(super) fn format(keys: &KeyReport) -> String {
         _ if keys.master_key.is_none() => text,
         Some(exposure) => text + &exposed_secrets(exposure) + &exposed_messages(exposure),
         None => {
-            text + "\nThis node cannot report exposed secrets, because it does not have the master key or runs an older version."
+            text + "\nThis node cannot check whether any keys were stored in plaintext. Either it \
+                 does not have the master key, or it is running an older version."
         }
     }
 }
@@ -51,7 +52,8 @@ pub(super) fn format(keys: &KeyReport) -> String {
 fn pending_master_key(keys: &KeyReport) -> Option<String> {
     let key = keys.pending_master_key.as_ref()?;
     Some(format!(
-        "The master key {key} is not in use yet. It takes effect a few seconds after every member is running and has loaded it."
+        "The master key {key} is not in use yet. It will take effect a few seconds after \
+         all members are running and have loaded it."
     ))
 }
 
@@ -62,7 +64,7 @@ pub(super) fn cluster_keys(keys: &[ClusterKey]) -> String {
             _ if key.is_current => "current".to_owned(),
             Some(at_ms) => format!("retired; accepted until {}", utc_minute(at_ms)),
             None if key.kind == ClusterKeyKind::Deduplication => "valid".to_owned(),
-            None => "pending; repeat the rotation if it was interrupted".to_owned(),
+            None => "pending; if the rotation was interrupted, run it again".to_owned(),
         };
         rows.add_row([format!("{}/{}", key.kind.name(), key.number), state]);
     }
@@ -99,12 +101,15 @@ fn exposed_secrets(exposure: &KeyExposure) -> String {
     kinds.dedup();
     if !kinds.is_empty() {
         text += &format!(
-            "To replace the cluster keys, run `squorum keys rotate {}`. The old keys stay listed until they expire, unless you add --revoke.\n",
+            "To replace the cluster keys, run `squorum keys rotate {}`. The old keys \
+             remain in this list until they expire. To invalidate them immediately, add \
+             --revoke.\n",
             kinds.join(" ")
         );
     }
     if secrets.into_iter().any(|secret| secret.owner.is_some()) {
-        text += "Replace the access keys with `squorum user new-key` or `squorum secure --new-root-key`, and delete the old ones.\n";
+        text += "Create new access keys with `squorum user new-key` or `squorum secure \
+             --new-root-key`, and then delete the old ones.\n";
     }
     text
 }
@@ -118,8 +123,9 @@ fn exposed_messages(exposure: &KeyExposure) -> String {
         }
     };
     if !exposure.unkeyed_digests.is_empty() {
-        text += "\nThese queues and topics have unkeyed deduplication digests, which let an attacker confirm a guessed\n\
-                 message body or deduplication ID. Recreate them to switch to keyed digests:\n";
+        text += "\nThese queues and topics compute their deduplication digests without a secret key. An attacker who can\n\
+                 read the disk could use a digest to confirm a guess about a message body or deduplication ID.\n\
+                 To fix this, recreate the queues and topics:\n";
         text.extend(
             exposure
                 .unkeyed_digests
@@ -161,7 +167,8 @@ fn needed_kms_keys(keys: &KeyReport) -> String {
     if let Some(scan) = keys.message_scan {
         if scan.unidentified > 0 {
             text += &format!(
-                "Messages whose KMS key is disabled or inaccessible, and may be missing from this list: {}\n",
+                "This list may be incomplete, because some messages use a KMS key that is \
+                 disabled or inaccessible. Affected messages: {}\n",
                 scan.unidentified
             );
         }

@@ -13,7 +13,7 @@ use crate::client::{AdminClient, RequestError, TIMEOUT};
 use crate::output::{complain, print_result, say};
 
 const AFTER_HELP: &str = "\
-Each command waits until the change is complete, which includes the time that a new node needs to catch up.
+Each command waits until the change is complete, including waiting for any new node to catch up.
 It is safe to interrupt a command and run it again. `squorum status` lists the names and IDs of all members
 and of the nodes that are waiting to join.";
 
@@ -49,8 +49,8 @@ enum NodeCommand {
     },
     /// Decommission a running member
     ///
-    /// The member first transfers leadership of its Raft groups to other members, and then leaves each
-    /// group. Its process exits when it has left the cluster.
+    /// The member first transfers leadership of its Raft groups to other members, and then leaves
+    /// each group. Once the member has left the cluster, its process exits.
     Drain {
         /// Name or ID of the member
         node: String,

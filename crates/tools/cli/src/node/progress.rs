@@ -97,7 +97,7 @@ fn progress(status: &ClusterStatus, node: &str, label: &str, goal: Goal) -> (Str
         // The node that we are polling is still starting and doesn't list any members yet. Don't
         // mistake that for a completed removal.
         (Goal::Removed, None) if status.nodes.is_empty() => (
-            "Waiting for the node at the admin URL to finish starting.".to_owned(),
+            "Waiting for the node specified by --admin to finish starting.".to_owned(),
             false,
         ),
         (Goal::Removed, None) => (format!("Node {label} has left the cluster."), true),

@@ -141,8 +141,8 @@ fn format(explanation: &Explanation) -> String {
     };
     for key in &explanation.missing_keys {
         text += &format!(
-            "  A policy tests the condition key {key}, which a real request may set. Simulate it with \
-             --set {key}=VALUE.\n"
+            "  A policy tests the condition key {key}, which was not set in this simulation. To set \
+             it, add --set {key}=VALUE.\n"
         );
     }
     for key in &explanation.unused_keys {

@@ -92,7 +92,8 @@ fn format(list: &QueueList, names: &NodeNames) -> String {
     if !list.unreachable_nodes.is_empty() {
         let nodes = names.list(&list.unreachable_nodes);
         text +=
-            &format!("The rates omit requests to these nodes, which did not respond: {nodes}\n");
+            &format!("Some nodes did not respond, so the rates do not include their requests. \
+                 Unreachable nodes: {nodes}\n");
     }
     text
 }

@@ -26,7 +26,7 @@ pub(super) struct PeekArguments {
     #[arg(long, value_name = "N", default_value_t = LIMIT_DEFAULT, value_parser = parse_limit)]
     limit: usize,
 
-    /// Continue from the token that a previous command printed
+    /// Show the next page of results, using the token that was printed with the previous page
     #[arg(long)]
     token: Option<String>,
 

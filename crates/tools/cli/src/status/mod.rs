@@ -22,7 +22,7 @@ const AFTER_HELP: &str = "\
 Exit codes:
   0  The cluster is healthy.
   1  The cluster is degraded. It is serving requests, but a problem needs attention.
-  2  The cluster is unavailable, the node is unreachable or denied access, or the command line is invalid.";
+  2  The cluster is unavailable, the node is unreachable, access was denied, or the command line is invalid.";
 
 #[derive(Debug, Args)]
 #[command(after_help = AFTER_HELP)]
@@ -33,7 +33,7 @@ pub struct StatusArguments {
     #[command(flatten)]
     format: OutputArguments,
 
-    /// Instead of the cluster status, show the shard and leader of each partition of this queue
+    /// Show the shard and leader for each of this queue's partitions, instead of the cluster status
     #[arg(long, value_name = "NAME")]
     queue: Option<String>,
 
@@ -131,8 +131,9 @@ fn failure_report(arguments: &StatusArguments, error: &RequestError) -> (String,
         ),
         RequestError::AccessDenied(_) => (
             format!("cannot read the status from {address}: {error}"),
-            "check that --admin is the URL of an admin port and that your credentials are valid, or run the \
-             command on the node with SQUORUM_DATA_DIR set to its data directory",
+            "check that --admin points to an admin port and that your credentials are \
+             valid; alternatively, run the command on the node itself, with \
+             SQUORUM_DATA_DIR set to the node's data directory",
         ),
         RequestError::Rejected { status, .. } => (
             format!("{address} returned HTTP status {status}: {error}"),

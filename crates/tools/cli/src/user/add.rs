@@ -26,7 +26,7 @@ pub(super) struct AddArguments {
     )]
     allow: Vec<GrantedAction>,
 
-    /// Name or pattern of the queues that --allow applies to, such as orders, orders-* or *
+    /// Queue name or pattern that --allow applies to, such as orders, orders-* or *
     #[arg(long, value_name = "PATTERN", requires = "allow")]
     queue: Option<QueuePattern>,
 

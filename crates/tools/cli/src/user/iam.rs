@@ -47,10 +47,12 @@ impl FromStr for Endpoint {
 
 #[derive(Debug, Error)]
 pub(super) enum IamError {
-    #[error("cannot write the new access key to standard output, so it was deleted again: {0}")]
+    #[error("the new access key was deleted again because it could not be written to standard \
+         output: {0}")]
     NotPrinted(std::io::Error),
     #[error(
-        "cannot write the new access key to standard output: {error}; delete it with `squorum user remove-key {id}`"
+        "cannot write the new access key to standard output: {error}; delete the key with \
+         `squorum user remove-key {id}`"
     )]
     NotPrintedOrDeleted { id: String, error: std::io::Error },
     #[error(
@@ -160,7 +162,7 @@ impl Iam {
             }
         }
         Err(IamError::InvalidResponse(format!(
-            "{action} returned more than {PAGES_MAX} pages"
+            "the results of {action} exceed the limit of {PAGES_MAX} pages"
         )))
     }
 

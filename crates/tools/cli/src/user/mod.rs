@@ -64,7 +64,7 @@ enum UserCommand {
     Add(AddArguments),
     /// List users with their access keys and policies
     ///
-    /// The time at which each key was last used is accurate to within ten minutes.
+    /// Each key's last-used time is accurate to within ten minutes.
     List(OutputArguments),
     /// Delete a user, including its access keys and inline policies
     ///

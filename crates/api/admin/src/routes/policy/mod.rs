@@ -138,8 +138,9 @@ fn principal(
     principal.map_err(|error| {
         let reason = match error {
             CredentialError::Unknown if is_temporary => {
-                "temporary credentials cannot be looked up because sessions are not stored; \
-                 specify the session's role or user instead"
+                "cannot look up a temporary access key, because the cluster does not store \
+                 temporary credentials; specify the role or user that the credentials were \
+                 issued for instead"
             }
             CredentialError::Unknown => "the access key does not exist or is disabled",
             CredentialError::Identity(error) => return error.into(),

@@ -54,7 +54,8 @@ impl ExplainQuery {
                 return Err("specify only one caller and one action".to_owned());
             }
         }
-        let caller = caller.ok_or("specify a caller with user, role, access-key or anonymous")?;
+        let caller = caller.ok_or("specify a caller with one of the parameters `user`, `role`, `access-key` or \
+             `anonymous`")?;
         let (action, name) = action_and_name(&action.ok_or("specify an action")?, queue, topic)?;
         Ok(ExplainQuery {
             caller,
@@ -99,7 +100,7 @@ fn action_and_name(
         Some((parsed, _, Some(name))) => Ok((parsed, name)),
         Some((_, kind, None)) => Err(format!("{action} requires a {kind}")),
         None => Err(format!(
-            "{action} is not an action of SQS or SNS; the SQS actions are {}",
+            "{action} is not an action that SQS or SNS supports; valid SQS actions are {}",
             QUEUE_PERMISSIONS.join(", ")
         )),
     }
