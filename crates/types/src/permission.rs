@@ -23,6 +23,6 @@ pub enum PermissionError {
     #[error("policy would be too long")]
     PolicyTooLong,
     /// The current policy is not a document with a list of statements.
-    #[error("policy cannot be extended")]
+    #[error("existing policy does not contain a valid list of statements")]
     PolicyUnreadable,
 }

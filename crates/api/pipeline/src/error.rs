@@ -39,13 +39,13 @@ pub enum AccessError {
     )]
     OwnerRequired,
     #[error(
-        "The request comes from a web page of another origin. To allow that page, add its host \
-         name to --allowed-hosts."
+        "The request was sent by a web page from a different origin. To allow requests \
+         from that page, add its host name to --allowed-hosts."
     )]
     CrossOrigin,
     #[error(
-        "The node does not accept this host name without credentials. Use an IP address or \
-         localhost, or add the name to --allowed-hosts."
+        "The node does not accept unauthenticated requests for this host name. Use an IP \
+         address or localhost, or add the name to --allowed-hosts."
     )]
     UnknownHost,
     #[error(

@@ -48,7 +48,7 @@ impl Pipeline {
         resource.tags = Some(Box::new(move || match backend.local_tags(queue) {
             Ok(tags) => Ok(tags.into_iter().collect()),
             Err(error) => {
-                tracing::error!(%error, queue = %queue.arn(), "could not read the queue's tags to evaluate a policy");
+                tracing::error!(%error, queue = %queue.arn(), "could not read the queue's tags, which are needed to evaluate a policy");
                 Err(AccessError::Internal)
             }
         }));

@@ -28,8 +28,8 @@ pub(crate) fn access_finding(access: AccessState, gaps: &SecurityGaps) -> Option
             FindingKind::AuthenticationNotEnforced,
             "unauthenticated SQS requests are still accepted",
             "The cluster has access keys, but authentication has not been enabled yet.",
-            "Run `squorum secure --check` to list the clients that would be denied, then \
-             run `squorum secure` to enable authentication.",
+            "Run `squorum secure --check` to see which clients would be denied access, \
+             then run `squorum secure` to enable authentication.",
         )),
         AccessState::Closed => incomplete_finding(gaps),
     }
@@ -62,7 +62,8 @@ fn incomplete_finding(gaps: &SecurityGaps) -> Option<Finding> {
         "authentication is enabled, but parts of the cluster are unprotected",
         details,
         format!(
-            "Set {flags} on every node. Until then, restrict {exposed} to the cluster's operators."
+            "Set {flags} on every node. Until you have done so, make sure that only the \
+             cluster's operators can access {exposed}."
         ),
     ))
 }

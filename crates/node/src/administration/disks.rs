@@ -18,10 +18,10 @@ impl<S: Store> Node<S> {
             Finding::new(
                 FindingKind::NodeInStandby,
                 format!("redundancy is reduced: node {node} has stopped replicating messages"),
-                "Files outside the node's data directory have filled its disk. Sends \
-                 continue as long as the other members have space.",
-                "Free up space on the full disk, and the node will catch up \
-                 automatically. Do not stop another node until it has.",
+                "Files outside the node's data directory have filled its disk. The cluster \
+                 still accepts new messages as long as the other members have free space.",
+                "Free up space on the node's disk. The node will then catch up \
+                 automatically. Do not stop any other node until it has caught up.",
             )
         });
         let rejection = self.gateway().disks.rejection_of_all_sends();
@@ -33,8 +33,9 @@ impl<S: Store> Node<S> {
                     "There is no usable space left: {}.",
                     names.replace_ids(&reason)
                 ),
-                "Free up space on the full disk or enlarge it. Receives and deletes still \
-                 work, and sends resume automatically.",
+                "Free up space on the full disk, or enlarge it. In the meantime, clients \
+                 can still receive and delete messages. The cluster automatically starts \
+                 accepting messages again once there is enough space.",
             )
         });
         findings.chain(rejection).collect()

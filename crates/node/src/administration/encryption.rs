@@ -28,8 +28,8 @@ pub fn certificate_finding(purpose: &str, seconds_left: i64) -> Option<Finding> 
         Finding::new(
             FindingKind::CertificateExpiring,
             format!("the certificate {purpose} {expiry}"),
-            "Clients and peers that verify this node's certificate cannot connect once it \
-             has expired.",
+            "Once the certificate has expired, clients and other nodes that verify it can \
+             no longer connect to this node.",
             "Replace the certificate files. The node reloads them without a restart. To \
              issue a new certificate, see `squorum certificates --help`.",
         )
@@ -73,8 +73,8 @@ impl<S: Store> Node<S> {
                 FindingKind::MasterKeyMissing,
                 format!("node {node} does not have the master key {master_key}"),
                 "The node cannot encrypt or decrypt data, so it is not ready.",
-                "Add the key to the node's --master-key-file, or restore the node's \
-                 access to its --kms-endpoint.",
+                "Add the missing key to the node's --master-key-file. If the node uses a \
+                 KMS instead, make sure that it can access the KMS at --kms-endpoint.",
             )
         };
         without_key.map(finding).collect()
@@ -90,7 +90,8 @@ impl<S: Store> Node<S> {
             Finding::new(
                 FindingKind::KmsKeyUnknown,
                 format!(
-                    "messages in {} are encrypted with the account key",
+                    "messages in {} are encrypted with the account key instead of the \
+                     queue's KMS key",
                     queue.arn()
                 ),
                 "The KMS does not recognize the queue's KmsMasterKeyId.",
@@ -119,8 +120,8 @@ impl<S: Store> Node<S> {
                 kind,
                 what,
                 format!("The TLS handshake failed: {error}."),
-                "Start the peer with a --cluster-tls-directory whose certificate was \
-                 issued by the same CA as this node's.",
+                "Start the other node with --cluster-tls-directory. The certificates of \
+                 both nodes must be issued by the same CA.",
             )
         };
         let failed = encryption.failed_handshakes().into_iter();

@@ -42,9 +42,10 @@ fn kms_failure(report: &NodeReport, names: &NodeNames) -> Option<Finding> {
                 "The last attempt failed: {}.",
                 failure.trim_end_matches('.')
             ),
-            "Check the KMS, the key in --kms-key and the node's AWS credentials. Do not \
-             restart any node until the problem is fixed, because a node needs the KMS to \
-             start serving requests.",
+            "Check that the KMS is reachable, that --kms-key names a usable key, and that \
+             the node's AWS credentials are valid. Do not restart any node until the \
+             problem is fixed, because a restarted node cannot serve requests without the \
+             KMS.",
         )
     })
 }
@@ -69,7 +70,7 @@ fn pending(reports: &[&NodeReport], names: &NodeNames, stage: Stage) -> Option<F
         "encryption is pending, and new messages are still stored in plaintext",
         why,
         "Start every member with the same --master-key-file or with a working \
-         --kms-endpoint. Run `squorum keys` to list the keys of each node.",
+         --kms-endpoint. To see which keys each node has, run `squorum keys`.",
     );
     // Treat this as a warning only if the members have different keys. Otherwise the cluster would
     // be reported as unhealthy throughout the rolling restart that enables encryption.
@@ -91,7 +92,8 @@ fn unreadable(messages: &UnreadableMessages) -> Finding {
             messages.message_ids.join(", ")
         ),
         format!("Decryption failed: {reason}."),
-        "Restore access to the KMS key. The messages are kept until their retention \
-         period expires, and are delivered as soon as they can be decrypted.",
+        "Restore access to the KMS key. The affected messages stay in the queue until \
+         their retention period expires, and they will be delivered as soon as they can be \
+         decrypted.",
     )
 }

@@ -28,8 +28,9 @@ pub enum AdministrationError {
     #[error("node {0} is still running; use `squorum node drain {0}` to decommission it")]
     IsAlive(NodeId),
     #[error(
-        "node {0} is still running, and only a lost member can be replaced; if you have already \
-         run this command, check `squorum status`, because the replacement may be complete"
+        "node {0} is still running, and only a lost member can be replaced; if you ran \
+         this command before, the replacement may already be complete (see `squorum \
+         status`)"
     )]
     IsNotLost(NodeId),
     #[error("node {0} is unreachable; start it, or remove it with `squorum node remove {0}`")]

@@ -44,7 +44,7 @@ impl<S: Store> Gateway<S> {
             .any(|shard| !Feature::Topics.is_enabled_at(*shard.feature_level.borrow()))
         {
             return Err(unavailable(
-                "topics are not available until the upgrade has reached every shard",
+                "topics are not available until every shard has finished upgrading",
             ));
         }
         let topic_shard = self.topic_shard(publish);
@@ -223,8 +223,8 @@ fn check_size(bytes: usize) -> Result<(), ServiceError> {
     match bytes {
         ..=COMMAND_BYTES_MAX => Ok(()),
         _ => Err(ServiceError::Unsupported {
-            reason: "Message too long: the encrypted copies for the subscribed queues exceed 8 \
-                 MiB in total"
+            reason: "Message too long: a separate copy is encrypted for each key that the \
+                 subscribed queues use, and the copies exceed 8 MiB in total"
                 .to_owned(),
         }),
     }

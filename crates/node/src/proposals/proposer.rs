@@ -327,7 +327,7 @@ fn applied(outcome: CommandOutcome) -> CommandResponse {
     CommandResponse::Applied(CommandResult {
         kind: outcome
             .kind
-            .expect("the shard should set the kind of every outcome"),
+            .expect("every outcome returned by the shard should have its `kind` field set"),
         messages,
         moved,
         receive: None,

@@ -66,7 +66,7 @@ impl Meter {
                 let mut generations = generations.into_iter();
                 let scanned = generations.try_for_each(|(it, _)| scan.run(&snapshot, &store, it));
                 if let Err(error) = scanned {
-                    tracing::error!(%error, "could not measure the stored messages of a shard");
+                    tracing::error!(%error, "could not measure the size of the messages stored in a shard");
                 }
                 drop(scan_lock);
             });

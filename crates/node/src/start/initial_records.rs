@@ -75,7 +75,8 @@ impl InitialRecords<'_> {
         let mut reports = others().filter_map(|node| self.view.report(node));
         match reports.find(|report| report.encryption.is_configured) {
             Some(report) => Err(format!(
-                "node {} sets --master-key-file or --kms-endpoint, but this node sets neither",
+                "node {} was started with --master-key-file or --kms-endpoint, but this \
+                 node has neither option",
                 report.node
             )),
             None => Ok(()),

@@ -33,7 +33,7 @@ impl<S: Store> KeyUseRecorder<S> {
             loop {
                 ticks.tick().await;
                 if let Err(error) = self.write().await {
-                    tracing::debug!(%error, "could not record the last use of access keys");
+                    tracing::debug!(%error, "could not record when the access keys were last used");
                 }
             }
         };

@@ -32,7 +32,7 @@ impl<S: Store> TlsEnforcer<S> {
             let round = async {
                 sleep(INTERVAL).await;
                 if let Err(error) = self.round(&mut stable_since).await {
-                    tracing::debug!(%error, "could not check whether TLS can be required between nodes");
+                    tracing::debug!(%error, "could not check whether all nodes are ready to require TLS");
                 }
             };
             tokio::select! {

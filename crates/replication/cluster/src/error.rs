@@ -12,11 +12,12 @@ pub enum BootstrapError {
 
     /// The data directory contains the node's ID, but the rest of its data is missing.
     #[error(
-        "seed {address} lists this node ({node}) as a member of cluster {cluster}, but the \
-         data directory contains no data of that cluster, and running under the old ID \
-         could lose acknowledged messages; restore the data directory or, if the other \
-         members have a majority without this node, empty the data directory, restart the \
-         node and run `squorum node replace {node}` on another member"
+        "seed {address} lists this node ({node}) as a member of cluster {cluster}, but \
+         this node's data directory contains no data for that cluster; starting under the \
+         same ID could lose acknowledged messages; restore the data directory; \
+         alternatively, if the other members have a majority without this node, empty the \
+         data directory, restart the node, and then run `squorum node replace {node}` on \
+         another member"
     )]
     DataLost {
         address: String,
@@ -38,16 +39,17 @@ pub enum BootstrapError {
     /// all groups had been started.
     #[error(
         "this node is a member of cluster {cluster}, but group {group} is missing from its \
-         write-ahead log; the log was lost or belongs to another node, and voting without \
-         it could lose acknowledged messages; restore the whole data directory or, if the \
-         other members have a majority without this node, empty the data directory, \
-         restart the node and run `squorum node replace` with its old ID on another member"
+         write-ahead log, so the log was lost or belongs to another node; starting without \
+         the log could lose acknowledged messages; restore the whole data directory; \
+         alternatively, if the other members have a majority without this node, empty the \
+         data directory, restart the node, and then run `squorum node replace` on another \
+         member, passing this node's old ID"
     )]
     LogLost { cluster: ClusterId, group: GroupId },
 
     #[error(
-        "the write-ahead log contains group {group}, but the state store has no cluster \
-         record; the state store was lost or belongs to another node; restore the whole \
+        "the state store was lost or belongs to another node: the write-ahead log contains \
+         group {group}, but the state store has no record of a cluster; restore the whole \
          data directory"
     )]
     RecordLost { group: GroupId },

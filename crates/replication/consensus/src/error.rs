@@ -93,7 +93,7 @@ pub enum UnknownReason {
     HigherTerm,
     #[error("the group stopped before the entry was applied")]
     Stopped,
-    #[error("the group's response did not contain an outcome")]
+    #[error("the Raft group did not return a result for the entry")]
     NoOutcome,
 }
 

@@ -25,7 +25,7 @@ pub enum CallError {
     ///
     /// The status may come from a proxy, from another service at the peer's address, from the local
     /// client when a response is truncated, or from a node running version 0.1.0.
-    #[error("the response did not come from the peer (gRPC status {}): {message}", i32::from(*code))]
+    #[error("received an error that may not have come from the peer (gRPC status {}): {message}", i32::from(*code))]
     UnknownSender { code: Code, message: String },
 
     /// The response came from a process that has the expected node ID, but whose identity has not

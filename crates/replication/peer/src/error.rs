@@ -34,8 +34,8 @@ pub enum ConnectError {
 
     /// The response came from a process that has not been admitted as this member.
     #[error(
-        "the response came from an unverified process, which may be a restarted member or a \
-         copy of one"
+        "the identity of the responding node has not been verified; it may have just \
+         restarted, or it may be running from a copy of a member's data directory"
     )]
     UnadmittedIncarnation,
 }

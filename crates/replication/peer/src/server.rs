@@ -203,7 +203,7 @@ impl HandshakeCheck {
                 .accepts(handshake.caller, handshake.incarnation)
         {
             let caller = handshake.caller;
-            let reason = format!("the current incarnation of node {caller} has not been admitted");
+            let reason = format!("the identity of node {caller} has not been verified since it last started");
             return Err(Status::unavailable(reason));
         }
         if for_members {

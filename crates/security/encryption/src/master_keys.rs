@@ -28,8 +28,9 @@ pub enum MasterKeyError {
     #[error("cannot write {}: {source}", path.display())]
     Write { path: PathBuf, source: io::Error },
     #[error(
-        "{path} has mode {mode:04o}, which gives other users access: use 0600, or 0640 or 0440 if \
-         root owns the file (in Kubernetes, set defaultMode: 0440 and fsGroup)"
+        "{path} has mode {mode:04o}, which gives other users access: use 0600; if root \
+         owns the file, 0640 and 0440 are also allowed (in Kubernetes, set defaultMode: \
+         0440 and fsGroup)"
     )]
     Readable { path: String, mode: u32 },
     #[error(

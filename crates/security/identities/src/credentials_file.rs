@@ -30,8 +30,8 @@ pub enum CredentialsFileError {
     #[error("the file has no section with an access key")]
     NoProfile,
     #[error(
-        "section [{0}] has a comment or an indented line after the secret, or the secret is not \
-         UTF-8; the AWS CLI would read that as part of the secret"
+        "the secret in section [{0}] is not valid UTF-8, or is followed by a comment or an \
+         indented line, which the AWS CLI would read as part of the secret"
     )]
     AmbiguousSecret(String),
     #[error("section [{profile}] is missing {setting}")]

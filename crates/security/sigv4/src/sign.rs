@@ -54,7 +54,7 @@ pub fn sign(
     names.sort_unstable();
     let names = names.join(";");
     let text = canonical_request(request, &names, &sha256_hex(body));
-    let text = text.expect("the signed headers were taken from the request");
+    let text = text.expect("every signed header should be present in the request");
     let key = SigningKey::derive(&credentials.secret, day, region, service);
     let signature = key.sign(&text, signed_at, region, service);
     let signature: String = signature.into_iter().map(char::from).collect();
@@ -91,5 +91,5 @@ fn header_value(text: &str) -> HeaderValue {
         .bytes()
         .filter(|byte| *byte >= b' ' && *byte != 127)
         .collect();
-    HeaderValue::from_bytes(&bytes).expect("control characters were removed")
+    HeaderValue::from_bytes(&bytes).expect("the value is valid because control characters were removed")
 }

@@ -73,7 +73,7 @@ pub enum MetaRejection {
     #[error("{attribute} applies to FIFO queues only")]
     FifoOnly { attribute: &'static str },
     #[error(
-        "this attempt was superseded by a later attempt of the same request, which was rejected"
+        "a later retry of this request has already been rejected"
     )]
     LateAttempt,
 }

@@ -13,7 +13,7 @@
     clippy::disallowed_methods,
     clippy::disallowed_types,
     clippy::unwrap_used,
-    reason = "a benchmark measures time and is not replicated"
+    reason = "this benchmark needs to read the clock, and does not have to be deterministic"
 )]
 
 use std::cell::Cell;

@@ -348,7 +348,7 @@ fn prefix_range(start: Key) -> Range<Key> {
             return start..end.into();
         }
     }
-    unreachable!("every prefix contains a table number below 255")
+    unreachable!("every key prefix contains a table number, which is less than 255")
 }
 
 #[cfg(test)]

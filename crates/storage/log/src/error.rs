@@ -49,8 +49,8 @@ pub enum OpenError {
     /// The log is shorter than it should be. The marker file shows that a later record had already
     /// been synced.
     #[error(
-        "this node has lost part of its log: record {marker} had been synced, but the log \
-         ends at record {found} (segment {segment}, byte {offset})"
+        "this node has lost part of its log: the log had been synced up to record \
+         {marker}, but it now ends at record {found} (segment {segment}, byte {offset})"
     )]
     BehindMarker {
         found: u64,

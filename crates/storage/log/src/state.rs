@@ -205,7 +205,8 @@ impl State {
             let follows = after.id.index == before.id.index + 1;
             assert!(
                 follows,
-                "entry {} of group {} does not follow the previous entry in the append",
+                "entry {} of group {} does not follow the previous entry in the same \
+                 append call",
                 after.id, group.0
             );
         }

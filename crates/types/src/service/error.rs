@@ -60,7 +60,8 @@ pub enum ServiceError {
     OverLimit,
     /// The client retried a receive, but one of the messages from the original response has since
     /// been deleted or had its visibility timeout changed.
-    #[error("the receive attempt cannot be retried")]
+    #[error("the receive request cannot be retried because its messages have since been deleted or \
+         modified")]
     AttemptNotRetryable,
     #[error("{reason}")]
     Unsupported { reason: String },
@@ -119,7 +120,8 @@ pub enum MessageError {
     NoDeduplicationId,
     /// The message would expire before its scheduled delivery time.
     #[error(
-        "delivery time {deliver_at} is beyond the retention period of {retention_seconds} seconds"
+        "the message would expire before its delivery time {deliver_at}, because the \
+         retention period is {retention_seconds} seconds"
     )]
     DeliveryBeyondRetention {
         deliver_at: Timestamp,

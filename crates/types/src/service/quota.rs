@@ -34,8 +34,9 @@ pub enum QuotaError {
     #[error("Cannot create {kind} in region {region}, because it is not in --allowed-regions.")]
     RegionNotAllowed { kind: ResourceKind, region: Region },
     #[error(
-        "Cannot create {kind} in region {region}, because the account already has {kind} in \
-         {limit} regions that are not AWS regions. To use more, list them in --allowed-regions."
+        "Cannot create {kind} in region {region}, because the account already has {kind} \
+         in {limit} regions that are not AWS regions. To use more regions, list them in \
+         --allowed-regions."
     )]
     TooManyRegions {
         kind: ResourceKind,
@@ -46,7 +47,8 @@ pub enum QuotaError {
     TooMany { kind: ResourceKind, limit: usize },
     #[error(
         "The queues of account {account} would exceed the limit of {limit_mib} MiB set by \
-         --max-stored-mib-per-account. Delete messages to free space, send less at once, or raise the limit."
+         --max-stored-mib-per-account. Delete messages to free space, send fewer messages \
+         at a time, or raise the limit."
     )]
     StoredBytes { account: AccountId, limit_mib: u64 },
 }

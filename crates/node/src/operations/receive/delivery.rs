@@ -48,7 +48,7 @@ impl<S: Store> Gateway<S> {
         };
         let receive = applied.receive;
         let receive =
-            receive.ok_or_else(|| internal("the result of a receive has no sequence number"))?;
+            receive.ok_or_else(|| internal("the shard returned a receive result without a sequence number"))?;
         let has_effect = !received.messages.is_empty() || !received.attempt_hash.is_empty();
         let (delivered, stored) = (&received.messages, applied.messages);
         let keys = match self.cluster_keys.receipt_handle_keys() {

@@ -235,7 +235,7 @@ impl<S: Store> Gateway<S> {
 }
 
 fn result_count_mismatch() -> ServiceError {
-    internal("the shard returned the wrong number of results for a send")
+    internal("the shard returned the wrong number of results for a send request")
 }
 
 /// Returns the message ID to report to the client. For a duplicate, this is the ID of the original

@@ -89,7 +89,7 @@ impl<S: Store> DiskManager<S> {
                 let released_mib = released.unwrap_or(0) >> 20;
                 tracing::warn!(
                     released_mib,
-                    "the disk is full; releasing part of the ballast"
+                    "the disk is full; releasing part of the ballast (reserved disk space)"
                 );
                 history.released_at = Some(Instant::now());
             }
@@ -99,8 +99,9 @@ impl<S: Store> DiskManager<S> {
                 if let Ok(Err(error)) = grown
                     && history.grow_failed_at.replace(Instant::now()).is_none()
                 {
-                    tracing::warn!(%error, "could not allocate the ballast files; consumers may stall if another \
-                         program fills the disk");
+                    tracing::warn!(%error, "could not allocate the ballast files that reserve emergency disk \
+                         space; if another program fills the disk, clients may be unable to \
+                         receive messages");
                 }
             }
             Step::Grow(_) | Step::Keep => return,

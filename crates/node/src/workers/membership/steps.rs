@@ -51,7 +51,7 @@ impl<S: Store> MembershipWorker<S> {
             MemberState::Active => "active",
             MemberState::Leaving => "leaving",
         };
-        tracing::info!(%node, previous_state, "member has completed a membership step");
+        tracing::info!(%node, previous_state, "a member has advanced to the next stage of its membership change");
         Some(Command::AdvanceMember(advance))
     }
 

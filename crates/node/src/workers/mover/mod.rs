@@ -105,7 +105,7 @@ impl<S: Store> Mover<S> {
             };
             async move {
                 if let Err(error) = task_step.step(state).await {
-                    tracing::debug!(queue = %info.id, %error, "a step of a message move task failed; will retry");
+                    tracing::debug!(queue = %info.id, %error, "a message move task could not make progress; will retry");
                 }
             }
         });

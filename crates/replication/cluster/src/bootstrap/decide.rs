@@ -151,8 +151,8 @@ fn missing_record_reason(
     node: NodeId,
     replies: &[SeedReply],
 ) -> Option<String> {
-    const START_OVER: &str = "restart the original node with its data directory, or stop all seeds, empty their \
-         data directories and start them again";
+    const START_OVER: &str = "restart the original node with its data directory; if that is not possible, stop all \
+         seeds, empty their data directories and start them again";
     let member = record.member(node)?;
     if let Some((address, introduction)) = responses(replies).find(|(_, other)| other.node == node)
     {
@@ -221,10 +221,11 @@ fn data_loss_reason(own: &Introduction, replies: &[SeedReply]) -> Option<String>
         .find_map(|one| Some((one.node, one.replaces?)));
     let (node, member) = data_loss_reason?;
     Some(format!(
-        "node {node} has lost the data that it stored as member {member} and cannot find a \
-         running cluster to rejoin; start the other members, or restore the quarantined \
-         data under `lost` in its data directory; to discard that data and start over, \
-         delete the file `replaces` from its data directory"
+        "node {node} has lost the data that it stored as member {member}, and cannot find \
+         a running cluster to rejoin; start the other members, or restore the quarantined \
+         data from the `lost` subdirectory of the node's data directory; if you would \
+         rather discard the data and start over, delete the file `replaces` from the data \
+         directory"
     ))
 }
 
@@ -245,8 +246,8 @@ fn join_bootstrapped(
             Ok(BootstrapStep::Apply {
                 addresses: addresses.into_iter().collect(),
                 reason: format!(
-                    "this node ({node}) is not a member of cluster {cluster}, which seed \
-                     {address} belongs to; {}",
+                    "seed {address} belongs to cluster {cluster}, but this node ({node}) \
+                     is not a member of that cluster; {}",
                     joining_advice(node, record, replies)
                 ),
             })
@@ -287,12 +288,13 @@ fn joining_advice(node: NodeId, record: &ClusterRecord, replies: &[SeedReply]) -
     if all - missing < majority(all) {
         return format!(
             "{missing} of the {all} members are not responding, and a node cannot join \
-             without a majority; start those members with their data directories"
+             until a majority is running; start the missing members with their data \
+             directories"
         );
     }
     format!(
-        "on any member, run `squorum node add {node}` to add this node, or `squorum node \
-         replace OLD-ID` to replace a lost member with it"
+        "to add this node, run `squorum node add {node}` on any member; to replace a lost \
+         member instead, run `squorum node replace OLD-ID`"
     )
 }
 

@@ -48,7 +48,8 @@ impl<S: Store> NotesWriter<S> {
                 // We only need to log this error. Store failures are detected elsewhere and shut
                 // down the node.
                 Err(error) => {
-                    tracing::warn!(%error, "could not record the state of the other members on disk")
+                    tracing::warn!(%error, "could not save the information that is used to verify the identity of \
+                         other members")
                 }
             }
         }

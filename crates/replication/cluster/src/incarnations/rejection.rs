@@ -13,8 +13,8 @@ pub enum IdentityConflict {
     )]
     Outdated,
     #[error(
-        "its data directory is an old backup or a copy, and is missing entry {index} of \
-         {group}, which the member had acknowledged"
+        "its data directory is an old backup or a copy: it is missing entry {index} of \
+         {group}, which the member had already acknowledged"
     )]
     MissingEntry { group: GroupId, index: u64 },
     #[error("its data directory is a copy, and the original is running at {address}")]

@@ -25,10 +25,11 @@ const GIB: u64 = 1 << 30;
 
 /// The advice for every finding that is caused by a lost majority. The text is shared so that the CLI
 /// prints it only once.
-const RESTORE_MAJORITY: &str = "Start the unreachable members with their data directories, on other machines \
-     if necessary, or restore network connectivity to them. Keep the data \
-     directories of all nodes. If the other members are serving requests, only this \
-     node is cut off, and you can direct clients to them.";
+const RESTORE_MAJORITY: &str = "Start the unreachable members with their data directories, or restore network \
+     connectivity to them. If a machine has failed, you can move its data directory to another \
+     machine. Keep the data directories of all nodes. If the other members are still serving \
+     requests, then only this node is cut off, and you can direct your clients to the other \
+     members.";
 
 /// Returns the findings ordered from most to least severe.
 ///
@@ -108,7 +109,8 @@ fn cut_off(input: &StatusInput<'_>) -> Option<Finding> {
     Some(Finding::new(
         FindingKind::NoQuorum,
         "this node cannot reach a majority of the cluster",
-        format!("It can reach {alive} of {all} members, including itself, but needs {needed}."),
+        format!("This node can reach {alive} of {all} members, including itself, but needs \
+             {needed} for a majority."),
         RESTORE_MAJORITY,
     ))
 }
@@ -134,8 +136,8 @@ fn membership_changes(input: &StatusInput<'_>, groups: &[ObservedGroup<'_>]) -> 
             kind,
             format!("node {node} is {change}"),
             format!("The node is currently a voter in {voting} of {all} Raft groups."),
-            "No action is needed. The change completes automatically as long as a \
-             majority of the members is running.",
+            "No action is needed. The membership change will complete automatically, \
+             provided that a majority of the members is running.",
         ))
     };
     let members = input.membership.members.iter();
@@ -156,8 +158,8 @@ fn waiting(input: &StatusInput<'_>, candidate: &JoiningNode) -> Finding {
     let level = input.feature_levels.meta;
     let next_step = match lost.map(|lost| input.names.label(lost.node)) {
         _ if !has_majority(input) => {
-            "A new node cannot restore the majority. First start the unreachable members \
-             with their data directories."
+            "A new node cannot restore the majority, because a majority is needed to add \
+             it. First start the unreachable members with their data directories."
                 .to_owned()
         }
         _ if candidate.feature_level < level => format!(
@@ -205,7 +207,7 @@ fn rejected_node(input: &StatusInput<'_>, rejected: &RejectedPeer) -> Finding {
     } else {
         format!(
             "Stop the node at {address} and keep its data directory. Then start node \
-             {node} with its most recent data."
+             {node} from the most recent copy of its data."
         )
     };
     Finding::new(
@@ -255,7 +257,7 @@ fn lagging(input: &StatusInput<'_>, group: &ObservedGroup<'_>) -> Vec<Finding> {
             FindingKind::ReplicaLagging,
             format!("the replica of {group} on node {node} is {lag_entries} entries behind"),
             "The node was down recently, or its disk or network cannot keep up with the load.",
-            "Wait for the node to catch up. Do not stop another node until it has.",
+            "Wait for the node to catch up before you stop any other node.",
         )
     });
     findings.collect()
@@ -277,12 +279,13 @@ fn diverged(input: &StatusInput<'_>, group: &ObservedGroup<'_>) -> Option<Findin
                         input.names.label(member.node)
                     ),
                     format!(
-                        "Their state digests after entry {} are {digest:016x} and \
-                         {:016x}. This indicates a bug in Squorum or a faulty disk.",
+                        "After applying log entry {}, the two replicas have different \
+                         state digests ({digest:016x} and {:016x}). This indicates a bug \
+                         in Squorum or a faulty disk.",
                         at.index, at.digest
                     ),
-                    "Keep the data directories of all nodes and report the problem. Do \
-                     not restart the nodes until you have done so.",
+                    "Report the problem before you restart any node. Keep the data \
+                     directories of all nodes.",
                 ));
             }
         }
@@ -328,9 +331,9 @@ fn wrong_clock(input: &StatusInput<'_>, node: NodeId, off_ms: i64) -> Finding {
             input.names.label(node),
             off_ms.unsigned_abs()
         ),
-        "The cluster uses the median of the members' clocks, which becomes wrong if \
-         most of the clocks are wrong. A node with a wrong clock leads no groups while \
-         another node can lead them.",
+        "The cluster's time is the median of the members' clocks, so it stays correct only \
+         as long as most of the clocks are correct. A node whose clock is wrong leads a \
+         Raft group only if no other node can.",
         "Synchronize the clocks of all nodes, for example with NTP.",
     )
 }
@@ -343,12 +346,12 @@ fn state_write_failure(input: &StatusInput<'_>, member: &ObservedMember) -> Opti
     let node = input.names.label(member.node);
     let next_step = if has_majority_without(input, member.node) {
         format!(
-            "Repair the disk and restart the node. If its data is lost, start it with an \
-             empty data directory and run `squorum node replace {node}`."
+            "Repair the disk and restart the node. If the node has lost its data, start it \
+             with an empty data directory and run `squorum node replace {node}`."
         )
     } else {
-        "Repair the disk and restart the node. Keep its data directory, because the \
-         cluster has no majority without this member."
+        "Repair the disk and restart the node. Keep its data directory, because the other \
+         members cannot form a majority without this node."
             .to_owned()
     };
     Some(Finding::new(
@@ -369,7 +372,8 @@ fn full_disk(input: &StatusInput<'_>, member: &ObservedMember) -> Option<Finding
         format!("the disk of node {node} is nearly full"),
         format!("Only {free_mib} MiB of {total_mib} MiB are free."),
         match has_majority(input) {
-            true => "Free up disk space, enlarge the disk, or receive and delete messages.",
+            true => "Free up disk space or enlarge the disk. You can also free space by receiving \
+                 and deleting messages.",
             false => "Free up disk space outside the data directory, or enlarge the disk.",
         },
     );

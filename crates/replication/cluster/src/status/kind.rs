@@ -69,33 +69,37 @@ finding_kinds! {
     NodeStarting {
         code: "node-starting",
         severities: [Critical],
-        meaning: "The node is running but does not serve requests yet. It may be waiting for its \
-            seeds, waiting to be added to an existing cluster, or unable to open its data \
-            directory.",
-        action: "Read the cause in the finding. To bootstrap a new cluster, start all seeds \
-            with the same settings. To join an existing cluster, run `squorum status` on a \
-            member, which prints the command that adds the node.",
+        meaning: "The node is running but is not serving requests yet. It may be waiting for its \
+            seeds to start, or waiting to be added to an existing cluster. It is also \
+            possible that the node cannot open its data directory.",
+        action: "The output of `squorum status` explains why the node has not finished starting. \
+            If you are bootstrapping a new cluster, start all seeds with the same settings. \
+            If the node is joining an existing cluster, run `squorum status` on one of the \
+            members to see the command that adds the node.",
         page: ("Troubleshooting", "operate/troubleshooting.md"),
     }
     NodeUnreachable {
         code: "node-unreachable",
         severities: [Warning, Critical],
-        meaning: "A member has not responded for at least one second. The finding is a warning \
-            while the remaining members form a majority, and critical otherwise.",
-        action: "Start the node or restore network connectivity. The node then catches up \
-            automatically. If its disk is lost and the cluster still has a majority, start \
-            the node with an empty data directory and run `squorum node replace NAME`.",
+        meaning: "A member has not responded for at least one second. This is reported as a warning \
+            if a majority of the members can still be reached. If not, it is reported as \
+            critical.",
+        action: "Start the unreachable node, or restore its network connection. The node will then \
+            catch up automatically. If the node has lost its data and the cluster still has a \
+            majority, start the node with an empty data directory and run `squorum node \
+            replace NAME`.",
         page: ("Managing nodes", "operate/nodes.md"),
     }
     NoQuorum {
         code: "no-quorum",
         severities: [Critical],
-        meaning: "The responding node cannot reach a majority of the members, so it cannot serve \
-            requests. Either most members are down, or this node is partitioned from them.",
-        action: "Start the unreachable members with their data directories, or restore network \
-            connectivity. Do not empty any data directory, because it may hold the only \
-            copy of an acknowledged message. If the other members are serving requests, \
-            direct clients to them.",
+        meaning: "The node that you queried cannot reach a majority of the members, so it cannot \
+            serve requests. Either too many members are down, or a network problem has cut \
+            this node off from them.",
+        action: "Restart the unreachable members with their existing data directories, or restore \
+            network connectivity. Do not empty any data directory, because it may hold the \
+            only copy of an acknowledged message. If the other members are still serving \
+            requests, direct your clients to those members.",
         page: ("Troubleshooting", "operate/troubleshooting.md"),
     }
     NoLeader {
@@ -103,17 +107,19 @@ finding_kinds! {
         severities: [Critical],
         meaning: "One or more Raft groups have no reachable leader, so requests that need those \
             groups cannot complete.",
-        action: "If the cluster has a majority, wait a few seconds for the election to finish. \
-            If the finding persists, check for slow disks and network problems. If the \
-            cluster has no majority, bring the unreachable members back first.",
+        action: "If a majority of the members is running, wait a few seconds for them to elect a \
+            leader. If there is still no leader after that, check for slow disks and network \
+            problems. If too many members are down to form a majority, restart those members \
+            first.",
         page: ("Troubleshooting", "operate/troubleshooting.md"),
     }
     ReplicaLagging {
         code: "replica-lagging",
         severities: [Warning],
-        meaning: "A replica on a running member is more than 5,000 log entries behind. The \
-            member was down recently, or its disk or network cannot keep up with the load.",
-        action: "Wait for the replica to catch up. Do not stop another node until it has.",
+        meaning: "A member is running, but one of its replicas is more than 5,000 log entries \
+            behind. Either the member was down recently, or its disk or network cannot keep \
+            up with the load.",
+        action: "Wait for the replica to catch up before you stop any other node.",
         page: ("Managing nodes", "operate/nodes.md"),
     }
     ReplicasDiverged {
@@ -121,55 +127,57 @@ finding_kinds! {
         severities: [Critical],
         meaning: "Two replicas of a Raft group have different state after applying the same log \
             entry. This indicates a bug in Squorum or a faulty disk.",
-        action: "Keep the data directories of all nodes and report the problem. Do not restart \
-            the nodes until you have done so.",
+        action: "Report the problem before you restart any node, and keep the data directories of \
+            all nodes.",
         page: ("Troubleshooting", "operate/troubleshooting.md"),
     }
     ClockSkew {
         code: "clock-skew",
         severities: [Warning],
-        meaning: "A member's wall clock differs from the cluster median by more than one second. \
-            The cluster uses the median, so it tolerates one wrong clock out of three. The \
-            affected member leads no groups while another member can lead them.",
+        meaning: "A member's clock is more than one second ahead of or behind the cluster's time. \
+            The cluster's time is the median of all members' clocks, so a three-node cluster \
+            can tolerate one wrong clock. A member whose clock is wrong leads a Raft group \
+            only if no other member can.",
         action: "Synchronize the clocks of all nodes, for example with NTP.",
         page: ("Clusters", "concepts/clusters.md"),
     }
     StateWriteFailed {
         code: "state-write-failed",
         severities: [Warning],
-        meaning: "A member could not flush its state store to disk. The member is not ready, and \
-            it exits at the next write to its state.",
-        action: "Repair the disk and restart the node. If its data is lost and the other \
-            members form a majority, start it with an empty data directory and run \
-            `squorum node replace NAME`.",
+        meaning: "A member could not flush its state store to disk. The member now reports that it \
+            is not ready, and it will exit the next time it tries to write to the state store.",
+        action: "Repair the disk and restart the node. If the node has lost its data and the other \
+            members still form a majority, start the node with an empty data directory and \
+            run `squorum node replace NAME`.",
         page: ("Disks", "operate/disks.md"),
     }
     DiskNearlyFull {
         code: "disk-nearly-full",
         severities: [Warning, Critical],
-        meaning: "A member is running out of disk space. The finding is a warning when the free \
-            space is below both 10% and 16 GiB, and critical when it is below both 3% and \
-            4 GiB.",
-        action: "Free up space, enlarge the disk, or receive and delete messages.",
+        meaning: "A member is running out of disk space. This is reported as a warning when less \
+            than 10% of the disk and less than 16 GiB are free. It becomes critical when less \
+            than 3% of the disk and less than 4 GiB are free.",
+        action: "Free up disk space or enlarge the disk. You can also free space by receiving and \
+            deleting messages.",
         page: ("Disks", "operate/disks.md"),
     }
     NodeInStandby {
         code: "node-in-standby",
         severities: [Critical],
-        meaning: "Files outside the data directory have filled a member's disk, and the member \
-            has stopped replicating messages. Sends continue on the other members with \
-            reduced redundancy.",
-        action: "Free up space on the disk. The member then catches up automatically. Do not \
-            stop another node until it has.",
+        meaning: "Files outside the data directory have filled a member's disk, so the member has \
+            stopped replicating messages. The other members still accept new messages, but \
+            the cluster stores fewer copies of each one.",
+        action: "Free up space on the member's disk. The member will then catch up automatically. \
+            Do not stop any other node until the member has caught up.",
         page: ("Disks", "operate/disks.md"),
     }
     SendsRejected {
         code: "sends-rejected",
         severities: [Critical],
-        meaning: "The cluster is rejecting all sends and publishes because a disk has no usable \
-            space left. Receives, deletes and purges still work.",
-        action: "Receive and delete messages, purge a queue, or enlarge the disk. Sends resume \
-            automatically.",
+        meaning: "The cluster is rejecting all new messages because a member's disk has no usable \
+            space left. Clients can still receive and delete messages, and purge queues.",
+        action: "Enlarge the disk, or free up space by consuming messages or purging a queue. The \
+            cluster automatically starts accepting messages again once there is enough space.",
         page: ("Disks", "operate/disks.md"),
     }
     NodeWaitingToJoin {
@@ -177,44 +185,46 @@ finding_kinds! {
         severities: [Info],
         meaning: "A node with an empty data directory has found the cluster and is waiting to be \
             added.",
-        action: "Run `squorum node add ID` to add it as a new member, or `squorum node replace \
-            NAME` if it replaces a lost member. The node must support the cluster's \
-            feature level, and the cluster must have a majority.",
+        action: "To add the node as a new member, run `squorum node add ID`. To use it as the \
+            replacement for a lost member, run `squorum node replace NAME`. In both cases, a \
+            majority of the members must be running, and the new node must support the \
+            cluster's feature level.",
         page: ("Managing nodes", "operate/nodes.md"),
     }
     NodeJoining {
         code: "node-joining",
         severities: [Info],
-        meaning: "A new member is catching up, either as an additional member or as a \
-            replacement. It becomes a voter in each Raft group once it has caught up in \
-            that group.",
-        action: "No action is needed. The change completes automatically as long as a majority \
-            of the members is running.",
+        meaning: "A node has been added to the cluster, either as an additional member or as a \
+            replacement, and is copying the cluster's data. As soon as the node has caught up \
+            with a Raft group, it becomes a voter in that group.",
+        action: "No action is needed. The membership change will complete automatically, provided \
+            that a majority of the members is running.",
         page: ("Managing nodes", "operate/nodes.md"),
     }
     NodeLeaving {
         code: "node-leaving",
         severities: [Info],
         meaning: "A member is being decommissioned or removed.",
-        action: "No action is needed. The change completes automatically as long as a majority \
-            of the members is running.",
+        action: "No action is needed. The membership change will complete automatically, provided \
+            that a majority of the members is running.",
         page: ("Managing nodes", "operate/nodes.md"),
     }
     NodeRejected {
         code: "node-rejected",
         severities: [Info],
-        meaning: "A node was started from a copy or an old backup of a member's data directory. \
-            The cluster rejects that node, and the node serves no requests.",
-        action: "Stop the rejected node. If the cluster has a majority, you can empty the \
-            node's data directory and add it as a new member. Otherwise, keep the data \
-            directory and start the original member with its most recent data.",
+        meaning: "A node was started from a copy or an old backup of a member's data directory. The \
+            cluster has rejected the node, so the node cannot serve requests.",
+        action: "Stop the rejected node. If the cluster still has a majority, you can then empty \
+            the node's data directory and add the node as a new member. If the cluster has \
+            lost its majority, do not empty the directory. Instead, start the original member \
+            from the most recent copy of its data.",
         page: ("Managing nodes", "operate/nodes.md"),
     }
     TwoMembers {
         code: "two-members",
         severities: [Warning],
-        meaning: "The cluster has two members. A majority requires both, so the cluster becomes \
-            unavailable if either one fails.",
+        meaning: "The cluster has only two members. Both are needed to form a majority, so the \
+            cluster becomes unavailable if either one fails.",
         action: "Start a third node with the same seeds and an empty data directory, then run \
             `squorum node add ID`.",
         page: ("Managing nodes", "operate/nodes.md"),
@@ -222,30 +232,32 @@ finding_kinds! {
     SingleNodeWithSeeds {
         code: "single-node-with-seeds",
         severities: [Warning],
-        meaning: "The node has seeds but is the only member of its cluster, so its data is not \
-            replicated. This usually means that the node was first started without seeds.",
-        action: "To grow the cluster, start the other seeds with empty data directories and add \
-            them with `squorum node add ID`. To join their cluster instead, stop this \
-            node, move its data directory aside and restart it. To keep a single node, \
-            remove the seeds.",
+        meaning: "The node is configured with a list of seeds, but it is the only member of its \
+            cluster, so its data is not replicated. This usually means that the node was \
+            first started without seeds, and created a cluster of its own.",
+        action: "To keep this node's data, start the other seeds with empty data directories and \
+            add each one with `squorum node add ID`. If the seeds already form a cluster that \
+            this node should join, stop this node, move its data directory aside and restart \
+            it. If you want a single-node cluster, remove the seeds from the node's \
+            configuration.",
         page: ("Managing nodes", "operate/nodes.md"),
     }
     SeedInOtherCluster {
         code: "seed-in-other-cluster",
         severities: [Warning, Critical],
-        meaning: "One of the node's seeds belongs to a different cluster. Separate clusters do \
-            not share queues and cannot be merged. The finding is critical if the node is \
-            the only member of its cluster, and a warning otherwise.",
-        action: "If the seed list is wrong, correct it and restart the node. Otherwise, choose \
-            the cluster to keep. On each node outside that cluster, consume the remaining \
-            messages, stop the node, move its data directory aside and restart it. Then \
-            add the node with `squorum node add ID`.",
+        meaning: "The node and one of its seeds belong to different clusters. Separate clusters do \
+            not share queues and cannot be merged. This is reported as critical if the node \
+            is the only member of its cluster, and as a warning otherwise.",
+        action: "If the seed list is wrong, correct it and restart the node. Otherwise, decide \
+            which cluster to keep, and move the other nodes into it. To move a node, first \
+            consume its remaining messages. Then stop the node, move its data directory aside \
+            and restart it. Finally, add it to the cluster with `squorum node add ID`.",
         page: ("Managing nodes", "operate/nodes.md"),
     }
     MixedVersions {
         code: "mixed-versions",
         severities: [Info],
-        meaning: "The running members report different versions of Squorum. This is normal \
+        meaning: "The members are not all running the same version of Squorum. This is normal \
             during a rolling upgrade.",
         action: "Continue the upgrade until all nodes run the same version.",
         page: ("Upgrades", "operate/upgrades.md"),
@@ -253,8 +265,9 @@ finding_kinds! {
     UpgradeInProgress {
         code: "upgrade-in-progress",
         severities: [Info],
-        meaning: "The responding node supports a higher feature level than the cluster uses, but \
-            another member still runs an older version.",
+        meaning: "The node that you queried has been upgraded, but at least one other member still \
+            runs an older version. The cluster stays at its current feature level until every \
+            member has been upgraded.",
         action: "Upgrade the remaining nodes one at a time. Wait for the cluster to be healthy \
             before you upgrade the next node.",
         page: ("Upgrades", "operate/upgrades.md"),
@@ -262,10 +275,11 @@ finding_kinds! {
     UpgradeReadyToFinish {
         code: "upgrade-ready-to-finish",
         severities: [Info],
-        meaning: "All members support a higher feature level than the cluster uses. New features \
-            are still disabled, and you can still roll back.",
-        action: "Run `squorum upgrade finish`, or wait. The upgrade finishes automatically \
-            after the cluster has been healthy for one hour.",
+        meaning: "All members have been upgraded, but the cluster's feature level has not been \
+            raised yet. Until it is raised, the new features are disabled and you can still \
+            roll back to the previous version.",
+        action: "Run `squorum upgrade finish` to finish the upgrade now. Otherwise, it will finish \
+            automatically once the cluster has been healthy for one hour.",
         page: ("Upgrades", "operate/upgrades.md"),
     }
     AuthenticationDisabled {
@@ -280,97 +294,102 @@ finding_kinds! {
     AuthenticationNotEnforced {
         code: "authentication-not-enforced",
         severities: [Info],
-        meaning: "The cluster has access keys but still accepts unauthenticated SQS requests. \
-            This is the state between `squorum secure --prepare` and `squorum secure`.",
-        action: "Run `squorum secure --check` to list the clients that would be denied, then \
-            run `squorum secure`.",
+        meaning: "The cluster has access keys, but it still accepts unauthenticated SQS requests. \
+            This is expected if you have run `squorum secure --prepare` but have not yet run \
+            `squorum secure`.",
+        action: "Run `squorum secure --check` to see which clients would be denied access, then \
+            run `squorum secure` to enable authentication.",
         page: ("Authentication", "secure/authentication.md"),
     }
     SecurityIncomplete {
         code: "security-incomplete",
         severities: [Info],
-        meaning: "Authentication is enabled, but the peer port does not require TLS, or data is \
-            stored in plaintext. Anyone with access to that port or to a data directory \
-            can bypass authentication.",
-        action: "Set `--cluster-tls-directory` and `--master-key-file` on every node. Until \
-            then, restrict the peer port and the data directories to the cluster's \
-            operators.",
+        meaning: "Authentication is enabled, but the cluster does not require TLS on the peer port, \
+            or does not encrypt its data on disk. An attacker could bypass authentication by \
+            connecting to an unprotected peer port or by reading an unencrypted data \
+            directory.",
+        action: "Set `--cluster-tls-directory` and `--master-key-file` on every node. Until you \
+            have done so, make sure that only the cluster's operators can access the peer \
+            port and the data directories.",
         page: ("Security model", "concepts/security-model.md"),
     }
     CertificateExpiring {
         code: "certificate-expiring",
         severities: [Warning],
-        meaning: "One of the responding node's TLS certificates has expired or expires in less \
-            than 21 days. Clients and peers that verify the certificate cannot connect \
-            after it expires.",
+        meaning: "A TLS certificate on the node that you queried has expired, or will expire within \
+            21 days. Once the certificate has expired, clients and other nodes that verify it \
+            can no longer connect.",
         action: "Replace the certificate files. The node reloads them without a restart.",
         page: ("TLS", "secure/tls.md"),
     }
     PeerWithoutTls {
         code: "peer-without-tls",
         severities: [Info],
-        meaning: "The responding node has a peer certificate, but its TLS handshake with a peer \
-            failed and it connected in plaintext. This is normal while you enable TLS one \
-            node at a time.",
-        action: "Start the peer with a `--cluster-tls-directory` whose certificate was issued \
-            by the same CA.",
+        meaning: "The node that you queried is configured to use TLS between nodes, but its TLS \
+            handshake with another node failed, so it connected without TLS instead. This is \
+            normal if you are in the process of enabling TLS one node at a time.",
+        action: "Start the other node with `--cluster-tls-directory`. The certificates of both \
+            nodes must be issued by the same CA.",
         page: ("TLS", "secure/tls.md"),
     }
     PeerTlsFailed {
         code: "peer-tls-failed",
         severities: [Warning],
-        meaning: "The cluster requires TLS between nodes, and the responding node's TLS \
-            handshake with a peer failed. The node cannot connect to that peer.",
-        action: "Start the peer with a `--cluster-tls-directory` whose certificate is valid and \
-            was issued by the same CA.",
+        meaning: "The node that you queried cannot connect to another node, because their TLS \
+            handshake failed and the cluster requires TLS between nodes.",
+        action: "Start the other node with `--cluster-tls-directory`, and check that its \
+            certificate is valid. The certificates of both nodes must be issued by the same \
+            CA.",
         page: ("TLS", "secure/tls.md"),
     }
     EncryptionPending {
         code: "encryption-pending",
         severities: [Info, Warning],
         meaning: "At least one member is configured for encryption at rest, but new messages are \
-            still stored in plaintext. The finding is informational while some members \
-            have no keys or an upgrade is unfinished. It is a warning if all members have \
-            keys but do not share a master key.",
+            still stored in plaintext. This is only informational if some members have no \
+            master key yet, or if an upgrade has not been finished. It becomes a warning if \
+            every member has a master key, but the members do not all have the same one.",
         action: "Start every member with the same `--master-key-file` or with a working \
-            `--kms-endpoint`, and finish any pending upgrade. `squorum keys` lists the \
-            keys of each node.",
+            `--kms-endpoint`. If an upgrade is in progress, finish it. To see which keys each \
+            node has, run `squorum keys`.",
         page: ("Encryption at rest", "secure/encryption-at-rest.md"),
     }
     MasterKeyMissing {
         code: "master-key-missing",
         severities: [Warning],
-        meaning: "A member does not have the cluster's current master key. It cannot encrypt or \
-            decrypt data, so it is not ready.",
-        action: "Add the key to the member's `--master-key-file`, or restore the member's \
-            access to its `--kms-endpoint`.",
+        meaning: "A member does not have the cluster's current master key. Without this key, the \
+            member cannot encrypt or decrypt data, so it reports that it is not ready.",
+        action: "Add the missing key to the member's `--master-key-file`. If the member uses a KMS \
+            instead, make sure that it can access the KMS at `--kms-endpoint`.",
         page: ("Encryption at rest", "secure/encryption-at-rest.md"),
     }
     KmsUnavailable {
         code: "kms-unavailable",
         severities: [Warning],
-        meaning: "A member cannot use its KMS. The finding includes the error from the last \
-            attempt.",
-        action: "Check the KMS, the key in `--kms-key` and the node's AWS credentials. Do not \
-            restart any node until the problem is fixed, because a node needs the KMS to \
-            start serving requests.",
+        meaning: "A member's requests to the KMS are failing. `squorum status` shows the most \
+            recent error.",
+        action: "Check that the KMS is reachable, that `--kms-key` names a usable key, and that \
+            the node's AWS credentials are valid. Do not restart any node until the problem \
+            is fixed, because a restarted node cannot serve requests without the KMS.",
         page: ("Encryption at rest", "secure/encryption-at-rest.md"),
     }
     KmsKeyUnknown {
         code: "kms-key-unknown",
         severities: [Info],
-        meaning: "The KMS does not recognize a queue's `KmsMasterKeyId`, so the queue's messages \
-            are encrypted with the account key instead.",
+        meaning: "A queue's `KmsMasterKeyId` attribute names a key that the KMS does not recognize. \
+            Squorum encrypts the queue's messages with the account key instead.",
         action: "Set `KmsMasterKeyId` to a key that exists in the KMS, or remove the attribute.",
         page: ("Encryption at rest", "secure/encryption-at-rest.md"),
     }
     MessagesUndecryptable {
         code: "messages-undecryptable",
         severities: [Warning],
-        meaning: "A member recently failed to decrypt messages in a queue. The finding lists the \
-            queue, the first few message IDs and the error.",
-        action: "Restore access to the KMS key. The messages are kept until their retention \
-            period expires, and are delivered as soon as they can be decrypted.",
+        meaning: "A member recently failed to decrypt some of the messages in a queue. `squorum \
+            status` shows the name of the queue, the IDs of the first few affected messages, \
+            and the error.",
+        action: "Restore access to the KMS key. The affected messages stay in the queue until \
+            their retention period expires, and they will be delivered as soon as they can be \
+            decrypted.",
         page: ("Encryption at rest", "secure/encryption-at-rest.md"),
     }
 }

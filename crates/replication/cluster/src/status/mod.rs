@@ -211,9 +211,9 @@ impl ClusterStatus {
                 Some(reason) => format!("Startup has not completed: {reason}."),
                 None => "The node is still starting.".to_owned(),
             },
-            "Resolve the cause of the delay. To bootstrap a new cluster, all seeds must \
-             be running with the same settings. To join an existing cluster, this node \
-             must be added on one of its members.",
+            "If you are bootstrapping a new cluster, make sure that all seeds are running \
+             with the same settings. If this node is joining an existing cluster, run \
+             `squorum status` on one of the members to see the command that adds it.",
         );
         ClusterStatus {
             cluster_id: None,

@@ -25,13 +25,14 @@ fn other_cluster(input: &StatusInput<'_>) -> Option<Finding> {
     }
     let is_single_node = input.members.len() == 1;
     let next_step = if is_single_node {
-        "Choose the cluster whose queues you want to keep. On each node outside that \
-         cluster, consume the remaining messages, stop the node, move its data \
-         directory aside and restart it. Then run the `squorum node add` command that \
-         `squorum status` shows in the cluster that you kept."
+        "Decide which cluster to keep, and move the other nodes into it. To move a node, \
+         first consume its remaining messages. Then stop the node, move its data directory \
+         aside and restart it. Finally, run `squorum status` on the cluster that you kept. \
+         It shows the `squorum node add` command to run."
     } else {
-        "Correct this node's seeds and restart it. If those seeds should be members of \
-         this cluster, run `squorum status` on them for advice."
+        "Correct this node's seeds and restart the node. If the seed list is already \
+         correct, run `squorum status` on each seed that is in another cluster, and follow \
+         its advice."
     };
     let finding = Finding::new(
         FindingKind::SeedInOtherCluster,
@@ -57,13 +58,15 @@ fn alone(input: &StatusInput<'_>) -> Option<Finding> {
         Finding::new(
             FindingKind::SingleNodeWithSeeds,
             "this node has seeds but is the only member of its cluster",
-            "A node joins its seeds only if it starts with an empty data directory. This \
-             node already had data, so its data is not replicated.",
+            "A node joins the cluster of its seeds only if it starts with an empty data \
+             directory. This node already had data when it started, so it has remained a \
+             single-node cluster, and its data is not replicated.",
             format!(
-                "To grow this cluster, start {} with the same seeds and no data, then run \
-                 the `squorum node add` command that `squorum status` shows. To join \
-                 their cluster instead, stop this node, move its data directory aside and \
-                 restart it. To keep a single node, remove the seeds.",
+                "To grow this cluster, start {} with the same seeds and no data. `squorum \
+                 status` will then show the `squorum node add` command to run. If the \
+                 seeds already form a cluster that this node should join, stop this node, \
+                 move its data directory aside and restart it. If you want a single-node \
+                 cluster, remove the seeds from this node's configuration.",
                 others.join(", ")
             ),
         )
@@ -81,10 +84,10 @@ fn two_members(input: &StatusInput<'_>) -> Option<Finding> {
         Finding::new(
             FindingKind::TwoMembers,
             "a cluster with two members cannot tolerate any failure",
-            "A majority requires both members, so the cluster becomes unavailable if \
-             either one stops.",
-            "Start a third node with the same seeds, then run the `squorum node add` \
-             command that `squorum status` shows.",
+            "Both members are needed to form a majority, so the cluster becomes \
+             unavailable if either one stops.",
+            "Start a third node with the same seeds. `squorum status` will then show the \
+             `squorum node add` command to run.",
         )
     })
 }

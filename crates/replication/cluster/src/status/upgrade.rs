@@ -35,8 +35,8 @@ pub(super) fn upgrade(input: &StatusInput<'_>) -> Option<Finding> {
                 "All nodes support feature level {known}, but the cluster still uses \
                  level {meta}. New features are disabled, and you can still roll back."
             ),
-            "Run `squorum upgrade finish`, or wait. The upgrade finishes automatically \
-             after the cluster has been healthy for one hour.",
+            "Run `squorum upgrade finish` to finish the upgrade now. Otherwise, it will \
+             finish automatically once the cluster has been healthy for one hour.",
         )),
         Some(Straggler::Older { node, .. }) => Some(Finding::new(
             FindingKind::UpgradeInProgress,

@@ -78,7 +78,7 @@ impl<O: Send + 'static> Group<O> {
                 Ok(result) => result?,
                 Err(_) => tracing::debug!(
                     group = self.inner.group.0,
-                    "retrying the snapshot trigger for a checkpoint"
+                    "timed out requesting a snapshot for a checkpoint; retrying"
                 ),
             }
         }

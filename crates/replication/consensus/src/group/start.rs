@@ -36,7 +36,7 @@ impl<O: Send + 'static> Group<O> {
     /// contacted by another member.
     #[allow(
         clippy::too_many_lines,
-        reason = "straight-line code that wires the components together"
+        reason = "the function is a simple sequence of setup steps"
     )]
     pub async fn start<S, R>(
         options: GroupOptions,

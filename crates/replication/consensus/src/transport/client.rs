@@ -280,7 +280,8 @@ impl RaftNetworkV2<TypeConfig> for PeerClient {
                 permit = throttle.acquire() => self.permit = Some(permit),
             }
             let waited = NetworkError::from_string(
-                "retrying with a fresh snapshot after waiting for another transfer",
+                "the snapshot had to wait for another transfer to finish; retrying with a \
+                 fresh snapshot",
             );
             return Err(RPCError::from(waited).into());
         };

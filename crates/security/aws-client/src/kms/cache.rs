@@ -105,8 +105,8 @@ impl<K: Clone> State<K> {
             }
             Err(error) => {
                 if let Some((old, _)) = self.keys.get(name) {
-                    tracing::warn!(%error, "could not refresh a data key; using cached keys beyond their reuse \
-                         period");
+                    tracing::warn!(%error, "could not refresh a data key; continuing to use cached keys even \
+                         though their reuse period has expired");
                     self.failed_at = Some(Instant::now());
                     return Ok(old.clone());
                 }

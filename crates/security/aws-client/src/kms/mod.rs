@@ -95,7 +95,8 @@ impl Kms {
         let (key, wrapped) = Box::pin(generated).await?;
         let plaintext = self.decrypt(&wrapped, cluster).await?;
         if plaintext.key != key {
-            let reason = "Decrypt returned a different key than GenerateDataKey";
+            let reason = "the key that the KMS returned from Decrypt does not match the key from \
+                 GenerateDataKey";
             return Err(KmsError::Unavailable(reason.to_owned()));
         }
         Ok(GeneratedKey { plaintext, wrapped })
@@ -161,5 +162,5 @@ impl Kms {
 
 fn plaintext_key(plaintext: Option<Blob>) -> Result<Key, Failure> {
     let key = plaintext.and_then(|bytes| Key::from_slice(bytes.as_ref()));
-    key.ok_or_else(|| Failure::malformed("Plaintext is missing or is not 32 bytes long"))
+    key.ok_or_else(|| Failure::malformed("the Plaintext field of the KMS response is missing or is not 32 bytes long"))
 }

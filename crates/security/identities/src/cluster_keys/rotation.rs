@@ -26,7 +26,8 @@ pub enum RotationError {
     #[error("rotating these keys requires feature level 6; run `squorum upgrade finish` first")]
     AwaitsUpgrade,
     #[error(
-        "{SIGNING_KEYS_MAX} earlier keys are still valid; wait until one expires, or use --revoke"
+        "cannot add another key because {SIGNING_KEYS_MAX} earlier keys are still valid; \
+         wait until one expires, or use --revoke"
     )]
     TooManySigningKeys,
     #[error("the cluster already has {DEDUPLICATION_KEYS_MAX} deduplication keys")]
@@ -38,7 +39,7 @@ pub enum RotationError {
          first"
     )]
     NotEncrypted,
-    #[error("another rotation of the same key was started concurrently")]
+    #[error("another request is already rotating the same key")]
     Superseded,
     #[error(transparent)]
     Change(#[from] ChangeError),

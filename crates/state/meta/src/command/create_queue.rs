@@ -131,7 +131,7 @@ impl CreateQueue {
             return Ok(None);
         };
         let record = context.live_queue(queue)?;
-        assert!(record.is_some(), "a name row must refer to a live queue");
+        assert!(record.is_some(), "an entry in the name index must refer to an existing queue");
         Ok(record)
     }
 

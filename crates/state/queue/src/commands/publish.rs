@@ -138,7 +138,7 @@ fn recipients_of(publication: &Publication) -> impl Iterator<Item = &Recipient> 
 
 fn shard_of(recipient: &Recipient) -> ShardId {
     ShardId(
-        u16::try_from(recipient.shard).expect("shard numbers were validated with the publication"),
+        u16::try_from(recipient.shard).expect("the shard number was checked when the publication was validated"),
     )
 }
 

@@ -61,7 +61,7 @@ impl Partition {
         let target = dead_letters.target.unwrap_or_default();
         let (partition, shard) = choose_target(&target, &candidate.group_id, candidate.seq);
         let stored = self.read_message(step, candidate.lane, candidate.seq)?;
-        let stored = stored.ok_or_else(|| corrupt("a delivery row refers to a missing message"))?;
+        let stored = stored.ok_or_else(|| corrupt("a delivery record refers to a message that does not exist"))?;
         let message = TransferredMessage {
             envelope: stored.envelope,
             sent_at_ms: step.to_wall_ms(stored.sent_at.0),
@@ -119,7 +119,7 @@ pub(super) fn choose_target(
 ) -> (PartitionId, ShardId) {
     assert!(
         is_valid_target(target),
-        "transfer targets are validated before use"
+        "the transfer target should already have been validated"
     );
     let (queue, count) = (QueueId(target.queue), target.partition_count as u16);
     let partition = if group_id.is_empty() {

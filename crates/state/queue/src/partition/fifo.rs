@@ -244,7 +244,8 @@ impl Partition {
     ) {
         assert!(
             group.position == 0 && position > 0,
-            "a group must enter the available index once, at a nonzero position"
+            "a message group must not be added to the available index twice or at position \
+             zero"
         );
         group.position = position;
         let floor = &mut self.row.available_floor;
@@ -266,7 +267,7 @@ impl Partition {
 
     fn group<T: Txn>(&self, step: &Step<'_, T>, group_id: &str) -> Result<GroupRow, StoreError> {
         let group = rows::get(step.txn, &self.keys.message_group(group_id))?;
-        group.ok_or_else(|| corrupt("a message refers to a missing group"))
+        group.ok_or_else(|| corrupt("a message belongs to a message group that does not exist"))
     }
 
     /// Returns the sequence numbers of the first `count` messages in a group. The group must have
@@ -313,6 +314,6 @@ impl Partition {
         self.successors.record_run(&seqs);
         seqs.get(1)
             .copied()
-            .ok_or_else(|| corrupt("a group has fewer messages than its row records"))
+            .ok_or_else(|| corrupt("a message group contains fewer messages than its stored count"))
     }
 }

@@ -143,7 +143,7 @@ impl Partition {
         let range = self.keys.tenant_messages_after(tenant, sort_key);
         let next = first_sort_key(step.txn, &range.start, &range.end)?;
         let next = next
-            .ok_or_else(|| corrupt("a tenant has fewer visible messages than its row records"))?;
+            .ok_or_else(|| corrupt("a tenant has fewer visible messages than its stored count"))?;
         (row.head_order, row.head_seq) = next;
         step.txn.delete(self.keys.tenant_message(tenant, next));
         self.insert_tenant_head(step, tenant, next);

@@ -15,7 +15,8 @@ pub(super) fn accept(
     options: &Options,
     error: &OpenError,
 ) -> Result<Replay, OpenError> {
-    tracing::error!(%error, "the write-ahead log has lost synced data; continuing with the records that remain");
+    tracing::error!(%error, "the write-ahead log has lost data that was already synced to disk; continuing with \
+         the remaining records");
     let mut replay = Replay::new(options);
     replay.has_loss = true;
     let mut segments = found.segments.iter();

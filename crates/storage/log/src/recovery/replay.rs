@@ -240,14 +240,14 @@ impl Replay {
             return Err(corrupt(
                 number,
                 self.end_offset,
-                "the record does not match the marker file",
+                "the record's checksum does not match the checksum in the sync marker file",
             ));
         }
         if self.has_head && !votes_agree(&self.groups, marker) {
             return Err(corrupt(
                 number,
                 self.end_offset,
-                "the votes do not match the marker file",
+                "the votes in the log do not match the votes in the sync marker file",
             ));
         }
         Ok(())

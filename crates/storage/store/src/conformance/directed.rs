@@ -42,7 +42,7 @@ fn assert_whole(rows: &Rows, keys: u8) {
     );
     assert!(
         rows.windows(2).all(|pair| pair[0].1 == pair[1].1),
-        "rows from different batches are visible together: {rows:?}"
+        "a read returned a mix of rows from different batches: {rows:?}"
     );
 }
 
@@ -79,7 +79,7 @@ pub fn replace_range_is_all_or_nothing<S: Subject>(mut subject: S) {
         assert_eq!(
             rows(subject.store(), ALL),
             old,
-            "a rejected replacement modified the store"
+            "the store was modified even though the range replacement was rejected"
         );
     }
     replace(&subject, "b".."b", vec![]).expect_err("an empty range should be rejected");
@@ -94,7 +94,7 @@ pub fn replace_range_is_all_or_nothing<S: Subject>(mut subject: S) {
     assert_eq!(
         rows(&snapshot, ALL),
         old,
-        "a snapshot changed when a range was replaced"
+        "replacing a range changed the contents of an existing snapshot"
     );
     drop(snapshot);
     subject.crash(0);
