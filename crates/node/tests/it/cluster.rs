@@ -7,6 +7,7 @@ use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use bytes::Bytes;
 use futures::StreamExt;
+use futures::future::join_all;
 use parking_lot::Mutex;
 use squorum_consensus::testing::small_log;
 use squorum_node::{FileSystemDisk, Node, NodeOptions, NodeParts};
@@ -14,8 +15,8 @@ use squorum_peer::{TcpDialer, accept};
 use squorum_queue::Limits;
 use squorum_store::memory::MemoryStore;
 use squorum_types::service::{
-    Authorized, CreateQueue, MessageError, Messages, QueueInfo, Queues, ReceiveRequest,
-    ReceivedMessage, SendEntry, SentMessage, ServiceError,
+    Authorized, CreateQueue, MessageError, MessageState, Messages, PeekPosition, QueueInfo, Queues,
+    ReceiveRequest, ReceivedMessage, SendEntry, SentMessage, ServiceError,
 };
 use squorum_types::{
     AccountId, AttributeChanges, Caller, Clock, Entropy, NodeId, QueueAttributes, QueueName,
@@ -361,6 +362,35 @@ impl Client {
             .gateway()
             .send(&caller(), &Authorized::new(Arc::clone(queue)), entries)
             .await
+    }
+
+    /// Sends 90 distinct messages for each partition of a standard queue, and returns the total.
+    ///
+    /// A gateway only moves on to the next partition when about 1 MiB of sends is pending for the
+    /// previous one, so the messages are large and are all sent concurrently.
+    pub(crate) async fn fill_partitions(&self, queue: &Arc<QueueInfo>) -> usize {
+        let batches = 9 * usize::from(queue.partition_count);
+        let sends = (0..batches).map(|batch| {
+            let entries = (0..10).map(|n| entry("", &format!("{:011000}", 10 * batch + n)));
+            self.send_all(queue, entries.collect())
+        });
+        for sent in join_all(sends).await {
+            assert!(sent.unwrap().iter().all(Result::is_ok));
+        }
+        let mut used = 0;
+        for partition in 0..queue.partition_count {
+            let start = PeekPosition {
+                partition,
+                place: None,
+            };
+            let page = self
+                .0
+                .gateway()
+                .peek(queue, MessageState::Visible, start, 1);
+            used += page.await.unwrap().messages.len();
+        }
+        assert!(used > 1, "all messages were sent to the same partition");
+        10 * batches
     }
 
     pub(crate) async fn receive(

@@ -265,13 +265,9 @@ fn no_partition_starves() {
         .collect();
     block_on(async {
         let queue = clients[0].create("standard").await;
-        // Each node sends to its preferred partition. A single node must be able to drain all of
-        // them.
-        for number in 0..300 {
-            let client = &clients[number % NODES];
-            client.send(&queue, "", &number.to_string()).await.unwrap();
-        }
-        let bodies: BTreeSet<_> = clients[2].drain(&queue, 300).await.into_iter().collect();
-        assert_eq!(bodies.len(), 300);
+        // A single node must be able to drain all partitions.
+        let sent = clients[0].fill_partitions(&queue).await;
+        let bodies = BTreeSet::from_iter(clients[2].drain(&queue, sent).await);
+        assert_eq!(bodies.len(), sent);
     });
 }

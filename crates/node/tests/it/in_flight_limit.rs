@@ -49,12 +49,8 @@ fn a_queue_of_several_partitions_has_one_limit() {
     block_on(async {
         let queue = clients[0].create("orders").await;
         assert_eq!(queue.partition_count as usize, NODES);
-        // Each node sends to the partitions that it leads, if any, so a single partition is
-        // unlikely to reach the limit.
-        for number in 0..3 * (LIMIT - 10) {
-            let client = &clients[number % NODES];
-            client.send(&queue, "", "body").await.unwrap();
-        }
+        // Each partition holds fewer messages than the limit, so none can reach it alone.
+        clients[0].fill_partitions(&queue).await;
         let mut held = Vec::new();
         for (index, client) in clients.iter().enumerate() {
             let rejected = loop {
