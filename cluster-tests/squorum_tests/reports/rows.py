@@ -62,8 +62,8 @@ SECTIONS = (
         without flushing them, which discards all data that has not been synced.
 
         Clients get exceptions while the whole cluster is down. The target is that a node accepts
-        sends within 5 seconds of the restart. The table shows the slowest recovery of each variant,
-        and the summary reports the time until the first node was serving as the pause.""",
+        sends within 5 seconds of the restart. The table shows the slowest recovery of each variant.
+        In the summary, the pause is the time until the first node was serving again.""",
         (
             total("Outages", "losses"),
             FIRST_NODE_BACK,

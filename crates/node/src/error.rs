@@ -51,6 +51,9 @@ pub(crate) fn failed_read(error: StoreError) -> ServiceError {
 /// Builds the error to return when the metadata group responds to a command with the wrong kind of
 /// outcome.
 pub(crate) fn unexpected_outcome(outcome: &Outcome) -> ServiceError {
-    tracing::debug!(?outcome, "a metadata command returned an unexpected outcome");
+    tracing::debug!(
+        ?outcome,
+        "a metadata command returned an unexpected outcome"
+    );
     internal("the metadata group returned an unexpected outcome")
 }

@@ -5,10 +5,10 @@ use std::path::Path;
 
 use rustix::fs::statfs;
 
-const COPY_ON_WRITE: &str =
-    "on a copy-on-write file system, the node may stop working when the disk fills up, and \
+const COPY_ON_WRITE: &str = "on a copy-on-write file system, the node may stop working when the disk fills up, and \
      cannot recover until space is freed";
-const NETWORK: &str = "Squorum has not been tested with the sync and locking behavior of network file systems";
+const NETWORK: &str =
+    "Squorum has not been tested with the sync and locking behavior of network file systems";
 /// The file systems that we do not support. Each entry has the `statfs(2)` magic number, the name
 /// and a description of the problem.
 const UNSUPPORTED: [(u32, &str, &str); 6] = [

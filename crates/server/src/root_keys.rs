@@ -37,8 +37,10 @@ impl RootKeys {
                 Ok(Some(keys))
             }
             Err(error) if squorum_node::is_bootstrapped(store)? => {
-                tracing::warn!("{error:#}; ignoring the file because it is only needed to bootstrap a new \
-                     cluster");
+                tracing::warn!(
+                    "{error:#}; ignoring the file because it is only needed to bootstrap a new \
+                     cluster"
+                );
                 Ok(None)
             }
             Err(error) => Err(error),

@@ -124,8 +124,10 @@ pub struct AttributeChanges {
 pub enum AttributeConflict {
     #[error("only one type of server-side encryption can be enabled")]
     TwoEncryptions,
-    #[error("a per-message-group throughput limit requires the deduplication scope to be the \
-         message group")]
+    #[error(
+        "a per-message-group throughput limit requires the deduplication scope to be the \
+         message group"
+    )]
     ThroughputLimitWithoutScope,
 }
 

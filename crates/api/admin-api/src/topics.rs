@@ -75,7 +75,9 @@ impl SubscriptionProblem {
         match self {
             SubscriptionProblem::Unconfirmed => "the subscription is not confirmed",
             SubscriptionProblem::NoQueue => "the queue does not exist",
-            SubscriptionProblem::Forbidden => "the queue's policy does not allow the topic to send messages",
+            SubscriptionProblem::Forbidden => {
+                "the queue's policy does not allow the topic to send messages"
+            }
             SubscriptionProblem::NoKey => "the queue's KMS key is unavailable; see the node's log",
         }
     }

@@ -26,7 +26,10 @@ pub(crate) struct Request {
 pub(crate) struct RequestOptions {
     /// The permit that counts this operation against the gateway's capacity. It is held for as long
     /// as the request exists, even if the caller has stopped waiting.
-    #[expect(dead_code, reason = "the field is never read, but dropping it would release its permits")]
+    #[expect(
+        dead_code,
+        reason = "the field is never read, but dropping it would release its permits"
+    )]
     pub(crate) admission: Option<Admission>,
     /// If set, the leader proposes this receive only if the given partition has messages available.
     pub(crate) fresh: Option<PartitionId>,

@@ -203,7 +203,9 @@ impl HandshakeCheck {
                 .accepts(handshake.caller, handshake.incarnation)
         {
             let caller = handshake.caller;
-            let reason = format!("the identity of node {caller} has not been verified since it last started");
+            let reason = format!(
+                "the identity of node {caller} has not been verified since it last started"
+            );
             return Err(Status::unavailable(reason));
         }
         if for_members {

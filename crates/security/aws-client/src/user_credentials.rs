@@ -139,7 +139,8 @@ impl ProvideCredentials for NoMetadata {
     where
         Self: 'a,
     {
-        let reason = "Squorum's commands do not use instance or container metadata to obtain credentials";
+        let reason =
+            "Squorum's commands do not use instance or container metadata to obtain credentials";
         future::ProvideCredentials::ready(Err(CredentialsError::invalid_configuration(reason)))
     }
 }

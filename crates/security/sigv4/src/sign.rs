@@ -91,5 +91,6 @@ fn header_value(text: &str) -> HeaderValue {
         .bytes()
         .filter(|byte| *byte >= b' ' && *byte != 127)
         .collect();
-    HeaderValue::from_bytes(&bytes).expect("the value is valid because control characters were removed")
+    HeaderValue::from_bytes(&bytes)
+        .expect("the value is valid because control characters were removed")
 }

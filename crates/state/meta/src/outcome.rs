@@ -72,8 +72,6 @@ pub enum MetaRejection {
     Malformed(&'static str),
     #[error("{attribute} applies to FIFO queues only")]
     FifoOnly { attribute: &'static str },
-    #[error(
-        "a later retry of this request has already been rejected"
-    )]
+    #[error("a later retry of this request has already been rejected")]
     LateAttempt,
 }

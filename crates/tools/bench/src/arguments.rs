@@ -271,8 +271,7 @@ impl Arguments {
             _ => 0,
         };
         if named_fifo.is_some_and(|is_fifo| is_fifo != (groups > 0)) {
-            let reason =
-                "the queue name must end with .fifo when --groups or fifo mode is used, \
+            let reason = "the queue name must end with .fifo when --groups or fifo mode is used, \
                  and must not end with .fifo otherwise";
             return Err(Error::Argument(reason.to_owned()));
         }

@@ -60,8 +60,10 @@ pub enum ServiceError {
     OverLimit,
     /// The client retried a receive, but one of the messages from the original response has since
     /// been deleted or had its visibility timeout changed.
-    #[error("the receive request cannot be retried because its messages have since been deleted or \
-         modified")]
+    #[error(
+        "the receive request cannot be retried because its messages have since been deleted or \
+         modified"
+    )]
     AttemptNotRetryable,
     #[error("{reason}")]
     Unsupported { reason: String },

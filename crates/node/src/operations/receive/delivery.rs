@@ -47,8 +47,9 @@ impl<S: Store> Gateway<S> {
             other => return Err(unexpected(&other)),
         };
         let receive = applied.receive;
-        let receive =
-            receive.ok_or_else(|| internal("the shard returned a receive result without a sequence number"))?;
+        let receive = receive.ok_or_else(|| {
+            internal("the shard returned a receive result without a sequence number")
+        })?;
         let has_effect = !received.messages.is_empty() || !received.attempt_hash.is_empty();
         let (delivered, stored) = (&received.messages, applied.messages);
         let keys = match self.cluster_keys.receipt_handle_keys() {

@@ -96,7 +96,9 @@ impl founding_server::Founding for Introducer {
             introduction.and_then(|introduction| Introduction::try_from(introduction).ok());
         let introduction = introduction.filter(|introduction| caller == Some(introduction.node));
         let introduction = introduction.ok_or_else(|| {
-            Status::invalid_argument("the node ID in the join request does not match the caller's node ID")
+            Status::invalid_argument(
+                "the node ID in the join request does not match the caller's node ID",
+            )
         })?;
         if introduction.record.is_none()
             && let Some(address) = introduction.address

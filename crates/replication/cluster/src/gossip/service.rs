@@ -30,7 +30,9 @@ impl Members for GossipService {
         let report = request.report;
         let report = report.filter(|report| caller == Some(NodeId(report.node)));
         let report = report.ok_or_else(|| {
-            Status::invalid_argument("the node ID in the gossip report does not match the caller's node ID")
+            Status::invalid_argument(
+                "the node ID in the gossip report does not match the caller's node ID",
+            )
         })?;
         if report.address.len() > ADDRESS_BYTES_MAX {
             let reason = format!("the address is longer than {ADDRESS_BYTES_MAX} bytes");

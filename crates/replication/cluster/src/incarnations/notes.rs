@@ -41,7 +41,8 @@ pub(super) fn read_notes<V: View>(store: &V) -> Result<Notes, StoreError> {
     let notes = notes.ok_or_else(|| {
         StoreError::Corruption(
             "could not decode the stored information that is used to verify the identity \
-             of other members".to_owned(),
+             of other members"
+                .to_owned(),
         )
     })?;
     let notes = notes.members.into_iter();

@@ -109,8 +109,10 @@ fn cut_off(input: &StatusInput<'_>) -> Option<Finding> {
     Some(Finding::new(
         FindingKind::NoQuorum,
         "this node cannot reach a majority of the cluster",
-        format!("This node can reach {alive} of {all} members, including itself, but needs \
-             {needed} for a majority."),
+        format!(
+            "This node can reach {alive} of {all} members, including itself, but needs \
+             {needed} for a majority."
+        ),
         RESTORE_MAJORITY,
     ))
 }
@@ -372,8 +374,10 @@ fn full_disk(input: &StatusInput<'_>, member: &ObservedMember) -> Option<Finding
         format!("the disk of node {node} is nearly full"),
         format!("Only {free_mib} MiB of {total_mib} MiB are free."),
         match has_majority(input) {
-            true => "Free up disk space or enlarge the disk. You can also free space by receiving \
-                 and deleting messages.",
+            true => {
+                "Free up disk space or enlarge the disk. You can also free space by receiving \
+                 and deleting messages."
+            }
             false => "Free up disk space outside the data directory, or enlarge the disk.",
         },
     );

@@ -205,13 +205,18 @@ impl Raft for RaftService {
         let group = self.group_for_vote(&request)?;
         let request = messages::to_vote_request(&request)?;
         if vetoes(&group, &request) {
-            return Err(Status::new(VETO, "this node is already a candidate in an election"));
+            return Err(Status::new(
+                VETO,
+                "this node is already a candidate in an election",
+            ));
         }
         if !group
             .ballots
             .may_grant_pre_vote(NodeId(request.vote.leader_id.voted_for))
         {
-            return Err(Status::unavailable("this node is already supporting another candidate in the election"));
+            return Err(Status::unavailable(
+                "this node is already supporting another candidate in the election",
+            ));
         }
         let response = group.raft.pre_vote(request).await.map_err(stopped)?;
         Ok(Response::new(messages::vote_response(&response)))

@@ -162,5 +162,9 @@ impl Kms {
 
 fn plaintext_key(plaintext: Option<Blob>) -> Result<Key, Failure> {
     let key = plaintext.and_then(|bytes| Key::from_slice(bytes.as_ref()));
-    key.ok_or_else(|| Failure::malformed("the Plaintext field of the KMS response is missing or is not 32 bytes long"))
+    key.ok_or_else(|| {
+        Failure::malformed(
+            "the Plaintext field of the KMS response is missing or is not 32 bytes long",
+        )
+    })
 }

@@ -131,7 +131,10 @@ impl CreateQueue {
             return Ok(None);
         };
         let record = context.live_queue(queue)?;
-        assert!(record.is_some(), "an entry in the name index must refer to an existing queue");
+        assert!(
+            record.is_some(),
+            "an entry in the name index must refer to an existing queue"
+        );
         Ok(record)
     }
 

@@ -87,7 +87,10 @@ impl WorkDone {
             let record = rows::get_queue(&context.txn, self.queue)?;
             let record =
                 record.expect("a queue row must exist until every shard has dropped the queue");
-            assert!(record.dropping, "a queue must be marked as deleted before its data is dropped");
+            assert!(
+                record.dropping,
+                "a queue must be marked as deleted before its data is dropped"
+            );
             context.txn.delete(keys::queue(self.queue));
             context.mark_changed(&record);
         }

@@ -138,7 +138,8 @@ fn recipients_of(publication: &Publication) -> impl Iterator<Item = &Recipient> 
 
 fn shard_of(recipient: &Recipient) -> ShardId {
     ShardId(
-        u16::try_from(recipient.shard).expect("the shard number was checked when the publication was validated"),
+        u16::try_from(recipient.shard)
+            .expect("the shard number was checked when the publication was validated"),
     )
 }
 

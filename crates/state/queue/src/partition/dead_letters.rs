@@ -61,7 +61,8 @@ impl Partition {
         let target = dead_letters.target.unwrap_or_default();
         let (partition, shard) = choose_target(&target, &candidate.group_id, candidate.seq);
         let stored = self.read_message(step, candidate.lane, candidate.seq)?;
-        let stored = stored.ok_or_else(|| corrupt("a delivery record refers to a message that does not exist"))?;
+        let stored = stored
+            .ok_or_else(|| corrupt("a delivery record refers to a message that does not exist"))?;
         let message = TransferredMessage {
             envelope: stored.envelope,
             sent_at_ms: step.to_wall_ms(stored.sent_at.0),

@@ -53,7 +53,8 @@ impl Oracle {
             let mut known = acknowledged.lock();
             match result {
                 Ok(()) if known.failed => {
-                    known.violation = Some("a write was acknowledged after the log had failed".to_owned());
+                    known.violation =
+                        Some("a write was acknowledged after the log had failed".to_owned());
                 }
                 Ok(()) if actions < known.actions => {
                     known.violation = Some("a write was acknowledged out of order".to_owned());

@@ -91,9 +91,10 @@ fn format(list: &QueueList, names: &NodeNames) -> String {
     }
     if !list.unreachable_nodes.is_empty() {
         let nodes = names.list(&list.unreachable_nodes);
-        text +=
-            &format!("Some nodes did not respond, so the rates do not include their requests. \
-                 Unreachable nodes: {nodes}\n");
+        text += &format!(
+            "Some nodes did not respond, so the rates do not include their requests. \
+                 Unreachable nodes: {nodes}\n"
+        );
     }
     text
 }

@@ -47,8 +47,10 @@ impl FromStr for Endpoint {
 
 #[derive(Debug, Error)]
 pub(super) enum IamError {
-    #[error("the new access key was deleted again because it could not be written to standard \
-         output: {0}")]
+    #[error(
+        "the new access key was deleted again because it could not be written to standard \
+         output: {0}"
+    )]
     NotPrinted(std::io::Error),
     #[error(
         "cannot write the new access key to standard output: {error}; delete the key with \

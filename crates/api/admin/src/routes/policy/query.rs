@@ -54,8 +54,10 @@ impl ExplainQuery {
                 return Err("specify only one caller and one action".to_owned());
             }
         }
-        let caller = caller.ok_or("specify a caller with one of the parameters `user`, `role`, `access-key` or \
-             `anonymous`")?;
+        let caller = caller.ok_or(
+            "specify a caller with one of the parameters `user`, `role`, `access-key` or \
+             `anonymous`",
+        )?;
         let (action, name) = action_and_name(&action.ok_or("specify an action")?, queue, topic)?;
         Ok(ExplainQuery {
             caller,
