@@ -16,7 +16,7 @@ pub(crate) struct State {
     pub(crate) wall_ahead_ms: i64,
     /// The ID that the next new queue will receive.
     pub(crate) next_queue_id: u64,
-    /// All of the deleted queue names that are still stored were deleted at or after this time.
+    /// A lower bound on the deletion times of the deleted queue names that are still stored.
     pub(crate) deleted_floor: Timestamp,
     /// The sequence number of the oldest stored call. The stored calls are numbered
     /// `first_call..next_call`.

@@ -1,11 +1,12 @@
-//! Retains the names of deleted queues for 60 s.
+//! Remembers the names of deleted queues for 60 s.
 //!
-//! During that time the name cannot be reused, unless the cluster settings allow it. The retained
-//! record also lets a late retry of `CreateQueue` detect that it has already taken effect.
+//! During that time a name cannot be reused, unless the cluster settings allow it. We also keep the
+//! deleted queue's record, so that a late retry of `CreateQueue` can detect that it has already
+//! taken effect.
 //!
-//! Invariant: every deleted name has exactly one row in the index by deletion time, and no index
-//! row is older than `State::deleted_floor`. A sweep starts at that floor, so it never scans rows
-//! that were already deleted.
+//! The names are indexed by deletion time. Every deleted name has exactly one row in this index,
+//! and no row is older than `State::deleted_floor`. The sweep that removes expired names starts at
+//! `deleted_floor`, so it never scans rows that an earlier sweep has removed.
 
 use squorum_proto::meta as proto;
 use squorum_store::{Cursor, StoreError, Txn, View};

@@ -9,8 +9,8 @@ use squorum_types::{AccountId, Permission, QueueArn};
 use crate::policy::{with_statement, without_statement};
 
 const LABEL: &str = "new";
-/// The recursion limit of the JSON parser. The policy scanner parses each value separately, so it
-/// can accept documents that are nested more deeply.
+/// The maximum nesting depth that the JSON parser accepts. Our policy scanner can accept more
+/// deeply nested documents, because it parses each value separately.
 const READER_DEPTH_MAX: usize = 127;
 
 /// Adds a statement to a policy document and removes it again. Returns `true` if the input was a

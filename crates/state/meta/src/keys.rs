@@ -122,7 +122,8 @@ pub(crate) fn name_of(queue: &QueueKey) -> Vec<u8> {
 pub(crate) fn names_above_region(account: &AccountId, after: Option<&Region>) -> Range<Vec<u8>> {
     let account = account.as_str();
     let start = match after {
-        // The byte 1 sorts just after the separator, so this key skips every name in the region.
+        // In a key, the region is followed by a zero byte as a separator. Appending 1 instead gives
+        // a key that sorts after every queue name in that region.
         Some(after) => format!("{account}\0{}\u{1}", after.as_str()),
         None => format!("{account}\0"),
     };

@@ -111,8 +111,8 @@ impl ClusterMembership {
         self.members.sort_by_key(|member| member.node);
     }
 
-    /// Removes a node permanently. If a replacement for the node is still joining, the replacement
-    /// carries on and becomes an additional member.
+    /// Removes a node permanently. If another node is currently joining in order to replace it,
+    /// that node continues to join and becomes an ordinary new member.
     pub(crate) fn remove(&mut self, node: NodeId) {
         self.members.retain(|member| member.node != node);
         for member in &mut self.members {

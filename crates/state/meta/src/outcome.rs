@@ -20,8 +20,8 @@ pub struct MetaApplyResult {
     pub moves_changed: bool,
     /// Whether the membership changed.
     pub members_changed: bool,
-    /// Whether any record changed. Cached users, roles, access keys and policies must then be
-    /// reloaded.
+    /// Whether any record in the generic record store changed. If so, cached users, roles, access
+    /// keys and policies must be reloaded.
     pub records_changed: bool,
     /// The work items that have finished, each identified by its queue, kind and number. When an
     /// item finishes, any earlier items of the same kind for that queue are also considered
@@ -29,8 +29,8 @@ pub struct MetaApplyResult {
     pub ended_work: Vec<(QueueId, WorkKind, u64)>,
     /// Whether the cluster was bootstrapped, or its settings or feature level changed.
     pub cluster_changed: bool,
-    /// Whether there are more expired rows than this entry was allowed to delete. Proposing a tick
-    /// continues the cleanup.
+    /// Whether some expired rows remain, because one entry may only delete a limited number of
+    /// them. The caller can continue the cleanup by proposing a `Tick` command.
     pub background_work: bool,
 }
 

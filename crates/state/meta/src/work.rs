@@ -30,9 +30,9 @@ impl WorkKind {
 
 /// A change to a queue that some shards have not applied yet.
 ///
-/// The controller proposes the change to the pending shards and reports their progress. A newer
-/// item supersedes an older item of the same queue and kind, and a drop supersedes all other items
-/// of the queue.
+/// The controller proposes the change to those shards and reports their progress. A new work item
+/// supersedes any older item of the same kind for the same queue. A `Drop` item supersedes all of
+/// the queue's other items.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct WorkItem {
     pub queue: QueueId,
@@ -50,8 +50,8 @@ pub(crate) fn shards_of(
     partition_count: u16,
     shard_count: u16,
 ) -> BTreeSet<ShardId> {
-    // Partitions are assigned to shards round-robin, so we only need to look at the first
-    // `shard_count` of them.
+    // Partitions are assigned to shards round-robin, so the first `shard_count` partitions already
+    // cover every shard that the queue uses.
     (0..partition_count.min(shard_count))
         .map(|index| PartitionId { queue, index }.shard(shard_count))
         .collect()

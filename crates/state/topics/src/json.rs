@@ -26,8 +26,9 @@ const DEPTH_MAX: usize = 256;
 #[derive(Clone, Debug)]
 pub struct Document<'a> {
     text: Cow<'a, str>,
-    /// The byte offset of each key and value in the text. Arrays and objects take up a second slot,
-    /// which holds the position in this index where their contents end.
+    /// The byte offset of each key and value in the text. For an array or object, the offset is
+    /// followed by a second element, which holds the position in `index` just past the container's
+    /// contents.
     index: Vec<u32>,
 }
 
@@ -61,8 +62,8 @@ pub struct Children<'a> {
 struct Open {
     position: usize,
     is_array: bool,
-    /// Number of nested arrays that we are currently inside. Their elements are flattened into this
-    /// array.
+    /// Number of directly nested arrays that are currently open inside this array. Their elements
+    /// are flattened into this array.
     merged: usize,
 }
 
@@ -152,8 +153,8 @@ fn index(text: &[u8]) -> Vec<u32> {
             (b'[', Some(open)) if open.is_array => open.merged += 1,
             (b']', Some(open)) if open.merged > 0 => open.merged -= 1,
             (b'[' | b'{', _) if is_full => {
-                // This container is nested too deeply, so store an out-of-range offset, which is
-                // read back as `null`.
+                // This container is nested too deeply to be indexed. Store an offset past the end
+                // of the text, so that the container is later read as `null`.
                 index.push(u32::MAX);
                 skipped = 1;
             }

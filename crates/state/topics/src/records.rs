@@ -11,8 +11,10 @@ use crate::TopicArn;
 /// publish command lists every recipient.
 pub const SUBSCRIPTIONS_MAX: usize = 1_000;
 
-/// Returns the key of a `Topic` record. As with the other key functions in this module, you can
-/// pass the prefix of an ARN to get a key prefix.
+/// Returns the key of a `Topic` record.
+///
+/// Passing only a prefix of an ARN returns the corresponding key prefix. The same is true of the
+/// other key functions in this module.
 pub fn topic(arn: &str) -> RecordKey {
     RecordKey::new(RecordKind::Topic, &[arn.as_bytes()])
 }
@@ -22,8 +24,8 @@ pub fn subscription(arn: &str) -> RecordKey {
     RecordKey::new(RecordKind::Subscription, &[arn.as_bytes()])
 }
 
-/// Returns the key under which a subscription is listed for the account that created it. The value
-/// of this record is the subscription ARN.
+/// Returns the key of the index record that lists a subscription under the account that created it.
+/// The record's value is the subscription ARN.
 pub fn owned_subscription(region: &Region, owner: &str, arn: &str) -> RecordKey {
     let name = format!("{region}:{owner}:{arn}");
     RecordKey::new(RecordKind::OwnedSubscription, &[name.as_bytes()])

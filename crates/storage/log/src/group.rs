@@ -13,8 +13,8 @@ use crate::entry::LogId;
 
 /// The vote and log boundaries of one group.
 ///
-/// Separate copies are kept by the code that accepts operations, by the writer and by recovery. All
-/// three use the same methods to update their copy.
+/// The code that accepts operations, the writer and recovery each keep their own copy of this
+/// struct. All three update it through the same methods.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct GroupRecord {
     pub(crate) vote: Option<Bytes>,
@@ -89,7 +89,8 @@ pub struct GroupState {
     /// The most recently saved committed ID. It may not be durable yet.
     pub committed: Option<LogId>,
     pub purged: Option<LogId>,
-    /// The ID of the last entry, or the purged ID if the group has no live entries.
+    /// The ID of the group's last entry. If the group has no live entries, this is the ID of the
+    /// last purged entry.
     pub last: Option<LogId>,
     /// The index up to which all entries have been synced, or `None` if no entry has been synced.
     pub synced_index: Option<u64>,

@@ -12,8 +12,8 @@ pub struct Health {
     /// Time that the writer has spent waiting for free disk space. While it waits, no data is lost
     /// and no operation is acknowledged.
     pub out_of_space_for: Option<Duration>,
-    /// Disk space used by segments that have not been freed, in bytes. The checkpointer reduces it
-    /// by flushing the state store and then purging every group.
+    /// Disk space used by segments that have not been freed, in bytes. To reclaim this space, the
+    /// checkpointer flushes the state store and then purges each group's log.
     pub retained_bytes: u64,
     /// Number of segments that have not been freed.
     pub segments: u64,

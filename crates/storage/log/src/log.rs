@@ -167,8 +167,8 @@ impl Log {
         self.submit(group, Operation::Vote { group, vote }, done)
     }
 
-    /// Records a group's committed ID. The ID is written with the next batch and does not trigger a
-    /// write of its own.
+    /// Records the ID of a group's last committed entry. This does not trigger a write. Instead,
+    /// the ID is written along with the next batch.
     pub fn save_committed(&self, group: GroupId, committed: LogId) {
         let mut state = self.handle.shared.state.lock();
         if let Some(known) = state.groups.get_mut(&group) {

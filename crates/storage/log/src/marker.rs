@@ -154,8 +154,8 @@ mod tests {
     }
 
     /// Simulates two failures in a row, and returns `true` if the last acknowledged marker survives
-    /// them. The first process exits after failing to sync the marker. The second loses power while
-    /// it is writing the other slot.
+    /// both. First, a process fails to sync one slot of the marker file and exits. Then the next
+    /// process loses power while it is writing the other slot.
     fn survives(seed: u64, refreshes: bool) -> bool {
         let disk = SimDisk::new(seed);
         let mut file =
@@ -179,8 +179,8 @@ mod tests {
     #[test]
     fn a_marker_survives_a_failed_sync_and_a_torn_write() {
         assert!((0..200).all(|seed| survives(seed, true)));
-        // Without the refresh, some seeds lose the marker. This confirms that the test can detect
-        // the bug.
+        // If we skip rewriting the marker after the restart, it should be lost for some seeds. This
+        // confirms that the test is able to detect the bug.
         assert!((0..200).any(|seed| !survives(seed, false)));
     }
 }

@@ -12,12 +12,12 @@ use crate::operation::{Completion, Operation};
 struct Submission {
     operation: Operation,
     bytes: usize,
-    /// The ticket of the newest cached entry when this operation was submitted. Tickets number the
-    /// entries of all groups in submission order.
+    /// The ticket of the newest cached entry at the time this operation was submitted. A ticket is
+    /// a sequence number that orders the entries of all groups by submission.
     ticket: u64,
     done: Completion,
-    /// Committed IDs that were saved after this operation was submitted, but before the next one.
-    /// Only the latest ID is kept for each group.
+    /// The committed log IDs that were saved between the submission of this operation and the next
+    /// one. Only the latest ID is kept for each group.
     committed: BTreeMap<GroupId, LogId>,
 }
 
@@ -25,8 +25,8 @@ struct Submission {
 pub(crate) struct Batch {
     pub(crate) operations: Vec<Operation>,
     pub(crate) done: Vec<Completion>,
-    /// The ticket of the newest entry that this batch makes durable. Tickets number the entries of
-    /// all groups in submission order.
+    /// The ticket of the newest entry that this batch makes durable. A ticket is a sequence number
+    /// that orders the entries of all groups by submission.
     pub(crate) ticket: u64,
     /// The number of operations that the writer has fully encoded. If the disk fills up, the writer
     /// uses this to resume where it stopped. `encoded_entries` tracks its progress within the next
@@ -48,8 +48,8 @@ impl fmt::Debug for Batch {
 pub(crate) struct Queue {
     submissions: VecDeque<Submission>,
     bytes: usize,
-    /// Committed IDs that were saved while the queue was empty. They are written with the next
-    /// batch.
+    /// The committed log IDs that were saved while the queue was empty. They are written with the
+    /// next batch.
     committed: BTreeMap<GroupId, LogId>,
 }
 
@@ -80,8 +80,8 @@ impl Queue {
         });
     }
 
-    /// Queues a committed ID after all operations submitted so far. This ensures that the ID never
-    /// becomes durable before the entry that it refers to.
+    /// Queues a group's committed log ID behind all operations submitted so far. This ensures that
+    /// the ID never becomes durable before the entry that it refers to.
     pub(crate) fn commit(&mut self, group: GroupId, committed: LogId) {
         let last = self.submissions.back_mut();
         let place = last.map_or(&mut self.committed, |last| &mut last.committed);

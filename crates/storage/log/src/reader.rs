@@ -90,8 +90,9 @@ pub(crate) fn read(
         let region = region(&state, group, from, tail_first)?;
         drop(state);
         if let Err(error) = read_region(&region, group, &mut collected) {
-            // The segment may have been purged and recycled during the read, in which case we
-            // retry. If the segment is still in use, the error is real.
+            // The read may have failed because the segment was purged and recycled while we were
+            // reading it, in which case we just retry. If the segment is still in use, the failure
+            // has some other cause and we must report it.
             if shared.state.lock().files.contains_key(&region.segment) {
                 return Err(error);
             }

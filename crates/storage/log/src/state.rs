@@ -35,8 +35,8 @@ pub(crate) struct State {
     pub(crate) groups: BTreeMap<GroupId, Group>,
     pub(crate) files: BTreeMap<u64, Arc<dyn File>>,
     pub(crate) tails: Tails,
-    /// The ticket of the last entry that has been synced. Tickets number the entries of all groups
-    /// in submission order.
+    /// The ticket of the last entry that has been synced. A ticket is a sequence number that orders
+    /// the entries of all groups by submission.
     pub(crate) synced: u64,
     /// The number of operations submitted since the log was opened.
     pub(crate) submitted: u64,

@@ -13,8 +13,8 @@ const MIN_TIMEOUT_MICROSECONDS: u64 = 1;
 /// RocksDB would record the failed write as another error.
 pub(crate) fn failure(db: &DB) -> Option<StoreError> {
     let number = |name: &str| db.property_int_value(name).ok().flatten().unwrap_or(0);
-    // Return early if there has never been a background error. The counter is cumulative, so a
-    // nonzero value does not prove that the database is still failing.
+    // Return early if there has never been a background error. The counter is never reset, so if it
+    // is nonzero we still have to check whether the database has recovered since.
     if number("rocksdb.background-errors") == 0 {
         return None;
     }
@@ -26,8 +26,9 @@ pub(crate) fn failure(db: &DB) -> Option<StoreError> {
     }
     match store_error(error) {
         StoreError::Closed => None,
-        // If no flush is pending, it was a compaction that ran out of space. We can ignore that,
-        // because RocksDB retries the compaction and other operations are unaffected.
+        // If no memtable is waiting to be flushed, the error must have come from a compaction. We
+        // can ignore it, because RocksDB retries the compaction and other operations are
+        // unaffected.
         StoreError::NoSpace(_) if number("rocksdb.num-immutable-mem-table") == 0 => None,
         error => Some(error),
     }

@@ -8,10 +8,12 @@ const MIB: usize = 1 << 20;
 
 /// Maximum number of memtables. One accepts writes while the other is being flushed.
 ///
-/// Dividing the memory among more memtables would make each one fill up sooner, so more messages
-/// would be written to disk before they are deleted.
+/// With more memtables, each one would get a smaller share of the memory and would be flushed
+/// sooner. Fewer messages would then be deleted while still in memory, so more of them would be
+/// written to disk.
 const MEMTABLES: usize = 2;
-/// Bounds on the target size of an SST file. Within these bounds, a file is as large as a memtable.
+/// Lower and upper bounds on the target size of an SST file. The target is the size of one
+/// memtable, clamped to these bounds.
 const FILE_BYTES_MIN: usize = 4 * MIB;
 const FILE_BYTES_MAX: usize = 64 * MIB;
 /// Maximum number of input files for one compaction. This is the same as RocksDB's default.

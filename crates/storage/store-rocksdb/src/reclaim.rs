@@ -1,9 +1,9 @@
-//! Selects SST files for manual compaction to reclaim the space of deleted rows.
+//! Selects SST files for manual compaction, in order to reclaim the space used by deleted rows.
 //!
-//! RocksDB only drops a deleted row when a compaction merges it with its tombstone, and it
-//! schedules compactions based on level sizes. A drained queue can therefore keep using disk space
-//! until other queues have grown. That is too late when the disk is nearly full, so the node
-//! triggers compactions itself.
+//! RocksDB only drops a deleted row when a compaction merges the row with its tombstone. Automatic
+//! compactions are triggered by the size of each level, so the rows of a drained queue may stay on
+//! disk until other queues have written enough new data. When the disk is nearly full we cannot
+//! wait that long, so the node triggers compactions itself.
 
 use rocksdb::LiveFile;
 
@@ -42,8 +42,8 @@ pub(crate) fn choose(tables: &[Table], bytes_max: u64) -> Option<(Vec<u8>, Vec<u
     let rows: u64 = tables.iter().map(|table| table.rows).sum();
     let bytes: u64 = tables.iter().map(|table| table.bytes).sum();
     let row_bytes = bytes / rows.max(1);
-    // We skip files in the bottommost level. There are no older rows below them to delete, and
-    // RocksDB removes their tombstones automatically.
+    // Skip files in the bottommost level. Their tombstones have no older rows left to delete, and
+    // RocksDB removes such tombstones automatically.
     let deepest = tables.iter().map(|table| table.level).max()?;
     let mut best = None;
     for table in tables {
@@ -66,9 +66,9 @@ pub(crate) fn choose(tables: &[Table], bytes_max: u64) -> Option<(Vec<u8>, Vec<u
         }
     }
     let (_, table) = best?;
-    // For level 0, return a range with just one key. That is enough to select all level 0 files,
-    // because they overlap and are compacted together. A wider range would select more files from
-    // the lower levels.
+    // If the file is in level 0, return a range that contains just one key. Level 0 files overlap
+    // and are compacted together, so one key is enough to select all of them. A wider range would
+    // only pull in more files from the deeper levels.
     let end = if table.level == 0 {
         &table.start
     } else {
@@ -123,7 +123,7 @@ mod tests {
             table(6, 1_000, 100, 0, [30, 39]),
         ];
         assert_eq!(choose(&tables, 2_000), Some((vec![20], vec![29])));
-        // With a lower limit, every possible compaction is too large.
+        // With a lower size limit, none of the candidate compactions is small enough.
         assert_eq!(choose(&tables, 1_000), None);
     }
 

@@ -118,8 +118,9 @@ impl Tables {
         options.set_move_files(true);
         options.set_snapshot_consistency(true);
         options.set_allow_global_seqno(true);
-        // Other key ranges may have been written since we flushed, so the memtable may not be
-        // empty. Let RocksDB flush it again if necessary, rather than fail the ingestion.
+        // We flushed earlier, but writes to other key ranges may have been added to the memtable
+        // since then. Allow RocksDB to flush again if it needs to, instead of failing the
+        // ingestion.
         options.set_allow_blocking_flush(true);
         let files = self.files.iter().collect();
         db.ingest_external_file_opts(&options, files)

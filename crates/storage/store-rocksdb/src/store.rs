@@ -114,8 +114,9 @@ impl RocksStore {
 
 /// Returns `true` if a new store may be created in `path`.
 ///
-/// SST files without a `CURRENT` file are reported as corruption, because RocksDB would treat them
-/// as obsolete and delete them.
+/// If the directory contains SST files but no `CURRENT` file, this returns a corruption error.
+/// Creating a store there would lose data, because RocksDB would treat the SST files as obsolete
+/// and delete them.
 fn is_new(path: &Path) -> Result<bool, StoreError> {
     let mut has_tables = false;
     let entries = std::fs::read_dir(path).map_err(|error| file_error("list", path, &error))?;

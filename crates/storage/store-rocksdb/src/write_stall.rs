@@ -12,11 +12,11 @@ use crate::options::write_options;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(1);
 
-/// Blocks while RocksDB has stopped accepting writes. Returns an error if a flush has failed.
+/// Blocks for as long as RocksDB is refusing writes. Returns an error if a flush has failed.
 ///
-/// A stall only begins when RocksDB replaces a full memtable, so we first send an empty write to
-/// trigger that. We do not wait if RocksDB is merely slowing writes down, because such a delay is
-/// always temporary.
+/// RocksDB only starts a write stall when it replaces a full memtable. We therefore send an empty
+/// write first, which makes RocksDB replace the memtable if it is full. If RocksDB is only slowing
+/// writes down, we return immediately, because such a delay is always temporary.
 pub(crate) fn wait_until_writable(db: &DB) -> Result<(), rocksdb::Error> {
     let mut options = write_options();
     options.set_no_slowdown(true);

@@ -40,9 +40,9 @@ const PART_ROWS_MAX: usize = 64 * 1024;
 /// Maximum size of the buffer while the disk is full. Beyond this size, commits block until space
 /// is available.
 const POSTPONED_BYTES_MAX: usize = 1 << 30;
-/// Number of attempts that a reader makes to open a consistent view without blocking spills (writes
-/// of the buffer to the base store). If a spill interferes with every attempt, the reader takes the
-/// spill lock.
+/// Number of times a reader tries to open a consistent view without taking the spill lock. An
+/// attempt fails if a spill (a write of the buffer to the base store) starts at the same time. If
+/// every attempt fails, the reader takes the lock, which blocks new spills.
 const OPEN_TRIES_MAX: usize = 3;
 
 /// A [`Store`] with a write buffer in front of it. Clones share the same buffer, which is written
@@ -162,8 +162,9 @@ impl<S: Store> Shared<S> {
         parts.iter_mut().map(take).collect()
     }
 
-    /// Opens a consistent view of the store, consisting of copies of the given buffer parts and a
-    /// view of the base store. The base view never contains writes that are newer than the copies.
+    /// Opens a consistent view of the store. Returns a copy of each of the given buffer parts,
+    /// together with a view of the base store. The view of the base store never contains a write
+    /// that was made after the parts were copied.
     fn open<T>(&self, parts: RangeInclusive<usize>, open_base: impl Fn() -> T) -> (Vec<Part>, T) {
         let open = || {
             let locked = self.lock(parts.clone()).into_iter();
@@ -216,8 +217,8 @@ impl<S: Store> Store for Buffered<S> {
         let begun = self.0.spills_started.load(Ordering::SeqCst);
         if self.0.write(batch) {
             let mut spills = self.0.spills.lock();
-            // Another group may have started a spill while we were waiting for the lock, in which
-            // case we don't need another.
+            // Another group may have started writing out the buffer while we were waiting for the
+            // lock. In that case, there is nothing left for us to do.
             if self.0.spills_started.load(Ordering::SeqCst) == begun {
                 self.0.spill_or_postpone(&mut spills)?;
             }
@@ -244,8 +245,9 @@ impl<S: Store> Store for Buffered<S> {
         let replacement = self.base().prepare_range(range, rows, scratch)?;
         let shared = Arc::clone(&self.0);
         Ok(Replacement::new(move || {
-            // Empty the buffer first, because its rows would hide the new rows in the range. This
-            // takes two spills, since the buffer keeps the most recently spilled rows in memory.
+            // Empty the buffer first, because any buffered rows in the range would hide the new
+            // rows. We have to write the buffer out twice. The first write leaves a copy of the
+            // rows in memory for readers, and the second one discards that copy.
             wait_for_space(|| shared.spill_now())?;
             wait_for_space(|| shared.spill_now())?;
             replacement.replace()

@@ -15,8 +15,9 @@ const DELETE: u64 = 0x4445_4c00_0000_0002;
 
 /// A running digest over a sequence of writes.
 ///
-/// Each hash seeds the next one, and XXH3 includes the length of its input. The digest therefore
-/// depends on both the order of the writes and the boundary between each key and its value.
+/// Each hash is used as the seed of the next one, so the digest depends on the order of the writes.
+/// XXH3 also mixes in the length of its input, so the digest depends on where each key ends and its
+/// value begins.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct WriteDigest(u64);
 

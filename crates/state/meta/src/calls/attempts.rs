@@ -28,17 +28,17 @@ use crate::command::{Command, CreateQueueOutcome, DeleteQueueOutcome, RequestId}
 use crate::context::Context;
 use crate::{MetaRejection, Outcome, keys, rows};
 
-/// How long we remember a client's call after its latest attempt, measured by the log clock.
+/// How long we remember a client's call after its latest attempt, as measured by the log clock.
+/// This only needs to outlast an SDK's retries, which stop within a minute or two.
 ///
-/// SDKs stop retrying within a minute or two, so this is long enough. A call is evicted sooner if
-/// [`ATTEMPTS_MAX`] is reached.
+/// A call may be evicted sooner if the number of stored attempts reaches [`ATTEMPTS_MAX`].
 pub const ATTEMPT_RETENTION_MS: u64 = 5 * 60 * 1000;
 
-/// Maximum number of retained attempts, which is enough for over 200 attempts per second throughout
-/// the retention period.
+/// Maximum number of attempts that we retain. This is enough for over 200 attempts per second
+/// throughout the retention period.
 ///
-/// Call IDs are stored as hashes, and the largest outcome contains one queue ARN. The rows
-/// therefore use at most 25 MB of disk, and they are not held in memory.
+/// Each row is small, because it stores the call ID as a hash and contains at most one queue ARN.
+/// In total, the rows use at most 25 MB of disk space. They are not held in memory.
 pub const ATTEMPTS_MAX: u64 = 65_536;
 
 /// Maximum number of expired attempts to delete while applying a single log entry. This limit does
@@ -47,8 +47,9 @@ const SWEEP_ATTEMPTS_PER_ENTRY: usize = 64;
 
 const ROW_NAME: &str = "attempt row";
 
-/// Checks whether this attempt is a duplicate or has arrived too late, and returns the outcome to
-/// report if so. Returns `None` if the command still needs to be executed.
+/// Checks whether this attempt is a duplicate or has arrived too late. In either case, returns the
+/// outcome that should be reported. Otherwise returns `None`, and the caller must execute the
+/// command.
 pub(super) fn stored_outcome<V: View>(
     context: &Context<'_, V>,
     attempt: Attempt,
@@ -99,8 +100,8 @@ pub(super) fn store_outcome<V: View>(
 /// Encodes an outcome for storage. Returns `None` if the command had no effect.
 fn encode_outcome(outcome: &Outcome) -> Option<StoredOutcome> {
     match outcome {
-        // Store this as a success, because the client's request succeeded even though the queue
-        // already existed.
+        // The queue already existed, but the client's request still succeeded. Store the outcome as
+        // `Created`, so that a retry succeeds as well.
         Outcome::CreateQueue(CreateQueueOutcome::Exists(record)) => {
             Some(StoredOutcome::Created(record.info.id.0))
         }
@@ -145,10 +146,10 @@ fn delete_oldest<V: View>(context: &mut Context<'_, V>) -> Result<(), StoreError
     Ok(())
 }
 
-/// Returns the call ID and the row of the oldest stored attempt. The row is `None` if it has been
-/// overwritten by a later attempt of the same call.
+/// Returns the call ID of the oldest stored attempt, along with the attempt's row. A later attempt
+/// of the same call overwrites that row, in which case `None` is returned in its place.
 ///
-/// Must not be called when no attempts are stored.
+/// The caller must make sure that at least one attempt is stored.
 fn oldest<V: View>(
     context: &Context<'_, V>,
 ) -> Result<(RequestId, Option<proto::AttemptRow>), StoreError> {

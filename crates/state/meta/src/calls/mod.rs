@@ -29,20 +29,22 @@ use crate::command::{Command, CreateQueueOutcome, DeleteQueueOutcome, RequestId}
 use crate::context::Context;
 use crate::{MetaRejection, Outcome, keys, rows};
 
-/// How long we keep the outcome of a call, measured by the log clock. An outcome is evicted sooner
-/// if [`CALLS_MAX`] is reached.
+/// How long we keep the outcome of a call, as measured by the log clock. An outcome may be evicted
+/// sooner if the number of stored calls reaches [`CALLS_MAX`].
 ///
-/// A node retries a proposal for 5 s. A duplicate can arrive later than that if a connection or a
-/// process stalls, but such stalls also last only seconds. The remaining time is a margin for clock
-/// adjustments.
+/// The outcome must be kept for as long as a duplicate proposal can still arrive. A node retries a
+/// proposal for 5 s, and a stalled connection or process can delay a duplicate by several more
+/// seconds. The rest of the retention period is a safety margin for clock adjustments.
 pub const CALL_RETENTION_MS: u64 = 60_000;
 
-/// Maximum number of retained calls.
+/// Maximum number of calls whose outcomes we retain.
 ///
-/// This limit covers over 3,000 calls per second during the period in which a node retries a
-/// proposal. The metadata group cannot reach that rate, because every call needs its own entry and
-/// most calls must also update shards. At a few hundred bytes per call, the rows use a few
-/// megabytes of disk, and they are not held in memory.
+/// An outcome must not be evicted while a node is still retrying its proposal. With this limit,
+/// that would take more than 3,000 calls per second. The metadata group cannot reach such a rate,
+/// because every call needs its own log entry and most calls must also update shards.
+///
+/// Each call takes a few hundred bytes, so the rows use a few megabytes of disk space in total.
+/// They are not held in memory.
 pub const CALLS_MAX: u64 = 16_384;
 
 /// Maximum number of expired calls to delete while applying a single log entry. This limit does not
@@ -79,8 +81,8 @@ fn replay_outcome<V: View>(
         (StoredOutcome::Dropping(_), Command::DeleteQueue(delete)) => {
             Outcome::DeleteQueue(DeleteQueueOutcome::Dropping(delete.queue))
         }
-        // Call IDs are random, so only a faulty node would use the same ID for two different
-        // commands.
+        // The stored outcome belongs to a different kind of command, so the call ID has been
+        // reused. Call IDs are random, so this can only happen if a node is faulty.
         (StoredOutcome::Created(_) | StoredOutcome::Dropping(_), _) => {
             Outcome::Rejected(MetaRejection::Malformed("call id"))
         }

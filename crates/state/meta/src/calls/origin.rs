@@ -68,9 +68,10 @@ impl Origin {
 /// Decides what to report for an attempt that arrived after the client had already sent a newer
 /// one.
 ///
-/// `outcome` is the result of a dry run of the command. If the dry run failed, we report its error,
-/// because the newer attempt received the same error unless other calls have changed the state
-/// since then.
+/// `outcome` is the result of a dry run of the command. If the dry run failed, then the newer
+/// attempt must have failed with the same error, unless other calls have changed the state in the
+/// meantime. In that case we report the error from the dry run. If the dry run would have taken
+/// effect, we reject the attempt as late.
 fn late_attempt_outcome(outcome: Outcome) -> Outcome {
     match stored::encode(&outcome) {
         None => outcome,

@@ -38,8 +38,9 @@ pub(super) fn encode(outcome: &Outcome) -> Option<StoredOutcome> {
         Outcome::Records(RecordsOutcome::Changed { revision }) => {
             StoredOutcome::RecordsChanged(*revision)
         }
-        // There is no need to store the outcome of `Bootstrap` or `WorkDone`. These commands
-        // identify the cluster or work item that they apply to, so they are already idempotent.
+        // There is no need to store the outcome of `Bootstrap` or `WorkDone`, because both commands
+        // are already idempotent. Each one names the specific cluster or work item that it applies
+        // to, so repeating it changes nothing.
         Outcome::Rejected(_)
         | Outcome::RaiseFeatureLevel(_)
         | Outcome::CreateQueue(_)

@@ -66,8 +66,9 @@ impl From<&proto::AdmitNode> for AdmitNode {
     }
 }
 
-/// Checks that `old` can be replaced, and works out which active member the new node will take over
-/// from. Returns `None` if there is no such member.
+/// Checks that the member `old` can be replaced, and returns the active member that the new node
+/// will take over from. This may differ from `old` if `old` is itself a replacement that has not
+/// finished joining. Returns `None` if the new node will not take over from any active member.
 fn replace(
     membership: &mut ClusterMembership,
     old: NodeId,
@@ -126,8 +127,8 @@ impl AdmitNode {
             return Err(AdmitRejection::WasRemoved(self.node));
         }
         if let Some(member) = membership.member(self.node) {
-            // The node is already a member, so this command must be a retry. Node IDs are unique,
-            // and a member never requests admission.
+            // The node is already a member. Node IDs are unique and existing members never request
+            // admission, so this must be a retry of the command that admitted the node.
             return match member.state {
                 MemberState::Leaving => Err(AdmitRejection::IsLeaving(self.node)),
                 _ => Ok(()),

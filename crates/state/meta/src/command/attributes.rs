@@ -21,8 +21,8 @@ fn first_common_difference(
     given: &AttributeChanges,
     current: &QueueAttributes,
 ) -> Option<&'static str> {
-    // The pattern lists every field so that adding an attribute causes a compile error until it is
-    // handled.
+    // Destructure every field explicitly. If a new attribute is added, this will fail to compile
+    // until the attribute is handled here.
     let AttributeChanges {
         delay_seconds: delay,
         maximum_message_bytes: bytes,

@@ -32,8 +32,8 @@ pub struct Bootstrap {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum BootstrapOutcome {
-    /// The cluster has been bootstrapped. If an earlier command with the same cluster ID had
-    /// already done so, this contains the existing configuration.
+    /// The cluster has been bootstrapped. If it was already bootstrapped by an earlier command with
+    /// the same cluster ID, the existing configuration is returned.
     Bootstrapped(Box<Cluster>),
     /// A cluster with a different ID already exists, so nothing was changed.
     OtherCluster(ClusterId),

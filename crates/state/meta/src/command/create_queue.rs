@@ -40,9 +40,9 @@ pub struct CreateQueue {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum CreateQueueOutcome {
-    /// The queue was created, either just now or when the command was first proposed. This contains
-    /// the queue's current state, so after a retry it may show that the queue has since been
-    /// modified or deleted.
+    /// The queue was created, either by this command or by an earlier proposal of the same command.
+    /// The record shows the queue's current state. If the command was retried, the queue may have
+    /// been modified or deleted in the meantime.
     Created(Box<QueueRecord>),
     /// The queue already exists, and all specified attributes match.
     Exists(Box<QueueRecord>),
@@ -161,8 +161,8 @@ impl CreateQueue {
         context: &mut Context<'_, V>,
         cluster: &Cluster,
     ) -> Result<CreateQueueOutcome, StoreError> {
-        // The row of a deleted name can outlive its expiry until the next cleanup, so check its
-        // timestamp too.
+        // An expired name stays in the table of deleted names until the next cleanup. Finding a row
+        // is therefore not enough, and we must check its timestamp too.
         let clock = context.state.clock;
         let deleted = rows::get_deleted_name(&context.txn, &self.key)?;
         if let Some(deleted) = deleted.filter(|name| deleted_names::is_blocked(clock, name.at)) {
@@ -247,8 +247,8 @@ fn deduplicates_by_group(attributes: &QueueAttributes) -> bool {
     fifo.is_some_and(|fifo| fifo.deduplication_scope == DeduplicationScope::MessageGroup)
 }
 
-/// Returns `true` if the queue can have several partitions. Deduplication across message groups
-/// requires all groups to be in the same partition.
+/// Returns `true` if the queue can have more than one partition. A FIFO queue that deduplicates
+/// across message groups cannot, because all of its message groups must be in the same partition.
 fn can_be_partitioned(attributes: &QueueAttributes) -> bool {
     !attributes.is_fifo() || deduplicates_by_group(attributes)
 }

@@ -141,9 +141,9 @@ impl Command {
 
     /// Decodes a command.
     ///
-    /// The outer error is fatal, and means that the command was written by a newer version of
-    /// Squorum. The inner error means that the command is malformed, so every version would reject
-    /// it.
+    /// The result is nested because there are two kinds of error. The outer error is fatal, and
+    /// means that the command was written by a newer version of Squorum. The inner error means that
+    /// the command is malformed, so every version would reject it.
     pub(crate) fn decode(
         command: &proto::Command,
     ) -> Result<Result<Command, MalformedError>, MetaError> {

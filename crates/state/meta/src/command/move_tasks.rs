@@ -30,7 +30,7 @@ pub struct StartMove {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum StartMoveOutcome {
-    /// The task was started, either just now or when the command was first proposed.
+    /// The task was started, either by this command or by an earlier proposal of the same command.
     Started(Box<MoveTask>),
     AlreadyRunning,
     /// No queue uses this queue as its dead-letter queue.
@@ -49,7 +49,7 @@ pub struct CancelMove {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum CancelMoveOutcome {
-    /// The task is being cancelled. Another call may have requested this first.
+    /// The task is being cancelled, either by this call or by an earlier one.
     Cancelling(Box<MoveTask>),
     NotRunning,
     NoSuchTask,

@@ -30,7 +30,8 @@ pub struct RemovePermission {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum PermissionOutcome {
-    /// The policy was changed, either just now or when the command was first proposed.
+    /// The policy was changed, either by this command or by an earlier proposal of the same
+    /// command.
     Changed,
     Rejected(PermissionError),
     /// The queue does not exist or has been deleted.

@@ -18,7 +18,7 @@ pub struct Purge {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum PurgeOutcome {
-    /// The purge was started, either just now or when the command was first proposed.
+    /// The purge was started, either by this command or by an earlier proposal of the same command.
     Purging { purge_id: u64 },
     /// The queue was already purged less than 60 s ago.
     InProgress,

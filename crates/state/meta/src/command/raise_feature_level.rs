@@ -13,10 +13,10 @@ pub enum RaiseFeatureLevelOutcome {
     Unchanged(FeatureLevel),
 }
 
-/// Raises the cluster's feature level, which never decreases.
+/// Raises the cluster's feature level. The level never decreases.
 ///
-/// Fails if this binary does not support the new minimum level. The node then stops before it
-/// reaches any entry that uses an unsupported feature.
+/// Returns an error if this binary does not support the new minimum level. The error stops the
+/// node, so it never reaches a later entry that uses an unsupported feature.
 pub(super) fn apply<V: View>(
     context: &mut Context<'_, V>,
     cluster: &Cluster,

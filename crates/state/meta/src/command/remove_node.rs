@@ -12,8 +12,8 @@ pub enum RemoveRejection {
     LastMember(NodeId),
 }
 
-/// Starts removing a member. If a replacement for this member is still joining, the replacement
-/// carries on and becomes an additional member.
+/// Starts removing a member. If another node is currently joining in order to replace this member,
+/// that node continues to join and becomes an ordinary new member.
 pub(super) fn apply<V: View>(
     context: &mut Context<'_, V>,
     node: NodeId,

@@ -23,7 +23,8 @@ pub struct SetAttributes {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum SetAttributesOutcome {
-    /// The attributes were set, either just now or when the command was first proposed.
+    /// The attributes were set, either by this command or by an earlier proposal of the same
+    /// command.
     Set,
     Conflict(AttributeConflict),
     /// The new redrive policy specifies a dead-letter queue that this queue cannot use.

@@ -10,8 +10,9 @@ use crate::ClusterMembership;
 /// Every transfer briefly pauses clients, so we avoid transferring to an unstable member.
 pub const STEADY_MS_MIN: u64 = 5_000;
 
-/// How many entries a candidate can be behind the most up-to-date candidate and still be chosen as
-/// the next leader. The missing entries are sent to it before the transfer.
+/// Maximum number of entries by which a candidate can lag behind the most up-to-date candidate and
+/// still be chosen as the next leader. The candidate receives the missing entries before leadership
+/// is transferred.
 const SUCCESSOR_LAG_MAX: u64 = 64;
 
 /// A group that this node leads, and the state of its followers.
@@ -85,10 +86,9 @@ pub fn leader_transfers(node: NodeId, members: &[NodeId], led: &[LedGroup]) -> V
     transfers.collect()
 }
 
-/// Chooses a new leader for `group` when the current leader is shutting down.
-///
-/// Only the most up-to-date candidates are considered. The choice among them depends on the group
-/// ID, which spreads the load.
+/// Chooses a new leader for `group` when the current leader is shutting down. Only the most
+/// up-to-date candidates are considered. We use the group ID to pick one of them, so that the
+/// node's groups do not all move to the same member.
 pub fn successor(group: GroupId, candidates: &[Candidate]) -> Option<NodeId> {
     let furthest = candidates.iter().map(|c| c.matched_index).max()?;
     let near = candidates.iter();

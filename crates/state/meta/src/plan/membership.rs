@@ -77,8 +77,9 @@ pub fn membership_change(
     if (target != *voters || group.membership.is_joint) && has_quorum(&target) {
         return Some(MembershipChange::SetVoters(target));
     }
-    // Make no other change while the group is in joint consensus. Doing so would also complete the
-    // pending change of voters, even if the new voters have no quorum.
+    // If the group is in joint consensus, a change of voters is still in progress. Any other
+    // membership change would complete that change as a side effect, even if the new voters have no
+    // quorum, so we must wait.
     if group.membership.is_joint {
         return None;
     }
@@ -141,8 +142,8 @@ fn is_caught_up(group: &ObservedGroup, node: NodeId) -> bool {
 /// it.
 ///
 /// `groups` contains the committed membership of each group that has a known leader. `responding`
-/// contains the nodes that identify themselves as members in their responses. A node starts doing
-/// so once it learns that it has been admitted.
+/// contains the nodes that have learned of their admission. We can recognize these nodes because
+/// they identify themselves as members in their responses.
 pub fn next_step(
     membership: &ClusterMembership,
     groups: &BTreeMap<GroupId, GroupMembership>,

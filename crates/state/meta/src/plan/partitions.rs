@@ -6,16 +6,18 @@ const FIFO_PARTITIONS_MAX: u16 = 8;
 
 /// Number of CPU cores that one partition can keep busy.
 ///
-/// Giving a queue more partitions than the available cores can use only slows it down. Its messages
-/// are then spread over more logs, so each log entry carries fewer messages.
+/// Once a queue has enough partitions to use all available cores, adding more only slows it down.
+/// The same messages are then spread over more logs, so each log entry carries fewer of them.
 const CORES_PER_PARTITION: u32 = 4;
 
 /// Returns the number of partitions for a new queue.
 ///
-/// A standard queue gets one partition per node, so that every node can lead one. A FIFO queue gets
-/// several partitions only if it deduplicates per message group, and their number depends on the
-/// total number of cores. The result never exceeds `shard_count`, because two partitions in the
-/// same shard would share a log.
+/// A standard queue gets one partition per node, so that every node can lead a partition. A FIFO
+/// queue gets a single partition unless it deduplicates per message group. In that case, the number
+/// of partitions depends on the total number of CPU cores in the cluster.
+///
+/// The result never exceeds `shard_count`. Any additional partition would have to share a shard,
+/// and therefore a log, with another partition.
 pub fn partition_count(
     attributes: &QueueAttributes,
     shard_count: u16,

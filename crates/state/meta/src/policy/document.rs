@@ -108,8 +108,8 @@ impl Scanner<'_> {
             let name = scanner.value()?;
             let name = &scanner.text[name];
             name.starts_with('"').then_some(())?;
-            // A name with an unpaired surrogate cannot be decoded. Treat it as empty, since it
-            // cannot match any name of interest.
+            // Decoding fails if the name contains an unpaired surrogate. None of the names that we
+            // look for contain one, so it is safe to use an empty string instead.
             let name = serde_json::from_str(name).unwrap_or_default();
             scanner.take(b':').then_some(())?;
             members.push((name, scanner.value()?));

@@ -22,8 +22,8 @@ const START_MS: u64 = 1_000_000;
 struct Run {
     store: MemoryStore,
     meta: Meta,
-    /// Used to generate the call ID that a node attaches to its proposal. This ID is different for
-    /// each attempt that the client makes.
+    /// A counter for generating the call IDs that a node attaches to its proposals. Unlike the
+    /// client's call ID, the node's call ID is different for every attempt.
     calls: u64,
 }
 
@@ -152,9 +152,9 @@ fn a_retry_returns_the_original_outcome() {
     assert_eq!(run.attempt(5, 1, &remove(13)), missing);
 }
 
-/// When a client retries a deletion, the node can no longer find the queue by name. It proposes
-/// deleting queue 0 instead, and should get back the outcome of the first attempt, including the
-/// real queue ID.
+/// When a client retries a deletion, the node can no longer find the queue by name, so it uses 0 as
+/// the queue ID in its proposal. The result should be the outcome of the first attempt, which
+/// contains the real queue ID.
 #[test]
 fn a_retried_deletion_succeeds_after_the_queue_is_dropped() {
     let mut run = Run::new(2);

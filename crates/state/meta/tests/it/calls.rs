@@ -301,7 +301,8 @@ fn a_call_expires_after_the_retention_period() {
     let start = 1_000_000;
     run.call_at(start, 2, &tag("first"));
     run.call_at(start + 1, 3, &tag("second"));
-    // Expired calls are swept at the end of an entry, so this entry still detects the duplicate.
+    // The call has just expired, but expired calls are only removed after an entry has been
+    // applied. This entry is therefore still detected as a duplicate.
     run.call_at(start + CALL_RETENTION_MS, 2, &tag("first"));
     assert_eq!(run.value("k").as_deref(), Some("second"));
     assert_eq!(run.rows(), 2, "only the third call should remain");

@@ -195,7 +195,8 @@ fn a_queue_is_created_purged_deleted_and_recreated() {
     assert!(read::queue(&store, QueueId(2)).unwrap().is_some());
 }
 
-/// A simulated clock can start at 0, which must not be mistaken for a recent purge or deletion.
+/// A simulated clock can start at time 0. This must not make it look as if the queue had just been
+/// purged or deleted.
 #[test]
 fn time_zero_is_not_treated_as_a_recent_purge_or_deletion() {
     let store = MemoryStore::new();
@@ -268,8 +269,9 @@ fn invalid_queue_definitions_are_rejected() {
     assert_eq!(read::work(&store, None, 1).unwrap(), []);
 }
 
-/// Logs written by earlier versions contain commands without a call ID. For these commands, we can
-/// only detect a retry of the most recent call. A retry of an older call is applied again.
+/// Commands that were written by earlier versions have no call ID. Without a call ID, a duplicate
+/// is only detected if it repeats the most recent change to the queue. A duplicate of an older
+/// command is applied again.
 #[test]
 fn without_call_ids_only_the_last_change_is_deduplicated() {
     let (store, mut meta) = bootstrapped();

@@ -66,7 +66,8 @@ impl Generator {
             3..6 => self.bootstrap(),
             6..8 => {
                 let level = 1 + self.random.below(6) as u32;
-                // The model does not implement level 6, so never make that the minimum level.
+                // The model does not implement feature level 6, so never use it as the cluster's
+                // minimum level.
                 let minimum = if level < 6 { level } else { 1 };
                 Command::RaiseFeatureLevel(FeatureLevel { level, minimum })
             }
@@ -374,8 +375,8 @@ impl Generator {
         } else {
             items[self.random.below(items.len() as u64) as usize]
         };
-        // Occasionally report the wrong number. Skip this for drops, which are encoded without a
-        // number.
+        // Occasionally report the wrong work item number. We can't do this for `Drop` items,
+        // because their encoding has no number.
         if kind != WorkKind::Drop && self.random.once_in(8) {
             number = number.wrapping_add(self.random.below(3)).saturating_sub(1);
         }

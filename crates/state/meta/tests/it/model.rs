@@ -866,8 +866,8 @@ fn difference(given: &AttributeChanges, current: &QueueAttributes) -> Option<&'s
         ),
         (
             "Policy",
-            // The state machine compares the exact text, but the model stores only normalized
-            // policies.
+            // The model stores policies in normalized form, so normalize the given policy before
+            // comparing them. Note that the real state machine compares the exact text.
             text(
                 given
                     .policy

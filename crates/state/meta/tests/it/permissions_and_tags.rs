@@ -91,8 +91,8 @@ fn tag(count: usize, value: &str) -> Command {
     }))
 }
 
-/// A gateway proposes a command again if it receives no response. The retry must succeed, even
-/// though the first proposal has already added the label.
+/// If a gateway receives no response, it proposes the same command again. The retry must succeed,
+/// even though the policy already contains a statement with that label from the first proposal.
 #[test]
 fn a_permission_is_added_and_removed_once() {
     let mut run = Run::new("a");
@@ -267,7 +267,8 @@ fn conflicting_attributes_are_rejected_when_applied() {
     assert_eq!(run.record().info.version, 5);
 }
 
-/// A command can opt out of the 60-second limits, but the limits still apply to the next command.
+/// A command can ask to skip the 60-second wait that follows a purge or a deletion. This only
+/// affects that one command, and the wait still applies to the next one.
 #[test]
 fn recent_deletions_and_purges_may_be_allowed() {
     let mut run = Run::new("a");

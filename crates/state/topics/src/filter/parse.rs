@@ -11,16 +11,18 @@ use crate::json;
 
 const BYTES_MAX: usize = 262_144;
 const COMPLEXITY_MAX: usize = 150;
-/// Maximum number of values in a policy. The complexity limit alone does not bound the work,
-/// because it counts a whole `anything-but` list as one value.
+/// Maximum number of values in a policy. We need this in addition to the complexity limit, which
+/// counts an entire `anything-but` list as one value and therefore does not bound the cost of
+/// evaluating the policy.
 const COMPARISONS_MAX: usize = 1_000;
 const WILDCARD_POINTS_MAX: usize = 100;
-/// Maximum number of JSON keys and values in a policy. This limit only matters for policies with
-/// duplicate keys, because any other policy would exceed one of the other limits too.
+/// Maximum number of JSON keys and values in a policy. This limit only matters if the policy has
+/// duplicate keys. Without duplicates, a policy this large would be rejected by one of the other
+/// limits anyway.
 const TOKENS_MAX: usize = 4_096;
 
-// Make sure that `Groups` has enough bits. Each matcher may need its own group, and the complexity
-// limit bounds the number of matchers.
+// Check that the `Groups` bit set is large enough. In the worst case every matcher needs its own
+// bit, and `COMPLEXITY_MAX` limits the number of matchers in a policy.
 const _: () = assert!(COMPLEXITY_MAX + 2 * CONDITIONS_MAX <= Groups::MAX);
 
 /// Parser state that accumulates the conditions of a policy.
@@ -37,8 +39,8 @@ struct Reader {
 #[derive(Clone, Copy)]
 struct Alternative {
     conditions: Conditions,
-    /// The complexity score of this alternative. Each condition scores its number of values times
-    /// its nesting depth, and these scores are multiplied together.
+    /// The complexity score of this alternative, which is the product of its conditions' scores. A
+    /// condition's score is its number of values multiplied by its nesting depth.
     complexity: usize,
 }
 

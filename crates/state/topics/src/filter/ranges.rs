@@ -39,8 +39,8 @@ impl BitOrAssign for Groups {
 pub(super) struct Ranges<K> {
     /// The endpoints of all ranges, sorted and deduplicated.
     bounds: Vec<K>,
-    /// The groups that match between each pair of adjacent bounds. Element `i` applies to values
-    /// from `bounds[i]` up to the next bound.
+    /// The matching groups for each interval between two adjacent bounds. Element `i` applies to
+    /// the values from `bounds[i]` up to the next bound.
     groups: Vec<Groups>,
 }
 
@@ -66,8 +66,9 @@ impl<K: Ord + Clone> Ranges<K> {
         self.bounds.is_empty()
     }
 
-    /// Returns the groups whose ranges contain a value. The value is given as a predicate, which
-    /// must return `true` for every bound that is less than or equal to the value.
+    /// Returns the groups whose ranges contain a value. Instead of passing the value itself, the
+    /// caller passes the predicate `is_reached`, which must return `true` if a bound is less than
+    /// or equal to the value.
     pub(super) fn find(&self, is_reached: impl FnMut(&K) -> bool) -> Groups {
         let last = self.bounds.partition_point(is_reached).checked_sub(1);
         last.map_or_else(Groups::default, |at| self.groups[at])

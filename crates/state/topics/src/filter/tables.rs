@@ -55,8 +55,7 @@ struct Unindexed {
     /// Wildcard patterns that cannot be expressed as ranges, so they must be tested one by one.
     /// Because of the limit on wildcard complexity, a policy can only have about 20 of them.
     wildcards: Vec<(TextPattern, Groups)>,
-    /// The groups that represent `anything-but` lists, indexed by the condition that the lists
-    /// belong to.
+    /// For each condition, the groups that represent its `anything-but` lists.
     excluded: Vec<Groups>,
 }
 
@@ -111,8 +110,9 @@ impl Tables {
         }
     }
 
-    /// Returns the conditions that accept the value `leaf`. This does not check whether the value
-    /// is at the right path. Bits that do not correspond to a condition are unspecified.
+    /// Returns the set of conditions that accept the value `leaf`, without checking whether the
+    /// value is at the right path. The result is a bit set, and the caller must ignore any bits
+    /// that do not correspond to a condition.
     pub(super) fn matching(&self, leaf: Leaf<'_>, scratch: &mut Scratch) -> Conditions {
         let mut groups = match leaf {
             Leaf::Null => self.rest.null,

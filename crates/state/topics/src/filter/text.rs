@@ -63,8 +63,9 @@ impl TextPattern {
             return self.pieces == [text];
         };
         if self.pieces.iter().map(String::len).sum::<usize>() > text.len() {
-            // The text is too short to match. Checking this first also saves building a searcher,
-            // which is expensive for a long pattern.
+            // The text is shorter than the pattern's literal pieces, so it cannot match. Returning
+            // early also avoids building a substring searcher, which is expensive for a long
+            // pattern.
             return false;
         }
         let rest = text.as_bytes().strip_prefix(first.as_bytes());

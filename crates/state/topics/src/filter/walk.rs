@@ -17,10 +17,11 @@ pub(super) struct Choices(u32);
 struct PathPosition {
     /// The conditions whose paths match the keys that we have followed so far.
     open: Conditions,
-    /// Number of bytes of those paths that have been matched so far.
+    /// The length of the prefix that has been matched so far, in bytes. It is the same for every
+    /// path in `open`.
     offset: usize,
-    /// The conditions whose paths have been matched completely, and which therefore apply to the
-    /// current value.
+    /// The conditions whose entire path has been matched. These are the conditions that apply to
+    /// the current value.
     ended: Conditions,
 }
 
@@ -34,10 +35,10 @@ struct Walk<'a> {
     scratch: Scratch,
 }
 
-/// Evaluates a policy's conditions against a message.
+/// Evaluates a policy's conditions against a message. Returns the combinations of conditions that
+/// the message satisfies, and the set of conditions whose paths lead to a value in the message.
 ///
-/// Returns the combinations of conditions that the message satisfies, along with the conditions for
-/// which the message has a value. Returns `None` if the content cannot match any policy.
+/// Returns `None` if the message has no content that a policy could match.
 pub(super) fn walk(policy: &FilterPolicy, content: &Content) -> Option<(Choices, Conditions)> {
     let mut walk = Walk {
         policy,
@@ -74,8 +75,8 @@ impl<'a> Walk<'a> {
     /// only indexed up to a maximum depth.
     fn node(&mut self, node: Node<'a>, position: PathPosition) -> Choices {
         match node.value() {
-            // Conditions only count as satisfied together if the same array element satisfies them,
-            // so treat each element as a separate alternative.
+            // Treat each array element as a separate alternative. Two conditions are only satisfied
+            // together if the same element satisfies both of them.
             Value::Array(elements) => {
                 elements.fold(Choices::NONE, |found, it| found.or(self.node(it, position)))
             }
@@ -93,8 +94,8 @@ impl<'a> Walk<'a> {
             let Some(position) = self.follow(position, &key) else {
                 continue;
             };
-            // If this position is already on the stack, the object has a duplicate key. Keep the
-            // last occurrence.
+            // If the stack already has a member at this position, the object contains a duplicate
+            // key. In that case the last occurrence wins.
             match self.pending[start..].binary_search_by_key(&position, |(position, _)| *position) {
                 Ok(at) => self.pending[start + at].1 = member,
                 Err(at) => self.pending.insert(start + at, (position, member)),
@@ -140,8 +141,8 @@ impl<'a> Walk<'a> {
         Some(below)
     }
 
-    /// Calls `is_chosen` on the unmatched part of each path that still matches, and returns the
-    /// conditions for which it returns `true`.
+    /// Returns the subset of `position.open` that `is_chosen` selects. For each condition, the
+    /// predicate receives the part of the path that has not been matched yet.
     fn select(&self, position: PathPosition, is_chosen: impl Fn(&[u8]) -> bool) -> Conditions {
         let paths = self.policy.paths.iter().enumerate();
         let open = paths.filter(|(at, _)| position.open & (1 << at) != 0);
@@ -151,8 +152,8 @@ impl<'a> Walk<'a> {
 }
 
 impl Choices {
-    /// The result for a value that satisfies none of the conditions. This is not an empty set,
-    /// because it contains the combination with no conditions in it.
+    /// The result for a value that satisfies none of the conditions. Note that this is not the
+    /// empty set. It has one element, which is the empty combination of conditions.
     const NONE: Choices = Choices::only(0);
 
     const fn only(held: Conditions) -> Choices {
@@ -171,8 +172,9 @@ impl Choices {
         Choices(self.0 | other.0)
     }
 
-    /// Merges the results for two different members of an object. Their conditions can hold at the
-    /// same time, so every combination in `self` is joined with every combination in `other`.
+    /// Merges the results for two different members of an object. Conditions that are satisfied by
+    /// different members can hold at the same time. The result therefore contains the union of
+    /// every combination in `self` with every combination in `other`.
     fn and(self, other: Choices) -> Choices {
         let pairs = self
             .iter()

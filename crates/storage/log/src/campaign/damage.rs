@@ -27,8 +27,9 @@ impl Driver {
                 self.check_recovery_is_stable(&disk, &observed)
                     .map_err(context)?;
                 if k < self.oracle.acknowledged() {
-                    // Losing these actions is expected. They come after the last record in the
-                    // marker file, where recovery cannot tell corruption from a torn write.
+                    // Some acknowledged actions were lost, but this is expected. They were written
+                    // after the last record that the marker file covers, and in that part of the
+                    // log recovery cannot distinguish corruption from a torn write.
                     self.stats.lost_actions += 1;
                 }
                 Ok(())

@@ -22,14 +22,15 @@ pub(super) struct Driver {
     committed: std::collections::BTreeMap<GroupId, crate::LogId>,
     /// Whether any operation has been submitted since the last step.
     has_submitted: bool,
-    /// Whether batches are so small that a step may leave operations in the queue. Committed IDs
-    /// are not tested in this mode, because the model cannot predict which batch would include
-    /// them.
+    /// Whether batches are so small that one step of the writer may leave operations in the queue.
+    /// We don't save committed log IDs in this mode, because the model cannot predict which batch
+    /// would include them.
     has_small_batches: bool,
     /// Whether the disk occasionally fills up.
     ///
-    /// This is only enabled together with `has_small_batches`. A batch that is waiting for disk
-    /// space leaves newer operations in the queue, just as a small batch does.
+    /// While a batch is waiting for disk space, newer operations stay in the queue. The test only
+    /// allows for leftover operations when `has_small_batches` is set, so this flag is never
+    /// enabled without that one.
     has_small_disk: bool,
     /// Whether to corrupt synced data as well.
     corrupts_data: bool,
@@ -241,8 +242,9 @@ impl Driver {
         result.map_err(|error| format!("the log rejected an operation: {error}"))
     }
 
-    /// Resubmits the operations lost in a crash, as a Raft leader would. Writing identical bytes at
-    /// the same offsets is the most likely way to make stale records look valid.
+    /// Resubmits the operations that were lost in a crash, as a Raft leader would. This writes
+    /// identical bytes at the same offsets as before, which is the case in which recovery is most
+    /// likely to mistake stale records for valid ones.
     fn repeat(&mut self, log: &Log) -> Result<(), String> {
         let lost = std::mem::take(&mut self.to_repeat);
         if lost.is_empty() || self.random.percent(40) {
@@ -262,7 +264,8 @@ impl Driver {
     }
 
     fn step(&mut self, stepper: &mut Stepper) {
-        // The log writes committed IDs at the end of the batch, so the model does the same.
+        // The log writes the committed log IDs at the end of each batch, so the model has to apply
+        // them in the same order.
         let pending_commits = std::mem::take(&mut self.committed);
         if !std::mem::take(&mut self.has_submitted) && !self.has_small_batches {
             self.committed = pending_commits;

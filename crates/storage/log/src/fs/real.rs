@@ -52,16 +52,18 @@ impl File for RealFile {
         let length = self.0.metadata()?.len();
         // `fallocate` can be interrupted by signals repeatedly, so retry on `EINTR`.
         match retry_on_intr(|| fallocate(&self.0, FallocateFlags::empty(), 0, length_bytes)) {
-            // Two errors are safe to ignore. If `fallocate` is not supported, the zeros written
-            // below allocate the space instead. If the disk is full, XFS returns `ENOSPC` even when
-            // the file already has the space, so we rely on the writes to report a real shortage.
+            // It is safe to ignore two errors here. `EOPNOTSUPP` means that `fallocate` is not
+            // supported, in which case writing zeros below allocates the space instead. `ENOSPC`
+            // may be spurious, because XFS returns it on a full disk even if the file already has
+            // the space. If the space really is missing, the writes below will fail.
             Ok(()) | Err(Errno::OPNOTSUPP | Errno::NOSPC) => {}
             Err(error) => return Err(error.into()),
         }
-        // Allocating the space is not enough. ext4 marks such extents as unwritten and clears the
-        // flag through its journal after writing the data. If the journal is aborted at that point,
-        // `fdatasync` succeeds but the data reads as zeros after a restart. This happened in 14 of
-        // 150 trials, compared with 0 of 150 for zero-filled files.
+        // Allocating the space is not enough, so we also fill it with zeros. ext4 marks newly
+        // allocated extents as unwritten, and uses its journal to clear that flag once data has
+        // been written to them. If the journal is aborted at that point, `fdatasync` succeeds, but
+        // the data reads as zeros after a restart. In our tests, this happened in 14 of 150 trials
+        // without zero-filling, and in none of 150 trials with it.
         for offset in (length..length_bytes).step_by(ZEROS.len()) {
             let chunk = (length_bytes - offset).min(ZEROS.len() as u64);
             self.0.write_all_at(&ZEROS[..chunk as usize], offset)?;

@@ -76,8 +76,9 @@ fn open_segment(directory: &Directory, number: u64) -> Result<Option<SegmentFile
             file,
             file_bytes,
         })),
-        // A valid header with the wrong number is not an error. It comes from a recycled file that
-        // has not been overwritten yet.
+        // The header may be valid but contain a different segment number than the file name. This
+        // is not an error. It means that the file was recycled and its old header has not been
+        // overwritten yet.
         Decoded::Valid(..) | Decoded::Invalid => Ok(None),
         Decoded::Unsupported(version) => Err(OpenError::Unsupported {
             what: "a log segment",

@@ -25,7 +25,8 @@ pub(super) fn accept(
                 replay.lost.push(segment.header.number);
                 break;
             }
-            // The earlier segments contained nothing usable, so the history starts at this segment.
+            // The earlier segments contained nothing usable, so the recovered log starts at this
+            // segment.
             mark_all_lost(&mut replay);
         }
         replay.read(segment, None)?;

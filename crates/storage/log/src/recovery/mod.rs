@@ -167,8 +167,9 @@ fn start(
 struct LastRecord {
     sequence: u64,
     checksum: u32,
-    /// Whether any records after this one were lost. If so, we skip a sequence number to record the
-    /// loss, and the marker cannot be written until the new segment exists.
+    /// Whether any records after this one were lost. If so, we record the loss by skipping a
+    /// sequence number. In that case, the new segment must be created before the marker file can be
+    /// updated.
     has_loss: bool,
 }
 
@@ -214,9 +215,9 @@ struct Cleanup<'a> {
 }
 
 impl Cleanup<'_> {
-    /// Removes leftover files and frees unused segments. The leftovers are only removed on the
-    /// first call, but the segments are checked every time because more of them may have become
-    /// free.
+    /// Removes leftover files and frees unused segments. Leftover files are only removed on the
+    /// first call. Unused segments are freed on every call, because more segments may have become
+    /// unused in the meantime.
     fn clear(&mut self, writer: &mut Writer) -> Result<(), IoFailure> {
         if !std::mem::replace(&mut self.is_done, true) {
             remove_leftovers(writer, self.found, self.lost, self.leftovers)?;
@@ -303,8 +304,9 @@ fn open_spares(
     Ok(spares)
 }
 
-/// Removes segment files that were never synced, and segments that turned out to be unused. If
-/// recovery had to give up any segments, files without a valid header are not removed.
+/// Removes unused segments and segment files that have no valid header. A missing header normally
+/// means that the file was never synced. However, if recovery has marked any segments as lost, the
+/// files without a valid header are kept.
 fn remove_leftovers(
     writer: &mut Writer,
     found: &DirectoryScan,
@@ -319,8 +321,9 @@ fn remove_leftovers(
         writer.directory.remove(&segment_name(number))?;
     }
     if found.names.iter().any(|name| name == TEMPORARY_NAME) {
-        // The temporary file may be gone by now, because creating a new marker renames it. List the
-        // directory again to check.
+        // The temporary marker file existed when we scanned the directory, but it has been renamed
+        // if we have created a new marker since then. List the directory again to see whether it is
+        // still there.
         let names = writer.directory.list()?;
         if names.iter().any(|name| name == TEMPORARY_NAME) {
             writer.directory.remove(TEMPORARY_NAME)?;

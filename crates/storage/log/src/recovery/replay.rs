@@ -25,15 +25,16 @@ pub(super) struct Replay {
     pub(super) segments: Vec<Segment>,
     pub(super) positions: BTreeMap<GroupId, Positions>,
     pub(super) sampler: Sampler,
-    /// The sequence number of the last valid record, whose checksum is in the next field.
+    /// The sequence number of the last valid record. `checksum` holds that record's checksum.
     pub(super) sequence: u64,
     pub(super) checksum: u32,
     /// The offset just past the last valid record in the last segment.
     pub(super) end_offset: u64,
-    /// The offset in the last segment up to which the marker file shows that records were synced.
+    /// The end of the part of the last segment that is known to be synced, according to the marker
+    /// file.
     pub(super) marker_offset: u64,
-    /// Segments that precede a gap in the log. They can be removed if all live entries were found
-    /// elsewhere.
+    /// Segments that come before a gap in the log. They can be removed as long as the later
+    /// segments contain every live entry.
     pub(super) leftovers: Vec<u64>,
     /// Segments that could not be recovered and will be renamed to `lost-*`.
     pub(super) lost: Vec<u64>,
@@ -198,7 +199,8 @@ impl Replay {
         if record::verify(bytes).is_err() || header.version == 0 {
             return Ok(None);
         }
-        // Recovery only needs the payloads of votes and head records, so avoid copying entries.
+        // Recovery only needs the payloads of vote records and head records, so don't copy the
+        // payloads of log entries.
         let payload = match header.kind() {
             Some(Kind::Vote | Kind::Head) => Bytes::copy_from_slice(&bytes[record::HEADER_BYTES..]),
             _ => Bytes::new(),

@@ -270,8 +270,9 @@ impl State {
     /// files open.
     fn drop_unlinked_inodes(&mut self) {
         let names = self.names.values().chain(self.durable_names.values());
-        // Also keep the inodes of files whose creation has not been synced. Even if such a file was
-        // removed again, a power cut may persist the creation and lose the removal.
+        // Also keep the inode of any file whose creation has not been synced, even if the file has
+        // since been removed. A power cut could persist the creation but lose the removal, which
+        // would bring the file back.
         let created = self
             .unsynced_names
             .iter()

@@ -29,11 +29,12 @@ impl Writer {
         self.begin_segment(self.sequence, self.checksum, record_bytes)
     }
 
-    /// Starts a new segment and adds its header and head record to the buffer. The sequence number
-    /// and checksum identify the last record of the previous segment.
+    /// Starts a new segment and adds its header and head record to the buffer. `previous_sequence`
+    /// and `previous_checksum` identify the last record of the previous segment.
     ///
-    /// The directory is synced before anything is written to the file. Otherwise, a stale file with
-    /// the same number could be mistaken for this segment after a crash.
+    /// The directory is synced before anything is written to the new file. Otherwise, a crash could
+    /// leave a stale file with the same number in its place, and recovery could mistake that file
+    /// for this segment.
     pub(crate) fn begin_segment(
         &mut self,
         previous_sequence: u64,
@@ -94,8 +95,9 @@ impl Writer {
         if let Some(spare) = spare.or_else(|| self.next_file.take()?.finish()) {
             match self.directory.rename(&spare.name, &name) {
                 Ok(()) => return Ok((spare.file, spare.file_bytes)),
-                // The rename failed because the directory needed more space. Delete the spare file
-                // instead, which frees enough space for both the directory entry and a new file.
+                // The rename failed because the disk is too full for the directory to grow. Delete
+                // the spare file instead of reusing it. This frees enough space for both a new file
+                // and its directory entry.
                 Err(failure) if failure.is_no_space() => self.directory.remove(&spare.name)?,
                 Err(failure) => return Err(failure.into()),
             }

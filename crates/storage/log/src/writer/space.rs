@@ -13,20 +13,19 @@ use super::segments::Spare;
 use crate::directory::{IoFailure, spare_name};
 use crate::options::Options;
 
-/// Limits the size of a new segment relative to the free disk space. The segment may use at most
-/// the free space divided by this number.
+/// A new segment may use at most `1 / SEGMENT_SHARE` of the free disk space.
 const SEGMENT_SHARE: u64 = 32;
 /// Segments are made smaller when disk space is low, but never smaller than this.
 const SEGMENT_BYTES_SMALL: u64 = 1 << 20;
 const BLOCK_BYTES: u64 = 4096;
 
-/// Limits the size of the freed segments that are kept for reuse. A segment is deleted instead if
-/// it is larger than the free disk space divided by this number.
+/// A freed segment is only kept for reuse if its size is at most `1 / SPARE_SHARE` of the free disk
+/// space. Larger segments are deleted.
 const SPARE_SHARE: u64 = 16;
 
 const RESERVE_BYTES: u64 = 8 << 20;
-/// The number in the name of the reserve file. The file is named like a spare segment, but cannot
-/// collide with one because segment numbers start at 1.
+/// The file number of the reserve file. This file uses the same naming scheme as spare segments,
+/// but the names cannot collide because segment numbers start at 1.
 const RESERVE_NUMBER: u64 = 0;
 
 /// Returns the file size for a new segment, which is at least `needed_bytes`.

@@ -165,8 +165,8 @@ fn a_failed_sync_poisons_the_log() {
     }
 }
 
-/// An idle group must not prevent old segments from being freed. Its vote is not lost with them,
-/// because every new segment starts with a copy of each group's state.
+/// An idle group must not prevent old segments from being freed. Freeing them does not lose the
+/// group's vote, because every new segment starts with a copy of each group's state.
 #[test]
 fn an_idle_group_does_not_pin_segments() {
     let disk = SimDisk::new(5);

@@ -48,7 +48,8 @@ fn the_log_waits_for_disk_space_without_losing_data() {
     write(&mut stepper);
     assert!(log.health().out_of_space_for.is_some());
     assert!(log.health().failure.is_none());
-    // The entries form a single batch that only partly fits, so none of them are acknowledged.
+    // All of the entries are in one batch, and only part of that batch fits on the disk. None of
+    // them should have been acknowledged.
     assert_eq!(durable.load(Ordering::SeqCst), 0);
     assert_eq!(log.state(GROUP).synced_index, None);
 
@@ -85,11 +86,9 @@ fn the_reserve_allows_purging_on_a_full_disk() {
     assert!(log.health().segments <= 2);
 }
 
-/// Checks that we can open a log that was left on a full disk by a version that did not handle this
-/// case.
-///
-/// The segments are full, each failed restart has left an empty segment file behind, and there is
-/// neither reserved nor free space.
+/// Earlier versions could not restart on a full disk. This test checks that we can open a log in
+/// the state that such a version left behind. The segments are full, there is an empty segment file
+/// for each failed restart, and the disk has neither reserved nor free space.
 #[test]
 fn a_log_on_a_full_disk_opens() {
     let (disk, durable) = (SimDisk::new(3), Arc::default());

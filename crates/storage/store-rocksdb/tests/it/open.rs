@@ -42,8 +42,8 @@ fn a_missing_file_fails_the_open_and_nothing_is_deleted() {
         assert!(!tables.is_empty());
         std::fs::remove_file(&names(directory.path(), damaged)[0]).unwrap();
         if damaged == "CURRENT" {
-            // RocksDB refuses to create a new database if it finds a WAL file. Remove that file
-            // too, so that we test our own check instead.
+            // Remove RocksDB's WAL file too. Otherwise RocksDB itself would refuse to create a new
+            // database here, and the test would pass even without our own check.
             std::fs::remove_file(&names(directory.path(), ".log")[0]).unwrap();
         }
         let error = RocksStore::open(directory.path(), &small()).unwrap_err();

@@ -38,8 +38,8 @@ type Postponed = Option<Vec<Part>>;
 pub(super) struct Spills {
     pending: Option<JoinHandle<Postponed>>,
     postponed: Postponed,
-    /// If a write to the base store was postponed because the disk was full, it is retried when the
-    /// buffer has grown to this size.
+    /// The buffer size at which we next try to write to the base store, after a write has been
+    /// postponed because the disk was full.
     pub(super) retry_at_bytes: usize,
     failures: Arc<Failures>,
 }

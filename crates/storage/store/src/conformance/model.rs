@@ -39,8 +39,9 @@ struct Run<S: Subject> {
     /// The expected contents of the store after the most recent batch.
     model: Model,
     number: u64,
-    /// The contents of the store at the last point when everything was durable. A crash must not
-    /// roll the store back any further. The state after each later batch is recorded in `since`.
+    /// The contents of the store at the last point when all of its data was known to be durable. A
+    /// crash must never roll the store back past this point. `since` holds the contents after each
+    /// later batch.
     durable: Model,
     durable_number: u64,
     since: Vec<Model>,

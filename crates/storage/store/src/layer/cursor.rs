@@ -17,11 +17,12 @@ enum Position {
     End,
 }
 
-/// A cursor that applies layered changes to the rows of a base cursor. A put overrides the base
-/// row, and a delete hides it.
+/// A cursor that applies layered changes to the rows of a base cursor. A put overrides the row in
+/// the base, and a delete hides it.
 ///
-/// Once `advance` has been called, the base cursor stays on the first of its rows that we have not
-/// moved past. That row is the current row only if `position` is `Base`.
+/// After the first call to `advance`, the base cursor always points to the next base row that has
+/// not been consumed. This is not necessarily our current row, which only comes from the base
+/// cursor when `position` is `Base`.
 #[derive(Debug)]
 pub struct LayerCursor<L, C> {
     base: C,

@@ -13,7 +13,7 @@ use crate::{Cursor, Row, StoreError};
 /// map. Drop the cursor as soon as the scan is finished.
 pub struct MemoryCursor {
     rows: Arc<Rows>,
-    /// The lower bound for the next row.
+    /// The key from which to search for the next row.
     from: Bound<Bytes>,
     end: Bytes,
     current: Option<(Bytes, Bytes)>,

@@ -13,7 +13,7 @@ use squorum_store::{Replacement, Store, StoreError, View, WriteBatch};
 #[derive(Debug, Clone, Copy, PartialEq)]
 enum Flaw {
     None,
-    /// The writes of a batch are committed separately.
+    /// The writes in a batch are committed one at a time instead of atomically.
     TornBatch,
     /// A flush does nothing.
     LazyFlush,
@@ -25,7 +25,7 @@ enum Flaw {
     KeptRange,
     /// A replaced range is not durable.
     VolatileRange,
-    /// A scan includes the end of its range.
+    /// A scan wrongly includes the row at the exclusive end of its range.
     LongScan,
     /// Deletes are ignored.
     NoDelete,
