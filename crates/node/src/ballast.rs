@@ -1,8 +1,9 @@
-//! Disk space that a node reserves in case another program fills its disk.
+//! Manages the ballast, which is disk space that a node reserves in case another program fills its
+//! disk.
 //!
-//! The ballast is a directory of files that have allocated blocks but a length of zero, so it does
-//! not increase the size of copies and backups of the data directory. It contains no data and may
-//! be deleted at any time.
+//! The ballast is a directory of files that have disk blocks allocated to them but a length of
+//! zero. Because the files are empty, they do not make a copy or backup of the data directory any
+//! larger. They contain no data and may be deleted at any time.
 
 use std::fs::{self, File};
 use std::io;

@@ -21,8 +21,8 @@ use crate::records::{RecordStore, service_error};
 /// The keys that sign receipt handles and derive deduplication digests.
 pub(crate) struct ClusterKeys<S> {
     records: Arc<RecordStore<S>>,
-    /// The receipt-handle key that was generated when the cluster was bootstrapped. It is used for
-    /// as long as no key ring has been stored.
+    /// The receipt-handle key that was generated when the cluster was bootstrapped. This key is
+    /// used until the cluster stores a key ring for receipt handles.
     original_receipt_handle_key: ReceiptHandleKey,
     /// The cached receipt-handle keys. They are paired with the revision of the record store, so
     /// that we can tell when they need to be reloaded.

@@ -25,12 +25,12 @@ const PEER_RESERVE_BYTES: u64 = 192 * MIB;
 
 /// A queue requires one byte of headroom for every `QUEUE_SHARE` bytes that it stores.
 const QUEUE_SHARE: u64 = 32;
-/// Expected fluctuation in disk usage, as a divisor of the disk size. Usage fluctuates because the
-/// log grows between purges and because flushes write data in bursts.
+/// Disk usage is expected to fluctuate by up to the size of the disk divided by this value. It
+/// fluctuates because the log grows between purges and because flushes write data in bursts.
 const FLUCTUATION_SHARE: u64 = 16;
 const FLUCTUATION_BYTES_MAX: u64 = 64 * MIB;
-/// Expected overhead of the file system and of the space reserved for the log, as a divisor of the
-/// disk size.
+/// We assume that file system overhead and the space reserved for the log together take up the size
+/// of the disk divided by this value.
 const OVERHEAD_SHARE: u64 = 10;
 
 /// Returns how much usable space the disk must have before a queue that already holds `held_bytes`
@@ -65,10 +65,11 @@ pub(crate) struct Budget {
     pub(crate) reserve_bytes: u64,
     /// Space available for the output files of a compaction.
     pub(crate) rewrite_bytes: u64,
-    /// Space available to a compaction that also borrows the space reserved for the log.
+    /// Space available to a compaction if it also borrows the space that is reserved for the log.
     ///
-    /// A compaction may use this much if deleted rows could not be reclaimed otherwise. This is
-    /// safe because the log has a separate reserve and can wait for space.
+    /// A compaction may use this much only if there is no other way to reclaim deleted rows.
+    /// Borrowing the space is safe because the log also keeps a reserve of its own, and because the
+    /// log waits for space instead of failing.
     pub(crate) rewrite_bytes_max: u64,
     /// Whether there is enough space for the state store to run automatic compactions.
     pub(crate) allows_auto_compaction: bool,
@@ -92,8 +93,9 @@ impl Budget {
             reserve_bytes,
             rewrite_bytes,
             rewrite_bytes_max,
-            // Require only half of the worst-case space, which is enough for most compactions.
-            // Sends are rejected long before the free space falls this low.
+            // Allow compactions as long as half of their worst-case space is available, since most
+            // of them need no more than that. Sends are rejected long before the free space falls
+            // this low.
             allows_auto_compaction: rewrite_bytes >= needs.compaction_bytes / 2,
         }
     }

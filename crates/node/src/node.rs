@@ -87,8 +87,9 @@ impl<S: Store> Node<S> {
                 "the disk is full and the write-ahead log is waiting for space".to_owned(),
             );
         }
-        // Keep reporting the node as ready when its disk is full. State that cannot be flushed
-        // stays in memory, and load balancers must keep sending consumers to this node.
+        // The node remains ready if the state store runs out of disk space, because changes that
+        // cannot be flushed are kept in memory. Load balancers must keep sending consumers to this
+        // node in that situation.
         let failure = gateway.groups.store.failure();
         if let Some(error) = failure.filter(|it| !it.is_no_space()) {
             return Health::not_ready(format!("could not write to the state store: {error}"));
@@ -126,8 +127,9 @@ impl<S: Store> Node<S> {
     /// Returns the cluster's authentication state according to the local replica.
     pub fn access(&self) -> AccessState {
         let access = self.inner.gateway.access_now();
-        // If this node lacks the key to decrypt the record, the read fails. The record only exists
-        // once access keys have been created, so report authentication as enabled.
+        // The read fails if this node does not have the key to decrypt the authentication record.
+        // That record only exists once access keys have been created, so we report that
+        // authentication is enabled.
         access.map_or(AccessState::Closed, |access| access.state)
     }
 
@@ -188,8 +190,8 @@ impl<S: Store> Node<S> {
     }
 }
 
-/// Returns `true` if the group has a leader. If the leader is this node, it must also be ready to
-/// serve.
+/// Returns `true` if the group has a leader. If this node is the leader, it only counts once it is
+/// ready to serve requests.
 fn has_usable_leader<O: Send + 'static>(group: &Group<O>) -> bool {
     let leadership = group.leadership();
     let leader = leadership.leader;

@@ -32,12 +32,13 @@ pub struct NodeOptions {
     pub advertise: String,
     /// Maximum number of connections from other nodes.
     pub peer_connections_max: usize,
-    /// If this node has lost acknowledged data and is rejoining under a new ID, this is its
-    /// previous ID. The node asks the cluster to let it replace that member.
+    /// The previous ID of this node, if it has lost acknowledged data and is rejoining the cluster
+    /// under a new ID. The node asks the cluster to let it replace the member that has the previous
+    /// ID.
     pub replaces: Option<NodeId>,
-    /// Identifies this run of the process, so that other members can tell the node apart from a
-    /// clone. It is derived from a counter in the data directory, and is `None` if no counter is
-    /// available.
+    /// Identifies this run of the process, so that other members can distinguish the node from one
+    /// that was started on a copy of its data directory. The value is derived from a counter in the
+    /// data directory, and is `None` if no counter is available.
     pub incarnation: Option<Incarnation>,
     /// Number of shards to create if this node bootstraps a cluster. The number cannot be changed
     /// afterwards.
@@ -55,7 +56,8 @@ pub struct NodeOptions {
     pub checkpoint: CheckpointOptions,
     /// Maximum rate at which this node sends snapshots, across all groups.
     pub snapshot_bytes_per_second: u64,
-    /// Maximum total size of pending sends, across all shards. Further sends are rejected.
+    /// Maximum total size of pending sends, across all shards. Sends that would exceed this limit
+    /// are rejected.
     pub send_bytes_max: usize,
     /// Maximum number of concurrent receives across all shards, including waiting long polls.
     /// Further receives are rejected.
@@ -103,8 +105,9 @@ pub struct CheckpointOptions {
 impl CheckpointOptions {
     /// Returns the amount of log that each group retains.
     ///
-    /// The number of groups comes from the cluster record, because it was fixed at bootstrap and
-    /// may differ from this node's configuration.
+    /// We take the number of groups from the cluster record rather than from this node's
+    /// configuration. The number was fixed when the cluster was bootstrapped, so the configuration
+    /// may not match it.
     pub(crate) fn retained_bytes_per_group(&self, record: &ClusterRecord) -> u64 {
         self.log_bytes_kept / record.groups().count() as u64
     }

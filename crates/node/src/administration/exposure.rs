@@ -25,7 +25,7 @@ const PAGE_ROWS: usize = 64;
 pub struct ExposureReport {
     /// Records how encryption at rest was first enabled. This is `None` if encryption is disabled.
     pub encryption_start: Option<EncryptionStart>,
-    /// Secrets that are still valid and were, or may have been, stored in plaintext.
+    /// Secrets that are still valid and that may have been stored in plaintext at some point.
     pub secrets: Vec<(Secret, Exposure)>,
     /// Total number of exposed secrets, including any omitted from `secrets`.
     pub secret_count: usize,

@@ -45,8 +45,8 @@ impl<S: Store> Node<S> {
         let encryption = gateway.get::<EncryptionRecord>(&RecordKey::encryption())?;
         let encryption = encryption.map(|encryption| encryption.value);
         let current = encryption.as_ref().map(|it| it.master_key.as_str());
-        // Report a pending key only if this node also has the cluster's current key. Without it, we
-        // cannot tell which of the two is newer.
+        // Report our newest key as pending only if this node also has the cluster's current key. If
+        // the current key is missing, we cannot tell which of the two keys is newer.
         let pending = gateway.records.master_keys().filter(|keys| {
             current.is_none_or(|it| keys.newest() != it && keys.names().any(|name| name == it))
         });

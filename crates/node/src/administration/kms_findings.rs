@@ -22,7 +22,8 @@ pub(super) fn findings(reports: &[&NodeReport], names: &NodeNames, stage: Stage)
     findings.extend(pending(reports, names, stage));
     let mut by_queue = BTreeMap::<&str, &UnreadableMessages>::new();
     for messages in reports.iter().flat_map(|it| &it.encryption.unreadable) {
-        // Several nodes may fail on the same messages, so use the highest count instead of the sum.
+        // Several nodes may be unable to decrypt the same messages. Use the highest count instead
+        // of the sum, so that those messages are not counted twice.
         let known = by_queue.entry(&messages.queue_arn).or_insert(messages);
         if messages.count > known.count {
             *known = messages;
@@ -71,8 +72,9 @@ fn pending(reports: &[&NodeReport], names: &NodeNames, stage: Stage) -> Option<F
         "Start every member with the same --master-key-file or with a working \
          --kms-endpoint. Run `squorum keys` to list the keys of each node.",
     );
-    // Treat this as a warning only if the members have different keys. Otherwise the cluster would
-    // be reported as unhealthy throughout the rolling restart that enables encryption.
+    // Raise the severity to a warning only if every member has a master key but the keys differ. It
+    // is normal for some members to have no key during the rolling restart that enables encryption,
+    // and a warning would make the cluster appear unhealthy for that whole time.
     Some(finding.escalate_if(others.is_empty() && stage != Stage::AwaitsUpgrade))
 }
 

@@ -60,8 +60,8 @@ impl<S: Store> Node<S> {
         self.admit(Some(node), None).await
     }
 
-    /// Replaces the member `lost` with a waiting node. `with` selects the replacement and may be
-    /// omitted if only one node is waiting.
+    /// Replaces the member `lost` with a node that is waiting to join the cluster. The `with`
+    /// argument selects the new node, and may be `None` if only one node is waiting.
     pub async fn replace_node(
         &self,
         lost: NodeId,

@@ -19,8 +19,9 @@ use squorum_types::{NodeId, QueueId};
 
 use crate::disk_budget::required_headroom;
 
-/// It can take up to this many disk space checks before an admitted message shows up fully in the
-/// disk usage. Each message is written twice, first to the log and then to the state store.
+/// Maximum number of disk space checks that can pass before an admitted message is fully reflected
+/// in the disk usage. The delay occurs because each message is written twice, first to the log and
+/// later to the state store.
 const CHECKS_UNTIL_VISIBLE: u64 = 4;
 
 /// The free and usable space on a member's disk.

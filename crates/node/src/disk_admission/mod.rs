@@ -31,8 +31,8 @@ const CHECK_INTERVAL: Duration = Duration::from_millis(250);
 /// Minimum interval between measurements of queue sizes. Measuring reads the state store's indexes,
 /// so it is done less often than the disk space check.
 const MEASURE_INTERVAL: Duration = Duration::from_secs(1);
-/// Sends are not rationed as long as every disk has at least this much usable space. The exception
-/// is a queue so large that it needs even more headroom.
+/// Sends are not rationed while every disk has at least this much usable space, unless a queue has
+/// grown so large that it needs more headroom than the fullest disk has.
 const RATIONING_THRESHOLD_BYTES: u64 = 4 << 30;
 
 /// Admits or rejects sends based on the free disk space of the members.
@@ -119,12 +119,12 @@ impl<S: Store> DiskAdmission<S> {
         Some(usable_bytes)
     }
 
-    /// Returns `true` if this node should compact its state store for the benefit of a member in
+    /// Returns `true` if this node should compact its state store to help a member that is in
     /// standby.
     ///
-    /// That member has to store a copy of the state in order to catch up. Deleted messages that
-    /// have not been compacted can make the state too large for it, even though the local disk has
-    /// enough space.
+    /// To catch up, that member has to store a copy of our state. Deleted messages remain part of
+    /// the state until they are removed by a compaction. The state can therefore be too large for
+    /// that member's disk even when our own disk has plenty of space.
     pub(crate) fn should_shrink(&self) -> bool {
         let alive = self.view.watch_alive().borrow().clone();
         let others = alive
@@ -151,8 +151,9 @@ impl<S: Store> DiskAdmission<S> {
         let gateways = self.view.watch_alive().borrow().len();
         let space = self.log.space().unwrap_or(fullest.space);
         let used_bytes = space.total_bytes.saturating_sub(space.free_bytes);
-        // Measuring the queues is only worthwhile if one of them could be too large. No queue can
-        // exceed the space that is in use on the disk, so check that upper bound first.
+        // We only need to measure the queues if one of them could be too large to accept more
+        // messages. A queue cannot be larger than the total space in use on the disk, so we can
+        // skip the measurement if there is enough headroom for a queue of that size.
         let should_measure = fullest.lacks_headroom_for(used_bytes);
         if !should_measure && fullest.usable_bytes >= RATIONING_THRESHOLD_BYTES {
             return None;
@@ -185,8 +186,8 @@ impl<S: Store> DiskAdmission<S> {
             // Ignore a disk size of 0. Some file systems report this, and nodes that run an older
             // version pass it on unchanged.
             let disk = report.disk.filter(|disk| disk.total_bytes > 0)?;
-            // Nodes that run the first release do not report their usable space, so it has to be
-            // estimated.
+            // Nodes that run the first release of Squorum do not report their usable space. For
+            // those nodes, we estimate it from their free and total space.
             let usable_bytes = report.usable_bytes;
             let member_disk = MemberDisk {
                 node: *node,

@@ -1,8 +1,9 @@
 //! Determines how a member in standby affects disk admission control.
 //!
-//! A member in standby does not store new messages, but it will need space for them when it catches
-//! up. Its usable space is therefore calculated as if the unrelated files that filled its disk had
-//! been removed.
+//! A member enters standby when unrelated files fill its disk. It does not store new messages in
+//! that state, but it will need space for them later, when it catches up. We therefore calculate
+//! how much usable space the member would have at that point, assuming that the unrelated files
+//! have been removed.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 

@@ -115,8 +115,9 @@ fn decode(stored: &StoredMessage) -> Result<(MessageEnvelope, Labels), DecryptEr
     let labels = envelope.as_mut().map(Labels::take).unwrap_or_default();
     let envelope = envelope.and_then(|envelope| MessageEnvelope::try_from(envelope).ok());
     let envelope = envelope.ok_or(DecryptError::Unreadable(stored.seq))?;
-    // If the digest is the placeholder but there is no key name, the message is encrypted and its
-    // key name has been corrupted. Fail rather than deliver the ciphertext as the body.
+    // Only encrypted messages have the placeholder digest, and they always have a key name. If the
+    // name is missing, the message is corrupt. Return an error so that we do not deliver the
+    // ciphertext as the message body.
     match envelope.key_id.is_empty() && envelope.body_md5 == NO_DIGEST {
         true => Err(DecryptError::Corrupt(envelope.id)),
         false => Ok((envelope, labels)),

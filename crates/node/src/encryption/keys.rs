@@ -22,8 +22,8 @@ const VERSIONS_MAX: usize = 1024;
 #[derive(Debug, Default)]
 pub(super) struct AccountKeyCache {
     /// The key that currently encrypts each account's messages, or `None` if encryption at rest is
-    /// disabled. Each entry includes the revision of the record store, so that stale entries can be
-    /// detected.
+    /// disabled. Each key is paired with the revision of the record store, so that we can tell when
+    /// it needs to be reloaded.
     message_keys: HashMap<AccountId, (u64, Option<Arc<MessageKey>>)>,
     /// The account keys used for decryption, indexed by name.
     decryption_keys: HashMap<String, Arc<AccountKey>>,
@@ -32,7 +32,8 @@ pub(super) struct AccountKeyCache {
 /// A short-lived data key that encrypts new messages.
 #[derive(Debug)]
 pub(crate) struct MessageKey {
-    /// The name of the key from which this key was derived. It is stored in each envelope.
+    /// The name of the parent key from which this data key was derived. The name is stored with
+    /// every message that the data key encrypts.
     pub(super) name: String,
     pub(super) key: DataKey,
     pub(super) created_at: Instant,

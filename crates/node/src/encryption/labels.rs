@@ -40,8 +40,9 @@ impl Labels {
 
     /// Returns the `SentTimestamp` to report to consumers.
     ///
-    /// A message in a FIFO dead-letter queue is stored with its arrival time, which starts its
-    /// retention period. Consumers still see the time when it was originally sent.
+    /// When a message moves to a FIFO dead-letter queue, its retention period starts again, so its
+    /// stored timestamp is the time at which it arrived there. Consumers must still see the time at
+    /// which the message was originally sent.
     pub(super) fn sent_at(&self, stored: Timestamp) -> Timestamp {
         let newest_first = self.id_changes.iter().rev();
         let since_last_move =
@@ -57,8 +58,8 @@ impl Labels {
         mut envelope: MessageEnvelope,
         is_fifo_queue: bool,
     ) -> Option<MessageEnvelope> {
-        // Render the notification before changing the ID, because its signature covers the original
-        // ID.
+        // Build the SNS notification before changing the message ID, because the notification's
+        // signature covers the original ID.
         if let Some(addressee) = &self.addressee {
             envelope = notification::delivered_envelope(envelope, addressee, is_fifo_queue)?;
         }

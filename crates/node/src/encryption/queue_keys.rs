@@ -50,8 +50,9 @@ impl<S: Store> Encryptor<S> {
 
     /// Returns a KMS data key for encrypting new messages in `queue`.
     ///
-    /// If the queue was created before `kms_since`, its key ID was never validated. When such a key
-    /// does not exist in the KMS, this returns `None` and the caller falls back to the account key.
+    /// `kms_since` is the time at which the cluster started using a KMS. The key ID of a queue that
+    /// was created before then was never validated, so the key may not exist. In that case this
+    /// method returns `None`, and the caller falls back to the account key.
     pub(super) async fn kms_message_key(
         &self,
         queue: &QueueInfo,

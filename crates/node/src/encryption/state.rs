@@ -1,5 +1,5 @@
-//! Reports whether this node can encrypt and decrypt. The result is used for readiness checks,
-//! status findings and metrics.
+//! Reports whether this node has the keys that it needs to encrypt and decrypt data. The result is
+//! used for readiness checks, status findings and metrics.
 
 use std::collections::BTreeMap;
 

@@ -134,8 +134,8 @@ pub struct MessageTotals {
     pub in_transfer: u64,
     /// Number of partitions that contain messages.
     pub partitions: u64,
-    /// Age of the oldest message that has not been deleted. After a restart, this ignores a
-    /// partition until a log entry has been applied to it.
+    /// Age of the oldest message that has not been deleted. After a restart, a partition's messages
+    /// are not taken into account until a log entry has been applied to that partition.
     pub oldest_age: Duration,
     /// Number of tenants in standard queues that are considered noisy, meaning that their messages
     /// are delivered after those of other tenants. A tenant is counted once per partition.

@@ -1,5 +1,6 @@
-//! Handles retries of a request for a queue that no longer exists. An earlier attempt may have
-//! succeeded, and may even be what deleted the queue.
+//! Handles a retried request whose queue no longer exists. We cannot simply return an error,
+//! because an earlier attempt of the request may have succeeded. For example, the earlier attempt
+//! may have deleted the queue.
 
 use squorum_meta::command::{
     CancelMoveOutcome, DeleteQueue, DeleteQueueOutcome, PermissionOutcome, PurgeOutcome,
@@ -13,8 +14,9 @@ use squorum_types::{Caller, QueueId};
 use crate::error::unexpected_outcome;
 use crate::operations::Gateway;
 
-/// An ID that is never assigned to a queue. A command that uses this ID changes nothing, but the
-/// metadata group still records it as an attempt of the request.
+/// An ID that is never assigned to a queue. A command that uses this ID has no effect, but the
+/// metadata group still treats it as an attempt of the client's request. We can therefore propose
+/// such a command to find out the outcome of an earlier attempt.
 const NO_QUEUE: QueueId = QueueId(0);
 
 impl<S: Store> Gateway<S> {

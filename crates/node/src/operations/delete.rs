@@ -93,8 +93,9 @@ impl<S: Store> Gateway<S> {
     /// Returns the error to report when a client uses a receipt handle with the wrong queue.
     /// `issuer` is the queue that the handle came from.
     fn foreign_handle_error(&self, queue: &QueueInfo, issuer: QueueId) -> MessageError {
-        // Queue IDs are assigned in increasing order. The local replica contains `queue`, so a
-        // missing queue with a lower ID must have been deleted.
+        // Queue IDs are assigned in increasing order, and the local replica already contains
+        // `queue`. The replica has therefore seen every queue with a lower ID, so if one of those
+        // is missing, it must have been deleted.
         if issuer < queue.id && matches!(self.groups.meta.live_queue(issuer), Ok(None)) {
             MessageError::ReceiptHandleOfDeletedQueue
         } else {
@@ -109,9 +110,10 @@ pub(super) type PartitionResults = (
     Result<Results, ServiceError>,
 );
 
-/// Merges the results from all partitions in the order of the request's entries.
+/// Merges the results from all partitions, putting them in the same order as the request's entries.
 ///
-/// The request as a whole fails only if every entry belongs to a partition that failed.
+/// If a partition failed, the error is reported for each of its entries. The request as a whole
+/// fails only if this happens to every entry.
 pub(super) fn merge(
     mut results: Results,
     outcomes: Vec<PartitionResults>,

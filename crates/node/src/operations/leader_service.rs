@@ -37,8 +37,9 @@ pub(crate) struct LeaderService<S> {
 
 /// Provides access to the metadata group while the node is still starting.
 ///
-/// The leader of the metadata group may be unable to build the bootstrap command itself. It must
-/// therefore accept that command from another bootstrap node before its own gateway exists.
+/// In a new cluster, the node that is elected leader of the metadata group may be unable to build
+/// the bootstrap command itself. In that case another node sends it the command. The leader has to
+/// accept the command even though it has not created its gateway yet.
 pub(crate) type StartingMeta<S> = Arc<OnceLock<Weak<MetaHandle<S>>>>;
 
 impl<S: Store> LeaderService<S> {

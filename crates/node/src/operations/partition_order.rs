@@ -11,9 +11,9 @@ use crate::operations::Gateway;
 use crate::proposals::ShardHandle;
 use crate::routing;
 
-/// Polls normally prefer the partitions that this node leads, but one poll in this many ignores
-/// that preference. Otherwise a partition would starve if no consumers were connected to its
-/// leader.
+/// Polls normally try the partitions that this node leads first. Once every `FAIR_POLL_INTERVAL`
+/// polls, we ignore that preference. Otherwise a partition could starve if no consumers were
+/// connected to its leader.
 const FAIR_POLL_INTERVAL: u64 = 4;
 
 /// The cost of reaching a partition's leader from this node. Variants are ordered from best to
@@ -32,8 +32,8 @@ enum Distance {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Availability {
     Messages,
-    /// Only noisy tenants have messages. Messages from quiet tenants are delivered first, even if
-    /// they are in a remote partition.
+    /// All of the partition's available messages belong to noisy tenants. Partitions that have
+    /// messages from other tenants are tried first, even if their leader is another node.
     NoisyOnly,
     Nothing,
 }
@@ -51,8 +51,8 @@ impl Availability {
 /// Returns the sort key of a partition. A poll tries partitions in ascending order of this key.
 fn sort_key(availability: Availability, distance: Distance, fair: bool) -> impl Ord {
     let remote = distance > Distance::Local;
-    // Rank an empty local partition as if it had messages. Checking it only reads the local
-    // readiness index, so trying it early does not delay the other partitions.
+    // Rank an empty local partition as if it had messages. Trying such a partition costs only a
+    // lookup in the local readiness index, so it does not delay the other partitions.
     let rank = match availability {
         Availability::Nothing if !remote && !fair => Availability::Messages,
         availability => availability,
@@ -72,11 +72,12 @@ fn distance(shard: &ShardHandle) -> Distance {
 }
 
 impl<S: Store> Gateway<S> {
-    /// Chooses which partition of a standard queue to send a request's messages to.
+    /// Chooses the partition of a standard queue that will store a request's messages.
     ///
     /// All gateways prefer the first partition, so that their sends are batched into large log
-    /// entries. A gateway moves on to the next partition when it already has many sends pending for
-    /// the previous one. If all partitions are busy, it rotates among the nearest ones.
+    /// entries. If a gateway already has many sends pending for one partition, it tries the next.
+    /// If all partitions are busy, it takes turns among the nearest ones, preferring those that
+    /// this node leads.
     pub(super) fn partition_for_send(&self, queue: &QueueInfo) -> PartitionId {
         let has_capacity = |partition: &PartitionId| {
             self.shard_of(*partition).is_ok_and(|shard| {

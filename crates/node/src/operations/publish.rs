@@ -78,8 +78,8 @@ impl<S: Store> Gateway<S> {
             return Err(unexpected(&applied.kind));
         };
         // Applications often read from a subscribed queue right after publishing, so wait for the
-        // copies to arrive. A node in standby skips the wait because it does not apply shard
-        // entries and would never observe the arrival.
+        // message to reach those queues. Skip the wait if this node is in standby. It does not
+        // apply shard entries in that state, so it would never see the message arrive.
         if !self.disks.standby.is_on() {
             let _ = timeout(
                 ARRIVAL_TIMEOUT,
@@ -188,10 +188,10 @@ impl<S: Store> Gateway<S> {
         let partition = if queue.attributes.is_fifo() {
             PartitionId::for_message_group(queue.id, queue.partition_count, group_id)
         } else {
-            // Try to pick partitions on the same few shards for all subscribed queues, so that the
-            // body is transferred fewer times. A queue with n partitions occupies n consecutive
-            // shards, so we prefer the shard whose distance from the topic's shard is a multiple of
-            // n.
+            // The body is transferred once to each target shard, so we try to choose partitions on
+            // the same few shards for all subscribed queues. A queue with n partitions occupies n
+            // consecutive shards. Of those, we prefer the shard whose distance from the topic's
+            // shard is a multiple of n, so that different queues tend to make the same choice.
             let offset = |partition: &PartitionId| {
                 let shard = usize::from(partition.shard(shard_count).0);
                 let distance =

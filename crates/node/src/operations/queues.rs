@@ -132,9 +132,9 @@ impl<S: Store> Gateway<S> {
     ) -> Result<(), ServiceError> {
         let command = Command::DeleteQueue(DeleteQueue { queue: queue.id });
         match self.groups.meta.propose_for(caller, &command).await? {
-            // Drop the queue that the outcome refers to, which may differ from the one we looked
-            // up. An earlier attempt of this request may have deleted an older queue with the same
-            // name.
+            // Drop the queue that is named in the outcome, which is not necessarily the queue that
+            // we looked up. If this request is a retry, the outcome comes from an earlier attempt,
+            // which may have deleted an older queue with the same name.
             Outcome::DeleteQueue(DeleteQueueOutcome::Dropping(queue)) => {
                 self.groups.work.drive(queue, WorkKind::Drop).await
             }
@@ -183,10 +183,11 @@ impl<S: Store> Gateway<S> {
         }
     }
 
-    /// Waits until the source queues of a dead-letter queue have applied its `RedriveAllowPolicy`.
+    /// Propagates a dead-letter queue's `RedriveAllowPolicy` to its source queues, and waits until
+    /// they have applied it.
     ///
-    /// Only the first page of source queues is handled here. The controller configures the rest in
-    /// the background.
+    /// This method handles at most `LIST_QUEUES_MAX` source queues. The controller updates any
+    /// others in the background.
     async fn configure_sources(&self, queue: &QueueInfo) -> Result<(), ServiceError> {
         let page = Page {
             after: None,

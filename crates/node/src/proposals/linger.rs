@@ -2,10 +2,10 @@
 //! lingering, and both sessions and proposers use it.
 //!
 //! Clients that receive their responses together tend to send their next requests at nearly the
-//! same time. Without lingering, the first request would form a tiny batch, and the rest would have
-//! to wait until that batch was applied. Lingering is worthwhile only if it is shorter than that
-//! wait. The limit is therefore a fraction of the previous round trip, which adapts it to the speed
-//! of the machine and its disk.
+//! same time. Without lingering, the first request would form a tiny batch, and the other requests
+//! would have to wait a full round trip for that batch to be applied. Lingering only helps if it
+//! takes less time than such a round trip. We therefore limit it to a fraction of the previous
+//! round-trip time, which also adapts the limit to the speed of the machine and its disk.
 
 use std::time::Duration;
 

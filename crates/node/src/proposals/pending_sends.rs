@@ -3,8 +3,8 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-/// A gateway with this many bytes pending fills whole log entries on its own, so it no longer
-/// benefits from sharing entries with other gateways.
+/// Once a gateway has this many bytes pending for a shard, its sends are enough to fill whole log
+/// entries. At that point, it gains nothing by sending to the same shard as the other gateways.
 const FULL_BYTES: usize = 1024 * 1024;
 /// Fixed overhead that is counted for each message in addition to its size.
 const MESSAGE_BYTES: usize = 1024;

@@ -1,9 +1,11 @@
 //! Combines the batches from all gateways into log entries. This runs on the leader of a shard.
 //!
-//! Batches that arrive while one entry is in flight are collected into the next entry. Entries
-//! therefore grow with the load, and an operation on an idle shard is proposed immediately. The
-//! cost of an entry is dominated by disk syncs and thread wakeups on three nodes and barely depends
-//! on its size. For that reason, a second entry is proposed concurrently only if it is large.
+//! If the shard is idle, an operation is proposed immediately. Batches that arrive while an entry
+//! is in flight are collected into the next entry, so entries grow as the load increases.
+//!
+//! The cost of an entry barely depends on its size, because most of it comes from the disk syncs
+//! and thread wakeups on each of the three nodes. For that reason, we only propose a second entry
+//! while the first is in flight if the second entry is large.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -30,18 +32,19 @@ use crate::replicas::{Arrivals, Outcomes, ReadinessIndex};
 const BATCHES_MAX: usize = 256;
 
 /// If the shard has been idle for this long, its next entry may move the log clock forward by any
-/// amount. The same exception applies to a new leader's first entry.
+/// amount. The same is true of a new leader's first entry.
 ///
-/// A shard's clock advances only with its entries, and an ordinary entry advances it by at most
-/// twice this value. If the clock could not catch up, a message sent after an idle hour would
-/// appear to be an hour old, and timers would fire late.
+/// A shard's log clock only advances when an entry is applied, and an ordinary entry can advance it
+/// by at most twice this value. Without the exception, the clock would fall behind while the shard
+/// was idle. For example, a message sent after an idle hour would appear to be an hour old, and
+/// timers would fire late.
 const IDLE_MS: u64 = 30_000;
 
-/// Maximum time that the leader holds back the response to a publish while the message is delivered
-/// to other shards.
+/// Maximum time that the leader delays the response to a publish while it waits for the message to
+/// reach other shards.
 ///
-/// This wait also delays the gateway's subsequent publishes, even those whose target shards have a
-/// leader.
+/// The gateway's subsequent publishes are held up during this wait. This means that if one target
+/// shard has no leader, publishes to other shards are delayed too.
 const ARRIVAL_TIMEOUT: Duration = Duration::from_millis(100);
 
 /// A handle for submitting batches to a shard's proposer on the leader.
@@ -73,8 +76,8 @@ impl ProposerHandle {
     }
 
     /// Waits for each published message to reach its target shards, then removes the completed
-    /// transfers from the response. We wait on the leader because it is the first node to learn
-    /// that they have arrived.
+    /// transfers from the response. The leader does this on behalf of the gateway, because the
+    /// leader is the first node to learn that a message has arrived.
     async fn await_fan_out_batches(&self, responses: &mut [CommandResponse]) {
         for response in responses {
             if let CommandResponse::Applied(applied) = response
@@ -97,8 +100,7 @@ pub(crate) struct Proposer {
     submissions: mpsc::Receiver<Submission>,
     /// Large batches that did not fit in the entry being built.
     bulk: VecDeque<Submission>,
-    /// The term and timestamp of the most recent entry that this proposer has seen through to being
-    /// applied.
+    /// The term and timestamp of this proposer's most recently applied entry.
     last: TermTime,
 }
 
@@ -306,8 +308,8 @@ impl Proposer {
                 .map(|response| response.or_else(|| outcomes.next().map(applied)))
                 .collect::<Option<Vec<_>>>();
             let responses = responses.expect("every command in an entry should have an outcome");
-            // If the receiver has been dropped, the gateway will either resubmit the commands or
-            // abandon them.
+            // Ignore the error if the gateway has stopped waiting for the reply. In that case it
+            // will either resubmit the commands or abandon them.
             let _ = reply.send(Ok(responses));
         }
     }

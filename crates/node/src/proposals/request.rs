@@ -49,8 +49,8 @@ pub(crate) struct OpenReceive {
     pub(crate) releases: mpsc::UnboundedSender<PendingRelease>,
 }
 
-/// A request to undo a receive. It holds on to the receive's sequence number, so that the shard
-/// keeps the receive's outcome until it has been undone.
+/// A request to undo a receive. The shard needs the receive's outcome in order to undo it, so this
+/// request keeps the receive's sequence number open until the undo is complete.
 #[derive(Debug)]
 pub(crate) struct PendingRelease {
     pub(crate) number: OpenNumber,
@@ -59,8 +59,8 @@ pub(crate) struct PendingRelease {
 impl OpenReceive {
     fn release(&mut self) {
         if let Some(number) = self.number.take() {
-            // Sending fails only during shutdown. In that case the messages reappear when their
-            // visibility timeout expires.
+            // The channel is only closed during shutdown. In that case the receive is not undone,
+            // and its messages reappear when their visibility timeout expires.
             let _ = self.releases.send(PendingRelease { number });
         }
     }

@@ -61,7 +61,8 @@ impl Route {
 
     /// Submits a batch to the leader, retrying until it is applied or the deadline passes.
     ///
-    /// The returned flag is `true` if none of the earlier attempts could have been applied.
+    /// Returns the responses together with a flag. The flag is `true` if we can be sure that no
+    /// earlier attempt to submit the batch was applied.
     pub(crate) async fn submit(
         &self,
         mut batch: Batch,
@@ -76,9 +77,9 @@ impl Route {
             };
             if error == SubmitError::OutcomeUnknown {
                 may_be_applied = true;
-                // The receives may already have been applied, so the leader must not skip them just
-                // because a partition is now empty. Proposing them again returns their recorded
-                // outcomes.
+                // The receives in this batch may already have been applied. The leader normally
+                // skips a receive if its partition is empty, but it must not skip these, because we
+                // have to propose them again to get their recorded outcomes.
                 batch.fresh_receives.clear();
             }
             if self.view.is_cut_off() {
@@ -124,7 +125,7 @@ impl Route {
 
     async fn wait_for_leader(&self, watch: &mut watch::Receiver<Leadership>, deadline: Instant) {
         let found = watch.wait_for(|leadership| leadership.leader.is_some());
-        // The caller retries however this wait ends, so the result can be ignored.
+        // We can ignore the result, because the caller retries regardless of why the wait ended.
         tokio::select! {
             _ = tokio::time::timeout_at(deadline, found) => {}
             () = self.view.cut_off() => {}
@@ -132,8 +133,8 @@ impl Route {
     }
 }
 
-/// Waits until the group moves past the given term. Once that happens, the old leader may never
-/// respond.
+/// Waits until the group's term is higher than `term`. At that point we should stop waiting for the
+/// leader of the old term, because it may never respond.
 async fn deposed(watch: &mut watch::Receiver<Leadership>, term: u64) {
     if watch
         .wait_for(|leadership| leadership.term > term)

@@ -1,9 +1,9 @@
-//! Propagates queue changes from the metadata group to the shards. The changes are new settings,
-//! purges and deletions.
+//! Propagates queue changes, such as new settings, purges and deletions, from the metadata group to
+//! the shards.
 //!
-//! The metadata group stores each change as a work item. The request that caused the change drives
-//! the item to completion. If that request is interrupted, the [controller](crate::workers) finds
-//! the item and finishes it. Every command proposed by this module is idempotent.
+//! The metadata group stores each change as a work item. Normally, the request that made the change
+//! also processes the work item. If that request is interrupted, the [controller](crate::workers)
+//! finds the item and finishes it. Every command proposed by this module is idempotent.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;

@@ -90,10 +90,11 @@ impl AccountQuotas {
         };
         let allowed = &self.options.allowed_regions;
         let is_region_forbidden = !allowed.is_empty() && !allowed.contains(&caller.region);
-        // We limit the number of custom regions because a caller whose policy only allows certain
-        // names could otherwise reuse those names in any number of regions. The limit applies only
-        // to users and roles. Other callers are not restricted by name, so they can already create
-        // any number of resources in one region.
+        // A policy can restrict a caller to certain resource names, but the caller could still
+        // create any number of resources by reusing those names in made-up regions. To prevent
+        // that, we limit the number of custom regions. The limit applies only to users and roles.
+        // Other callers can choose any name, so they can already create any number of resources in
+        // a single region.
         let counts_custom_regions =
             allowed.is_empty() && caller.is_user_or_role() && is_custom(&caller.region);
         (is_region_forbidden || counts_custom_regions || count_max.is_some()).then(|| {

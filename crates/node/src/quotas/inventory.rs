@@ -51,8 +51,9 @@ impl<V: View> Inventory<'_, V> {
 
     /// Returns the regions in which any account has topics.
     ///
-    /// Topics are sorted by ARN, and the region comes before the account in an ARN. The scan can
-    /// therefore skip to the next region after reading one topic.
+    /// Topics are sorted by ARN, and an ARN contains the region before the account, so all topics
+    /// in a region are stored next to each other. The scan therefore reads one topic and then skips
+    /// ahead to the next region.
     fn topic_regions(&self) -> Result<Vec<Region>, StoreError> {
         let all = RecordKey::all_of(RecordKind::Topic);
         let (mut start, end) = (all.as_bytes().clone(), all.end());

@@ -88,7 +88,7 @@ impl Ledger {
         }
     }
 
-    /// Looks up the owning account of each partition that does not have one yet, and adds the
+    /// Looks up the owning account of each partition whose owner is not known yet, and adds the
     /// partition's bytes to that account's total.
     pub(super) fn assign(&mut self, owner_of: impl Fn(QueueId) -> Option<AccountId>) {
         for partition in Vec::from_iter(self.unassigned.iter().take(LOOKUPS_MAX).copied()) {

@@ -25,8 +25,9 @@ pub(super) fn is_custom(region: &Region) -> bool {
     !AWS.split(' ').chain(LOCAL).any(|it| it == region.as_str())
 }
 
-/// Returns how many regions we have to read in order to check the limit. Even if the results
-/// include every well-known region, they will still contain [`CUSTOM_REGIONS_MAX`] custom ones.
+/// Returns the maximum number of regions that we have to read in order to check the limit on custom
+/// regions. This is enough to find [`CUSTOM_REGIONS_MAX`] custom regions even if every well-known
+/// region is also in use.
 pub(super) fn regions_to_read() -> usize {
     AWS.split(' ').count() + LOCAL.len() + CUSTOM_REGIONS_MAX
 }

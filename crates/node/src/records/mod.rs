@@ -23,10 +23,11 @@ pub(crate) use self::rows::{encrypt_row, encrypted_by, is_secret};
 use crate::error::{failed_read, unexpected_outcome};
 use crate::proposals::MetaHandle;
 
-/// A node only authorizes requests if its copy of the metadata is out of date by less than this.
+/// Maximum age of the metadata that a node may use to authorize requests.
 const AGE_MAX: Duration = Duration::from_secs(1);
-/// How far out of date a node's metadata may be while authentication is disabled. We can allow more
-/// in that state, because the only change that matters is authentication being enabled.
+/// Maximum age of a node's metadata while authentication is disabled. Older metadata is acceptable
+/// in that state, because the only change that could affect a request is that authentication gets
+/// enabled.
 const AGE_MAX_WITHOUT_AUTHENTICATION: Duration = Duration::from_secs(10);
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
@@ -86,8 +87,9 @@ impl<S: Store> Records for RecordStore<S> {
         if !self.stores_records() {
             return Err(ChangeError::FeatureNotEnabled);
         }
-        // While authentication is disabled, members tolerate older metadata. A change to the
-        // authentication state therefore has to wait longer for a lagging member.
+        // While authentication is disabled, members keep serving requests with older metadata than
+        // they otherwise would. If this change affects the authentication state, we therefore have
+        // to wait longer before we can be sure that no lagging member is still using the old state.
         let access = RecordKey::access();
         let age = match change.puts.iter().any(|(key, _)| key == access.as_bytes()) {
             true => age_max(self.access_now()?.state),
@@ -155,8 +157,9 @@ impl<S: Store> RecordStore<S> {
         }
         let record = RecordKey::encryption();
         let encryption = self.get::<identity::EncryptionRecord>(&record)?;
-        // Make the change conditional on the encryption record. Otherwise a lagging node could
-        // write plaintext secrets after encryption has been enabled.
+        // Make the change conditional on the revision of the encryption record, so that it fails if
+        // our copy of that record is out of date. Otherwise a lagging node could write plaintext
+        // secrets after encryption has been enabled.
         let revision = encryption
             .as_ref()
             .map_or(0, |encryption| encryption.revision);
@@ -178,8 +181,8 @@ impl<S: Store> RecordStore<S> {
         Ok(stored)
     }
 
-    /// Waits until every record change that this node has seen is in effect on all members that can
-    /// still serve requests. This guarantee holds even while authentication is disabled.
+    /// Waits until every member that can still serve requests has applied all of the record changes
+    /// that this node has seen. This guarantee holds even while authentication is disabled.
     pub(crate) async fn await_propagation(&self) -> Result<(), RecordError> {
         self.await_members(age_max(self.access_now()?.state)).await;
         Ok(())

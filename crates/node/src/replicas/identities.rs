@@ -34,8 +34,8 @@ struct Entries {
     /// Cached credentials, keyed by access key ID.
     credentials: HashMap<String, Cached>,
     access: Option<AccessState>,
-    /// Records when evicted access keys were last used, so that the information survives until the
-    /// next call to `take_uses`.
+    /// The last use of each access key that has been evicted from the cache. We keep this
+    /// information so that the next call to `take_uses` can still report it.
     uses: BTreeMap<String, LastUse>,
 }
 

@@ -29,8 +29,8 @@ struct Shared {
     // The lock is held only for short, bounded work and never across an await. A permit must not be
     // dropped while the lock is held.
     inner: Mutex<Inner>,
-    /// Notified when the earliest timer moves to an earlier time. We do not notify for timers that
-    /// are due later, because under load nearly every entry adds one.
+    /// Notified when a new timer is due before all existing timers. Other new timers do not trigger
+    /// a notification, because under load nearly every log entry adds one.
     due_changed: Notify,
 }
 
@@ -146,7 +146,8 @@ impl ReadinessIndex {
     /// Tries to acquire a permit without waiting.
     ///
     /// This succeeds if the partition has more deliverable messages than outstanding permits, or if
-    /// messages are due by `now`. Polls that are already waiting have priority.
+    /// one of its timers has expired by `now`. Polls that are already waiting take priority over
+    /// the caller.
     pub(crate) fn try_acquire(
         &self,
         partition: PartitionId,
@@ -178,7 +179,8 @@ impl ReadinessIndex {
         self.wake(&mut inner, partition);
     }
 
-    /// Removes the waiters on a partition whose receivers have been dropped.
+    /// Removes a partition's cancelled waiters, meaning those whose channel receiver has been
+    /// dropped.
     pub(crate) fn remove_closed_waiters(&self, partition: PartitionId) {
         let mut inner = self.shared.inner.lock();
         if let Some(slot) = inner.partitions.get_mut(&partition) {
@@ -210,8 +212,9 @@ impl ReadinessIndex {
                 partition,
             };
             if let Err(rejected) = waiter.try_send(permit) {
-                // The waiter was cancelled or already holds a permit for another partition. Return
-                // the permit manually, because its destructor would deadlock on the index lock.
+                // The waiter was cancelled or already holds a permit for another partition, so take
+                // the permit back. We cannot leave this to the permit's destructor, because it
+                // would try to acquire the index lock, which we already hold.
                 let (mpsc::error::TrySendError::Full(mut permit)
                 | mpsc::error::TrySendError::Closed(mut permit)) = rejected;
                 permit.readiness = None;
@@ -288,7 +291,7 @@ impl ReadinessIndex {
         self.shared.inner.lock().background_work
     }
 
-    /// Waits until a timer may have been scheduled ahead of the one that was previously due first.
+    /// Waits until there may be a new timer that is due before all existing timers.
     pub(crate) async fn due_changed(&self) {
         self.shared.due_changed.notified().await;
     }

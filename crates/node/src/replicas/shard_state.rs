@@ -40,8 +40,8 @@ pub(crate) struct ShardState {
     transfers: watch::Sender<u64>,
     arrivals: Arrivals,
     feature_level: watch::Sender<u32>,
-    /// Changes to the status of partitions that have been applied but not yet committed to the
-    /// state store.
+    /// The partition status changes that result from entries that have been applied but not yet
+    /// committed to the state store.
     statuses: Vec<(PartitionId, Option<PartitionStatus>)>,
 }
 

@@ -92,7 +92,8 @@ pub(super) async fn record_started<S: Store>(log: Log, introducer: Introducer, s
         };
         let known = log.groups();
         let has_all_groups = record.groups().all(|group| known.contains(&group));
-        // The groups' entries must be durable before the cluster record claims that they exist.
+        // Marking the node as started implies that its log has entries for every group, so those
+        // entries must be durable first.
         if has_all_groups && is_synced(&log).await {
             if let Err(error) = introducer.update_record(&store, |record| record.at(Stage::Started))
             {

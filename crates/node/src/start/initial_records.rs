@@ -38,8 +38,8 @@ pub(super) struct InitialRecords<'a> {
 
 /// An error indicating that the initial records cannot be built yet.
 ///
-/// The reason has already been published as startup progress, and the retry delay has already
-/// elapsed.
+/// The caller can retry immediately. By the time this error is returned, we have already reported
+/// the reason in the startup progress and waited for the retry delay.
 pub(super) struct NotYet;
 
 impl InitialRecords<'_> {
@@ -96,17 +96,18 @@ impl InitialRecords<'_> {
         let mut rings = Change::default();
         if Feature::ClusterKeys.is_enabled_at(self.record.feature_level) {
             encryption.set_start(EncryptionStart::AtCreation);
-            // The receipt-handle key in the bootstrap command is stored in plaintext. Create an
-            // encrypted key ring now, so that the plaintext key is never used.
+            // The bootstrap command contains a receipt-handle key that is stored in plaintext.
+            // Create the encrypted key rings now, so that the cluster never has to use that key.
             for purpose in [KeyPurpose::ReceiptHandle, KeyPurpose::Deduplication] {
                 rings = rings.put(&purpose.record_key(), &new_encrypted_ring(self.entropy));
             }
         }
         let change = change.put(&RecordKey::encryption(), &Record::new(encryption));
         let mut records = root_keys.unwrap_or_default();
-        // If the credentials file is very large, the key rings may not fit in the command, so we
-        // leave them out. The deduplication key is then created later, and `squorum keys` reports
-        // the receipt-handle key as exposed.
+        // A command can only hold a limited number of records. If the credentials file is very
+        // large, there may be no space left for the key rings, and we leave them out. In that case
+        // the deduplication key is created later, and `squorum keys` reports that the
+        // receipt-handle key is exposed.
         let free_rows =
             RECORDS_PER_CHANGE_MAX.saturating_sub(records.puts.len() + change.puts.len());
         let added = change
@@ -145,8 +146,8 @@ impl InitialRecords<'_> {
             )
         })?;
         let key = service_key(1, service, &generated, self.clock.now());
-        // Another node's bootstrap command may be committed instead, so do not add this key to the
-        // node's own key ring.
+        // Do not add this key to the node's own key ring yet. Another node's bootstrap command may
+        // be committed instead of ours, in which case the cluster will use a different key.
         let candidate = MasterKeyRing::default();
         candidate.add(&key.id, &generated.plaintext.key);
         let record = Record::new(ServiceKeys { keys: vec![key] });

@@ -16,10 +16,11 @@ use squorum_types::QueueId;
 
 use super::QueueActivity;
 
-/// The first queues to be used get their own counters immediately, up to this limit.
+/// A queue gets its own counters as soon as it is first used, until this many queues have them.
 const NAMED_ON_FIRST_USE: usize = 500;
-/// Maximum number of queues that have their own counters. Once `NAMED_ON_FIRST_USE` is reached,
-/// further counters go to the busiest queues whenever metrics are collected.
+/// Maximum number of queues that have their own counters. The first `NAMED_ON_FIRST_USE` slots are
+/// assigned when a queue is first used. The remaining slots are assigned to the busiest queues each
+/// time metrics are collected.
 const NAMED_MAX: usize = 1_000;
 
 /// Message counts for one queue or a set of queues.
@@ -45,8 +46,9 @@ pub struct QueueCounters {
 pub(super) struct Counters {
     /// The queues that have their own counters.
     ///
-    /// Each value holds only the counts that were saved when statistics for that name were evicted.
-    /// This includes the counts of deleted queues with the same name.
+    /// Each value holds only the counts that were saved when the queue's statistics were evicted.
+    /// The current counts are added when the counters are read. Because queues are identified by
+    /// name here, a value also includes the counts of any deleted queue that had the same name.
     named: BTreeMap<QueueKey, QueueCounts>,
     rest: QueueCounts,
 }
@@ -83,8 +85,8 @@ impl Counters {
         }
     }
 
-    /// Gives the busiest queues their own counters, as far as the limit allows. Their activity up
-    /// to this point stays in the shared counters.
+    /// Gives the busiest queues their own counters, until `NAMED_MAX` queues have them. Any earlier
+    /// activity of those queues remains in the shared counters.
     fn name_busiest(
         &mut self,
         queues: &BTreeMap<QueueId, Arc<Mutex<QueueActivity>>>,

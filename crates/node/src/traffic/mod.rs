@@ -44,8 +44,9 @@ type Queues = BTreeMap<QueueId, Arc<Mutex<QueueActivity>>>;
 #[derive(Debug)]
 struct QueueActivity {
     key: QueueKey,
-    /// The message counts to export as metrics. They start at zero when this entry is created, and
-    /// are reset if the queue later gets its own counters.
+    /// The message counts to export as metrics. They start at zero when this entry is created. If
+    /// the queue is later given its own counters, the counts up to that point move to the shared
+    /// counters and these start again from zero.
     counts: QueueCounts,
     sent: Calls,
     received: Calls,

@@ -24,8 +24,8 @@ impl<S: Store> Confirmer<S> {
             ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
             loop {
                 ticks.tick().await;
-                // Ignore failures and try again at the next tick. Requests that need a confirmation
-                // report their own errors.
+                // Ignore failures and try again at the next tick. If a request needs up-to-date
+                // metadata in the meantime, that request reports the error.
                 let _ = self.meta.confirm().await;
             }
         };

@@ -54,9 +54,9 @@ impl<S: Store> KeyRewrapper<S> {
         }
     }
 
-    /// Finds the master keys that stored records still depend on, and protects them from being
-    /// removed. The names are kept in `needed`, so that we can skip the scan once all records use
-    /// the current key.
+    /// Finds the master keys that stored records still depend on, and protects those keys from
+    /// being removed. Their names are saved in `needed`, so that later calls can skip scanning the
+    /// records once the current key is the only one left.
     fn protect_needed_keys(&self, needed: &mut Vec<String>) -> Result<(), RecordError> {
         let records = &self.records;
         let Some(encryption) = records.get::<EncryptionRecord>(&RecordKey::encryption())? else {
@@ -75,7 +75,8 @@ impl<S: Store> KeyRewrapper<S> {
     /// Switches to the newest master key if possible, and re-encrypts any secrets that do not use
     /// the current key.
     ///
-    /// `done` is the name of the key for which this node last completed that work.
+    /// `done` is the name of the most recent key with which this node has finished re-encrypting
+    /// all secrets.
     async fn round(&self, done: &mut String) -> Result<(), RecordError> {
         let records = &self.records;
         let Some(keys) = records.master_keys() else {
@@ -88,8 +89,8 @@ impl<S: Store> KeyRewrapper<S> {
         let encryption = records.get::<EncryptionRecord>(&RecordKey::encryption())?;
         let newest = keys.newest();
         let mut current = encryption.as_ref().map_or("", |it| &it.value.master_key);
-        // Only switch keys if this node also has the current one. Without it, we cannot tell
-        // whether our key is newer or simply wrong.
+        // Only switch to our newest key if this node also has the cluster's current key. If the
+        // current key is missing, we cannot tell whether our key is newer or simply wrong.
         let has_current = current.is_empty() || keys.names().any(|name| name == current);
         if has_current && current != newest && self.all_members_have(newest) {
             let (now, level) = (records.now(), records.feature_level());

@@ -1,8 +1,9 @@
 //! Delivers the messages in a shard's outbox to the shards that they are addressed to. This runs on
 //! the leader of the source shard.
 //!
-//! Any step can safely be repeated or lost. The target accepts each transfer number only once, and
-//! it retains the result until the source has processed it.
+//! It is safe for any step of a delivery to fail or be repeated. Each transfer has a number, and
+//! the target shard accepts each number only once. The target also keeps the result of a transfer
+//! until the source shard has processed that result.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -106,8 +107,9 @@ impl<S: Store> OutboxRelay<S> {
         target
     }
 
-    /// Delivers the pending transfers to `target`, then removes them from the outbox. For published
-    /// messages, we may make several deliveries before removing them all at once.
+    /// Delivers the pending transfers to `target`, then removes them from the outbox. If the
+    /// transfers contain published messages, we may deliver several batches first and then remove
+    /// all of them at once.
     async fn transfer(&self, target: ShardId) -> Result<(), ServiceError> {
         let mut transfers = self.read(target, 0)?;
         let Some(first) = transfers.first().map(|transfer| transfer.number) else {

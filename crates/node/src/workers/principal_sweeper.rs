@@ -34,10 +34,10 @@ impl<S: Store> PrincipalSweeper<S> {
         let sweep = async {
             let mut start = None;
             loop {
-                // Check the feature level before sleeping rather than after. A node that has not
-                // seen level 6 yet may have written a record for a queue that it is about to
-                // create. Sleeping gives that request time to finish, so that we do not mistake its
-                // record for an unused one.
+                // Check the feature level before sleeping, not after. A node that has not seen
+                // level 6 yet still writes a principal record just before it creates a queue. Until
+                // the queue exists, that record appears to be unused. Sleeping after the check
+                // gives any such request time to finish, so that we do not delete its record.
                 let is_due =
                     Feature::StoredAuthorization.is_enabled_at(*self.meta.feature_level.borrow());
                 sleep(INTERVAL).await;

@@ -154,8 +154,8 @@ impl<S: Store> MasterKeys<'_, S> {
                 schedule.key_checked_at = Some(Instant::now());
             }
         }
-        // Rotate even if the check failed. Rotation is how a cluster recovers when its old KMS key
-        // was disabled too early.
+        // Rotate the master key even if the check failed. If the old KMS key was disabled too
+        // early, rotating to a new key is how the cluster recovers.
         if self.gateway.groups.meta.group.can_serve_locally() {
             self.rotate(stored, schedule).await?;
         }
@@ -214,8 +214,8 @@ impl<S: Store> MasterKeys<'_, S> {
     ) -> Result<(), String> {
         let (keys, key_id) = (&stored.value.keys, &self.service.key_id);
         let Some(newest) = keys.last().filter(|key| key.encrypted_by == *key_id) else {
-            // During a rolling change of `--kms-key`, nodes that still have the old value must not
-            // switch the cluster back.
+            // When `--kms-key` is changed with a rolling restart, some nodes still have the old
+            // value for a while. Those nodes must not switch the cluster back to the old KMS key.
             let was_used = keys.iter().any(|key| key.encrypted_by == *key_id);
             if was_used && !self.all_members_use(key_id) {
                 return Ok(());
@@ -225,8 +225,9 @@ impl<S: Store> MasterKeys<'_, S> {
         if !key_id.contains("alias/") || !is_due(schedule.alias_checked_at) {
             return Ok(());
         }
-        // Generate a key to find out which KMS key the alias points to. This avoids the need for
-        // the `DescribeKey` permission.
+        // To find out which KMS key the alias points to, generate a data key and check the ARN in
+        // the response. We could call `DescribeKey` instead, but that would require an additional
+        // permission.
         let generated = self.generate().await?;
         let arns = self.gateway.encryptor.kms_state.lock().arns.clone();
         if let (Some(old), Some(new)) = (arns.get(&newest.id), &generated.plaintext.kms_key_arn)

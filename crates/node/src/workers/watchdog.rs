@@ -1,8 +1,8 @@
 //! Detects a stalled disk.
 //!
-//! A leader that cannot sync its log can neither apply entries nor respond to requests, but its
-//! lease still prevents other nodes from taking over. The watchdog therefore transfers leadership
-//! when a sync is slow, and shuts down the node if the disk does not recover.
+//! A leader that cannot sync its log can neither apply entries nor respond to requests. However, it
+//! still holds its lease, which prevents other nodes from taking over. The watchdog therefore
+//! transfers leadership when a sync is slow, and shuts down the node if the disk does not recover.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -20,10 +20,10 @@ use crate::disk_admission::DiskAdmission;
 use crate::proposals::{MetaHandle, ShardHandle};
 
 /// If writing and syncing a log batch takes longer than this, the node reports that it is not ready
-/// and transfers its leaderships.
+/// and transfers leadership of its groups to other members.
 ///
-/// The value leaves room for a disk that is slow but working, which can need up to four syncs of
-/// half a second each for one batch.
+/// The value is high enough to tolerate a disk that is slow but working. On such a disk, one batch
+/// can need up to four syncs that take half a second each.
 pub(crate) const SYNC_SLOW: Duration = Duration::from_millis(2500);
 /// On a disk that has been fast so far, we transfer leadership as soon as a sync takes this long.
 const SYNC_SLOW_MIN: Duration = Duration::from_secs(1);
@@ -116,7 +116,7 @@ impl Pauses {
     fn exclude_pauses(&mut self, sync: Option<Duration>, slept: Duration) -> Option<Duration> {
         let sync = sync.unwrap_or_default();
         if sync < self.sync {
-            // A shorter duration means that a new sync has started.
+            // If the duration is shorter than at the previous check, a new sync has started.
             self.paused = Duration::ZERO;
         }
         self.sync = sync;

@@ -450,7 +450,7 @@ pub(crate) fn block_on<T>(future: impl Future<Output = T>) -> T {
         .enable_all()
         .build()
         .unwrap();
-    // Use a longer timeout than the waits inside the future, because their failure messages are
-    // more specific.
+    // This timeout is longer than the timeouts inside the future. We want those to expire first,
+    // because their failure messages are more specific.
     runtime.block_on(async { tokio::time::timeout(2 * TIMEOUT, future).await.unwrap() })
 }

@@ -186,8 +186,9 @@ fn messages_stay_in_the_source_if_the_dead_letter_queue_is_deleted() {
             .delete_queue(&caller(), &Authorized::new(Arc::clone(&dead)))
             .await
             .unwrap();
-        // Trigger some moves to the dead-letter queue. The shards only discover that it has been
-        // deleted when the first of those messages are sent back.
+        // Receive repeatedly so that some messages are moved to the dead-letter queue. The source
+        // queue's shards do not discover that the dead-letter queue has been deleted until the
+        // first of those messages are returned to them.
         for _ in 0..30 {
             client.receive(&source, 0, "").await.unwrap();
         }
@@ -368,8 +369,9 @@ fn a_failed_task_reports_the_reason_and_loses_no_messages() {
 
 /// Checks that a redrive finds the source queue by name, since recreating a queue changes its ID.
 ///
-/// The new standard queue has a redrive policy and the new FIFO queue does not, which covers both
-/// ways of finding the source.
+/// A redrive finds the source queue either through its redrive policy or through the ARN in the
+/// message. To cover both cases, we recreate the standard queue with a redrive policy and the FIFO
+/// queue without one.
 #[test]
 fn a_recreated_source_queue_gets_its_messages_back() {
     let cluster = Cluster::start();

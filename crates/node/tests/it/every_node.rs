@@ -265,8 +265,8 @@ fn no_partition_starves() {
         .collect();
     block_on(async {
         let queue = clients[0].create("standard").await;
-        // Each node sends to its preferred partition. A single node must be able to drain all of
-        // them.
+        // Send through every node. Whichever partitions the messages end up in, a single node must
+        // be able to receive all of them.
         for number in 0..300 {
             let client = &clients[number % NODES];
             client.send(&queue, "", &number.to_string()).await.unwrap();

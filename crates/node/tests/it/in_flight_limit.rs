@@ -71,8 +71,9 @@ fn a_queue_of_several_partitions_has_one_limit() {
             assert!(matches!(rejected, ServiceError::OverLimit), "{rejected:?}");
         }
         assert!((LIMIT..LIMIT + LAG).contains(&held.len()), "{}", held.len());
-        // A long poll does not fail at the limit. It receives messages again once deletes bring the
-        // count below the limit.
+        // A long poll returns an empty response instead of an error when the limit has been
+        // reached. Once enough messages have been deleted to bring the queue below the limit, a
+        // long poll receives messages again.
         assert_eq!(clients[1].receive(&queue, 1, "").await.unwrap().len(), 0);
         let done = &held[..held.len() - LIMIT + 3];
         clients[2].delete(&queue, done).await.unwrap();

@@ -84,7 +84,8 @@ fn wait_for_join_request(cluster: &Cluster, observer: usize, node: NodeId) {
 fn a_node_whose_disk_is_lost_is_replaced_under_load() {
     let mut cluster = Cluster::start();
     let queue = block_on(Client(cluster.node(0)).create("ordered.fifo"));
-    // Replace every node in turn. Each one leads some groups when it is killed.
+    // Replace every node in turn. Each node is the leader of some groups at the time when it is
+    // killed.
     for victim in 0..NODES {
         let survivor = (victim + 1) % NODES;
         let load = Load::begin(Client(cluster.node(survivor)), queue.clone(), victim);

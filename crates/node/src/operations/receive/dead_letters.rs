@@ -1,7 +1,7 @@
-//! When a receive moves messages to a dead-letter queue, this module waits for them to arrive.
+//! Waits for the messages that a receive has moved to a dead-letter queue to arrive there.
 //!
 //! Applications often check the dead-letter queue as soon as the receive returns, and expect to
-//! find the messages there.
+//! find the messages in it.
 
 use std::time::Duration;
 

@@ -83,8 +83,9 @@ impl<S: Store> Gateway<S> {
             }
             None if has_effect => Ok(None),
             None => {
-                // The receive changed nothing, so there is nothing to undo. Confirm the delivery,
-                // or dropping it would propose an unnecessary release.
+                // The receive changed nothing, so there is nothing to undo. Confirm the delivery
+                // anyway, because dropping an unconfirmed delivery would propose a command to undo
+                // the receive.
                 delivery.confirm();
                 Ok(None)
             }
@@ -143,8 +144,9 @@ impl<S: Store> Gateway<S> {
                     decrypted.unreadable.push(reference);
                     decrypted.key_error = Some(error);
                 }
-                // A corrupt message must not block the rest. It stays in flight, is received again
-                // after its visibility timeout, and eventually moves to the dead-letter queue.
+                // A corrupt message must not prevent the other messages from being delivered, so we
+                // skip it. The corrupt message is received again each time its visibility timeout
+                // expires, and eventually moves to the dead-letter queue.
                 Err(error) => {
                     tracing::error!(%error, queue = %queue.name, "could not deliver a corrupt message");
                     decrypted.corruption = Some(error);

@@ -1,11 +1,12 @@
 //! Keeps receives working while some messages cannot be decrypted.
 //!
-//! Only the gateway can detect that a message is unreadable, and by then the shard has already
-//! incremented its receive count. The gateway handles this in three steps:
+//! Only the gateway can detect that a message is unreadable. By that time, the shard has already
+//! incremented the message's receive count. The gateway handles this in three steps:
 //!
-//! 1. It limits the wait for the KMS to a fraction of the visibility timeout.
-//! 2. It defers the unreadable messages, which restores their receive count and hides them briefly.
-//! 3. If no message was readable, it receives again to reach the messages that follow.
+//! 1. It waits for the KMS for no more than a fraction of the visibility timeout.
+//! 2. It defers the unreadable messages. This restores their receive counts and hides them briefly.
+//! 3. If none of the messages were readable, it repeats the receive to get the next messages in the
+//!    queue.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -31,11 +32,11 @@ const KMS_WAIT: Duration = Duration::from_secs(1);
 const KMS_WAIT_IN_OUTAGE: Duration = Duration::from_millis(100);
 /// Maximum time that a short poll spends skipping unreadable messages.
 pub(super) const SKIP_TIME: Duration = Duration::from_secs(1);
-/// Replaces a requested visibility timeout of 0, so that messages stay hidden while the gateway
-/// decrypts them.
+/// The visibility timeout that we use when the client requests a timeout of 0. It keeps the
+/// messages hidden while the gateway decrypts them.
 ///
-/// With a timeout of 0, concurrent receives could exhaust `maxReceiveCount` before the first
-/// receive of an unreadable message had been undone.
+/// If a message cannot be decrypted, the gateway restores its receive count. If the message stayed
+/// visible in the meantime, other receives could increase the count beyond `maxReceiveCount`.
 pub(super) const HOLD_SECONDS: u32 = 10;
 
 pub(super) fn is_key_error(error: &ServiceError) -> bool {
@@ -101,9 +102,10 @@ impl<S: Store> Gateway<S> {
     /// Decides whether a receive that found only unreadable messages returns an error or an empty
     /// response.
     ///
-    /// The receive fails during a KMS outage. As in SQS, it also fails while the queue's current
-    /// key is unusable. Messages that were encrypted with any other key do not cause an error,
-    /// because they must not disrupt the consumers of an otherwise healthy queue.
+    /// The receive fails during a KMS outage. As in SQS, it also fails if the queue's current KMS
+    /// key is unusable. If the unusable key is not the queue's current key, the response is empty
+    /// instead, so that a few old messages do not disrupt the consumers of an otherwise healthy
+    /// queue.
     pub(super) async fn check_empty_receive(
         &self,
         queue: &QueueInfo,

@@ -35,8 +35,9 @@ impl<S: Store> Gateway<S> {
         let Some(first) = delivery.messages.first() else {
             return;
         };
-        // Skip the first partition. It has already returned all of its available messages, and with
-        // a visibility timeout of 0 it would return them again.
+        // Skip the partition that we have already received from. It has returned all of its
+        // available messages, and if the visibility timeout is 0, it would return the same messages
+        // again.
         let keys = self.cluster_keys.receipt_handle_keys().ok();
         let first =
             keys.and_then(|keys| keys.decode(&first.receipt_handle, || self.groups.meta.wall()));
@@ -58,7 +59,8 @@ impl<S: Store> Gateway<S> {
             timeout(TIME_MAX, self.try_partition(queue, partition, &params)).await
         });
         for found in join_all(requests).await {
-            // Ignore failures, because those messages remain available to the next receive.
+            // Ignore failures. Any messages that we could not get remain available to the next
+            // receive.
             if let Ok(Ok(Some(more))) = found {
                 delivery.join(more);
             }
@@ -82,8 +84,8 @@ fn shares(
         shares.push((partition, share as u32));
     }
     if let Some((_, first)) = shares.first_mut() {
-        // We assumed one message per group, but a group can contain more. Request whatever is still
-        // missing from the first partition.
+        // So far we have requested one message per group, but a group can contain more than one. If
+        // we still need more messages, request them from the first partition.
         *first += missing as u32;
     }
     shares

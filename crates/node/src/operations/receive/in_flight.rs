@@ -1,9 +1,9 @@
 //! Enforces the limit on in-flight messages across all partitions of a queue.
 //!
-//! Each leader enforces the limit exactly for its own partition. For a queue with several
-//! partitions, the gateway also sums the in-flight counts in its local readiness indexes. Those
-//! counts lag behind the leaders until entries are applied locally, so concurrent receives on any
-//! node can exceed the limit slightly.
+//! The leader of a partition enforces the limit exactly, but it only counts the messages in that
+//! partition. If a queue has several partitions, the gateway therefore also checks their total,
+//! using the counts in its local readiness indexes. These counts can lag behind the leaders'
+//! counts, so concurrent receives may exceed the limit slightly.
 
 use squorum_store::Store;
 use squorum_types::service::{QueueInfo, ServiceError};
@@ -15,8 +15,8 @@ use crate::routing;
 impl<S: Store> Gateway<S> {
     /// Returns a copy of `params` with the message count reduced to fit within the in-flight limit.
     ///
-    /// Returns `None` if the limit has been reached. A short poll on a standard queue fails with
-    /// [`ServiceError::OverLimit`] instead.
+    /// If the limit has already been reached, this returns [`ServiceError::OverLimit`] for a short
+    /// poll on a standard queue, and `None` for any other receive.
     pub(super) fn apply_in_flight_limit(
         &self,
         queue: &QueueInfo,

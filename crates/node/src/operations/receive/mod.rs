@@ -1,12 +1,12 @@
 //! Implements `ReceiveMessage`, including long polling across the partitions of a queue.
 //!
 //! Polling an empty queue does not write to the log. Every replica updates a readiness index as it
-//! applies entries, so a long poll waits on the indexes of its own node, regardless of which nodes
-//! lead the partitions.
+//! applies entries. A long poll can therefore wait on the indexes of its own node, regardless of
+//! which nodes lead the partitions.
 //!
-//! The index is authoritative only on the leader. For the other partitions, the poll queries the
-//! leader in three cases: when the local index shows available messages, after a short initial wait
-//! (see [`trust`]), and before it returns an empty response.
+//! A follower's index may be out of date, however. If another node leads a partition, the poll
+//! queries that node in three cases: when the local index shows available messages, after a short
+//! initial wait (see [`trust`]), and before the poll returns an empty response.
 
 mod dead_letters;
 mod delivery;
@@ -40,8 +40,8 @@ struct ReceiveParams {
     visibility_timeout_seconds: Option<u32>,
     /// The hash of the `ReceiveRequestAttemptId`, or empty if the request has none.
     attempt_hash: Bytes,
-    /// Whether this is a short poll. A short poll does not wait, and it returns an error at the
-    /// in-flight limit.
+    /// Whether this is a short poll. A short poll does not wait for messages, and it can return an
+    /// error if the queue has reached its in-flight limit.
     is_short_poll: bool,
 }
 
@@ -80,8 +80,8 @@ impl<S: Store> Gateway<S> {
         let is_held = self.encryptor.kms_options.is_some() && params.visibility_seconds(queue) == 0;
         if is_held {
             params.visibility_timeout_seconds = Some(HOLD_SECONDS);
-            // A receive with a visibility timeout of 0 is never replayed, so do not record its
-            // attempt ID.
+            // If the client requested a visibility timeout of 0, a retry never returns the result
+            // of the original receive. There is therefore no need to record the attempt ID.
             params.attempt_hash = Bytes::new();
         }
         let delivery = self.receive_readable(queue, &params, deadline).await?;

@@ -25,10 +25,10 @@ const CATCH_UP_PAUSE: Duration = Duration::from_millis(1);
 impl<S: Store> Gateway<S> {
     /// Tries each partition in order, and returns the first delivery.
     ///
-    /// Unreachable leaders are skipped, and the call fails only if no leader can be reached.
-    /// Partitions without a leader are tried last. If the other partitions are empty and
-    /// `wait_for_leader` is set, the call waits for an election, because those partitions may
-    /// contain messages.
+    /// A partition is skipped if its leader is unreachable, and the call fails only if no leader
+    /// can be reached. Partitions that have no leader are tried last. These may still contain
+    /// messages, so if all other partitions are empty and `wait_for_leader` is set, the call waits
+    /// for an election.
     pub(super) async fn try_partitions(
         &self,
         queue: &Arc<QueueInfo>,
@@ -106,8 +106,8 @@ impl<S: Store> Gateway<S> {
 
     /// Receives from a partition for which the local readiness index has issued a permit.
     ///
-    /// The index is authoritative only on the leader. If this node is a follower, the leader checks
-    /// again before it proposes the receive.
+    /// If this node is a follower, its index may be out of date. In that case the leader checks its
+    /// own index before it proposes the receive.
     pub(super) async fn receive_with_permit(
         &self,
         queue: &Arc<QueueInfo>,
@@ -203,8 +203,9 @@ struct Tally {
 impl Tally {
     /// Records the result of trying one partition.
     ///
-    /// Deliveries and errors are passed back so that the caller can stop early. The exception is an
-    /// unavailable partition, which is only recorded so that the caller moves on to the next one.
+    /// If the result is a delivery or an error, it is returned so that the caller can stop early.
+    /// However, an error that only means that the partition is unavailable is not returned, because
+    /// the caller should go on to the next partition.
     fn record(
         &mut self,
         result: Result<Option<Delivery>, ServiceError>,

@@ -1,8 +1,9 @@
 //! Decides how long a long poll relies on the local readiness indexes before it queries the
 //! leaders.
 //!
-//! A follower's index normally lags only slightly, and wakes the poll sooner than a query to the
-//! leader would return. The query is needed only if the replica is far behind.
+//! A follower's index is normally only slightly behind the leader's. Waiting for the index to be
+//! updated is then faster than querying the leader. A query is needed only if the follower is far
+//! behind.
 
 use std::time::Duration;
 
@@ -10,8 +11,8 @@ use parking_lot::Mutex;
 use tokio::time::Instant;
 
 const INITIAL_WAIT: Duration = Duration::from_millis(100);
-/// After the local readiness indexes miss a message, polls stop relying on them for this long and
-/// query the leaders right away.
+/// If a leader returns a message that the local readiness indexes did not show, we stop relying on
+/// the indexes for this long. During that time, polls query the leaders immediately.
 const DISTRUST_PERIOD: Duration = Duration::from_secs(1);
 
 #[derive(Debug, Default)]

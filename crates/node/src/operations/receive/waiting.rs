@@ -16,10 +16,11 @@ use crate::error::unavailable;
 use crate::operations::Gateway;
 use crate::replicas::{ReadinessIndex, ReceivePermit};
 
-/// Initial delay before a long poll tries again after it was woken but found no messages.
+/// Initial delay before a long poll tries again after it was woken but found no messages. The delay
+/// doubles with each attempt.
 ///
-/// This happens if a poll on another node received them first, or if the in-flight limit has been
-/// reached. The delay doubles each time.
+/// A poll can find no messages because a poll on another node received them first, or because the
+/// queue has reached its in-flight limit.
 const BACKOFF_MIN: Duration = Duration::from_millis(10);
 const BACKOFF_MAX: Duration = Duration::from_millis(50);
 /// Interval between queries to the leaders when the local readiness indexes cannot be used.

@@ -13,8 +13,9 @@ use crate::routing::deduplication_hash;
 
 /// A message that has been encoded and, if necessary, encrypted.
 ///
-/// Fields and checks that depend on the queue's attributes are evaluated each time the message is
-/// proposed, because the shard may reject the version of the queue that the gateway tried first.
+/// Some fields and checks depend on the queue's attributes, and we evaluate those each time the
+/// message is proposed. This is necessary because the gateway's copy of the attributes may be out
+/// of date. The shard then rejects the proposal, and the gateway retries with the new attributes.
 pub(super) struct Prepared {
     /// The index of the message in the request.
     pub(super) position: usize,

@@ -34,9 +34,10 @@ impl<S: Store> MetaHandle<S> {
 
     /// Returns `true` if the client may have made other attempts at this request.
     ///
-    /// This is always true for a retry. It can be true for a first attempt only if that attempt was
-    /// delayed or its ID was reused. In both cases the local replica has a record of the other
-    /// attempts.
+    /// This is always the case if the request is a retry. A first attempt can also be preceded by
+    /// other attempts, either because it was delayed and a retry overtook it, or because the client
+    /// reused its ID. We detect both situations by looking for a record of the other attempts in
+    /// the local replica.
     pub(crate) fn may_have_other_attempts(&self, caller: &Caller) -> Result<bool, ServiceError> {
         match self.tracked_attempt(caller) {
             Some(attempt) if attempt.number == 1 => {

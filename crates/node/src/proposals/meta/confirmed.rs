@@ -55,8 +55,9 @@ impl<S: Store> MetaHandle<S> {
     /// A cheaper version of [`confirm`](Self::confirm) that is suitable for calling on every
     /// request.
     ///
-    /// It relies on the leader's lease, and it batches concurrent calls. All callers that arrive
-    /// while a confirmation is in progress share the next one.
+    /// This method is cheaper because it relies on the leader's lease, and because it combines
+    /// concurrent calls. If a confirmation is already in progress, new callers wait for it to
+    /// finish and then share a single new confirmation.
     pub(crate) async fn catch_up(&self) -> Result<(), ServiceError> {
         let requested_at = Instant::now();
         let (request, deadline) = (
@@ -103,8 +104,9 @@ impl<S: Store> MetaHandle<S> {
         if request.by_lease
             && self.group.can_serve_locally()
             && let Some(applied) = self.group.applied_index()
-            // The lease is not enough while the leader has unapplied entries, because a follower
-            // may already have applied them and shown the result to a client.
+            // We cannot rely on the lease alone if the leader has entries that it has not applied
+            // yet. A follower may already have applied those entries and shown the result to a
+            // client, so the leader's applied index would be too old.
             && Some(applied) >= self.group.last_log_index()
         {
             return Ok(applied);
@@ -116,9 +118,9 @@ impl<S: Store> MetaHandle<S> {
         })
     }
 
-    /// Waits until the local replica is out of date by no more than `age`, meaning that it has
-    /// applied every write that was acknowledged longer ago than that. Returns immediately unless
-    /// the replica is lagging.
+    /// Waits until the local replica is out of date by no more than `age`. In other words, the
+    /// replica must have applied every write that was acknowledged more than `age` ago. Returns
+    /// immediately unless the replica is lagging.
     pub(crate) async fn wait_until_fresh(&self, age: Duration) -> Result<(), ServiceError> {
         let is_known = |confirmed: &Option<Instant>| confirmed.is_some_and(|at| at.elapsed() < age);
         if is_known(&self.confirmed.at.borrow()) {

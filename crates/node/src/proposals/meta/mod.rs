@@ -38,8 +38,8 @@ use crate::routing;
 /// How long to sleep before retrying, in cases where no notification would wake us.
 const RETRY_PAUSE: Duration = Duration::from_millis(20);
 
-// The metadata group can only detect a retry while it still has a record of the original proposal,
-// so check that the record outlives the last retry.
+// The metadata group can only detect a retry while it still has a record of the original proposal.
+// Check that it keeps this record for longer than we keep retrying.
 const _: () = assert!(2 * PROPOSAL_TIMEOUT.as_millis() <= CALL_RETENTION_MS as u128);
 
 /// A handle for reading from and proposing to the metadata group. Cheap to clone.
@@ -80,7 +80,8 @@ impl<S: Store> MetaHandle<S> {
             log_clock.clone(),
         )?;
         let feature_level = state.watch_feature_level();
-        // No entries have been applied yet, so the current level is the level on disk.
+        // No entries have been applied since startup, so the current feature level is the one that
+        // is stored on disk.
         let stored_level = StoredLevel::new(*feature_level.borrow());
         let group = parts.start_group(GroupId::META, state).await?;
         Ok(MetaHandle {
@@ -138,8 +139,9 @@ impl<S: Store> MetaHandle<S> {
         let encoded = Bytes::from(command.encode_to_vec());
         let index = self.leaders.propose_meta(leader, encoded, deadline).await?;
         self.wait_for_applied(index, deadline).await?;
-        // Look up the outcome that the local replica computed. It is missing only if the entry
-        // arrived in a snapshot, or if many later entries have pushed it out of the buffer.
+        // Look up the outcome that the local replica computed when it applied the entry. The
+        // outcome is missing only if the replica received the entry as part of a snapshot, or if
+        // newer outcomes have pushed it out of the buffer.
         self.recent.get(index).ok_or(SubmitError::OutcomeUnknown)
     }
 
@@ -152,9 +154,10 @@ impl<S: Store> MetaHandle<S> {
         let stamp = self.log_clock.stamp();
         let entry = Entry {
             now_ms: stamp.now.0,
-            // Always let the clock advance by any amount. This is safe because the leader's own
-            // timestamps never jump, and the metadata group only uses its clock for the one-minute
-            // limits on name reuse and purges.
+            // Always allow the entry to advance the group's log clock by any amount. This is safe
+            // for two reasons: the leader's own timestamps never jump, and the metadata group only
+            // uses its clock to enforce the one-minute waits before a queue name can be reused or a
+            // queue can be purged again.
             first_stamp: true,
             wall_ahead_ms: stamp.wall_ahead_ms,
             commands: vec![command],

@@ -1,8 +1,9 @@
 //! Tracks the sequence numbers that a gateway assigns to its commands for one shard.
 //!
-//! A sequence number is *open* from the time its command is proposed until its outcome is no longer
-//! needed. The gateway acknowledges closed numbers to the shard. The shard then discards their
-//! outcomes and rejects any delayed command that uses one of those numbers.
+//! A sequence number is *open* from the time its command is proposed until the command's outcome is
+//! no longer needed. After that, the number is *closed*. The gateway reports closed numbers to the
+//! shard in an acknowledgement. The shard then discards the outcomes for those numbers, and rejects
+//! any delayed command that uses one of them.
 
 use std::collections::BTreeSet;
 use std::ops::Bound::{Excluded, Unbounded};
@@ -23,11 +24,12 @@ pub(crate) struct SequenceNumbers {
     /// The ranges of closed sequence numbers that we still need to acknowledge to the shard. Each
     /// range is identified by the open number that comes just before it.
     ///
-    /// With this representation there are never more ranges to send than open numbers, no matter
-    /// how many acknowledgements are lost.
+    /// Since each open number identifies at most one range, the size of this set is bounded by the
+    /// count of open numbers, no matter how many acknowledgements are lost.
     due: BTreeSet<u64>,
-    /// The position in `due` at which the last acknowledgement stopped. The next one resumes from
-    /// here, so that every range is eventually sent even if they do not all fit at once.
+    /// The position in `due` at which the previous acknowledgement stopped. An acknowledgement can
+    /// only hold a limited number of ranges, so the next one resumes from here. This ensures that
+    /// every range is eventually sent.
     cursor: u64,
 }
 
@@ -61,9 +63,9 @@ impl SequenceNumbers {
         if !self.open.remove(&number) {
             return;
         }
-        // Closing this number joins the closed ranges on either side of it. The merged range is
-        // tracked under the previous open number. If there is none, the `below` watermark already
-        // covers the range.
+        // Closing this number merges the closed ranges on either side of it. The merged range is
+        // identified by the open number that precedes it. If there is no such number, we do not
+        // need to track the range, because the `below` field of the next acknowledgement covers it.
         self.due.remove(&number);
         if let Some(&before) = self.open.range(..number).next_back() {
             self.due.insert(before);
@@ -75,9 +77,9 @@ impl SequenceNumbers {
         self.next == 1
     }
 
-    /// Builds the acknowledgement to send with the next batch. It covers everything below the
-    /// lowest number that is still open, plus any higher ranges that the shard has not confirmed
-    /// yet.
+    /// Builds the acknowledgement to send with the next batch. It covers all numbers below the
+    /// lowest open number, as well as any higher ranges of closed numbers that the shard is not
+    /// known to have received.
     pub(crate) fn acknowledgement(&mut self) -> Acknowledgement {
         let below = self.open.first().copied().unwrap_or(self.next);
         let following = self.due.range((Excluded(self.cursor), Unbounded));
@@ -92,8 +94,9 @@ impl SequenceNumbers {
         Acknowledgement { below, ranges }
     }
 
-    /// Records that the shard has received `acknowledgement`. A range is sent again if its batch
-    /// was lost or if the range has grown since it was sent.
+    /// Records that the shard has received `acknowledgement`, so that its ranges are not sent
+    /// again. However, a range that has grown since it was sent still has to be sent again, as do
+    /// the ranges in a batch that was lost.
     pub(crate) fn acknowledged(&mut self, acknowledgement: &Acknowledgement) {
         for range in &acknowledgement.ranges {
             let before = range.first - 1;

@@ -82,7 +82,7 @@ fn no_range_is_starved() {
     for number in 1..=count {
         numbers.close(2 * number);
     }
-    // No acknowledgement is ever confirmed, so every range must be sent repeatedly.
+    // We never mark an acknowledgement as received, so every range must be sent repeatedly.
     for _ in 0..3 {
         let mut sent = BTreeSet::new();
         for _ in 0..4 {

@@ -37,8 +37,8 @@ use crate::error::unavailable;
 /// Maximum number of batches of large messages that may be in flight. Two are enough to keep both
 /// the network and the leader's disk busy.
 ///
-/// Ordinary batches are sent one at a time. Their cost barely depends on their size, so it is
-/// better to let the next batch grow.
+/// Ordinary batches are sent one at a time. A large ordinary batch costs barely more than a small
+/// one, so it is more efficient to collect requests until the previous batch has completed.
 const BULK_IN_FLIGHT_MAX: usize = 2;
 const ORDINARY_IN_FLIGHT_MAX: usize = 1;
 

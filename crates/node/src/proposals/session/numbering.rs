@@ -37,8 +37,9 @@ pub(super) struct NumberedBatch {
     pub(super) commands: Vec<NumberedCommand>,
     pub(super) numbers: Arc<Mutex<SequenceNumbers>>,
     pub(super) deadline: Instant,
-    /// Whether the commands may be retried in a new session if the current one has expired. This is
-    /// only allowed if none of them has been executed or given a new sequence number before.
+    /// Whether the commands may be retried in a new session, with new sequence numbers, if the
+    /// current session has expired. This is only allowed if none of the commands has already been
+    /// executed or renumbered.
     pub(super) may_be_renumbered: bool,
 }
 

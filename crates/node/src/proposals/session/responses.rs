@@ -36,8 +36,9 @@ impl GatewaySession {
         } = proposed;
         match result {
             Ok((responses, is_only_attempt)) => {
-                // The shard only sees our acknowledgement if the batch was written to the log. That
-                // does not happen if every command was a receive on an empty partition.
+                // The shard only sees our acknowledgement if the batch was written to the log. The
+                // leader does not write a batch that consists entirely of receives on empty
+                // partitions.
                 if responses.iter().any(CommandResponse::is_applied) {
                     numbered.numbers.lock().acknowledged(&acknowledgement);
                 }
@@ -62,10 +63,11 @@ impl GatewaySession {
 
     /// Sends each outcome to its caller and returns the batches to resubmit.
     ///
-    /// If the shard rejected a command because the session expired, and no earlier attempt could
-    /// have been applied, the command is retried in a new session. A receive whose messages were
-    /// omitted from the response is resubmitted with the same sequence number, for as long as the
-    /// leader keeps making progress.
+    /// Commands are resubmitted in two cases. If the shard rejected a command because the session
+    /// had expired, the command is retried in a new session, provided that no earlier attempt could
+    /// have been applied. If a receive's messages did not fit in the response, the receive is
+    /// resubmitted with the same sequence number. Its deadline is reset each time the leader
+    /// responds.
     fn reply_to_callers(
         &mut self,
         numbered: NumberedBatch,
@@ -136,8 +138,8 @@ impl GatewaySession {
             .as_ref()
             .is_some_and(|reply| !reply.is_closed())
         {
-            // Stop the leader from skipping the receive if the partition is now empty, because we
-            // need its recorded outcome.
+            // The leader normally skips a receive if its partition is empty. Prevent that here,
+            // because this receive has already been applied and we need its recorded outcome.
             command.terms.fresh = None;
             return Some(command);
         }

@@ -3,8 +3,9 @@
 
 use std::collections::VecDeque;
 
-/// Approximate number of checkpoints to remember. They are spaced evenly across the retained part
-/// of the log, so the history stays small no matter how often checkpoints run.
+/// Approximate number of checkpoints to remember. We only remember checkpoints that are spaced
+/// evenly across the retained part of the log, so the history stays small no matter how often
+/// checkpoints run.
 const STEPS: u64 = 16;
 
 /// The applied index of each group, or `None` for a group that had not applied any entries.
@@ -63,8 +64,8 @@ mod tests {
             history.record(260, vec![Some(3), Some(9)]),
             Some(vec![Some(1), None])
         );
-        // The checkpoint at 260 bytes was not recorded because it was too close to the one at 259,
-        // so we get the indexes of the earlier one.
+        // The checkpoint at 260 bytes was not recorded, because it was too close to the checkpoint
+        // at 259 bytes. We therefore get the indexes that were recorded at 259 bytes.
         assert_eq!(
             history.record(420, vec![Some(4), Some(9)]),
             Some(vec![Some(2), Some(9)])

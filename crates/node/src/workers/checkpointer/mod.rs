@@ -1,17 +1,19 @@
 //! Periodically flushes the state store so that the write-ahead log can be truncated.
 //!
-//! A checkpoint has three steps, and its safety depends on their order:
+//! A checkpoint has three steps, which must be performed in this order:
 //!
 //! 1. Record the applied position of every group.
 //! 2. Flush the state store.
 //! 3. Report each recorded position as the group's snapshot, and purge the log up to it.
 //!
-//! A crash between any two steps only leaves more log than is needed.
+//! A crash between any two steps is harmless. At worst, the log keeps more entries than it needs
+//! to.
 //!
-//! Each group retains a share of the log for followers that are slightly behind. A segment can be
-//! removed only when no group needs it, so a quiet group must not retain its entries indefinitely.
-//! The entries before a checkpoint are therefore purged once all groups combined have written the
-//! full retention size since that checkpoint.
+//! Each group retains some log entries for followers that are slightly behind. However, the groups
+//! share the log's segments, and a segment can be removed only when no group needs it. A group that
+//! rarely writes could therefore keep old segments on disk indefinitely. To prevent that, the
+//! entries before a checkpoint are purged once all groups together have written `log_bytes_kept`
+//! bytes since that checkpoint.
 //!
 //! When disk space is low, checkpoints run more often, and the log retains only the entries that
 //! are still being sent to followers. The store also reclaims the space of deleted messages
@@ -67,7 +69,8 @@ impl<S: Store> Checkpointer<S> {
     async fn checkpoint_repeatedly(&self) {
         let mut last = Instant::now();
         // Start at zero so that anything written to the log before the restart counts towards the
-        // next checkpoint. Otherwise a node that keeps crashing would grow its log without limit.
+        // next checkpoint. Otherwise, a node that keeps crashing might never reach a checkpoint,
+        // and its log would grow without limit.
         let mut written_at_last = 0;
         let mut history = CheckpointHistory::new(self.options.log_bytes_kept);
         let mut lacks_space = false;
@@ -183,11 +186,11 @@ impl<S: Store> Checkpointer<S> {
     }
 }
 
-/// Decides how much of a group's log to purge even if the group would normally retain it.
+/// Decides up to which index a group's log is purged, overriding the group's normal retention.
 ///
 /// The log is always purged up to `purge_index`. When disk space is low, it is also purged up to
-/// the last entry that all reachable followers have. Purging further would force a snapshot
-/// transfer, which needs even more space.
+/// the last entry that all reachable followers have received. If we purged any further, a follower
+/// would have to catch up from a snapshot, which needs even more space.
 fn with_purge_limit<O: Send + 'static>(
     group: &Group<O>,
     mark: CheckpointMark,

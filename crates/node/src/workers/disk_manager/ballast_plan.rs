@@ -1,7 +1,8 @@
 //! Decides when to grow and when to release the ballast files.
 //!
-//! The ballast is released late and in steps. If another program is still filling the disk, it
-//! would consume any space that was freed.
+//! We release the ballast as late as possible, and only a part of it at a time. This is because
+//! another program may still be filling the disk, in which case it would consume any space that we
+//! freed.
 
 use std::time::Duration;
 
@@ -57,8 +58,8 @@ pub(super) fn next_step(disk: &Disk) -> Step {
     if is_starved && is_steady && disk.since_release >= RELEASE_INTERVAL && spare_bytes >= MIB {
         return Step::Release((disk.ballast_bytes / 2).min(spare_bytes));
     }
-    // The ballast only has to last until consumers have drained the queues, so keep it small if the
-    // node stores little data.
+    // The space in the ballast only has to keep the node working until consumers have drained the
+    // queues. A node that stores little data therefore needs only a small ballast.
     let budget = Budget::new(space, disk.needs);
     let wanted_bytes = (budget.reserve_bytes)
         .min(disk.data_bytes.clamp(BALLAST_BYTES_MIN, BALLAST_BYTES_MAX))

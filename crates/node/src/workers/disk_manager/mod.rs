@@ -161,8 +161,8 @@ impl<S: Store> DiskManager<S> {
             .iter()
             .all(|it| Feature::Standby.is_enabled_at(it.feature_level));
         let peers = reports.iter().filter_map(|report| {
-            // A node that cannot measure its disk never rejects sends, so treat its space as
-            // unlimited.
+            // A node that cannot measure its disk space never rejects sends, so we treat its usable
+            // space as unlimited.
             let space = report.space.unwrap_or_default();
             let has_groups = !report.groups.is_empty();
             let replicates = has_groups && !space.is_standby && !space.is_at_risk;

@@ -1,15 +1,17 @@
-//! Decides whether a node should stop replicating shards because unrelated files have filled its
-//! disk.
+//! Decides whether a node should enter standby, in which it stops replicating shards because
+//! unrelated files have filled its disk.
 //!
-//! While a node is on standby, the other members can keep accepting sends without it. The node
-//! saves its remaining space in case it is needed for a majority.
+//! While the node is in standby, the other members can keep accepting sends without it. Standby
+//! also preserves the node's remaining disk space, in case the node is later needed to form a
+//! majority.
 
 use squorum_log::Space;
 
 use crate::disk_budget::required_headroom;
 
-/// Unrelated files only count as filling the disk if they take up more than one eighth of it. We
-/// need this margin because file system overhead and reserved blocks look like unrelated files.
+/// We only consider a disk to be filled by unrelated files if they take up more than one eighth of
+/// it. This margin is needed because we cannot distinguish unrelated files from file system
+/// overhead and reserved blocks.
 const OTHER_FILES_SHARE: u64 = 8;
 const USABLE_BYTES_MIN: u64 = 4 << 20;
 
@@ -67,8 +69,9 @@ pub(super) fn should_stand_by(situation: &Situation) -> bool {
     if !situation.is_filled_by_other_files() || peers.len() < situation.majority {
         return false;
     }
-    // A node in standby does not apply deletes, so the size of its own state is misleading. Use the
-    // size of the peers' state instead, since that is what we would have after catching up.
+    // A node in standby does not apply deletes, so its own state may be much larger than the
+    // cluster's current state. Use the size of the peers' state instead, since that is what this
+    // node would store after catching up.
     let state_bytes = peers.iter().map(|peer| peer.state_bytes).max().unwrap_or(0);
     let (usable_bytes, needed_bytes) = (
         own.usable_bytes_with(state_bytes),

@@ -23,8 +23,9 @@ pub(crate) async fn bootstrap_shard_levels(shards: &[ShardHandle], level: u32) {
                 tokio::time::sleep(RETRY_PAUSE).await;
             }
         };
-        // Watch the level in addition to proposing it. A leader that is still starting rejects our
-        // proposal, but it raises the level with a proposal of its own.
+        // Stop as soon as the shard reaches the level, even if none of our proposals has succeeded.
+        // A leader that is still starting rejects our proposals, but it proposes the same level
+        // itself.
         tokio::select! {
             biased;
             _ = reached.wait_for(|reached| *reached >= level) => {}

@@ -66,8 +66,9 @@ impl<S: Store> MembershipWorker<S> {
         .await;
     }
 
-    /// Returns the nodes that are running and have finished starting. Only these nodes are
-    /// guaranteed to remember their votes and acknowledgements after a crash.
+    /// Returns the nodes that are running and have finished starting. A node that is still starting
+    /// is excluded, because it is not yet guaranteed to remember its Raft votes and
+    /// acknowledgements after a crash.
     fn ready(&self) -> BTreeSet<NodeId> {
         let own = self.introducer.has_started().then_some(self.view.node());
         let members = self.membership.get();

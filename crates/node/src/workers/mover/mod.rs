@@ -188,7 +188,8 @@ impl<S: Store> TaskStep<'_, S> {
     }
 
     /// Moves `count` messages, spread across the queue's partitions. Returns the progress of each
-    /// partition, along with any message for which the partition had no destination.
+    /// partition. If a partition found a message whose destination queue is unknown, that message
+    /// is returned as well.
     async fn move_messages(
         &self,
         state: &mut TaskState,

@@ -1,9 +1,10 @@
 //! Finds the queue that a dead-lettered message came from, in cases where that queue's redrive
 //! policy no longer points to the dead-letter queue.
 //!
-//! The shard stores the ID of the source queue, and the message stores its ARN. The ARN takes
-//! precedence because it is what consumers see. A source queue that was deleted and recreated
-//! therefore gets its messages back, even though its ID has changed.
+//! The source queue is recorded in two ways: the shard stores the queue's ID, and the message
+//! contains the queue's ARN. We use the ARN, because that is what consumers see. This means that if
+//! a source queue is deleted and recreated with the same name, the new queue receives the messages
+//! even though it has a different ID.
 
 use std::sync::Arc;
 
@@ -19,8 +20,9 @@ use super::TaskStep;
 use super::state::TaskState;
 
 impl<S: Store> TaskStep<'_, S> {
-    /// Looks up the source queue of a message for which the shard had no destination, and remembers
-    /// it for later steps. If the message cannot be moved back, returns the reason.
+    /// Looks up the source queue of a message that the shard could not move because its destination
+    /// was unknown. The queue is remembered for later steps of the task. If the message cannot be
+    /// moved back to that queue, this returns the reason.
     pub(super) async fn resolve_origin(
         &self,
         state: &mut TaskState,
@@ -30,9 +32,9 @@ impl<S: Store> TaskStep<'_, S> {
         if unrouted.origin == 0 {
             return Ok(Some(MoveFailure::NoSource));
         }
-        // We need the message's content to find its source, but the shard only includes it in a
-        // step that actually tries to move the message. If this step did not, wait for one that
-        // does.
+        // We need the message's content to find its source queue. The shard only returns the
+        // content when it has actually tried to move the message, so we may have to wait for a
+        // later step.
         let Some(message) = message else {
             return Ok(None);
         };

@@ -25,8 +25,8 @@ pub(super) struct TaskState {
     next_partition: usize,
     /// Number of messages left to move in each partition. Empty until the partitions have reported.
     left: Vec<u64>,
-    /// Source queues whose redrive policy no longer points to this dead-letter queue. This maps
-    /// each queue's original ID to its name.
+    /// The source queues whose redrive policy no longer points to this dead-letter queue. Each
+    /// entry maps the queue ID that the shard has recorded to the queue's name.
     pub(super) origins: BTreeMap<QueueId, QueueKey>,
     pub(super) failure: Option<MoveFailure>,
 }
