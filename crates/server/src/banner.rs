@@ -16,8 +16,9 @@ use crate::output;
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// How long to wait for other nodes before telling systemd that the service has started anyway.
 ///
-/// A deployment tool may not start the next node until this service has started, so waiting
-/// indefinitely could deadlock.
+/// Some deployment tools start one node at a time, and wait for each service to start before moving
+/// on to the next. If this node waited indefinitely for the other nodes, such a deployment would
+/// deadlock.
 const NOTIFY_TIMEOUT: Duration = Duration::from_secs(5);
 
 #[derive(Clone, Debug)]

@@ -9,10 +9,10 @@ use tokio::signal::unix::{SignalKind, signal};
 use tokio::time::{MissedTickBehavior, interval};
 
 const POLL_INTERVAL: Duration = Duration::from_secs(2);
-/// While the files are still changing, we postpone the reload for at most this many polls.
+/// Maximum number of polls for which we postpone a reload while the files are still changing.
 ///
-/// The delay is needed because related files, such as a certificate and its key, are not replaced
-/// atomically.
+/// Related files, such as a certificate and its key, are not replaced atomically. Without the
+/// delay, we might load a new certificate together with the old key.
 const UNSETTLED_POLLS_MAX: u32 = 2;
 
 /// How many times to retry silently before reporting an error that may be transient.
@@ -24,10 +24,13 @@ type Stamp = Option<(u64, u64, u64, i64, i64)>;
 
 /// Calls `reload` whenever the files have changed, until the runtime shuts down.
 ///
-/// A failed reload is retried at every poll, because a file can become usable without changing: a
-/// certificate reaches its start date, or a directory becomes readable. `report` is not called
-/// again while the same files fail with the same error. If `may_be_transient` returns true for an
-/// error, it is reported only if it persists for a few seconds.
+/// If a reload fails, it is retried at every poll, because a file can become usable even though it
+/// has not changed. For example, a certificate may reach its start date, or a directory may become
+/// readable.
+///
+/// Errors are passed to `report`. A repeated error is reported only once, unless the files have
+/// changed in the meantime. If `may_be_transient` returns `true` for an error, that error is
+/// reported only if it persists for a few seconds.
 pub(crate) fn watch<E: Display + 'static>(
     files: Vec<PathBuf>,
     reload: impl Fn() -> Result<(), E> + Send + 'static,
@@ -113,11 +116,11 @@ impl Tracker {
     }
 }
 
-/// Returns the current version of a file.
+/// Returns the metadata that we use to detect changes to a file.
 ///
-/// Symbolic links are followed, because Kubernetes updates a secret by replacing a link. The change
-/// time is used instead of the modification time because `cp -p` cannot preserve it and `chmod`
-/// updates it.
+/// Symbolic links are followed, because Kubernetes updates a secret by replacing a link. We use the
+/// status change time (ctime) rather than the modification time, which would miss some changes. For
+/// example, neither `cp -p` nor `chmod` necessarily changes the modification time.
 fn stamp(path: &Path) -> Stamp {
     let file = std::fs::metadata(path).ok()?;
     let (seconds, nanoseconds) = (file.ctime(), file.ctime_nsec());

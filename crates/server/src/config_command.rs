@@ -37,8 +37,8 @@ pub(crate) fn run(arguments: ConfigArguments, matches: &ArgMatches) -> ExitCode 
     let text = match arguments.action {
         Action::Check { file } => check(file),
         Action::Show(arguments) => {
-            // Find the matches for `squorum config show`, the innermost subcommand, because that is
-            // where the flags are.
+            // clap attaches the flags to the innermost subcommand, `squorum config show`, so walk
+            // down to that subcommand's `ArgMatches`.
             let inner = std::iter::successors(Some(matches), |matches| {
                 matches.subcommand().map(|(_, inner)| inner)
             });

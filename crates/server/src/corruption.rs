@@ -1,9 +1,11 @@
-//! Handles corruption in the state store that is detected while the node is running.
+//! Handles state store corruption that is detected while the node is running.
 //!
-//! When a read finds corrupt data, the process writes a marker file and exits. On the next start,
-//! the marker causes the whole store to be verified before it is used, and
-//! [`storage`](crate::storage) handles any corruption that this finds. A single-node cluster has no
-//! other replica to recover from, so it keeps running and serves the data that is still readable.
+//! When a read finds corrupt data, the process writes a marker file and exits. If the marker file
+//! exists at startup, the node verifies the whole store before using it. Any corruption found at
+//! that point is handled by the [`storage`](crate::storage) module.
+//!
+//! A single-node cluster is an exception, because it has no other replica to recover from. In that
+//! case, the node keeps running and serves the data that is still readable.
 
 use std::fs::{self, File};
 use std::io;

@@ -75,8 +75,9 @@ impl DataDirectory {
                     fs::rename(&part, destination.join(name))?;
                 }
             }
-            // The renames must be durable before `node-id` is deleted. As long as that file exists,
-            // the next start repeats the quarantine.
+            // Sync the renames before deleting the `node-id` file. If we crash while that file
+            // still exists, the node will redo the quarantine when it restarts. Once the file is
+            // gone, there is no second chance.
             for directory in [&destination, &self.path.join("lost"), &self.path] {
                 File::open(directory)?.sync_all()?;
             }

@@ -1,5 +1,7 @@
-//! Stores the node's incarnation, which identifies the current run of the process. Peers use it to
-//! tell the node apart from one that was started from a copy of its data directory.
+//! Stores the node's incarnation, which identifies the current run of the process.
+//!
+//! If a second node is started from a copy of this node's data directory, both nodes have the same
+//! ID. Peers use the incarnation to tell the two apart.
 
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, Write};
@@ -13,8 +15,9 @@ const NAME: &str = "starts";
 
 /// Creates a new incarnation and stores it durably. The caller must hold the log's lock.
 ///
-/// The file is overwritten in place, which works even on a full disk. If the write still fails, the
-/// previous incarnation is returned. Peers already know that incarnation and will accept it.
+/// The incarnation file is overwritten in place, so the write should succeed even on a full disk.
+/// If it fails anyway, this function returns the previous incarnation. That is safe to reuse,
+/// because the node's peers already know it and will accept it.
 pub(crate) fn next_incarnation(directory: &Path, entropy: &dyn Entropy) -> Option<Incarnation> {
     let last = read(directory);
     let incarnation = Incarnation {
@@ -31,10 +34,11 @@ pub(crate) fn next_incarnation(directory: &Path, entropy: &dyn Entropy) -> Optio
     }
 }
 
-/// Returns the initial boot count, which is the current Unix time.
+/// Returns the boot count to use if none is stored on disk.
 ///
-/// If the file was lost, the new count must exceed all earlier ones. Otherwise the node would look
-/// like an old backup of itself.
+/// The stored count may have been lost, so we use the current Unix time to get a value that exceeds
+/// all earlier counts. If the count went backwards, the node would appear to have been restored
+/// from an old backup.
 fn first_count() -> u64 {
     let now = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH);
     now.map_or(1, |now| now.as_secs())
@@ -48,7 +52,8 @@ fn read(directory: &Path) -> Option<Incarnation> {
 fn write(directory: &Path, incarnation: Incarnation) -> io::Result<()> {
     let path = directory.join(NAME);
     let is_new = !path.exists();
-    // The record fits in one sector, so a power failure leaves either the old or the new value.
+    // The record fits in one disk sector, so we can safely overwrite it in place. After a power
+    // failure, the file will contain either the old value or the new one.
     let mut options = OpenOptions::new();
     let mut file = options
         .write(true)

@@ -29,8 +29,9 @@ pub(crate) fn open(configuration: &Configuration) -> anyhow::Result<Option<Arc<M
                 tracing::info!(keys, "reloaded the master keys");
             })
         },
-        // Treat a missing key as a transient error. `squorum keys` can report that a key is unused
-        // shortly before this node has applied that change, so the error may go away on its own.
+        // Treat a missing key as a transient error. An operator may remove a key from the file as
+        // soon as `squorum keys` reports it as unused. If this node is lagging slightly, it still
+        // needs the key at that point, but the error goes away once the node catches up.
         |error| matches!(error, MasterKeyError::LacksNeededKey { .. }),
         |error| tracing::error!(%error, "cannot reload the master keys; the previous keys will be used until a retry succeeds"),
     )?;

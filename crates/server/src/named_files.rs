@@ -50,8 +50,8 @@ fn check_audit_log(file: &Path) -> anyhow::Result<()> {
     let file = std::path::absolute(file)?;
     let directory = file.parent().unwrap_or(&file);
     check_creatable_directory(directory)?;
-    // A missing directory is only a warning, because systemd creates the log directory when the
-    // service starts.
+    // If the directory is missing, print a warning instead of failing. systemd creates the log
+    // directory when it starts the service, so the directory may not exist yet.
     if !directory.exists() {
         let directory = directory.display();
         complain(format!(

@@ -6,8 +6,8 @@
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use squorum_admin::AdminPort;
 
-/// Upper bound on the open-file limit. This is the kernel's default for `fs.nr_open`, which applies
-/// even if the hard limit is unlimited.
+/// The highest open-file limit that we try to set. This is the default value of `fs.nr_open`, a cap
+/// that the kernel enforces even if the process's hard limit is unlimited.
 const LIMIT_MAX: u64 = 1 << 20;
 /// Number of descriptors reserved for the runtimes, listeners, outgoing connections, DNS lookups,
 /// snapshots, compactions and occasional file access.
@@ -29,7 +29,8 @@ pub(crate) struct OpenFiles {
 }
 
 impl Default for OpenFiles {
-    /// Returns the numbers to use when the open-file limit is high enough for everything.
+    /// Returns the number of file descriptors that each part of the node gets when descriptors are
+    /// not in short supply.
     fn default() -> OpenFiles {
         OpenFiles {
             tables: squorum_store_rocksdb::Options::default().open_files_max,
@@ -45,7 +46,8 @@ impl OpenFiles {
     /// Raises the soft open-file limit to the hard limit, and decides how many descriptors each
     /// part of the node may use.
     ///
-    /// The two log sizes determine how many descriptors are reserved for log segments.
+    /// `log_retention_bytes` and `checkpoint_bytes` determine how large the log can grow, and
+    /// therefore how many descriptors are reserved for its segment files.
     pub(crate) fn allocate(
         log_retention_bytes: u64,
         checkpoint_bytes: u64,
@@ -99,8 +101,12 @@ impl OpenFiles {
 
 /// Returns the number of segment files that the log may have open.
 ///
-/// The log keeps all of its segments open. These include the segments retained for lagging nodes,
-/// the segments written since the last checkpoint or during the next one, and the spares.
+/// The log keeps all of its segments open, so we have to count:
+///
+/// - the segments that are retained for lagging nodes
+/// - the segments written since the last checkpoint
+/// - the segments written while the next checkpoint is in progress
+/// - the spare segments
 fn log_segments(log_retention_bytes: u64, checkpoint_bytes: u64) -> usize {
     let log = squorum_log::Options::default();
     let bytes = log_retention_bytes + 3 * checkpoint_bytes;

@@ -30,7 +30,8 @@ fn cli_reference_is_current() {
 fn configuration_reference_is_current() {
     let root = root_command();
     let serve = root.find_subcommand("serve").unwrap();
-    // Global flags belong to the client commands and are not settings of a node.
+    // Leave out the global flags. They are meant for the client commands and don't configure the
+    // node.
     let settings = arguments(serve).filter(|argument| !argument.is_global_set());
     let mut blocks = Vec::new();
     for (heading, settings) in by_heading(settings, "General") {
@@ -44,8 +45,8 @@ fn configuration_reference_is_current() {
 /// Compares the generated section of a page with `blocks`, or replaces the section if
 /// `SQUORUM_WRITE_DOCS=1` is set.
 fn check_page(name: &str, blocks: &[String]) {
-    // Read the variable at run time instead of compile time, because several checkouts may share
-    // the same test binary.
+    // Read `CARGO_MANIFEST_DIR` at run time rather than at compile time. Several checkouts may
+    // share the same test binary, so a compiled-in path could point to the wrong checkout.
     let package = std::env::var_os("CARGO_MANIFEST_DIR").unwrap();
     let path = Path::new(&package).join("../../docs/reference").join(name);
     let page = fs::read_to_string(&path).unwrap();

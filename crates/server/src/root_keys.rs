@@ -18,8 +18,10 @@ pub(crate) struct RootKeys {
 }
 
 impl RootKeys {
-    /// Reads the file at startup. If the cluster has already been bootstrapped, the keys are not
-    /// needed, so any error is only logged.
+    /// Reads the root credentials file at startup.
+    ///
+    /// The keys are needed only to bootstrap the cluster. If that has already happened, an error is
+    /// logged but does not prevent the node from starting.
     pub(crate) async fn at_startup(
         file: Option<&Path>,
         store: &impl Store,
@@ -78,8 +80,8 @@ impl RootKeys {
 
     /// Logs a warning if the cluster has none of these keys.
     pub(crate) fn warn_if_ignored<S: Store>(&self, gateway: &Gateway<S>) {
-        // Only count a key as unknown if it does not exist. It may exist but be impossible to
-        // decrypt for now, because the master key is missing.
+        // A lookup can also fail because the access key exists but can't be decrypted until the
+        // master key is available. Don't count such an access key as unknown.
         let is_unknown = |(_, profile): &(AccountId, Profile)| {
             let found = gateway.credential(&profile.access_key_id, None);
             matches!(found, Err(CredentialError::Unknown))
@@ -108,8 +110,9 @@ async fn profile(section: &Section) -> anyhow::Result<Option<Profile>> {
         return Ok(Some(profile));
     }
     let Some(command) = section.get("credential_process") else {
-        // Skip sections that only set a role or a region. If a setting looks like a misspelled key,
-        // return the incomplete profile so that validation reports it.
+        // This section has no access key. Normally it only sets a role or a region, and we can skip
+        // it. However, if one of its settings looks like a misspelled credential setting, return
+        // the incomplete profile so that validation will report the mistake.
         let mut keys = section.settings.keys();
         let is_misspelled = keys.any(|key| key.contains("access_key") || key.contains("secret"));
         return Ok(is_misspelled.then_some(profile));

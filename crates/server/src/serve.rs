@@ -77,7 +77,8 @@ pub(crate) fn run(
 
 /// Builds a runtime that uses half of the cores.
 ///
-/// If both runtimes had one thread per core, the extra threads would only add wakeups.
+/// The process has two runtimes, so together they have about one thread per core. More threads
+/// would not get any more work done, and would cause more wakeups.
 fn runtime(name: &'static str) -> anyhow::Result<Runtime> {
     let runtime = Builder::new_multi_thread()
         .worker_threads(cores().div_ceil(2))

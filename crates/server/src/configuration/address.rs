@@ -33,7 +33,8 @@ impl FromStr for ListenAddress {
             return Err(AddressError::Incomplete("127.0.0.1:9324"));
         }
         let found = text.to_socket_addrs().map_err(AddressError::Unresolved)?;
-        // Prefer IPv4. `localhost` resolves to both families, and every client tries IPv4.
+        // A name such as `localhost` resolves to both an IPv4 and an IPv6 address. Prefer the IPv4
+        // address, because every client will try that one.
         let found = found.min_by_key(SocketAddr::is_ipv6);
         found.map(ListenAddress).ok_or(AddressError::NoAddress)
     }

@@ -8,8 +8,8 @@ use std::path::{Path, PathBuf};
 
 use super::MIB;
 
-/// By default, the write buffer gets this fraction (1/32) of the available memory. The result is
-/// clamped to [`RECENT_WRITES_MIB`].
+/// The default memory budget for buffering writes is the available memory divided by this number.
+/// The result is clamped to [`RECENT_WRITES_MIB`].
 const MEMORY_DIVISOR: u64 = 32;
 const RECENT_WRITES_MIB: std::ops::RangeInclusive<u64> = 128..=512;
 

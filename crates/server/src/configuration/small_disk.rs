@@ -1,5 +1,5 @@
-//! Reduces the memtable and log sizes on small disks. With the default sizes, these alone could
-//! fill such a disk.
+//! Reduces the memtable and log sizes if the disk is small. At their default sizes, the flushed
+//! memtables and the log could fill a small disk by themselves.
 
 use std::fs;
 use std::path::Path;
@@ -43,7 +43,8 @@ fn disk_bytes(data_dir: &Path) -> Option<u64> {
     let space = FileSystemDisk { path }.space()?;
     let parts = ["log", "state"].map(|part| data_dir.join(part));
     let files = parts.iter().filter_map(|part| fs::read_dir(part).ok());
-    // Unreadable files can be skipped, because the sum is only used to choose buffer sizes.
+    // Skip any files that we can't read. The total is only used to choose buffer sizes, so it
+    // doesn't need to be exact.
     let sizes = files
         .flatten()
         .filter_map(|file| Some(file.ok()?.metadata().ok()?.len()));

@@ -1,8 +1,8 @@
 //! Translates `SQUORUM_LOG` into `tracing` filter directives.
 //!
-//! A bare level such as `debug` applies only to Squorum's own crates. At that level, dependencies
-//! log hundreds of events per message, so they are limited to `info` unless a directive enables
-//! them by name.
+//! If a level such as `debug` is given without a target, it applies only to Squorum's own crates.
+//! This is because our dependencies would log hundreds of events per message at `debug` level. A
+//! dependency is limited to `info` unless a directive names it explicitly.
 
 use tracing::level_filters::LevelFilter;
 
@@ -11,12 +11,15 @@ use super::former_targets::new_names;
 /// The directives to use if `SQUORUM_LOG` is unset or invalid.
 pub(super) const DEFAULT: &str = "info,openraft=error,openraft::core::heartbeat=off,openraft::raft::api::management=off,aws_=off";
 
-/// Dependencies that are too noisy even at `info`, and the level to which each is limited.
+/// Dependencies that are too noisy even at `info`, and the maximum log level for each.
 ///
-/// openraft logs a warning for every missed heartbeat, whereas gossip reports an unreachable member
-/// once. It also logs an error when a leader change interrupts a membership change, even though the
-/// change is retried. The AWS SDK logs every credential lookup and retry, and Squorum already
-/// reports the final outcome.
+/// openraft logs a warning for every missed heartbeat. We don't need these warnings, because the
+/// gossip layer already logs once when a member becomes unreachable. openraft also logs an error
+/// when a leader change interrupts a membership change, even though the membership change is then
+/// retried.
+///
+/// The AWS SDK logs every credential lookup and every retry. Only the final outcome matters, and
+/// Squorum logs that itself.
 const QUIETER: [(&str, LevelFilter); 4] = [
     ("openraft", LevelFilter::ERROR),
     ("openraft::core::heartbeat", LevelFilter::OFF),
@@ -54,11 +57,11 @@ pub(super) fn expand(given: &str) -> String {
     directives.join(",")
 }
 
-/// Splits `given` into directives, and adds an equivalent for each one that refers to a module by
-/// its old name.
+/// Splits `given` into directives. If a directive refers to a module by its old name, an equivalent
+/// directive is added for the module's current name.
 ///
-/// The added directives come first, ordered from least to most specific, followed by the original
-/// directives.
+/// The result contains the added directives, ordered from least to most specific, followed by the
+/// original directives.
 fn with_new_names(given: &str) -> Vec<String> {
     let given: Vec<&str> = given.split(',').map(str::trim).collect();
     let mut renamed = Vec::new();

@@ -59,8 +59,8 @@ pub(super) fn new_names(target: &str) -> impl Iterator<Item = String> {
             _ if former.starts_with(target) => name.to_owned(),
             _ => return None,
         };
-        // Skip the new name if it starts with `target`, because the original directive already
-        // covers it.
+        // Directives match by prefix. If the new name starts with `target`, the original directive
+        // already matches it, so there is nothing to add.
         (!renamed.starts_with(target)).then_some(renamed)
     })
 }

@@ -1,12 +1,12 @@
 //! Logging and other output of `squorum serve`.
 //!
 //! A node must keep running even if its output goes to a full pipe, a closed pipe or a file on a
-//! full disk. Every line is therefore passed to a writer thread. Lines that do not fit in the queue
-//! or cannot be written are dropped and counted.
+//! full disk. Every line is therefore queued for a separate writer thread. If the queue is full or
+//! the write fails, the line is dropped and a counter is incremented.
 //!
-//! No other server code may write to standard output or standard error, because `println!` panics
-//! if the pipe is closed and blocks if it is full. The other commands can afford to block and use
-//! [`squorum_cli::say`] instead.
+//! Server code must write all of its output through this module, because `println!` panics if the
+//! pipe is closed and blocks if it is full. Commands other than `serve` can afford to block, so
+//! they use [`squorum_cli::say`] instead.
 
 mod directives;
 mod fields;
@@ -57,8 +57,8 @@ pub(crate) fn start() -> io::Result<()> {
         .with_env_filter(filter.unwrap_or_else(|_| EnvFilter::new(directives::DEFAULT)))
         .with_writer(|| Log)
         .with_ansi(io::stderr().is_terminal())
-        // Do not report internal errors, because they are printed with `eprintln!`, which can block
-        // or panic.
+        // Don't let `tracing` report its own errors. It would print them with `eprintln!`, which
+        // can block or panic.
         .log_internal_errors(false)
         .init();
     Ok(())

@@ -8,8 +8,8 @@ use rustix::io::Errno;
 use squorum_log::OpenError;
 use squorum_store::StoreError;
 
-/// How many times we try to read the data before treating it as lost. With the delays between
-/// attempts, this takes 15 seconds.
+/// How many times we try to read the data before treating it as lost. Including the delays between
+/// them, these attempts take 15 seconds in total.
 const READ_ATTEMPTS: u32 = 5;
 const RETRY_DELAY_MAX: Duration = Duration::from_secs(15);
 /// The error codes that file systems return for unreadable sectors and corrupt metadata.

@@ -1,9 +1,12 @@
 //! Opens the write-ahead log and the state store, retrying for as long as necessary.
 //!
 //! A read error may be temporary, so the node retries first. If the data is corrupt or stays
-//! unreadable, the node quarantines it and rejoins the cluster as a new member. It does so only
-//! after the other members confirm that they can serve requests without it. If every node were
-//! damaged at the same time, the damaged data would be the only copy.
+//! unreadable, the node quarantines the data and rejoins the cluster as a new member.
+//!
+//! Before quarantining anything, the node waits for the other members to confirm that they can
+//! serve requests without it. This check is needed because all nodes could be damaged at the same
+//! time. In that case there would be no healthy replica to recover from, and the damaged data must
+//! be kept.
 
 mod fault;
 mod parts;

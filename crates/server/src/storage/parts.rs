@@ -31,8 +31,9 @@ pub(crate) struct Opened {
 
 /// Makes one attempt to open the node's storage. This function blocks.
 ///
-/// If `may_quarantine` is `true`, data that cannot be opened is quarantined and the node starts
-/// empty. Set it only if the other members can serve requests without this node.
+/// If `may_quarantine` is `true` and the existing data cannot be opened, the data is quarantined
+/// and the node starts with empty storage. Callers should pass `true` only if the other members can
+/// serve requests without this node.
 pub(super) fn open(
     configuration: &Configuration,
     entropy: &dyn Entropy,
@@ -85,8 +86,8 @@ fn log_and_store(
     directory: &DataDirectory,
 ) -> anyhow::Result<(Log, RocksStore)> {
     let defaults = squorum_log::Options::default();
-    // Keep enough spare segments to hold the writes between two checkpoints. The log can then reuse
-    // the segments that each checkpoint frees.
+    // Each checkpoint frees the log segments that were written since the previous checkpoint. Allow
+    // enough spare segments that the log can keep all of them for reuse.
     let freed = configuration
         .checkpoint_bytes
         .div_ceil(defaults.segment_bytes) as usize

@@ -1,14 +1,16 @@
 //! Divides the `--memtable-mib` budget between the store's write buffer and RocksDB's memtables.
 
 const MIB: usize = 1 << 20;
-/// If the budget is no larger than this, all of it goes to the memtables. The write buffer then
-/// gets one sixteenth of the budget on top.
+/// Up to this size, the whole memory budget goes to the memtables. In that case, the write buffer
+/// is allocated in addition to the budget, and is one sixteenth of its size.
 const BASE_BYTES: usize = 128 * MIB;
-/// Limits how far the write buffer grows when the budget exceeds [`BASE_BYTES`]. The buffer gets a
-/// quarter of the excess, up to this amount.
+/// If the memory budget exceeds [`BASE_BYTES`], a quarter of the excess is added to the write
+/// buffer. This constant is the most that can be added.
 const GROWTH_BYTES_MAX: usize = 88 * MIB;
-/// The write buffer can use up to this many times its nominal size. During a spill, memory holds
-/// the new rows, the most recently spilled rows and RocksDB's copy of those rows.
+/// The write buffer's peak memory usage, as a multiple of its nominal size.
+///
+/// While the buffer is spilling to RocksDB, three sets of rows are in memory: the new rows, the
+/// most recently spilled rows, and RocksDB's copy of the spilled rows.
 const COPIES: usize = 3;
 
 pub(super) struct RecentWrites {

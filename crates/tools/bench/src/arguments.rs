@@ -265,8 +265,8 @@ impl Arguments {
         let groups = match (mode, self.groups) {
             (_, Some(groups)) => groups,
             (Mode::Fifo, None) => 1_000,
-            // The group count is arbitrary here. Any nonzero value marks the queue as FIFO, and a
-            // drain reads the actual group from each message.
+            // Any nonzero group count will do here, since it only serves to mark the queue as FIFO.
+            // In drain mode, we read each message's group from the message itself.
             (Mode::Drain, None) if named_fifo == Some(true) => 1_000,
             _ => 0,
         };
@@ -345,8 +345,8 @@ impl Arguments {
 
     /// Returns the number of producers to start.
     ///
-    /// On a FIFO queue there are never more producers than message groups. Each group must be
-    /// written by a single producer, because its order would otherwise be ambiguous.
+    /// On a FIFO queue, each message group must have a single producer, or the expected order of
+    /// its messages would be ambiguous. This means that there can't be more producers than groups.
     fn producer_count(&self, mode: Mode, groups: u64) -> u64 {
         let producers = match mode {
             Mode::Send | Mode::Drain => self.producers.unwrap_or(self.connections),

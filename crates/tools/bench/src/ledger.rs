@@ -18,8 +18,9 @@ use std::time::{Duration, Instant};
 use crate::message_window::{Mark, MessageWindow};
 use crate::tag::{GROUPS_MAX, TAG_BYTES, Tag, is_filler};
 
-/// Maximum number of earlier benchmark runs that we track when draining a queue. Messages from any
-/// further runs are treated as if another application had sent them.
+/// Maximum number of earlier benchmark runs whose messages we track when draining a queue. If the
+/// queue holds messages from more runs than this, the extra messages are treated as if another
+/// application had sent them.
 const RUNS_MAX: usize = 16;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -162,8 +163,9 @@ impl Ledger {
 
     /// Returns the number of messages that were never received.
     ///
-    /// If another process sent the messages, the caller passes the total in `expected`. Otherwise,
-    /// we compare against the sends that the server acknowledged.
+    /// Normally we count the messages whose send was acknowledged but which never arrived. If
+    /// another process sent the messages, we have no record of the sends, so the caller must pass
+    /// the total number of messages in `expected`.
     pub(crate) fn lost(&self, expected: Option<u64>) -> u64 {
         match expected {
             Some(expected) => expected.saturating_sub(self.received_count),

@@ -2,12 +2,13 @@
 //! 1.0 protocol.
 //!
 //! The client is designed to use little CPU so that it does not become the bottleneck. It runs on
-//! one thread and uses keep-alive connections with one request in flight each. Request bodies are
+//! one thread and uses keep-alive connections, each with one request in flight. Request bodies are
 //! built once and patched in place, and responses are scanned instead of parsed.
 //!
-//! The results are still representative of real clients. Every request is signed as an AWS SDK
-//! would sign it, and at a fixed rate latency is measured from the time at which a request was
-//! scheduled. Every message is tracked to detect loss, duplication and reordering.
+//! Despite these optimizations, the results are representative of real clients. Every request is
+//! signed as an AWS SDK would sign it. When sending at a fixed rate, the benchmark measures latency
+//! from the time at which each request was scheduled. It also tracks every message to detect loss,
+//! duplication and reordering.
 //!
 //! [`run`] implements the command, and [`measure`] returns the reports without printing them. The
 //! producers and consumers of a run communicate through [`Shared`](run::Shared).

@@ -1,12 +1,13 @@
 //! Tracks the status of each message in a sliding window, using four bits per message. The window
-//! starts at the oldest message that is still outstanding.
+//! starts at the oldest message that is still outstanding, and advances by one word (64 messages)
+//! at a time.
 //!
 //! Invariants:
-//! 1. Every message that has left the window was either acknowledged, received and deleted, or
-//!    counted as lost.
+//! 1. A message leaves the window in one of two ways. Either it has been acknowledged, received and
+//!    deleted, or it is counted as lost.
 //! 2. The window spans at most `WORDS_MAX` words (32 MiB), regardless of the length of the run.
-//! 3. A word that contains a resent message stays in the window, so that a second copy of the
-//!    message is not reported as an error.
+//! 3. If a message was sent more than once, its word stays in the window. This lets us recognize a
+//!    second copy of the message as legitimate.
 
 use std::collections::VecDeque;
 
@@ -17,8 +18,8 @@ const WORDS_MAX: usize = 1 << 20;
 pub(crate) enum Mark {
     /// The send succeeded.
     Acknowledged,
-    /// The send was retried after an unknown outcome, so the queue may legitimately hold two
-    /// copies.
+    /// The outcome of the first send was unknown, so we sent the message again. The queue may
+    /// legitimately hold two copies of it.
     Resent,
     Received,
     /// The delete succeeded.

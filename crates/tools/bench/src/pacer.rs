@@ -62,14 +62,15 @@ impl Drop for Pacer {
 }
 
 fn release(schedule: Schedule, due: &Semaphore) {
-    // Ignore any error. With the default timer slack, each request is only about 50 microseconds
-    // late.
+    // It's harmless if we can't reduce the timer slack. The default slack delays each request by
+    // only about 50 microseconds.
     _ = set_current_timer_slack(NonZeroU64::new(1));
     let mut released = 0;
     while !due.is_closed() {
         let now_due = schedule.due_by(Instant::now(), released);
-        // Permits pile up if the producers fall behind, so make sure that we never exceed the
-        // semaphore's limit. In practice it would take hours to reach it.
+        // If the producers fall behind, unused permits accumulate in the semaphore. Make sure that
+        // we never exceed its maximum number of permits, although in practice that would take
+        // hours.
         let capacity = Semaphore::MAX_PERMITS.saturating_sub(due.available_permits());
         let calls = usize::try_from(now_due - released)
             .unwrap_or(capacity)

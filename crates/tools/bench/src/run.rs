@@ -68,8 +68,11 @@ impl Shared {
         self.consumers_end_at.get().is_some()
     }
 
-    /// Returns `true` if consumers must stop even though the queue is not empty. This is needed
-    /// because a queue given with `--queue` may also hold messages that this run did not send.
+    /// Returns `true` if the consumers have run out of time and must stop without emptying the
+    /// queue.
+    ///
+    /// A queue given with `--queue` may also hold messages that this run did not send, so we can't
+    /// rely on it ever becoming empty.
     pub(crate) fn consumers_overdue(&self) -> bool {
         let end_at = self.consumers_end_at.get();
         end_at.is_some_and(|end_at| end_at.elapsed() > LAST_RECEIVES_MAX)
@@ -291,8 +294,9 @@ async fn wait_until_consumed(shared: &Shared) {
 
 async fn wait_until(shared: &Shared, is_reached: impl Fn() -> bool) {
     let began = Instant::now();
-    // Normally the first Ctrl-C ends the measurement and the second ends this wait. In drain mode
-    // the wait is the measurement, so the first one is enough.
+    // Normally, the first Ctrl-C ends the measurement, and it takes a second Ctrl-C to stop waiting
+    // for outstanding messages. In drain mode, the measurement consists of waiting for those
+    // messages, so we stop at the first Ctrl-C.
     let interrupts_max = if shared.workload.mode == Mode::Drain {
         1
     } else {

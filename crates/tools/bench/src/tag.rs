@@ -19,8 +19,8 @@ pub struct Tag {
     pub(crate) group: u64,
     /// The message number. It is unique within the run and increases within each message group.
     ///
-    /// Dividing it by the number of producers leaves the index of the sending producer as the
-    /// remainder.
+    /// The message number modulo the number of producers is the index of the producer that sent the
+    /// message.
     pub(crate) number: u64,
     /// The scheduled time of the send, in microseconds since the start of the run.
     pub(crate) due_us: u64,

@@ -92,8 +92,9 @@ impl Workload {
     /// Returns the idle timeout. If nothing is received for this long, any messages that are still
     /// missing are considered lost.
     ///
-    /// The default includes the visibility timeout. If the response to a receive is lost, its
-    /// messages do not reappear until that timeout expires.
+    /// By default, the idle timeout is longer than the visibility timeout. This is because the
+    /// response to a receive request can be lost, and the messages in that response are not
+    /// delivered again until their visibility timeout expires.
     pub(crate) fn idle(&self) -> Duration {
         let is_unknown = self.drains_existing_messages() && self.messages.is_none();
         self.idle.unwrap_or(if is_unknown {

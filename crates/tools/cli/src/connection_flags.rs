@@ -29,8 +29,8 @@ pub fn move_connection_flags(
             Some((flag, _)) if FLAGS.contains(&flag) => index += 1,
             None if FLAGS.contains(&word.as_str()) => index += 2,
             _ => {
-                // Also reorder if the subcommand is unknown. Otherwise clap would complain about
-                // the flag instead of the misspelled subcommand.
+                // Move the flags even if we don't recognize the subcommand. If the user misspelled
+                // it, we want clap to report the misspelling rather than an unexpected flag.
                 if Command::has_subcommand(&word) || root.find_subcommand(&word).is_none() {
                     arguments[1..=index].rotate_right(1);
                 }

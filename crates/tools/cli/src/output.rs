@@ -54,8 +54,9 @@ pub(crate) fn count(count: usize, noun: &str) -> String {
     format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
 }
 
-/// Writes text to standard output, matching the encoding of the file that it is redirected to. Pass
-/// the first bytes of that file in `start`.
+/// Writes text to standard output, which may be redirected to an existing file. The text is written
+/// in the same encoding as that file. `start` must hold the first few bytes of the file, which are
+/// used to detect the encoding.
 pub(crate) fn write_encoded(text: &str, start: &[u8]) -> io::Result<()> {
     let mut output = io::stdout().lock();
     output.write_all(&squorum_encryption::secret_file::encode_like(

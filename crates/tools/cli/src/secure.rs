@@ -102,7 +102,8 @@ fn secure(arguments: &SecureArguments) -> Result<String, RequestError> {
         false => AccessStep::Prepare,
     };
     let keys: RootKeys = admin.post("/access", &step, TIMEOUT)?;
-    // Print the keys before enabling authentication, so that a failed write cannot lock the user out.
+    // Print the keys before enabling authentication. If we did it the other way around and printing
+    // failed, the user would be locked out of the cluster.
     let text = format_keys(&keys, output)?;
     if !text.is_empty() {
         print(&text).map_err(|error| {

@@ -1,4 +1,4 @@
-//! The clock and the source of randomness of a simulated node.
+//! A simulated node's clock and random number generator.
 
 use std::fmt;
 use std::sync::Arc;
@@ -15,8 +15,8 @@ pub fn elapsed_ms() -> u64 {
     turmoil::sim_elapsed().map_or(0, |elapsed| elapsed.as_millis() as u64)
 }
 
-/// The clock of a machine. Its wall clock is the simulated time plus an adjustable offset. Clones
-/// share the offset.
+/// A simulated machine's clock. The wall-clock time that it reports is the simulated time plus an
+/// adjustable offset. Clones share the same offset.
 #[derive(Clone, Debug, Default)]
 pub struct SimClock {
     offset_ms: Arc<AtomicI64>,

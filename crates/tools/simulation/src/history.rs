@@ -179,8 +179,9 @@ pub struct Message<'a> {
     pub receives: Vec<&'a Received>,
     /// The deletes and visibility changes, grouped by receipt handle and sorted by start time.
     pub changes: BTreeMap<&'a str, Vec<&'a Changed>>,
-    /// Whether the message's queue has a dead-letter queue. This matters because a receipt handle
-    /// from the source queue can no longer delete the message once it has been moved.
+    /// Whether the message's queue has a dead-letter queue. If it does, a delete may have no
+    /// effect, because a receipt handle from the source queue stops working once the message has
+    /// been dead-lettered.
     pub can_be_dead_lettered: bool,
 }
 
@@ -240,8 +241,9 @@ impl<'a> Message<'a> {
         sure.map(|delete| delete.interval.ended_ms).min()
     }
 
-    /// Returns `true` if the delete finished before the consumer's visibility timeout could have
-    /// expired. In that case, the message cannot have been dead-lettered first.
+    /// Returns `true` if the delete finished before the message's visibility timeout could have
+    /// expired. A message is never dead-lettered while it is in flight, so such a delete must have
+    /// taken effect.
     fn was_held(&self, delete: &Changed, clock_skew_ms: u64) -> bool {
         let handle = delete.handle.as_str();
         let changes = self.changes.get(handle).into_iter().flatten();

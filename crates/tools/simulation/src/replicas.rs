@@ -20,7 +20,7 @@ pub(crate) struct Replicas {
     /// The log ID of the last snapshot installed for each machine and group.
     installed: BTreeMap<(usize, GroupId), (u64, u64)>,
     snapshots: u64,
-    /// The terms in which each group has applied entries.
+    /// For each Raft group, the terms in which the group has applied entries.
     terms: BTreeSet<(GroupId, u64)>,
 }
 

@@ -1,8 +1,9 @@
 //! A minimal keep-alive HTTP/1.1 connection with at most one request in flight.
 //!
 //! All I/O happens in the calling task, with one buffer for requests and one for responses. A
-//! general-purpose client would use a separate task and build header maps. That overhead costs as
-//! much CPU as the system calls do, on the same machine that is being measured.
+//! general-purpose HTTP client would use a separate task and build header maps, which costs as much
+//! CPU time as the system calls themselves. We avoid that overhead because it would take CPU time
+//! away from a server that is being measured on the same machine.
 
 use std::io;
 use std::io::Write as _;

@@ -50,8 +50,8 @@ impl Receiver for SqsReceiver {
             (b"Body", Some(body)) => bodies.push(response.slice_ref(body)),
             _ => (),
         });
-        // Each message has exactly one handle and one body, so they can be paired by index
-        // regardless of the order of the JSON members.
+        // Each message has exactly one receipt handle and one body, so the nth handle belongs to
+        // the nth body. This is true whichever of the two fields comes first in the JSON.
         for (handle, body) in handles.into_iter().zip(bodies) {
             each(handle, &body);
         }

@@ -24,8 +24,8 @@ mod signature_check;
 pub(crate) const SECRET: &str = "bench";
 const POLL: Duration = Duration::from_millis(2);
 
-/// The faults that the fake server injects. Setting a numeric field to `n` injects that fault once
-/// every `n` times, and 0 disables it.
+/// The faults that the fake server injects. If a numeric field is set to `n`, the server injects
+/// that fault at every `n`th opportunity. A value of 0 disables the fault.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Faults {
     /// Acknowledges a send but discards the message.
@@ -46,8 +46,8 @@ pub(crate) struct Faults {
     pub(crate) unavailable: u64,
     /// Returns 400 for every send.
     pub(crate) reject_sends: bool,
-    /// Stalls all requests for a while. The first value is how long after the first send the stall
-    /// begins, and the second is how long it lasts.
+    /// Stalls all requests for a while. The tuple holds the delay from the first send to the start
+    /// of the stall, and the duration of the stall.
     pub(crate) stall: Option<(Duration, Duration)>,
 }
 

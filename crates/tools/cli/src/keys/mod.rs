@@ -18,7 +18,7 @@ use crate::client::{AdminClient, RequestError, TIMEOUT};
 use crate::output::{Output, OutputArguments, complain, json_pretty, print_result, render};
 
 /// The request timeout for rotating cluster keys. It is longer than the default, because a rotation
-/// may have to wait twice for a member that is unreachable.
+/// may wait for the other members twice, and an unreachable member delays it both times.
 const ROTATION_TIMEOUT: Duration = Duration::from_secs(45);
 
 const AFTER_HELP: &str = "\

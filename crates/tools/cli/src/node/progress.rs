@@ -28,8 +28,8 @@ pub(super) fn wait(admin: &AdminClient, node: &str, goal: Goal) -> Result<(), Re
     let mut last_response = Instant::now();
     let mut is_polling_leaving_node = false;
     let mut was_member = false;
-    // Keep the node's name across iterations, because it disappears from the status once the node
-    // has left.
+    // Remember the node's name between polls. Once the node has left the cluster, the status
+    // response no longer includes its name.
     let mut label = node.to_owned();
     loop {
         match status::fetch(admin) {

@@ -56,7 +56,8 @@ fn activity(activity: &Activity) -> String {
     let Some(last) = &activity.last else {
         return "no requests since the nodes started".to_owned();
     };
-    // The count is an estimate, which can stay above zero for more than a minute after a request.
+    // The message count for the last minute is only an estimate, and can be nonzero even if the
+    // last request was more than a minute ago. Show zero in that case.
     let messages = match last.seconds_ago < 60 {
         true => activity.messages_last_minute,
         false => 0,

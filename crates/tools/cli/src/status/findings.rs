@@ -4,8 +4,8 @@ use squorum_admin_api::status::{Finding, Severity};
 
 /// Formats the findings as paragraphs, each preceded by a blank line.
 ///
-/// Findings with the same next step share a paragraph. The node sorts findings by severity, so the most
-/// severe paragraph comes first.
+/// Findings that recommend the same next step are grouped into one paragraph. The node has already
+/// sorted the findings by severity, so the most severe finding appears in the first paragraph.
 pub(super) fn format(findings: &[Finding]) -> String {
     let mut groups: Vec<Vec<&Finding>> = Vec::new();
     for finding in findings {

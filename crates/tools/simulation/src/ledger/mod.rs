@@ -151,8 +151,9 @@ fn drive(
                 .store(true, std::sync::atomic::Ordering::Relaxed);
             healed_ms = Some(now_ms);
         }
-        // Use a fresh result on every step. It isn't enough that the replicas agreed at some
-        // earlier point, because they must still agree after the last entry.
+        // Check for convergence again on every step instead of remembering an earlier result. The
+        // replicas must agree after the last entry has been committed, not just at some earlier
+        // point.
         let is_converged = replicas.have_converged(world.machines(), now_ms)?;
         if done && is_converged {
             return Ok(());

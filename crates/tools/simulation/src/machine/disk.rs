@@ -33,8 +33,8 @@ impl Machine {
 
     /// Limits the log's disk to `usable_bytes` of free space.
     ///
-    /// The capacity is always large enough to create a log, because a new node exits with an error
-    /// if it cannot create one.
+    /// The disk's total capacity is never reduced below the size of a new log. Otherwise a new node
+    /// would fail to create its log and would exit with an error.
     pub fn fill_disk(&self, usable_bytes: u64) {
         let inner = self.inner.lock();
         let used_bytes = inner.disk.used_bytes();

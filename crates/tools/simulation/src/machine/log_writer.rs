@@ -9,8 +9,9 @@ use super::SlowSyncs;
 /// The longest that a sync normally takes on a fast disk, a typical disk and a shared disk,
 /// respectively.
 ///
-/// Sync time matters because an entry that is acknowledged too early can only be lost while its
-/// sync is still in progress.
+/// Simulated syncs must take some time so that we can catch a node that acknowledges an entry
+/// before syncing it. Such a bug loses data only if the power fails while the sync is still in
+/// progress.
 const SYNC_MS_MAX: [u64; 3] = [1, 5, 25];
 /// On average, one in this many syncs is much slower than usual.
 const SLOW_SYNC_ONCE_IN: u64 = 200;

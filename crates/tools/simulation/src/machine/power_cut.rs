@@ -6,8 +6,8 @@ use super::Machine;
 /// The disk operation during which a machine loses power.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum PowerCutPoint {
-    /// The power fails during a disk operation of the write-ahead log, once the given number of
-    /// operations have completed.
+    /// The power fails while the write-ahead log is accessing the disk. `operations` is the number
+    /// of disk operations that are allowed to complete first.
     Log { operations: u64 },
     /// The power fails during a state store operation, either just before or just after the
     /// operation takes effect.

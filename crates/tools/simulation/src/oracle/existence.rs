@@ -63,9 +63,9 @@ pub(super) fn check(
 
 /// Returns `true` if a message existed under two different IDs at the same time.
 ///
-/// A redrive gives the message a new ID, so seeing several IDs is not an error in itself. If their
-/// lifetimes overlap, however, there must have been two copies. The ID returned by the send is
-/// treated as the earliest.
+/// A redrive gives the message a new ID, so seeing several IDs is not an error in itself. However,
+/// if two IDs were in use at the same time, there must have been two copies of the message. We
+/// assume that the ID in the send response was in use before any other.
 fn has_concurrent_ids(message: &Message<'_>) -> bool {
     // Maps each ID to the earliest and latest times at which it is known to have existed.
     let mut lifetimes = BTreeMap::new();

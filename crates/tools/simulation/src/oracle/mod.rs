@@ -39,7 +39,7 @@ impl fmt::Display for Violation {
     }
 }
 
-/// Settings that describe a simulation run to the correctness checks.
+/// The parameters of a simulation run that the correctness checks depend on.
 #[derive(Clone, Copy, Debug)]
 pub struct OracleOptions {
     /// How far a delay or timeout may be off before we report a violation.
@@ -48,11 +48,11 @@ pub struct OracleOptions {
     pub find_ms: u64,
     /// The longest visibility timeout used in the run.
     pub visibility_timeout_ms_max: u64,
-    /// Whether the queues were drained at the end of the run. If so, any message that was never
-    /// deleted has been lost.
+    /// Whether the queues were drained at the end of the run. Draining deletes every message that
+    /// still exists, so any message without a recorded delete must have been lost.
     pub is_drained: bool,
-    /// The queue that dead-lettered messages are redriven to, if any. Messages in this queue may
-    /// change their ID, because a redrive assigns a new one.
+    /// The queue that dead-lettered messages are redriven to, if any. A message in this queue may
+    /// be seen with more than one ID, because a redrive assigns it a new ID.
     pub redriven_queue: Option<QueueNumber>,
 }
 
@@ -83,8 +83,9 @@ const VIOLATIONS_MAX: usize = 20;
 /// into account every visibility change that may have been applied by `until_ms`.
 fn earliest_end_ms(received: &Received, message: &Message<'_>, until_ms: u64) -> u64 {
     let mut end_ms = received.interval.began_ms + received.visibility_timeout_ms;
-    // If the outcome of a change is unknown, it may be applied late and override a newer change.
-    // Track the earliest expiry that such changes could cause.
+    // A visibility change with an unknown outcome may be applied late, and may then override a more
+    // recent change. Keep track of the earliest time at which any such change could make the
+    // message visible.
     let mut uncertain_end_ms = u64::MAX;
     let changes = message.changes.get(received.handle.as_str());
     for changed in changes.into_iter().flatten() {

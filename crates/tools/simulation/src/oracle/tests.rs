@@ -228,8 +228,9 @@ fn a_previous_consumer_may_end_the_visibility_timeout() {
 
 #[test]
 fn overlapping_calls_may_execute_in_either_order() {
-    // The first receive is a long poll. It gets the message only after the second receive has taken
-    // it and let the visibility timeout expire.
+    // The first receive is a long poll. While it is waiting, the second receive gets the message.
+    // When the visibility timeout expires, the message is delivered again, this time to the long
+    // poll.
     let (mut first, second) = (received(1, 1, 100, None), received(1, 2, 500, None));
     first.interval.ended_ms = 2_600;
     let delete = deleted(&first, 2_700);
@@ -245,7 +246,8 @@ fn two_calls_do_not_share_a_delivery() {
     let delete = deleted(&first, 2_600);
     let mut history = history(vec![sent(1, 0, None)], vec![first, second], vec![delete]);
     assert_eq!(broken(&history), [Rule::Early]);
-    // A retry of the same call may return the same delivery.
+    // If the second receive is a retry of the first, it may return the same message with the same
+    // receipt handle.
     history.receives[1].call = CallNumber(1);
     assert_eq!(broken(&history), NONE);
 }
@@ -279,8 +281,8 @@ fn a_group_is_delivered_in_order() {
     assert_eq!(broken(&history), NONE);
     history.receives[0].position_in_response = 2;
     assert_eq!(broken(&history), [Rule::Order]);
-    // If the outcome of the first send is unknown, that message may never have existed, so it's
-    // valid to skip it.
+    // If the outcome of the first send is unknown, the first message may never have existed. It's
+    // then valid to deliver the second message without the first.
     history.receives.remove(0);
     history.sends[0].outcome = SendOutcome::Unknown;
     assert_eq!(broken(&history), NONE);
@@ -352,8 +354,8 @@ fn a_dead_letter_is_checked_as_the_same_message() {
     history.receives[2].interval = interval(2_500);
     history.receives.push(received(1, 4, 5_000, group));
     assert_eq!(broken(&history), [Rule::Returned]);
-    // A delete with the first receipt handle has no effect after the message has been
-    // dead-lettered.
+    // Once the message has been dead-lettered, a delete that uses a receipt handle from the source
+    // queue has no effect.
     history.receives.pop();
     let late = deleted(&history.receives[0], 2_450);
     history.changes.push(late);

@@ -8,10 +8,11 @@ use crate::history::{History, Message, Published, QueueNumber, SendOutcome, Tag}
 
 type Messages<'a> = BTreeMap<(QueueNumber, Tag), Message<'a>>;
 
-/// Finds published messages that have not yet been received from every subscribed queue, and
-/// returns the missing copies.
+/// Returns the copies of published messages that have not been received yet.
 ///
-/// A copy is expected only if the publish was acknowledged or another queue received the message.
+/// Every subscribed queue should get one copy of each message. We require this only if the publish
+/// is known to have taken effect, either because it was acknowledged or because a copy was received
+/// from another queue.
 pub(crate) fn missing_copies(
     history: &History,
     messages: &Messages<'_>,
@@ -43,8 +44,9 @@ pub(crate) fn missing_copies(
 pub(super) fn check(history: &History, messages: &Messages<'_>) -> Vec<Violation> {
     let mut violations = Vec::new();
     let mut identities = BTreeMap::new();
-    // For each queue and message group, record which sequence number the queue gave to each of the
-    // topic's messages. We check below that the two orders agree.
+    // For each queue and message group, map the topic's sequence numbers to the sequence numbers
+    // that the queue assigned. We check below that the queue kept the messages in the topic's
+    // order.
     let mut orders = BTreeMap::<_, BTreeMap<_, _>>::new();
     for Published {
         tag,

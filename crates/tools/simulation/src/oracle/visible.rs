@@ -42,8 +42,8 @@ fn hidden(
 ) -> Option<Violation> {
     let Interval { began_ms, ended_ms } = nothing.interval;
     let known_ms = began_ms.max(ended_ms.saturating_sub(rules.find_ms));
-    // Skip the check if a recent receive had an unknown outcome, because that receive could have
-    // hidden any of the messages.
+    // Skip the check if a recent receive had an unknown outcome. That receive may have succeeded,
+    // in which case any of the messages could still be in flight.
     let doubt_ms = rules.visibility_timeout_ms_max + rules.clock_skew_ms + PENDING_MS_MAX;
     let in_doubt = history.unknown_receives.iter().any(|unknown| {
         unknown.queue == nothing.queue

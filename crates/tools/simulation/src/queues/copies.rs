@@ -8,15 +8,16 @@ use super::{SHARDS, Shared, node};
 use crate::machine::Machine;
 use crate::world::World;
 
-/// How long to wait before starting the copy, counted from when the original node gets ahead of it.
+/// How long to wait before starting the copy of a node. The delay begins once the original node has
+/// applied entries that the copy does not have.
 ///
-/// This gives the other members time to record the original's progress on disk. Until they have,
-/// they could not tell the two apart if the original were down.
+/// The other members need this time to record the original node's progress on disk. Without that
+/// record, they could mistake the copy for the original node while the original is down.
 const START_DELAY_MS: u64 = 4_000;
 /// How long the original node needs to report its progress to the other members.
 ///
-/// If it crashes before then, the cluster has no way to detect the copy, so we don't start the copy
-/// at all.
+/// The other members rely on that report to recognize the copy as out of date. If the original node
+/// crashes before this time has passed, we don't start the copy at all.
 const REPORT_MS: u64 = 1_500;
 
 /// Specifies which machine's disks to copy, and when.
@@ -39,8 +40,8 @@ pub(super) enum Copy {
         machine: Machine,
         since_ms: u64,
     },
-    /// There is nothing left to do, either because the copy has been started or because this run
-    /// doesn't use one.
+    /// There is nothing left to do, either because the copied node has been started or because this
+    /// run doesn't copy a node.
     Done,
 }
 
@@ -57,8 +58,8 @@ impl Copy {
             }
             Copy::Taken { machine, log_ends } => {
                 let member = &world.machines()[machine.number()];
-                // Abandon the copy if the original machine has lost its disk, since it is now a
-                // different node.
+                // If the original machine has lost its disk, it now has a new node ID. The copy
+                // would no longer duplicate that node, so abandon it.
                 if member.node_id() != machine.node_id() {
                     return Copy::Done;
                 }

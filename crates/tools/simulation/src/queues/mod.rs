@@ -32,11 +32,11 @@ use crate::world::World;
 const SHARDS: u16 = 3;
 /// Maximum time for the cluster to bootstrap and create the queues.
 const BOOTSTRAP_MS_MAX: u64 = 20_000;
-/// How long the final drain of the queues may go without deleting a message before we consider it
-/// stuck. The longest visibility timeout is added to this limit.
+/// At the end of a run, the clients drain the queues. We consider them stuck if they make no
+/// progress for this long plus the longest visibility timeout.
 const DELIVERY_MS_MAX: u64 = 10_000;
-/// Limits the total time for draining the queues. The drain may take this many times as long as it
-/// is allowed to stall.
+/// The maximum total time for draining the queues, as a multiple of the time that is allowed
+/// without any progress.
 const DRAIN_LIMITS_MAX: u64 = 5;
 /// Time for which the queues must stay empty before they are considered drained.
 const EMPTY_MS: u64 = 2_000;
@@ -142,8 +142,8 @@ enum Phase {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Drain {
     since_ms: u64,
-    /// The smallest backlog that we have seen so far. `stuck_since_ms` records when the backlog
-    /// last shrank to a new low.
+    /// The smallest backlog that we have seen so far. `stuck_since_ms` is the time at which this
+    /// value last decreased.
     left: usize,
     stuck_since_ms: u64,
     empty_since_ms: Option<u64>,
@@ -211,10 +211,10 @@ fn drive(
     }
 }
 
-/// Erases the next disk in the plan, if it is due.
+/// Injects the next planned disk loss, if it is due.
 ///
-/// The fault is postponed until every member has a full replica, because the cluster cannot survive
-/// losing two of its three disks.
+/// The cluster cannot survive losing two of its three replicas, so we postpone the disk loss until
+/// every member has a full replica.
 fn lose_disks(world: &mut World, losses: &mut VecDeque<DiskLoss>) {
     let now_ms = world.now_ms();
     let Some(loss) = losses.front().filter(|loss| loss.at_ms <= now_ms) else {

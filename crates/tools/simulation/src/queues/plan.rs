@@ -12,7 +12,7 @@ use crate::history::QueueNumber;
 use crate::oracle::OracleOptions;
 use crate::world::{self, NODE_NAMES, Planned};
 
-/// When wall clocks jump, delays and timeouts should be off by no more than this amount.
+/// The largest error that we tolerate in a delay or timeout if the run includes clock jumps.
 const DURATION_OFF_MS_MAX: u64 = 1_000;
 
 /// The configuration of one queue in a run.
@@ -20,8 +20,8 @@ const DURATION_OFF_MS_MAX: u64 = 1_000;
 pub(super) struct QueuePlan {
     pub(super) name: QueueName,
     pub(super) attributes: QueueAttributes,
-    /// If this is a dead-letter queue, the queue that its messages come from. There is only one
-    /// such queue.
+    /// The source queue if this is a dead-letter queue, or `None` otherwise. In the simulation,
+    /// each dead-letter queue has exactly one source queue.
     pub(super) source: Option<QueueNumber>,
 }
 
@@ -120,8 +120,9 @@ impl Plan {
 
     /// Decides whether to copy a node's disks during this run, and when.
     ///
-    /// The copy is taken early, so that it has time to become stale. We skip it in runs that start
-    /// on the previous version, because that version may mistake the copy for the original.
+    /// The copy is taken early, so that it has time to become stale. No copy is taken if the run
+    /// starts on the previous version of Squorum, because that version cannot reliably distinguish
+    /// a copy from the original node.
     pub(super) fn copy(&self, random: &mut Random, begin_ms: u64) -> Option<CopyPlan> {
         let is_known = self.has_copy && !self.starts_with_old_version;
         is_known.then(|| CopyPlan {

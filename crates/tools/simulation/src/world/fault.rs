@@ -1,7 +1,8 @@
 //! Derives the schedule of faults from the seed.
 //!
-//! Disk losses and copied machines are planned in `queues/plan.rs`, because the consensus layer
-//! cannot survive them on its own.
+//! This module plans only the faults that apply to both the consensus simulation and the queue
+//! simulation. It takes a complete node to handle a lost disk or a copied machine, so those faults
+//! are planned in `queues/plan.rs`.
 
 use squorum_store::memory::Operation;
 use squorum_types::Random;
@@ -48,8 +49,10 @@ pub enum Fault {
     /// All disks become slow or full at the same time. This can happen in practice, because every
     /// node has the same load and stores the same entries.
     AllDisks { kind: DiskFaultKind, for_ms: u64 },
-    /// A node's wall clock jumps, so that it differs from the simulated time by `offset_ms`. This
-    /// always happens to the same node, so the median of the three clocks stays correct.
+    /// A node's wall clock jumps, so that it differs from the simulated time by `offset_ms`.
+    ///
+    /// All clock jumps in a run affect the same node. The other two clocks stay correct, so the
+    /// median of the three clocks stays correct too.
     ClockStep { node: NodeNumber, offset_ms: i64 },
 }
 
@@ -84,8 +87,8 @@ pub struct Planned {
 
 /// Maximum size of a clock jump.
 const CLOCK_OFFSET_MS_MAX: i64 = 3_600_000;
-/// Maximum size of a small clock jump, meaning one that the cluster's clock will follow. About half
-/// of all jumps are small.
+/// Maximum size of a small clock jump. A jump counts as small if the cluster accepts the new time
+/// instead of treating the clock as wrong. About half of all jumps are small.
 const SMALL_CLOCK_OFFSET_MS_MAX: i64 = 400;
 
 /// The longest sync that we inject. The Raft groups must keep working with a disk this slow.
@@ -95,8 +98,8 @@ const FREE_BYTES_MAX: u64 = 1 << 20;
 
 /// Chooses how long to keep injecting faults.
 ///
-/// This is a compromise. Many short runs find more bugs than a few long ones, but some bugs only
-/// appear after several faults in a row.
+/// The duration is a compromise. In general, many short runs find more bugs than a few long runs.
+/// However, some bugs only appear after several faults in a row, so a run must not be too short.
 pub fn fault_phase_ms(random: &mut Random) -> u64 {
     4_000 + random.below(12_000)
 }
@@ -221,8 +224,8 @@ fn disk_fault(random: &mut Random) -> DiskFaultKind {
     }
 }
 
-/// Chooses how long a fault lasts. A fault may be brief, last about as long as an election, or
-/// outlast every timeout.
+/// Chooses how long a fault lasts. There are three ranges: very brief, about as long as an
+/// election, and longer than every timeout.
 fn duration(random: &mut Random) -> u64 {
     match random.below(3) {
         0 => 10 + random.below(200),

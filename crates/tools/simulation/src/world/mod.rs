@@ -325,8 +325,8 @@ impl World {
         self.fault_counts.crash_kind(crash_kind);
     }
 
-    /// Cuts the network links of a machine that has lost power. Its peers then get no notification
-    /// that the connections have closed.
+    /// Cuts the network links of a machine that has lost power. As in a real power failure, the
+    /// machine's peers are not notified that their connections to it have closed.
     fn silence(&self, node: NodeNumber) {
         let others = (0..self.machines.len()).filter(|other| *other != node);
         for other in others.filter(|other| !self.links.has_fault_between(node, *other)) {

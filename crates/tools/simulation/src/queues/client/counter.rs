@@ -22,8 +22,8 @@ impl Counter {
     pub(super) async fn run(mut self) {
         while !self.client.is_over() {
             sleep(INTERVAL).await;
-            // Pick a random node each time, because even a partitioned node must never return a
-            // stale count.
+            // Every node must return an up-to-date count or an error, even if it is partitioned
+            // from the others. To test that, pick a random node for each request.
             self.client.node = self.client.random.below(NODE_NAMES.len() as u64) as usize;
             let queue = self.client.any_source();
             let name = self.client.queue_name(queue);

@@ -31,8 +31,8 @@ use crate::history::{Interval, QueueNumber};
 use crate::trace::event;
 use crate::world::NODE_NAMES;
 
-/// How long a client waits for a response. A node should always respond sooner, because its own
-/// proposal timeout is shorter, so reaching this limit fails the run.
+/// How long a client waits for a response. This is longer than a node's proposal timeout, so a node
+/// should always respond in time, if only with an error. If it doesn't, the run fails.
 const TIMEOUT: Duration = Duration::from_secs(12);
 const RETRY_PAUSE_MS: u64 = 100;
 
@@ -167,8 +167,9 @@ impl Client {
         };
         let call_outcome = match respond {
             CallResult::Response(Ok(value)) => return (CallOutcome::Done(value), interval),
-            // Treat a rejected receive retry as unknown too. Even though one partition rejected it,
-            // it may have restarted visibility timeouts in the other partitions.
+            // If a retried receive is rejected, treat its outcome as unknown too. The rejection may
+            // have come from just one of the queue's partitions, and the other partitions may have
+            // restarted the visibility timeouts of their messages.
             CallResult::Response(Err(
                 ServiceError::Unavailable { .. } | ServiceError::AttemptNotRetryable,
             ))

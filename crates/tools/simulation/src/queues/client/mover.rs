@@ -1,5 +1,6 @@
-//! A simulated client that periodically redrives a standard dead-letter queue. FIFO queues are
-//! excluded because a redriven message would get a new sequence number.
+//! A simulated client that periodically moves messages from a standard dead-letter queue back to
+//! the source queue. It leaves FIFO queues alone, because moving a FIFO message would change its
+//! sequence number.
 
 use super::{Call, Client, TIMEOUT};
 

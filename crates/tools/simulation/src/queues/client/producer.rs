@@ -23,8 +23,8 @@ pub(super) struct Producer {
 #[derive(Clone, Debug)]
 struct OutgoingMessage {
     tag: Tag,
-    /// The FIFO message group. For standard queues this is `None`, and the group ID is derived from
-    /// the tag.
+    /// The message group if the queue is a FIFO queue, or `None` otherwise. On a standard queue,
+    /// the message's group ID is derived from its tag instead.
     group: Option<String>,
 }
 

@@ -12,8 +12,10 @@ use super::{Call, CallOutcome, Client, TIMEOUT};
 use crate::history::{Published, SendOutcome, Sent, Tag};
 use crate::queues::body;
 
-/// The tag of the first published message. The publisher's tags are chosen so that they never
-/// collide with a producer's tags, and so that its messages have no tenant.
+/// The tag of the first published message.
+///
+/// The publisher's tags are chosen so that they never collide with a producer's tags. A tag also
+/// determines which tenant a message belongs to, and these tags all map to no tenant.
 const FIRST_TAG: u64 = 99;
 const TAG_STEP: usize = 500;
 const GROUPS: u64 = 4;
