@@ -115,8 +115,8 @@ impl<S: Store> Port for RouteCall<'_, S> {
                 return Ok(Authentication::Owner);
             }
             Rule::Owner => false,
-            // Check the local replica to see whether authentication is disabled. Waiting for a
-            // quorum here would break monitoring during an outage.
+            // Use the local replica to check whether authentication is disabled. If we waited for a
+            // quorum here, the status and metrics routes would stop working during an outage.
             Rule::Status(_) | Rule::Metrics(_)
                 if gateway.access_now().is_ok_and(|it| !is_enabled(it)) =>
             {
@@ -218,7 +218,8 @@ impl<S: Store> Operation<Gateway<S>> for RouteCall<'_, S> {
             None => Resource::queue_name(account, region, &target.name),
         });
         access.requirement = Requirement::AllowedByIdentity;
-        // Peeking must not let a caller bypass a `Deny` on `sqs:ReceiveMessage`.
+        // Peeking reveals the contents of messages, so reject the request if a policy explicitly
+        // denies `sqs:ReceiveMessage` to the caller.
         if let Rule::Messages(_) = self.matched.route.rule {
             access
                 .additional

@@ -1,7 +1,7 @@
 //! Binds and serves the admin port.
 //!
-//! The port opens before the node has started. A node that is still waiting for its seeds can
-//! therefore pass liveness checks and report what it is waiting for.
+//! The port opens before the node has finished starting. This lets the node pass liveness checks
+//! and report its progress while it is still waiting for its seed nodes.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -18,15 +18,16 @@ use crate::state::AdminState;
 /// shutdown.
 const LIMITS: Limits = Limits {
     connections_max: 64,
-    // Health checks must never hit a per-address limit or wait long for a connection slot.
+    // Disable the per-address limit and use a short eviction grace period, so that health checks
+    // can always get a connection.
     connections_per_address_max: None,
     eviction_grace: Duration::from_millis(100),
     body_bytes_max: 1 << 20,
     discarded_bytes_max: 1 << 20,
     request_bytes_max: 16 << 20,
     response_bytes_max: 256 << 20,
-    // Avoid the common polling intervals here. If the timeout matched a client's interval, we could
-    // close the connection just as the client sends its next request.
+    // The idle timeout should not be equal to a common polling interval. If it matched a client's
+    // interval, we might close the connection just as the client sends its next request.
     idle_timeout: Duration::from_secs(20),
     head_timeout: Duration::from_secs(20),
     body_timeout: Duration::from_secs(20),

@@ -24,8 +24,8 @@ enum Service {
     Sns(sns::Action),
 }
 
-/// An error that prevents a request from being explained, such as a missing queue. A real request
-/// would fail with the same error before it was authorized.
+/// An error that stops a simulated request before it reaches authorization, for example because the
+/// queue does not exist. A real request would fail with the same error.
 #[derive(Debug, Error)]
 #[error("{message}")]
 pub struct ExplainError {

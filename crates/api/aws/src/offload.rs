@@ -69,8 +69,9 @@ pub(crate) struct Reservation {
 impl Reservation {
     /// Polls `future` once on the current thread, and returns its output if it completed.
     ///
-    /// The poll may take a long time, so the runtime first moves this thread's other tasks to
-    /// another thread. Because the future stays on the current thread, it can borrow its input.
+    /// Polling may block for a long time, so the runtime first moves this thread's other tasks to
+    /// another thread. The future itself is not moved, which allows it to borrow data from the
+    /// caller.
     pub(crate) async fn start<F: Future>(self, mut future: Pin<&mut F>) -> Option<F::Output> {
         // We cannot block a single-threaded runtime, because it has no other thread to move its
         // tasks to.

@@ -8,8 +8,9 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 /// kept open only so that we can send the client an error response.
 const REJECTED_MAX: usize = 32;
 
-/// Returns the address against which a client's connections are counted. IPv6 addresses are
-/// truncated to their /64 prefix, because a single host can use the whole network.
+/// Returns the address that identifies a client for the per-address connection limit. IPv6
+/// addresses are truncated to their /64 prefix, because a single host can use any address within
+/// that prefix.
 pub fn client_network(address: IpAddr) -> IpAddr {
     match address.to_canonical() {
         IpAddr::V6(address) => Ipv6Addr::from_bits(address.to_bits() >> 64 << 64).into(),

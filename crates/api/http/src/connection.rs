@@ -114,8 +114,8 @@ impl Connection {
 
     /// Delays the response to a rejected request. The caller must drop the request body first.
     ///
-    /// The connection can be evicted during the delay, so rejected clients cannot use up all
-    /// connection slots.
+    /// The server may evict the connection during the delay. This prevents rejected clients from
+    /// using up all of the connection slots.
     pub async fn delay(&self, duration: Duration) {
         self.exchange.delay();
         tokio::time::sleep(duration).await;
@@ -142,7 +142,8 @@ impl Connection {
         Ok(ResponseBody::new(bytes, outgoing, exchange))
     }
 
-    /// Counts a request from a trusted proxy against the connection limit of the original client.
+    /// If a request was forwarded by a trusted proxy, counts it toward the original client's
+    /// connection limit.
     fn admit_forwarded(&self, headers: &HeaderMap) -> Option<Admission> {
         let limit = self.shared.address_limit.as_ref()?;
         if self.source.client_network().is_some() {
@@ -158,11 +159,11 @@ impl Connection {
         admission
     }
 
-    /// Prepares a response for sending, and disables keep-alive if other clients need this
-    /// connection's resources.
+    /// Prepares a response for sending.
     ///
-    /// Closing the connection this way is safer than evicting it, because it cannot race with the
-    /// client's next request.
+    /// If other clients need this connection's resources, we disable keep-alive so that the
+    /// connection closes after the response. This is safer than evicting the connection later, when
+    /// the client might already be sending its next request.
     fn finish(&self, response: &mut Response<ResponseBody>) {
         if response.status().is_success() {
             self.exchange.set_established();
@@ -181,8 +182,8 @@ impl Connection {
         let bytes = body.size_hint().exact();
         let bytes = bytes.unwrap_or(limits.body_bytes_max as u64).min(bytes_max);
         let transfer = Duration::from_secs(bytes / limits.body_bytes_per_second_min.max(1));
-        // Wait at least as long as the header timeout. The stream's timer may still be set to the
-        // header deadline, in which case it would not fire in time for an earlier one.
+        // The body timeout must not be shorter than the header timeout. The stream's timer may
+        // still be set to the header deadline, so an earlier deadline would be missed.
         limits.body_timeout.max(limits.head_timeout) + transfer
     }
 }
@@ -208,9 +209,9 @@ pub(crate) async fn serve<H: Handler>(
             Ok::<_, Infallible>(response)
         }
     });
-    // Treat a half-close as a disconnect, so that hyper cancels the pending request. We also
-    // disable hyper's header timeout, because it would close idle connections too. `GuardedStream`
-    // enforces the timeouts instead.
+    // Treat a half-closed connection as a disconnect, so that hyper cancels the pending request. We
+    // also disable hyper's header timeout, because hyper would apply it to idle connections as
+    // well. `GuardedStream` enforces the timeouts instead.
     let http = http1::Builder::new()
         .half_close(false)
         .header_read_timeout(None)

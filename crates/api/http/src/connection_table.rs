@@ -51,8 +51,8 @@ impl ConnectionTable {
         self.is_crowded.store(is_crowded, Ordering::Relaxed);
     }
 
-    /// Asks connections that are waiting for their clients to close, in order to free the given
-    /// amount of a resource.
+    /// Tries to free `amount` of a resource by evicting connections. Only connections that are
+    /// waiting for their clients are considered.
     pub(crate) fn evict(&self, resource: Resource, amount: usize, limits: &Limits) {
         let open: Vec<_> = self.open().values().cloned().collect();
         let now = Instant::now();

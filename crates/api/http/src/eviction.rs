@@ -1,9 +1,8 @@
 //! Chooses the connections to close when a server runs out of connection slots or buffer memory.
 //!
-//! Timeouts alone cannot protect a server, because a client can reconnect every time it times out.
-//! A connection that is waiting for its client therefore keeps its resources only as long as no
-//! other connection needs them. Connections are evicted first from the client network that holds
-//! the most resources.
+//! Timeouts alone cannot protect a server, because a malicious client can simply reconnect after
+//! each timeout. Instead, when resources run low, the server closes connections that are waiting
+//! for their clients. It starts with the client network that is using the most resources.
 
 use std::cmp::Reverse;
 use std::collections::HashMap;
@@ -11,9 +10,9 @@ use std::net::IpAddr;
 
 use tokio::time::Instant;
 
-/// Sets the threshold at which a client network is considered to be flooding the server. A network
-/// is flooding if it holds more than `1 / FLOOD_DIVISOR` of the resources that are held by all
-/// waiting connections.
+/// Controls when a client network is considered to be flooding the server. We add up the resources
+/// used by all waiting connections. If one network accounts for more than `1 / FLOOD_DIVISOR` of
+/// the total, that network is flooding.
 const FLOOD_DIVISOR: usize = 8;
 
 /// A resource that can be reclaimed by closing a connection.
@@ -30,7 +29,7 @@ pub(crate) struct Candidate {
     /// The network that the client connects from. This is `None` for a trusted proxy, because a
     /// proxy serves many different clients.
     pub(crate) network: Option<IpAddr>,
-    /// How much would be freed by closing the connection, in either connection slots or bytes.
+    /// The number of connection slots or bytes that would be freed by closing the connection.
     pub(crate) amount: usize,
     pub(crate) waiting_since: Instant,
     /// Whether the connection has been waiting for longer than its grace period.
@@ -39,12 +38,12 @@ pub(crate) struct Candidate {
     pub(crate) is_established: bool,
 }
 
-/// Chooses which connections to close in order to free the given amount of a resource.
+/// Chooses which connections to close in order to free `amount` of a resource.
 ///
-/// The chosen connections may free less than was requested, because a connection is never closed
-/// during its grace period. If a network is flooding the server and some of its connections are
-/// still in their grace period, we wait for those rather than close connections from networks that
-/// hold less.
+/// A connection is never closed during its grace period, so the chosen connections may free less
+/// than `amount`. In particular, a network that is flooding the server may have connections that
+/// are still in their grace period. In that case, we wait until those connections can be closed,
+/// rather than penalizing networks that use fewer resources.
 pub(crate) fn choose<T>(mut all: Vec<(Candidate, T)>, amount: usize) -> Vec<(Candidate, T)> {
     let mut held = HashMap::<IpAddr, usize>::new();
     for (candidate, _) in &all {
@@ -78,10 +77,11 @@ mod tests {
 
     use super::*;
 
-    /// Runs `choose` on a table of connections and returns the indexes of the ones that it evicts.
+    /// Runs `choose` on a list of connections, and returns the indexes of the connections that it
+    /// selects.
     ///
-    /// Each row holds a host number (0 for a trusted proxy), an amount, `is_overdue` and
-    /// `is_established`. Connections in earlier rows have been waiting for longer.
+    /// Each row describes one connection as `(host, amount, is_overdue, is_established)`, where
+    /// host 0 stands for a trusted proxy. The rows are ordered by waiting time, longest first.
     fn chosen(rows: &[(u8, usize, bool, bool)], amount: usize) -> Vec<u64> {
         let start = Instant::now();
         let candidates = rows.iter().zip(0..).map(|(row, index)| {

@@ -30,12 +30,14 @@ use super::eviction::{Candidate, Resource};
 use super::limits::{Limits, SMALL_BYTES};
 use super::memory::Lease;
 
-/// A connection that has not yet completed a successful request can be evicted sooner. Its grace
-/// period is divided by this value.
+/// When the server needs a connection slot, it evicts connections sooner if they have not yet
+/// completed a successful request. Their grace period is divided by this value.
 const NEW_CONNECTION_GRACE_DIVISOR: u32 = 4;
-/// A connection can be evicted even while its request is being handled, if the request has a large
-/// body. One example is a long poll that was padded with extra data. In that case, the grace period
-/// is multiplied by this value.
+/// The grace period is multiplied by this value while a request is being handled.
+///
+/// Normally, a connection cannot be evicted during that time. We make an exception for requests
+/// with a large body, because a client could otherwise tie up memory by padding a long poll with
+/// extra data.
 const HANDLING_GRACE_FACTOR: u32 = 3;
 
 /// The stage of request processing that a connection is in.
@@ -109,9 +111,9 @@ struct State {
     body_bytes: usize,
     read_buffer_bytes: usize,
     write_buffer_bytes: usize,
-    /// Set when the connection has been chosen for eviction. Holds the resource to free and the
-    /// time at which the connection started waiting, so that we can tell whether it has made
-    /// progress since it was chosen.
+    /// Set when the connection has been chosen for eviction. The tuple contains the resource to
+    /// free and the time at which the connection started waiting. We use that time to detect
+    /// whether the connection has made progress since it was chosen.
     eviction: Option<(Resource, Instant)>,
     task: Option<Waker>,
 }
@@ -225,8 +227,8 @@ impl Exchange {
 
     /// Waits until the connection is evicted.
     ///
-    /// The connection's task must poll its I/O before it polls this future, so that a request that
-    /// has just arrived is still served.
+    /// The connection's task must poll the socket before it polls this future. Otherwise, the
+    /// connection could be closed even though a new request has just arrived.
     pub(super) async fn evicted(&self, limits: &Limits) -> Resource {
         let task = std::future::poll_fn(|cx| Poll::Ready(cx.waker().clone())).await;
         self.state().task = Some(task);
@@ -304,8 +306,10 @@ impl Exchange {
         (state.phase, state.deadline)
     }
 
-    /// Records that data has been read from the socket. Returns how many bytes of the request's
-    /// headers had been read before this call, or 0 if we are no longer reading headers.
+    /// Records that `bytes` bytes have been read from the socket.
+    ///
+    /// If we are still reading the request's headers, returns the number of header bytes that were
+    /// read before this call. Otherwise, returns 0.
     pub(super) fn received(&self, bytes: usize) -> usize {
         let mut state = self.state();
         if state.phase == Phase::Idle {
@@ -327,9 +331,9 @@ impl Exchange {
         self.is_overdrawn.store(true, Ordering::Relaxed);
     }
 
-    /// Records that a write to the socket would block. Returns the number of bytes for which the
-    /// caller must reserve memory. This is 0 for a large response, because its memory has already
-    /// been reserved.
+    /// Records that a write to the socket would block, and returns the number of bytes of memory
+    /// that the caller must reserve for the unsent data. Returns 0 for a large response, because
+    /// memory for large responses is reserved in advance.
     pub(super) fn blocked(&self, bytes: usize) -> usize {
         let mut state = self.state();
         state.blocked_since.get_or_insert_with(Instant::now);

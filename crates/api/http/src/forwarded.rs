@@ -11,9 +11,9 @@ const FORWARDED_PROTO: HeaderName = HeaderName::from_static("x-forwarded-proto")
 
 /// Returns the address of the client that sent a request through the trusted proxy at `proxy`.
 ///
-/// Each proxy appends the address from which it received the request, so the list is read from
-/// right to left. The result is the first address that is not a trusted proxy. If an entry is
-/// missing or invalid, the request is attributed to the proxy that should have written it.
+/// Each proxy appends the address of its own peer to the `X-Forwarded-For` header. We read the
+/// entries from right to left, and return the first address that is not a trusted proxy. If we
+/// reach a missing or invalid entry, we return the address of the last trusted proxy instead.
 pub(crate) fn client(headers: &HeaderMap, proxy: IpAddr, ingress: &Ingress) -> IpAddr {
     let values = headers.get_all(FORWARDED_FOR).iter().rev();
     let entries = values.flat_map(|value| value.as_bytes().rsplit(|byte| *byte == b','));
@@ -30,8 +30,8 @@ pub(crate) fn client(headers: &HeaderMap, proxy: IpAddr, ingress: &Ingress) -> I
 
 /// Returns whether the client used HTTPS, or `None` if there is no `X-Forwarded-Proto` header.
 ///
-/// Every listed value must be `https`, because some proxies append to a value that the client
-/// supplied.
+/// Some proxies append to this header instead of replacing it, so it may include a value that the
+/// client forged. We therefore return `true` only if every value is `https`.
 pub(crate) fn is_secure(headers: &HeaderMap) -> Option<bool> {
     let values = headers.get_all(FORWARDED_PROTO).iter();
     let mut schemes = values

@@ -17,13 +17,17 @@ const READ_BUFFER_BYTES_FREE: usize = 16 * 1024;
 /// A stream wrapper that enforces timeouts and memory limits.
 ///
 /// The stream times out if the client is too slow for the current [phase](super::exchange::Phase),
-/// and reports completed writes to the [`Exchange`]. It also leases memory for hyper's buffers,
-/// whose sizes it infers from the reads and writes.
+/// and reports completed writes to the [`Exchange`]. It also leases memory for hyper's buffers.
+/// hyper does not expose the sizes of these buffers, so the stream infers them from the sizes of
+/// the reads and writes.
 ///
-/// A single timer serves all deadlines. The timer is armed only when the stream is not ready, and
-/// it is rescheduled only for an earlier deadline. If it fires before the current deadline, it is
-/// armed again. The handler can change the phase without triggering another read, so it must never
-/// set a deadline that is earlier than the header deadline.
+/// All deadlines share a single timer, which is armed only when the stream is not ready. If the
+/// deadline moves earlier, the timer is rescheduled. If the deadline moves later, the timer is left
+/// alone, and is armed again when it fires.
+///
+/// The stream only notices a new deadline when it is polled, and the handler can change the phase
+/// without causing a poll. The timer may then still be set to the header deadline, so the handler
+/// must never set an earlier deadline than that.
 #[derive(Debug)]
 pub(super) struct GuardedStream<IO> {
     stream: IO,
@@ -167,15 +171,15 @@ impl<IO: AsyncRead + AsyncWrite + Unpin> AsyncRead for GuardedStream<IO> {
             }
             Poll::Pending => {
                 let (phase, deadline) = self.exchange.phase_and_deadline();
-                // Leave the timer alone if a write is blocked, because the write may be using it
-                // for its own deadline.
+                // If a write is blocked, the timer may be tracking the write deadline, so we must
+                // not reset it here.
                 let (Some(deadline), None) = (deadline, self.write_deadline) else {
                     return Poll::Pending;
                 };
                 ready!(self.poll_deadline(cx, deadline));
                 match phase {
-                    // No request is pending, so report end-of-file as if the client had closed the
-                    // connection.
+                    // The connection timed out while idle. Report end-of-file rather than an error,
+                    // as if the client had closed the connection.
                     Phase::Idle => Poll::Ready(Ok(())),
                     _ => Poll::Ready(Err(io::ErrorKind::TimedOut.into())),
                 }
@@ -213,8 +217,8 @@ impl<IO: AsyncRead + AsyncWrite + Unpin> AsyncWrite for GuardedStream<IO> {
         ready!(self.with_write_timeout(cx, result))?;
         self.write_buffer = None;
         if let Some(deadline) = self.exchange.flushed() {
-            // Arm the idle timer now, because hyper has already polled for the next request and
-            // will not poll again until it is woken.
+            // Arm the idle timer here. It would normally be armed by a read, but hyper has already
+            // tried to read the next request, and will not try again until the task is woken.
             let _ = self.poll_deadline(cx, deadline);
         }
         Poll::Ready(Ok(()))

@@ -17,7 +17,7 @@ pub fn is_endpoint_name(name: &str) -> bool {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Listener {
     pub address: SocketAddr,
-    /// The name of the endpoint that this listener represents.
+    /// The endpoint name to report for requests that arrive through this listener.
     pub name: Option<Arc<str>>,
     /// The name of the network that the endpoint belongs to.
     pub network: Option<Arc<str>>,

@@ -3,9 +3,9 @@ use std::time::Duration;
 /// Resource limits and timeouts for a [`Server`](super::Server).
 #[derive(Clone, Copy, Debug)]
 pub struct Limits {
-    /// Maximum number of open connections. When the limit is reached, the server tries to make
-    /// space by closing a connection that is waiting for its client. Until it succeeds, new
-    /// connections wait in the listen backlog.
+    /// Maximum number of open connections. When the limit is reached, the server looks for a
+    /// connection that is waiting for its client, and closes it. New connections wait in the listen
+    /// backlog until a slot becomes free.
     pub connections_max: usize,
     /// Maximum number of connections from one client address. For clients behind a trusted proxy,
     /// the limit applies to the number of concurrent requests instead.
@@ -25,8 +25,9 @@ pub struct Limits {
     pub idle_timeout: Duration,
     /// Maximum time between the first byte of a request and the end of its headers.
     pub head_timeout: Duration,
-    /// Base timeout for reading a request body. The effective timeout is the larger of this value
-    /// and `head_timeout`, plus the body size divided by `body_bytes_per_second_min`.
+    /// Base timeout for reading a request body. If `head_timeout` is longer, it is used instead.
+    /// The timeout is then extended by the time needed to transfer the body at
+    /// `body_bytes_per_second_min`.
     pub body_timeout: Duration,
     pub body_bytes_per_second_min: u64,
     /// How long the server waits for a blocked write to make progress before it gives up on the

@@ -14,8 +14,8 @@ use super::limits::{BUFFER_BYTES_MAX, Limits, SMALL_BYTES};
 
 /// How long to wait for memory to become available for a request body.
 const WAIT_TIMEOUT: Duration = Duration::from_secs(5);
-/// Each pool sets aside `1 / FRACTION` of its memory for small buffers. The response pool also
-/// tries to keep the same fraction of its remaining memory free.
+/// Each pool sets aside `1 / FRACTION` of its memory for small buffers. In addition, the response
+/// pool tries to keep `1 / FRACTION` of the remaining memory free for new responses.
 const FRACTION: usize = 8;
 
 #[derive(Debug)]
@@ -33,8 +33,8 @@ impl Memory {
         let request_bytes_min = limits.body_bytes_max + BUFFER_BYTES_MAX;
         let requests = Pool::new(limits.request_bytes_max, request_bytes_min, &shortage);
         let mut responses = Pool::new(limits.response_bytes_max, 1, &shortage);
-        // Responses cannot wait for memory to become available, so start evicting connections
-        // before the pool runs out.
+        // Unlike a request, a response cannot wait for memory to become available. Leave some
+        // headroom, so that we start evicting connections before the pool is exhausted.
         responses.headroom_bytes = responses.general_bytes / FRACTION;
         Memory {
             requests,
@@ -108,8 +108,8 @@ impl Pool {
         self.general.available_permits() >= self.general_bytes / 2 + bytes
     }
 
-    /// Tries to grow a lease to the given size, without using the memory that is set aside for
-    /// small buffers. If the size exceeds the pool's capacity, this tries to lease the entire pool.
+    /// Tries to grow a lease to `bytes`. This does not use the memory that is set aside for small
+    /// buffers. If `bytes` exceeds the pool's capacity, it is capped at that capacity.
     pub(crate) fn try_grow(&self, lease: &mut Lease, bytes: usize) -> bool {
         let missing = lease.missing(bytes.min(self.general_bytes));
         let Ok(permit) = Arc::clone(&self.general).try_acquire_many_owned(missing) else {
@@ -153,8 +153,8 @@ impl Pool {
         permit.map(|permit| merge(held, permit)).is_some()
     }
 
-    /// Returns the number of bytes that should be freed by evicting connections. Each failed
-    /// allocation is only taken into account once.
+    /// Returns the number of bytes that should be freed by evicting connections. This also clears
+    /// the record of failed allocations, so that the next call does not count them again.
     pub(crate) fn take_deficit(&self) -> usize {
         let missed = self.missed_bytes.swap(0, Ordering::Relaxed);
         let needed = missed.max(self.wanted_bytes.load(Ordering::Relaxed));

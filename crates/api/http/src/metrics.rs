@@ -13,9 +13,9 @@ pub(crate) struct Metrics {
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct LimitCounts {
-    /// Number of waiting connections that were closed to admit new connections.
+    /// Number of connections that were evicted to free a slot for a new connection.
     pub evicted_for_slots: u64,
-    /// Number of waiting connections that were closed to free buffer memory.
+    /// Number of connections that were evicted to free buffer memory.
     pub evicted_for_memory: u64,
     /// Number of connections and proxied requests that exceeded the per-address limit.
     pub rejected_by_address: u64,

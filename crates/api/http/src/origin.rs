@@ -92,8 +92,8 @@ impl Source {
     fn with_proxy_header(self, header: ProxyHeader, ingress: &Ingress) -> Source {
         match header {
             ProxyHeader::Local => self,
-            // The requests come from an unknown client rather than from the load balancer, so their
-            // forwarding headers cannot be trusted.
+            // The load balancer is passing through data from a client that it could not identify.
+            // That client could forge the forwarding headers, so we must not trust them.
             ProxyHeader::Unknown => Source {
                 is_trusted_proxy: false,
                 ..self

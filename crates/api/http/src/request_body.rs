@@ -26,8 +26,8 @@ pub enum RequestBodyError {
     /// The client disconnected or sent a malformed body.
     #[error("the request body is incomplete")]
     Incomplete,
-    /// The body did not arrive in time. This is not necessarily the client's fault, because all
-    /// deadlines also expire if the server process is suspended.
+    /// The body did not arrive in time. This is not necessarily the client's fault. For example,
+    /// the deadline can expire while the server process is suspended.
     #[error("timed out reading the request body")]
     TimedOut,
     /// The body exceeds the size limit. The value is a lower bound on its size in bytes.
@@ -36,7 +36,7 @@ pub enum RequestBodyError {
     /// No buffer memory is currently available for the body.
     #[error("not enough memory is available for the request body")]
     OutOfMemory,
-    /// The client's address has more connections than the given limit.
+    /// The client's address has too many open connections. The value is the per-address limit.
     #[error("the client address has more than {0} open connections")]
     TooManyConnections(usize),
 }
@@ -112,8 +112,8 @@ fn classify_error(error: &hyper::Error) -> RequestBodyError {
     }
 }
 
-/// Reads and discards the rest of a body. If the connection were closed while the client is still
-/// sending, the client would not receive the response.
+/// Reads and discards the rest of a request body. We do this before closing the connection, because
+/// a client that is still sending its body would otherwise never receive our response.
 pub(super) async fn discard(
     mut body: Incoming,
     mut length: usize,

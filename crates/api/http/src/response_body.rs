@@ -11,8 +11,9 @@ use super::exchange::{Exchange, Outgoing};
 
 /// A response body that consists of a single buffer.
 ///
-/// When hyper polls the buffer, `outgoing` is passed to the [`Exchange`]. If hyper never polls it,
-/// `outgoing` is dropped.
+/// When hyper takes the buffer, we pass `outgoing` to the [`Exchange`], which keeps it until the
+/// response has been sent. If hyper never takes the buffer, `outgoing` is dropped along with the
+/// body.
 #[derive(Debug)]
 pub struct ResponseBody {
     bytes: Bytes,

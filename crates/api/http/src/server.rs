@@ -21,11 +21,12 @@ use super::{Ingress, LimitCounts, Limits};
 
 /// How often to look for connections to evict while a resource is in short supply.
 const EVICTION_INTERVAL: Duration = Duration::from_millis(20);
-/// When the server is full, it tries to close `1 / EVICTED_SLOTS_DIVISOR` of its connections at a
-/// time. We close them in batches because choosing them requires a scan of every connection.
+/// When the server reaches its connection limit, it tries to evict `1 / EVICTED_SLOTS_DIVISOR` of
+/// its connections at once. Choosing which connections to evict requires scanning all of them, so
+/// it is cheaper to evict in batches.
 const EVICTED_SLOTS_DIVISOR: usize = 64;
-/// How long we keep a connection open after its address has exceeded the connection limit. This
-/// gives the client time to send a request and receive the error response.
+/// How long to keep a connection open if it exceeds the per-address limit. This gives the client
+/// time to send a request and receive an error response.
 const REJECTION_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// An HTTP server that is bound to its addresses. Call [`run`](Server::run) to start serving.

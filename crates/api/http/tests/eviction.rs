@@ -204,8 +204,8 @@ async fn every_kind_of_stalled_request_gives_up_its_memory() {
         for _ in 0..count {
             holders.push(port.send_from(2, &holder).await);
         }
-        // Keep sending until something is evicted, because our first request may reach the server
-        // before the stalled ones do.
+        // Keep sending requests until a connection is evicted. One request may not be enough,
+        // because it could reach the server before the stalled connections have used up the memory.
         let evicting = async {
             while port.0.limit_counts().evicted_for_memory == 0 {
                 sleep(LIMITS.eviction_grace).await;

@@ -33,8 +33,8 @@ pub enum Signature {
     Link,
     /// A signature is required if authentication is enabled.
     Required,
-    /// A signature is required as soon as the cluster has root keys, even if authentication is not
-    /// enabled yet. Policies are enforced from that point too.
+    /// Once the cluster has root keys, the action requires a signature and is subject to policies.
+    /// This applies even if authentication has not been enabled yet.
     RequiredOncePrepared,
     /// Like `RequiredOncePrepared`, but the action is unavailable until the cluster has root keys.
     AlwaysRequired,

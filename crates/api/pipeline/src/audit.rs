@@ -35,8 +35,8 @@ pub(crate) struct AuditEvent {
     /// Whether the request failed authentication or authorization. Such requests are always
     /// audited.
     is_rejected: bool,
-    /// The outcome of the request. This is `None` until there is a response, and then `Some(None)`
-    /// on success or the error code and message on failure.
+    /// The outcome of the request. This is `None` if there is no response yet, and `Some(None)` if
+    /// the request succeeded. If the request failed, it contains the error code and message.
     outcome: Option<Option<(&'static str, String)>>,
     pub(crate) parameters: Option<Value>,
     pub(crate) response: Option<Value>,
@@ -87,8 +87,8 @@ impl AuditEvent {
         if self.resources.iter().any(|known| known.arn == resource.arn) {
             return;
         }
-        // If the list is full, replace its last entry. The newest resource must always be included,
-        // because a denial would refer to it.
+        // If the list is full, drop its last entry to make space. We must always record the newest
+        // resource, because if access is denied, that is the resource that caused the denial.
         self.resources.truncate(RESOURCES_MAX - 1);
         let owner = resource.arn.split(':').nth(4);
         self.resources.push(squorum_audit::Resource {

@@ -40,8 +40,9 @@ impl fmt::Debug for Authentication {
 impl Pipeline {
     /// Authenticates a request.
     ///
-    /// If the cluster has no root keys, nothing is verified. If it has root keys but authentication
-    /// is not enabled yet, an invalid signature is recorded and the request is still accepted.
+    /// If the cluster has no root keys, the request is accepted without any checks. If the cluster
+    /// has root keys but authentication is not enabled yet, the signature is checked but not
+    /// enforced. In that case, we record any failure and accept the request anyway.
     pub(crate) async fn authenticate(
         &self,
         identities: &impl Identities,

@@ -1,8 +1,9 @@
 //! Prevents web pages from sending requests to a node through a user's browser.
 //!
-//! A page can send requests to any address that the browser can reach, and with DNS rebinding it
-//! can also read the responses. It cannot set the `Origin`, `Sec-Fetch-Site` or `Host` headers, so
-//! these headers reveal both attacks. Requests with verified credentials are not checked.
+//! A malicious page can send cross-origin requests to any address that the browser can reach. By
+//! using DNS rebinding, it can also read the responses. However, the page cannot control the
+//! `Origin`, `Sec-Fetch-Site` and `Host` headers, so we can use those headers to detect both kinds
+//! of attack. These checks are skipped for requests with verified credentials.
 
 use std::net::IpAddr;
 
@@ -15,7 +16,8 @@ use crate::AccessError;
 /// The host names that clients without credentials may use to reach a node.
 #[derive(Clone, Debug, Default)]
 pub struct AllowedHosts {
-    /// Lower-case names. `*.example.com` matches subdomains, and `*` matches everything.
+    /// The allowed host names, in lowercase. A pattern such as `*.example.com` matches any
+    /// subdomain, and `*` matches any host.
     names: Vec<String>,
     public_url: Option<Authority>,
 }
@@ -71,7 +73,7 @@ impl AllowedHosts {
         if is_foreign {
             return Err(AccessError::CrossOrigin);
         }
-        // Browsers always send a `Host` header, so a request without one is allowed.
+        // A request without a `Host` header cannot have come from a browser, so allow it.
         match checks_host
             && host.is_some()
             && !authority.is_some_and(|it| self.is_known_host(it.host()))

@@ -38,8 +38,8 @@ pub struct Call<'a, B> {
 #[non_exhaustive]
 pub struct Served<R> {
     pub response: R,
-    /// How long the port must wait before sending the response. The port releases the request body
-    /// before it waits.
+    /// How long to wait before sending the response. The HTTP handler frees the request body before
+    /// it starts waiting.
     pub delay: Duration,
 }
 
@@ -149,8 +149,8 @@ impl<'a, B: Identities> Call<'a, B> {
         &self.pipeline.options
     }
 
-    /// Records a response in the audit event and returns it. Ports call this method directly if the
-    /// request does not map to any operation.
+    /// Records a response in the audit event, and returns the response. A [`Port`](crate::Port)
+    /// calls this method directly for requests that do not correspond to any operation.
     pub fn respond<R: Outcome>(self, response: R) -> Served<R> {
         if let Some((code, message)) = response.error() {
             tracing::debug!(
@@ -259,10 +259,10 @@ impl<'a, B: Identities> Call<'a, B> {
         }
     }
 
-    /// Authenticates the request again.
+    /// Authenticates the request again, and returns a new `Call`.
     ///
-    /// An operation that has been waiting, such as a long poll, uses the returned call to repeat
-    /// its authorization. The access key or a policy may have changed during the wait.
+    /// An access key or a policy may change while an operation such as a long poll is waiting.
+    /// After the wait, the operation can use the new `Call` to check that it is still authorized.
     pub async fn reauthenticate(&self) -> Result<Call<'a, B>, AccessError> {
         let method = self.requester.method.clone();
         let requester = self

@@ -31,11 +31,14 @@ pub(crate) fn caller_of(request: Request<'_>, requester: &Requester) -> Caller {
     }
 }
 
-/// Returns the caller's claimed identity, for use when authentication is disabled.
+/// Returns the identity that the caller claims to have. This is used when authentication is
+/// disabled.
 ///
-/// If the access key ID consists of twelve digits, it is used as the account ID. The region comes
-/// from the credential scope, or else from a host name in AWS's format. Otherwise the default
-/// account and region are used.
+/// If the access key ID consists of twelve digits, it is used as the account ID. Otherwise, the
+/// default account is used.
+///
+/// The region is taken from the signature's credential scope. If there is none, we look for a
+/// region in the host name, and finally fall back to the default region.
 pub fn unverified_caller(head: &Parts, source_address: IpAddr, request_id: String) -> Caller {
     let scope = scope(head);
     let account = scope.access_key.and_then(AccountId::parse);

@@ -20,11 +20,12 @@ use crate::{
 #[derive(Debug)]
 pub struct Simulation {
     pub principal: Principal,
-    /// The account to use for a resource that is specified only by name. The same applies to
-    /// `region`.
+    /// The account to use if the resource is specified only by name. In that case, the region is
+    /// taken from `region`.
     pub account: AccountId,
     pub region: Region,
-    /// Condition keys with lower-case names. Repeating a name creates a multivalued key.
+    /// The condition keys to simulate, as name-value pairs. Names must be lowercase. To give a key
+    /// multiple values, add one pair for each value.
     pub keys: Vec<(String, String)>,
 }
 
@@ -128,8 +129,8 @@ impl KeyOverrides {
         KeyOverrides { keys, read }
     }
 
-    /// Returns the simulated value of a key, falling back to `actual`, and records that the key was
-    /// read.
+    /// Returns the simulated value of a condition key, or `actual` if the simulation does not
+    /// override the key. Also records that a policy read the key.
     fn read<'a>(&'a self, name: String, actual: Option<KeyValue<'a>>) -> Option<KeyValue<'a>> {
         let value = self.keys.value(&name).or(actual);
         self.read.borrow_mut().insert(name, value.is_some());

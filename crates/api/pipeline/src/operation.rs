@@ -5,8 +5,10 @@ use squorum_types::service::Authorized;
 
 use crate::{AccessError, AccessRequest, Action, Call};
 
-/// A request for a specific action, which a service implements and the pipeline runs. [`Call::run`]
-/// calls these methods in the order in which they are declared.
+/// A request for a specific action.
+///
+/// Each service implements this trait. To handle a request, [`Call::run`] calls the trait's methods
+/// in the order in which they are declared.
 pub trait Operation<B>: Send + Sync {
     /// The decoded parameters.
     type Input: Send + Sync;

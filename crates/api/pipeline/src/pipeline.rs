@@ -32,8 +32,7 @@ pub struct Pipeline {
     pub(crate) rejections: Rejections,
     pub(crate) rate_limiter: RateLimiter,
     pub(crate) queue_policies: QueuePolicies,
-    /// A record of the requests that were only served because authentication is not enabled yet.
-    /// They would be denied once it is.
+    /// Records the requests that would have been denied if authentication were enabled.
     pub(crate) denials: Arc<ObservedDenials>,
     /// A dummy credential. If a request uses an unknown access key, we check its signature against
     /// this one, so that response times do not reveal whether the key exists.
@@ -100,8 +99,9 @@ impl Pipeline {
         }
     }
 
-    /// Returns how long to delay the response to a rejected request. Failed authentication attempts
-    /// are recorded and delayed, which makes it slower to guess secrets.
+    /// Returns how long to delay the response to a rejected request. If the request failed
+    /// authentication, we record the failure and delay the response in order to slow down attempts
+    /// to guess a secret.
     pub(crate) fn backoff(&self, address: IpAddr, error: &AccessError) -> Duration {
         let now_ms = u64::try_from(self.started.elapsed().as_millis()).unwrap_or(u64::MAX);
         match error.is_failed_authentication() {

@@ -33,8 +33,9 @@ pub trait Port: Send + Sync {
     type Backend: Identities;
     type Response: Outcome + Send;
 
-    /// Returns a placeholder for the request's action. It is used until the request has been
-    /// authenticated and parsed, when the real action becomes known.
+    /// Returns a placeholder for the request's action. The pipeline uses the placeholder in the
+    /// early steps, because the real action is not known until the request has been authenticated
+    /// and parsed.
     fn action(&self) -> Action<'_>;
 
     /// Selects how the request is authenticated.

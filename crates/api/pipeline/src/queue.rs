@@ -35,8 +35,8 @@ impl<B: Records + Queues> Call<'_, B> {
 }
 
 impl Pipeline {
-    /// Like [`Call::queue`], but for use outside a request. `revision` is the current revision of
-    /// the records.
+    /// Like [`Call::queue`], but can be used when no request is being handled. `revision` is the
+    /// current revision of the record store.
     pub fn queue<'a>(
         &self,
         backend: &'a (impl Records + Queues),

@@ -1,8 +1,8 @@
 //! Limits the request rate of each access key on this node.
 //!
-//! The limiter uses the generic cell rate algorithm and allows bursts of one second's worth of
-//! requests. Its table has a maximum size, because any string is accepted as an access key ID when
-//! authentication is disabled.
+//! The limiter uses the generic cell rate algorithm, and allows a burst of up to one second's worth
+//! of requests. It keeps one bucket for each access key. When authentication is disabled, clients
+//! can make up any number of access key IDs, so we limit the number of buckets.
 
 use std::collections::HashMap;
 use std::hash::{BuildHasher, RandomState};
@@ -22,8 +22,8 @@ use crate::{AccessError, Action, Authentication, Category, Permission, Request, 
 const BURST: Duration = Duration::from_secs(1);
 /// Maximum number of buckets. When the table is full, new unverified clients share a single bucket.
 const BUCKETS_MAX: usize = 65_536;
-/// Actions that free disk space. They use a separate bucket, so that sends with the same access key
-/// cannot starve them.
+/// Actions that free disk space. These actions are rate-limited separately, so that they still work
+/// when an access key has used up its limit by sending messages.
 const SPACE_FREEING_ACTIONS: [&str; 5] = [
     "sqs:ReceiveMessage",
     "sqs:DeleteMessage",
@@ -36,8 +36,8 @@ const SPACE_FREEING_ACTIONS: [&str; 5] = [
 #[derive(Clone, Copy, Debug, Hash)]
 enum Client<'a> {
     AccessKey(&'a str),
-    /// All sessions of one role, user or root account. Sessions share a bucket, because a client
-    /// could otherwise raise its limit by creating new sessions.
+    /// All sessions that belong to the same role, user or root account. They share a single rate
+    /// limit, because a client could otherwise bypass the limit by creating new sessions.
     Sessions(&'a str),
     /// The unverified access key ID of a request when authentication is disabled.
     Claimed(&'a str),
@@ -116,8 +116,9 @@ impl RateLimiter {
             buckets.full_at.retain(|_, full_at| *full_at > now);
             buckets.swept_at = Some(now);
         }
-        // Verified clients always get their own bucket, even if the table is full. This is safe
-        // because their number is limited by the cluster's users and roles.
+        // Authenticated clients always get their own bucket, even if the table is full. The table
+        // still cannot grow without bound, because the cluster has a limited number of users and
+        // roles.
         let is_verified = matches!(client, Client::AccessKey(_) | Client::Sessions(_));
         let table = &mut buckets.full_at;
         if !is_verified && table.len() >= BUCKETS_MAX && !table.contains_key(&key) {

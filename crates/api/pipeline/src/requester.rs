@@ -20,11 +20,12 @@ pub struct Requester {
     pub(crate) credential: Option<Arc<Credential>>,
     /// The region and service that the request was signed for, if it has a valid signature.
     pub(crate) scope: Option<(Region, &'static str)>,
-    /// The reason why the signature was invalid, if it was. An invalid signature normally rejects
-    /// the request, so this is only set while the cluster has root keys but authentication is not
-    /// enabled yet.
+    /// The error from verifying the signature, if verification failed. Normally, such a request is
+    /// rejected immediately. This field is therefore only set if the cluster has root keys but
+    /// authentication is not enabled yet.
     pub(crate) signature_error: Option<Box<AccessError>>,
-    /// Determines whether policies are ignored, only evaluated, or enforced for this request.
+    /// Determines how policies apply to this request. They can be ignored, evaluated without being
+    /// enforced, or enforced.
     pub(crate) state: AccessState,
     /// The revision of the record store at the time the request arrived.
     pub(crate) revision: u64,

@@ -1,4 +1,4 @@
-//! Types that services use to describe a resource access to the pipeline.
+//! Types that a service uses to tell the pipeline which resource a request accesses.
 
 use std::fmt;
 use std::sync::Arc;

@@ -1,8 +1,9 @@
-//! Queue metrics under the names that CloudWatch exporters use, so that dashboards and alerts
-//! written for Amazon SQS work unchanged. They are served at `GET /metrics?names=cloudwatch`.
+//! Exports queue metrics under the same names that CloudWatch exporters use, so that dashboards and
+//! alerts written for Amazon SQS work unchanged. The metrics are served at
+//! `GET /metrics?names=cloudwatch`.
 //!
-//! The two common exporters use different labels for the queue name, so each series has both. Every
-//! node reports values for the whole cluster.
+//! The two common exporters store the queue name in different labels, so each series includes both
+//! labels. Note that every node reports the values for the whole cluster, not just its own share.
 
 use std::fmt;
 

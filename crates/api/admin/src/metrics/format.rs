@@ -61,8 +61,9 @@ fn to_text(open_metrics: &str) -> String {
     let mut help = "";
     for line in open_metrics.lines() {
         if let Some(described) = line.strip_prefix("# HELP ") {
-            // Save the help text for later. We can't write this line yet, because the name's suffix
-            // depends on the metric type, which is on the next line.
+            // Save the help text for later. We can't write the `HELP` line yet, because it includes
+            // the metric name's suffix. The suffix depends on the metric type, which we won't know
+            // until we read the next line.
             help = described.split_once(' ').map_or("", |(_, help)| help);
         } else if let Some((name, kind)) = line
             .strip_prefix("# TYPE ")

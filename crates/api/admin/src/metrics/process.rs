@@ -40,8 +40,9 @@ impl ProcessMetrics {
     }
 
     fn parse(stat: &str, status: &str) -> Option<ProcessMetrics> {
-        // The second field is the executable's name in parentheses. The name can contain any
-        // character, so search for its end from the right.
+        // The second field is the executable's name in parentheses. The name may itself contain
+        // spaces or parentheses, so search backward from the end of the line for the closing
+        // parenthesis.
         let (_, fields) = stat.rsplit_once(") ")?;
         let mut fields = fields.split(' ').skip(11);
         let mut ticks = || fields.next()?.parse::<u64>().ok();

@@ -97,8 +97,8 @@ fn complete_scrape() -> Scrape {
     limits.quotas.stored_bytes_max = Some(1);
     limits.quotas.stored_bytes = vec![(AccountId::default(), 1)];
     let counts = |reasons: [&'static str; 4]| reasons.map(|reason| (reason, 0)).into();
-    // List every field explicitly, so that adding a new group of metrics causes a compile error
-    // here until the group is included in the page.
+    // List every field explicitly. That way, if someone adds a new group of metrics, this code
+    // fails to compile until the group is added to the reference page.
     Scrape {
         version: "",
         ready: true,

@@ -128,8 +128,9 @@ pub(super) fn sample_scrape() -> Scrape {
     }
 }
 
-/// Parses a scrape into series and values, and checks the rules of OpenMetrics. Each metric must be
-/// described exactly once, directly before its series, and no series may be repeated.
+/// Parses a scrape response and returns the value of each series. This also checks that the
+/// response is valid OpenMetrics. Each metric must have exactly one description, which must come
+/// directly before the metric's series, and no series may appear twice.
 fn parse(text: &str) -> BTreeMap<String, f64> {
     let body = text
         .strip_suffix("# EOF\n")

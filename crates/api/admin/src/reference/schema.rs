@@ -56,8 +56,8 @@ pub(super) fn fields<'a>(path: &str, schema: &'a Value) -> Vec<(String, &'a Valu
         return fields(&format!("{path}.NAME"), values);
     }
     let mut properties = Vec::from_iter(schema["properties"].as_object().into_iter().flatten());
-    // List the fields in the order in which they were declared. `properties` is sorted by name, so
-    // we take the order from `required` instead.
+    // We want to list the fields in declaration order. The schema's `properties` object is sorted
+    // by name, so we take the order from its `required` array instead.
     let required = schema["required"].as_array().cloned().unwrap_or_default();
     properties.sort_by_key(|(name, _)| {
         let position = required.iter().position(|required| required == *name);
@@ -98,8 +98,9 @@ fn non_null(schema: &Value) -> &Value {
 
 fn type_name(field: &Value) -> String {
     let schema = non_null(field);
-    // The type name can be in one of three places. It is usually in `type`, but a nullable type is
-    // written as `[TYPE, "null"]`, and an enum only specifies the type in its variants.
+    // The type name can be in one of three places. Usually it is the value of `type`. For a
+    // nullable type, `type` is an array of the form `[TYPE, "null"]`. For an enum, the type name
+    // appears only in the schemas of the variants.
     let types = [
         &schema["type"],
         &schema["type"][0],

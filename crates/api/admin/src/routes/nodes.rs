@@ -32,8 +32,9 @@ pub(crate) async fn change<S: Store>(
             let warning = redundancy_warning(&status.nodes, &node).filter(|_| leaves);
             json(&NodeChanged { node, warning })
         }
-        // Report the missing quorum instead of the original error. That error may suggest another
-        // membership change, which would fail as well.
+        // The cluster has no quorum, so report that instead of the original error. The original
+        // error might advise the user to try a different membership change, which would also fail
+        // without a quorum.
         Err(NodeChangeError::Rejected(_)) if status.health == ClusterHealth::NoQuorum => {
             rejection(StatusCode::SERVICE_UNAVAILABLE, NO_MAJORITY)
         }
@@ -103,9 +104,9 @@ async fn apply_change<S: Store>(
 
 /// Looks up a member by name or ID, and returns its ID.
 ///
-/// The lookup by name ignores a node that is still joining as a replacement. Such a node may have
-/// the same name as the member that it replaces. The name then continues to refer to the old
-/// member, which makes it safe to repeat the command.
+/// A replacement node may have the same name as the member that it replaces. While the replacement
+/// is still joining, we ignore it when looking up a name. This means that the name continues to
+/// refer to the old member, so the user can safely repeat the command.
 fn member(members: &[NodeStatus], text: &str) -> Result<NodeId, String> {
     if let Ok(id) = parse_node_id(text) {
         return Ok(id);

@@ -12,8 +12,9 @@ use serde::de::DeserializeOwned;
 use super::response::rejection;
 
 const JSON: &str = "application/json";
-/// Maximum size of a JSON body. Valid requests are much smaller. The limit is needed because
-/// deserializing a tagged enum uses many times as much memory as its input.
+/// Maximum size of a JSON request body. Valid requests are much smaller than this. We need a limit
+/// because deserializing a tagged enum can use many times more memory than the size of the JSON
+/// text.
 pub(super) const JSON_BYTES_MAX: usize = 16 * 1024;
 
 pub(crate) struct JsonBody<T>(pub(super) T);

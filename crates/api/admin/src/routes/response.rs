@@ -7,7 +7,7 @@ use serde::Serialize;
 pub(super) fn json(value: &impl Serialize) -> Response {
     match serde_json::to_string(value) {
         Ok(text) => ([(header::CONTENT_TYPE, "application/json")], text + "\n").into_response(),
-        // This is not expected, because the response types contain only plain data.
+        // Serialization should never fail, because the response types contain only plain data.
         Err(error) => {
             tracing::error!(%error, "could not serialize an admin API response");
             StatusCode::INTERNAL_SERVER_ERROR.into_response()

@@ -43,8 +43,8 @@ pub(crate) enum Rule {
 /// `Extension<Authorized<Target>>`.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Target {
-    /// The decoded `{account}` path segment. This field and `name` are empty if the route has no
-    /// such segments.
+    /// The decoded `{account}` path segment. If the route's path has no `{account}` and `{name}`
+    /// segments, both this field and `name` are empty.
     pub(crate) account: String,
     pub(crate) name: String,
     /// The queue that is named in the path. This is `None` if the route does not operate on a queue

@@ -12,8 +12,8 @@ use crate::backend::Backend;
 
 /// Maximum number of lines to read from each fuzz input.
 const LINES_MAX: usize = 8;
-/// Setup requests that run before each input. Parameters that a request omits are taken from
-/// `DEFAULTS`.
+/// Requests that set up a topic and a subscription before each fuzz input is run. Any missing
+/// parameters are filled in from `DEFAULTS`.
 const SETUP: [&str; 2] = [
     "Action=CreateTopic&Name=t&Attributes.entry.1.key=SignatureVersion&Attributes.entry.1.value=2",
     "Action=Subscribe&Attributes.entry.1.key=RawMessageDelivery&Attributes.entry.1.value=true",

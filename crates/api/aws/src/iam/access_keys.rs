@@ -173,8 +173,9 @@ pub(super) fn last_used(
     let id = &request.access_key_id;
     let key_owner = context.get::<AccessKeyOwner>(&RecordKey::access_key_owner(id))?;
     let key_owner = key_owner.filter(|key_owner| key_owner.account == context.account().as_str());
-    // Like AWS, report an unknown key as "access denied", so that the caller cannot tell whether
-    // the key exists in another account.
+    // Like AWS, return "access denied" if the key is not found in the caller's account. Using the
+    // same error for missing keys and for other accounts' keys prevents the caller from discovering
+    // which keys exist.
     let key_owner = key_owner.ok_or_else(|| {
         let caller = context.credential.principal.arn();
         IamError::AccessDenied(format!(

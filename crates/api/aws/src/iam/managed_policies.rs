@@ -35,8 +35,9 @@ impl<I: Records> Context<'_, I> {
 
     /// Checks that an AWS managed policy can be used at the cluster's current feature level.
     ///
-    /// Records and sessions must not refer to a newly added policy until the upgrade is finished,
-    /// because a node that runs an older version, or is rolled back to one, would not recognize it.
+    /// A new version of Squorum may add AWS managed policies that older versions do not recognize.
+    /// Until the upgrade is finished, a node may still be running the older version or be rolled
+    /// back to it, so records and sessions must not refer to the new policies yet.
     pub(crate) fn check_referable(&self, arn: &str) -> Result<(), IamError> {
         match AwsManaged::find(arn) {
             Some(policy) if policy.feature_level > self.identities.feature_level() => {
@@ -96,8 +97,9 @@ impl<I: Records> Context<'_, I> {
         edited.await
     }
 
-    /// Adds an update of the policy's boundary count to `change`. This is the number of users and
-    /// roles that use the policy as their permissions boundary. `difference` must be 1 or -1.
+    /// Extends `change` so that it increments or decrements the policy's boundary count. The
+    /// boundary count is the number of users and roles that use the policy as their permissions
+    /// boundary. `difference` must be 1 or -1.
     pub(crate) fn adjust_boundary_count(
         &self,
         change: Change,
@@ -111,8 +113,9 @@ impl<I: Records> Context<'_, I> {
         })
     }
 
-    /// Adds an update of the policy's attachment count to `change`. This is the number of users and
-    /// roles that the policy is attached to. `difference` must be 1 or -1.
+    /// Extends `change` so that it increments or decrements the policy's attachment count. The
+    /// attachment count is the number of users and roles that the policy is attached to.
+    /// `difference` must be 1 or -1.
     pub(crate) fn adjust_attachment_count(
         &self,
         change: Change,

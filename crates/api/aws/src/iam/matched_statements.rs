@@ -12,8 +12,8 @@ const RESOURCE_POLICY: &str = "ResourcePolicy";
 /// Records where each statement starts and ends in the policy documents that a simulation uses.
 #[derive(Default)]
 pub(super) struct Sources {
-    /// Statement positions, keyed by the policy name that the evaluator reports. The key is `None`
-    /// for the resource policy.
+    /// The positions of each policy's statements. The key is the policy name as reported by the
+    /// policy evaluator, or `None` for the resource policy.
     spans: BTreeMap<Option<String>, Vec<Span>>,
 }
 
@@ -46,9 +46,11 @@ impl Sources {
 
 /// Finds the start and end of each statement in a valid policy document.
 ///
-/// Any object nested directly inside the top-level object must be a statement, so it is enough to
-/// track the depth of the braces. To match AWS, a statement starts just after the preceding token
-/// and ends just after its closing brace.
+/// We do not need to parse the document. Any object nested directly inside the top-level object
+/// must be a statement, so it is enough to track the depth of the braces.
+///
+/// The positions follow AWS's convention. The start is the position just after the token that
+/// precedes the statement, and the end is the position just after the statement's closing brace.
 fn spans(document: &str) -> Vec<Span> {
     let mut spans = Vec::new();
     let (mut next, mut after_token, mut start) = ((1, 1), (1, 1), (1, 1));

@@ -50,7 +50,8 @@ impl Paging {
             page.push(value);
             last = Some(key);
             if is_full() {
-                // Use the size hint to detect remaining items without computing the next one.
+                // Use the iterator's size hint to check whether any items remain. Calling `next`
+                // would compute an item that we do not need.
                 is_truncated = items.size_hint().1 != Some(0);
                 break;
             }
@@ -61,7 +62,8 @@ impl Paging {
         Ok(result)
     }
 
-    /// Returns the requested page of a short list, using each item's index as its key.
+    /// Returns the requested page of a short list. Each item's index in the list serves as its
+    /// pagination key.
     pub(crate) fn page_by_index(
         &self,
         name: &str,

@@ -20,8 +20,8 @@ pub(super) const SIZE_QUOTA: &str = "PolicySize";
 pub(super) const SIZE_MAX: usize = 6_144;
 const COUNT_QUOTA: &str = "PoliciesPerAccount";
 const COUNT_MAX: usize = 1_500;
-/// Prefix that is added to the pagination keys of AWS managed policies so that they are listed
-/// first. It sorts before every character that is allowed in a policy name.
+/// A prefix for the pagination keys of AWS managed policies. This character sorts before every
+/// character that is allowed in a policy name, so AWS managed policies are listed first.
 const AWS_MANAGED_PREFIX: char = '!';
 
 #[derive(Debug, Deserialize)]

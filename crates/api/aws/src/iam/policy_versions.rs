@@ -125,8 +125,8 @@ pub(super) async fn delete(
 }
 
 impl VersionRequest {
-    /// Converts a "policy not found" error to "version not found". AWS reports a missing policy
-    /// this way when the request asks for a specific version.
+    /// Converts a "policy not found" error to "version not found". When a request asks for a
+    /// specific version of a policy that does not exist, AWS reports that the version is missing.
     fn to_version_error(&self, error: IamError) -> IamError {
         match error {
             IamError::NoSuchPolicy { arn } => IamError::NoSuchVersion {

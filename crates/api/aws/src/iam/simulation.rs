@@ -23,13 +23,14 @@ use super::simulated_keys::{ContextEntry, ContextIndex, SimulatedKeys};
 
 /// Maximum combined size of the input policies and the resource policy of a simulation.
 const POLICIES_BYTES_MAX: usize = 131_072;
-/// Limits how much work goes into one page of results, measured in [`Budget`] steps. The page ends
-/// early once the limit is exceeded.
+/// Maximum amount of work to do for one page of results, measured in [`Budget`] steps. If this
+/// limit is exceeded, we return a partial page.
 const PAGE_STEPS_MAX: usize = Budget::STEPS_MAX / 2;
-/// The cost, in [`Budget`] steps, of each byte of a resource name or context key name in a result.
-/// Because names count toward the limit, a page ends once it contains about 750 kB of them.
+/// The number of [`Budget`] steps to charge for each byte of the resource names and context key
+/// names in a result. This has the effect of limiting each page to about 750 kB of names.
 const RESULT_BYTE_STEPS: usize = 16;
-/// Memory overhead of each missing context key in a result, excluding its name.
+/// The number of bytes to count for each missing context key in a result, in addition to the length
+/// of the key's name.
 const MISSING_KEY_BYTES: usize = 32;
 
 #[derive(Debug, Deserialize)]
@@ -75,8 +76,8 @@ pub(super) fn run(
     let (actions, resources) = (&request.action_names, &request.resource_arns);
     let numbers = request.first_number()?..actions.len() * resources.len();
     let (index, steps) = (ContextIndex::new(&request.context_entries), Cell::new(0));
-    // The budget does not include the work of matching the principals in the resource policy, so
-    // estimate that cost from the length of the policy.
+    // `Budget` does not count the work of matching the caller against the principals in the
+    // resource policy, so we estimate that work from the policy's length.
     let principal_steps = request.resource_policy.as_ref().map_or(0, String::len) / 4;
     let results = numbers.map(|number| {
         let resource = &resources[number % resources.len()];
@@ -131,8 +132,9 @@ fn result_steps(resource: &str, missing: &[String]) -> usize {
     (resource.len() + keys.sum::<usize>()) * RESULT_BYTE_STEPS
 }
 
-/// Builds a stand-in trust policy, because simulations do not read a role's real one. It trusts the
-/// whole account, so the outcome depends only on the caller's identity policies.
+/// Builds a placeholder trust policy for simulations, which do not read the role's real trust
+/// policy. The placeholder trusts every principal in the account, so the result of the simulation
+/// depends only on the caller's identity policies.
 fn account_trust_policy(account: &str) -> Result<Policy, IamError> {
     let principal = json!({"AWS": account});
     let statement = json!({"Effect": "Allow", "Action": "sts:*", "Principal": principal});
@@ -166,8 +168,9 @@ impl Simulation {
 
     /// Returns the index of the first result on the requested page.
     ///
-    /// Fails if the marker is not in the format that we generate. Otherwise, an arbitrary marker
-    /// could force us to evaluate and discard every result that sorts before it.
+    /// Fails if the pagination marker is not in the format that we generate. If we accepted
+    /// arbitrary markers, a client could force us to evaluate and then discard every result that
+    /// sorts before its marker.
     fn first_number(&self) -> Result<usize, IamError> {
         let Some(marker) = &self.paging.marker else {
             return Ok(0);

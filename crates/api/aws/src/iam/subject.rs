@@ -50,8 +50,8 @@ impl Subject {
         resource.tags = Some(Box::new(move || Ok(self.tags.iter().map(pair).collect())));
         let mut access = AccessRequest::from(resource);
         access.keys = model::tag_condition_keys(request);
-        // If the request sets a permissions boundary, use that for the condition key. Otherwise,
-        // use the entity's current boundary.
+        // Set the `iam:PermissionsBoundary` condition key to the boundary given in the request. If
+        // the request does not give one, use the current boundary of the user or role.
         let boundary = text(request, "PermissionsBoundary").unwrap_or(&self.permissions_boundary);
         if !boundary.is_empty() {
             access.keys.add("iam:permissionsboundary", boundary);
@@ -141,8 +141,9 @@ fn created<H: EntityKind>(account: &str, path: Option<&str>, name: Option<&str>)
     }))
 }
 
-/// Looks up the subject for a user or role. A missing entity is not an error at this stage, so that
-/// unauthorized callers cannot find out whether it exists.
+/// Looks up the user or role that a request applies to. This succeeds even if the user or role does
+/// not exist. Returning an error before authorization would let unauthorized callers discover which
+/// names exist.
 fn existing<H: EntityKind>(
     context: &Context<'_, impl Records>,
     name: &str,

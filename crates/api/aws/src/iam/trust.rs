@@ -24,8 +24,8 @@ pub(super) fn set(
     Ok(())
 }
 
-/// Returns the role's effective trust policy. If the policy names a user or role that has since
-/// been deleted, its ARN is replaced with its unique ID.
+/// Returns the role's effective trust policy. If the policy refers to a user or role that has since
+/// been deleted, the returned policy contains that principal's unique ID in place of the ARN.
 pub(crate) fn current(identities: &impl Records, role: &Role) -> Result<String, IamError> {
     Ok(named_principals::effective(
         identities,

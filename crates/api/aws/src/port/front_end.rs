@@ -25,10 +25,9 @@ use crate::{iam, sns, sqs, sts};
 /// Maximum length of a `Host` header that we will copy into queue URLs. This allows for the longest
 /// DNS name plus a port. A limit is needed because a single response can contain 1,000 URLs.
 const HOST_BYTES_MAX: usize = 255 + ":65535".len();
-/// Size limits above which a request is moved off the regular request threads.
-///
-/// A large body can take tens of milliseconds to verify and decode, and policies can take as long
-/// to match a long `User-Agent` header. Doing that work inline would delay other requests.
+/// Requests that exceed these sizes are handled on a separate thread, so that they do not delay
+/// other requests. Verifying and decoding a large body can take tens of milliseconds. Matching
+/// policy conditions against a long `User-Agent` header can be just as slow.
 const INLINE_BODY_BYTES_MAX: usize = 512 * 1024;
 const INLINE_USER_AGENT_BYTES_MAX: usize = 4 * 1024;
 

@@ -20,8 +20,9 @@ const FIRST_SNS_SLOT: usize = Action::ALL.len() + 1;
 /// The request metrics of one server.
 #[derive(Debug)]
 pub(crate) struct RequestMetrics {
-    /// One slot per action. The SQS actions come first, in the order of [`Action::ALL`]. They are
-    /// followed by a slot for requests with an unknown action, and then by the SNS actions.
+    /// The metrics for each action. The array starts with the SQS actions, in the order of
+    /// [`Action::ALL`]. Next is one entry for requests with an unknown action, followed by the SNS
+    /// actions.
     actions: [ActionMetrics; FIRST_SNS_SLOT + sns::Action::ALL.len()],
 }
 

@@ -152,9 +152,10 @@ impl<S: Backend> Handler for SqsHandler<S> {
         let body = loop {
             match body_of(&mut response, connection) {
                 Ok(body) => break body,
-                // There is not enough memory to send the response, so replace it with an error.
-                // Dropping the original releases any messages in it to other consumers. An error
-                // response always fits in memory, so the loop terminates.
+                // There is not enough memory to send the response, so send an error instead. If the
+                // original response contained messages, dropping it makes them available to other
+                // consumers again. This cannot loop forever, because there is always enough memory
+                // for an error response.
                 Err(_) => {
                     let error = ApiError::NoMemoryForResponse;
                     response = error.response(protocol_of(&head), &request_id);
@@ -239,7 +240,8 @@ fn http_response(
         headers.insert(http::header::CONNECTION, HeaderValue::from_static("close"));
     }
     if from.status == StatusCode::SERVICE_UNAVAILABLE {
-        // Close the connection so that the client's retry may reach a healthy node.
+        // Close the connection. The client then has to reconnect before it retries, which gives it
+        // a chance to reach a healthy node.
         headers.insert(http::header::CONNECTION, HeaderValue::from_static("close"));
     }
     if let Ok(request_id) = HeaderValue::from_maybe_shared(Bytes::from(request_id)) {

@@ -20,8 +20,8 @@ pub(crate) fn echo(value: &str) -> String {
 
 /// Truncates a value to at most 1 KiB.
 ///
-/// No valid name or tag is longer than that, so it is safe to truncate unvalidated input before it
-/// is matched against policies or written to the audit log.
+/// This is used on unvalidated input before it is matched against policies or written to the audit
+/// log. Valid names and tags are never longer than 1 KiB, so they are not affected.
 pub(crate) fn truncate(value: &str) -> &str {
     &value[..value.floor_char_boundary(ECHO_BYTES_MAX)]
 }

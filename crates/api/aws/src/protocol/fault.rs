@@ -47,8 +47,8 @@ impl Fault {
 
     /// Returns the error message to record in the audit log.
     ///
-    /// A signature error includes the canonical request. That part is removed, because its query
-    /// string may contain a message body.
+    /// The message for a signature error quotes the canonical request, whose query string may
+    /// contain a message body. We remove the quoted request to keep message bodies out of the log.
     pub(super) fn audit_message(&self) -> &str {
         let parts = self.message.split_once(squorum_sigv4::EXPLANATION_START);
         parts.map_or(&self.message, |(message, _)| message)

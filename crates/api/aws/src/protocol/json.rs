@@ -15,8 +15,8 @@ pub(crate) fn parse<'a, T: Deserialize<'a>>(body: &'a [u8]) -> Result<T, DecodeE
         [] => b"{}",
         body => body,
     };
-    // Check for an object explicitly, because a derived `Deserialize` also accepts an array of
-    // fields.
+    // Check explicitly that the body is a JSON object. A derived `Deserialize` implementation would
+    // also accept an array of field values.
     if body[0] != b'{' {
         let message = "Request body is not a JSON object".to_owned();
         return Err(DecodeError::Malformed(message));
@@ -32,8 +32,9 @@ pub(crate) fn parse<'a, T: Deserialize<'a>>(body: &'a [u8]) -> Result<T, DecodeE
 /// without parsing them, we count the opening brackets and commas outside of strings.
 fn has_too_many_values(body: &[u8]) -> bool {
     let precedes_value = |byte: &&u8| matches!(byte, b'[' | b'{' | b',');
-    // Fast path: count the brackets and commas without skipping strings. This can only
-    // overestimate, so if the count is within the limit, the body is too.
+    // Fast path: count all brackets and commas, including those inside strings. This may
+    // overestimate the number of values, but never underestimates it. If the count is within the
+    // limit, we can skip the exact check.
     if body.len() <= VALUES_MAX
         || memchr3_iter(b'[', b'{', b',', body)
             .nth(VALUES_MAX)

@@ -23,8 +23,8 @@ pub(crate) use self::response::{EncodeError, Response};
 
 /// Maximum size of a request body, chosen so that every valid request fits.
 ///
-/// A 1 MiB message can grow to 6 MiB in JSON, because escaping turns one character into six. We
-/// allow another 1 MiB for the rest of the request.
+/// A JSON escape sequence can use six bytes to encode a single byte, so a 1 MiB message can take up
+/// to 6 MiB in a request. We allow another 1 MiB for the other parameters.
 pub(crate) const BODY_BYTES_MAX: usize = 6 * MESSAGE_BYTES_MAX + 1024 * 1024;
 
 /// The protocol of a request, as determined from its method, URL and headers.

@@ -42,8 +42,8 @@ impl<'de> Visitor<'de> for IntegerVisitor {
         Ok(Integer(value))
     }
 
-    /// Saturates at `i64::MAX`. A larger value is out of range for every parameter, so the exact
-    /// value does not matter.
+    /// Values above `i64::MAX` are clamped to `i64::MAX`. They are out of range for every parameter
+    /// anyway, so the exact value does not matter.
     fn visit_u64<E: de::Error>(self, value: u64) -> Result<Integer, E> {
         Ok(Integer(i64::try_from(value).unwrap_or(i64::MAX)))
     }

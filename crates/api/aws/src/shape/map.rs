@@ -62,8 +62,9 @@ impl<'de: 'a, 'a, V: Deserialize<'de> + 'a> Visitor<'de> for MapVisitor<'a, V> {
 
     fn visit_map<A: MapAccess<'de>>(self, mut access: A) -> Result<Map<'a, V>, A::Error> {
         let mut map: Map<'a, V> = Map::default();
-        // Keep the entry indexes sorted by key, so that we can find duplicates with a binary
-        // search. Comparisons can be expensive, because keys may be long and nearly identical.
+        // Maintain a list of entry indexes sorted by key, so that we can detect duplicate keys with
+        // a binary search. We want to minimize the number of comparisons, because comparing long,
+        // nearly identical keys is expensive.
         let mut sorted = [0_u8; ELEMENTS_MAX];
         for _ in 0..ELEMENTS_MAX {
             let Some((key, Element(value))) = access.next_entry::<Text<'a>, Element<V>>()? else {

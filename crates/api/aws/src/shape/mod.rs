@@ -1,8 +1,9 @@
 //! Field types for the generated request and response structures.
 //!
-//! Strings borrow from the request, integers accept every form that clients send, and collections
-//! are bounded regardless of the size of the request. Type errors use AWS's wording, because
-//! clients display these messages.
+//! The string type borrows from the request body to avoid copying. The integer type accepts both
+//! numbers and numeric strings. Lists and maps store a limited number of elements, no matter how
+//! many the request contains. If a value has the wrong type, the error message uses AWS's wording,
+//! because clients show these messages to users.
 
 mod blob;
 mod element;
@@ -22,11 +23,12 @@ pub(crate) fn hidden<T, S: serde::Serializer>(_: &T, serializer: S) -> Result<S:
     serializer.serialize_str(squorum_audit::HIDDEN)
 }
 
-/// Maximum number of elements to store for each collection in a request. Any further elements are
+/// Maximum number of elements to store for each list or map in a request. Any further elements are
 /// counted and then discarded.
 ///
-/// This is higher than any limit in the protocol. Where collections are nested, the lists use a
-/// lower capacity, because the limits of the levels multiply.
+/// This value is higher than any limit in the protocol, so valid requests are not affected. When
+/// collections are nested, the total number of elements is the product of the limits at each level,
+/// so the lists involved use a lower capacity.
 const ELEMENTS_MAX: usize = 128;
 
 const LIST_UNEXPECTED: &str = "Start of list found where not expected";

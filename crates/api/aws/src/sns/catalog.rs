@@ -23,15 +23,16 @@ const CACHED_BYTES_MAX: usize = 16 << 20;
 /// If a topic's filter policies add up to more than this many bytes, they are parsed on a separate
 /// thread instead of the request thread.
 const INLINE_FILTER_BYTES_MAX: usize = 64 * 1024;
-/// Maximum time that a request waits for other requests to finish loading large topics.
+/// Maximum time that a request waits for its turn to load a topic with large filter policies.
 const LARGE_WAIT_MAX: Duration = Duration::from_secs(10);
 
 #[derive(Debug, Default)]
 pub(super) struct Catalog {
     // The lock is held only for a single lookup or insertion.
     cached: Mutex<Cached>,
-    /// Ensures that we load only one topic with large filter policies at a time. This limits memory
-    /// use, because a topic is held in both raw and parsed form while it is loading.
+    /// A lock that is held while loading a topic with large filter policies. Such a topic needs a
+    /// lot of memory while it is loading, because both its raw and parsed forms are in memory, so
+    /// we load only one at a time.
     large: tokio::sync::Mutex<()>,
 }
 

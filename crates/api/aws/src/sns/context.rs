@@ -65,10 +65,8 @@ impl<S: Backend> Context<'_, S> {
     }
 
     /// Reloads the request's topic and subscription, and authorizes the request again if they have
-    /// changed.
-    ///
-    /// This ensures that an update is always authorized against the same revision that it
-    /// overwrites.
+    /// changed. Without this check, a request could be authorized against an old version of a topic
+    /// and then overwrite a newer one.
     fn current(&self) -> Result<Target, SnsError> {
         let target = self.target.reload(self.service)?;
         if target.revision() != self.target.revision()

@@ -31,8 +31,8 @@ pub(super) enum DeliveryFailure {
     NoQueue,
     #[error("the queue's policy does not allow the topic to send messages")]
     Forbidden,
-    /// The KMS denied access to the queue's key. This failure never causes a message to be dropped.
-    /// If there is no usable dead-letter queue, the publish request fails instead.
+    /// The KMS denied access to the queue's key. A message is never dropped for this reason. If the
+    /// message cannot be sent to a dead-letter queue, the whole publish request fails.
     #[error("the KMS denied access to the queue's key")]
     KeyDenied(KeyDenial),
     #[error(
@@ -49,8 +49,9 @@ pub(super) struct DeliveryOutcome {
 }
 
 impl<S: Backend> Context<'_, S> {
-    /// Determines which queues should receive a message, and adds them to its list of recipients.
-    /// The message is also signed, unless every matching subscription uses raw delivery.
+    /// Determines which queues should receive a message, and adds them to the message's list of
+    /// recipients. This also signs the message, unless all matching subscriptions use raw delivery
+    /// and therefore need no signature.
     pub(super) async fn add_recipients(
         &self,
         parsed_topic: &Arc<ParsedTopic>,
@@ -132,11 +133,11 @@ impl<S: Backend> Context<'_, S> {
         Ok(())
     }
 
-    /// Looks up a queue and checks whether the topic can deliver a message to it. If not, the inner
-    /// error gives the reason.
+    /// Looks up a queue and checks whether the topic can deliver a message to it. If delivery is
+    /// not possible, the inner `Result` contains the reason.
     ///
-    /// `is_valid` indicates whether the content is valid for an SQS message. As on AWS, the queue's
-    /// `MaximumMessageSize` is not enforced.
+    /// The caller sets `is_valid` to indicate whether SQS would accept the message's content. As on
+    /// AWS, the queue's `MaximumMessageSize` is not enforced.
     pub(super) async fn recipient(
         &self,
         topic: &TopicArn,

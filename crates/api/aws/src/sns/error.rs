@@ -19,8 +19,8 @@ pub(crate) enum SnsError {
     /// An `InvalidParameter` error whose message does not have the usual prefix.
     #[error("{0}")]
     Invalid(&'static str),
-    /// The request contains an unknown attribute. The error message does not name the attribute,
-    /// except in `CreateTopic` and `Subscribe`. See [`SnsError::in_attributes_parameter`].
+    /// The request contains an unknown attribute. Only `CreateTopic` and `Subscribe` include the
+    /// attribute's name in the error message. See [`SnsError::in_attributes_parameter`].
     #[error("Invalid parameter: AttributeName")]
     UnknownAttribute(String),
     #[error("{0}")]
@@ -171,9 +171,10 @@ impl From<ServiceError> for SnsError {
             E::DiskFull { reason } => SnsError::Throttled(reason),
             E::Quota(error) => SnsError::Quota(error),
             E::Unsupported { reason } => invalid(reason),
-            // We only see `KeyDenied` here if the KMS denied access to a queue's key after we had
-            // selected the queue as a recipient. Ask the client to retry, because the retry will
-            // detect the denial while selecting recipients and avoid that queue.
+            // A queue's KMS key is checked when the queue is selected as a recipient, so
+            // `KeyDenied` means that the KMS started denying access after that check. Ask the
+            // client to retry. On the next attempt, the check will fail and the queue will not be
+            // selected.
             E::Unavailable { .. } | E::KeyUnavailable { .. } | E::KeyDenied { .. } => {
                 tracing::debug!(%error, "could not serve an SNS request because the backend is unavailable");
                 AccessError::Unavailable.into()

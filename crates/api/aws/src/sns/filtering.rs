@@ -1,7 +1,8 @@
 //! Applies the filter policies of a topic's subscriptions to a message.
 //!
-//! Each policy reads the message once, so the cost is proportional to the message size times the
-//! number of policies. Filtering runs outside the request threads unless this cost is small.
+//! Each filter policy scans the message once, so filtering a large message against many policies
+//! can be slow. To avoid delaying other requests, the work is done on a separate thread unless it
+//! is expected to finish quickly.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -13,11 +14,11 @@ use super::catalog::{ParsedTopic, Subscriber};
 use super::error::SnsError;
 use crate::offload::Offload;
 
-/// Filtering runs directly on the request thread if the filter policies have to scan at most this
-/// many bytes in total. In the worst case, that takes about 3 ms.
+/// If the filter policies need to scan no more than this many bytes in total, we run them directly
+/// on the request thread. Scanning this much data takes about 3 ms in the worst case.
 const INLINE_BYTES_MAX: usize = 64 * 1024;
-/// How long a filtering job may run before it releases its thread and goes to the back of the line.
-/// This keeps large messages from delaying small ones.
+/// How long a filtering job may run before it must yield its thread to the other waiting jobs. This
+/// prevents large messages from delaying small ones.
 const TIME_SLICE: Duration = Duration::from_millis(5);
 
 #[derive(Debug)]
@@ -63,7 +64,8 @@ impl Filtering {
             parsed: ParsedMessage::default(),
             accepted: Vec::new(),
         };
-        // The loop terminates because every slice evaluates at least one subscriber.
+        // Each call to `run_slice` evaluates at least one subscriber's filter, so this loop always
+        // makes progress.
         while job.accepted.len() < parsed_topic.subscribers.len() {
             job = self.threads.run(move || job.run_slice()).await?;
         }

@@ -5,8 +5,9 @@ use std::collections::BTreeMap;
 use parking_lot::Mutex;
 use squorum_topics::TopicArn;
 
-/// Maximum number of topics that are counted individually. The first topics to receive a message
-/// get their own counters, and all later topics share one set.
+/// Maximum number of topics that have their own counters. A topic is assigned counters when it
+/// receives its first message. Once this limit is reached, any further topics share a single set of
+/// counters.
 const TRACKED_TOPICS_MAX: usize = 500;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

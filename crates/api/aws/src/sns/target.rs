@@ -24,8 +24,9 @@ use crate::protocol::truncate;
 const KIND: &str = "AWS::SNS::Topic";
 const ARN_PARTS: usize = 6;
 
-/// The resource that a request applies to. A missing resource is not an error at this stage, so
-/// that unauthorized callers cannot find out whether it exists.
+/// The topic or subscription that a request applies to. A `Target` can be loaded even if the
+/// resource does not exist. Returning an error before authorization would let unauthorized callers
+/// discover which resources exist.
 #[derive(Debug)]
 pub(crate) struct Target {
     pub(super) action: Action,
@@ -76,8 +77,9 @@ impl Target {
 
     /// Reads the current topic and subscription records.
     ///
-    /// The topic must be read first. Changing a subscription also updates the topic's revision, so
-    /// this order lets us detect any change that happens after we read the subscription.
+    /// The topic must be read before the subscription. Every change to a subscription also updates
+    /// the topic's revision. If the subscription changes after we read it, the topic revision that
+    /// we read earlier will be out of date, so the change can be detected.
     pub(super) fn reload(&self, records: &impl Records) -> Result<Target, SnsError> {
         let topic = self.topic_arn.as_ref().map(|arn| Topic::read(records, arn));
         let topic = topic.transpose()?.flatten();
@@ -132,8 +134,8 @@ impl Target {
         access.keys = self.keys.clone();
         let is_anonymous = call.requester().credential().is_none();
         access.requirement = match (self.action, scope) {
-            // An anonymous confirmation does not need a policy that allows it, because the handler
-            // verifies the confirmation token instead.
+            // An anonymous caller can confirm a subscription unless a policy explicitly denies it.
+            // The handler verifies the confirmation token, so no `Allow` is needed.
             (Action::ConfirmSubscription, _) if is_anonymous => Requirement::NotDenied,
             (Action::Unsubscribe, _) if is_anonymous => match self.may_unsubscribe_unsigned(call) {
                 true => Requirement::NotDenied,
@@ -164,9 +166,10 @@ impl Target {
     /// Returns `true` if the request should be authorized as if the caller's account owned the
     /// resource.
     ///
-    /// A subscription can belong to up to three accounts: the topic's, the queue's and the one that
-    /// created the subscription. A confirmation is always authorized in the caller's account,
-    /// because its token proves access to the subscription.
+    /// Up to three accounts count as owners of a subscription: the account that owns the topic, the
+    /// account that owns the queue, and the account that created the subscription. For
+    /// `ConfirmSubscription`, this always returns `true`, because the confirmation token proves
+    /// that the caller has access to the subscription.
     fn belongs_to(&self, caller: &Caller) -> bool {
         let is_own = |subscription: &Subscription| {
             let queue = QueueArn::parse(&subscription.endpoint);
@@ -196,8 +199,8 @@ fn target_arns(
             let arn = text("TopicArn").or(text("ResourceArn")).unwrap_or_default();
             return Ok((Some(topic_arn(caller, arn)?), None));
         }
-        // Real requests always have a token. Simulated requests do not, so they fall through to the
-        // next arm.
+        // A real `ConfirmSubscription` request always includes a token. A simulated request does
+        // not, so it is handled by the next match arm.
         (Action::ConfirmSubscription, _) if text("Token").is_some() => {
             topic_arn(caller, text("TopicArn").unwrap_or_default())
                 .map_err(|_| invalid("Topic"))?;

@@ -10,8 +10,8 @@ use squorum_topics::{SignatureVersion, TopicArn};
 use super::error::SnsError;
 
 const MESSAGE_BYTES_DEFAULT: usize = 262_144;
-/// A lower limit on the number of subscriptions. It applies to FIFO topics and to topics that allow
-/// larger messages than the default.
+/// Maximum number of subscriptions for FIFO topics, and for topics whose maximum message size is
+/// above the default. Other topics have a higher limit.
 const REDUCED_SUBSCRIPTIONS_MAX: usize = 100;
 
 /// A topic record, with typed accessors for its attributes.
@@ -60,8 +60,8 @@ impl Topic {
             .map_or("", String::as_str)
     }
 
-    /// Returns the topic's effective policy. If the policy names a user or role that has since been
-    /// deleted, its ARN is replaced with its unique ID.
+    /// Returns the topic's effective policy. If the policy refers to a user or role that has since
+    /// been deleted, the returned policy contains that principal's unique ID in place of the ARN.
     pub(super) fn current_policy(&self, records: &impl Records) -> Result<String, SnsError> {
         let principals = &self.record.value.principals;
         Ok(named_principals::effective(

@@ -45,8 +45,10 @@ pub(super) fn map(
     Element::Nested(name, entries.into_iter().map(entry).collect())
 }
 
-/// Converts a result to JSON for the audit log, or returns `None` if it has no scalar elements.
-/// Nested elements are skipped, because actions that modify state never return any.
+/// Converts an action's result to JSON for the audit log. Returns `None` if the result has no text
+/// elements.
+///
+/// Nested elements are skipped. They only occur in the results of read-only actions.
 pub(super) fn to_json(members: &ResultElements) -> Option<Value> {
     let texts = members.iter().filter_map(|member| match member {
         Element::Text(name, text) => Some(((*name).to_owned(), Value::from(text.as_str()))),

@@ -1,8 +1,10 @@
 //! Identifies requests that are retries of the same SDK call.
 //!
-//! When an SDK gets no response, it resends the request with the same invocation ID and an
-//! incremented attempt number, each in its own header. Message actions are not tracked this way,
-//! because receipt handles and deduplication IDs serve the same purpose.
+//! AWS SDKs send an invocation ID and an attempt number in the request headers. If an SDK gets no
+//! response, it resends the request with the same invocation ID and a higher attempt number.
+//!
+//! We only use these headers for actions that modify a queue. Actions on messages do not need them,
+//! because their retries are handled with receipt handles and deduplication IDs.
 
 use http::request::Parts;
 use serde::Deserialize;
@@ -19,8 +21,9 @@ const ID: &str = "amz-sdk-invocation-id";
 /// The header that carries the attempt number, as in `attempt=2; max=3`. Its fields can appear in
 /// any order.
 const REQUEST: &str = "amz-sdk-request";
-/// Maximum size of a request body for which we track retries. Tracking requires parsing the body a
-/// second time to find the queue. A valid SDK request to modify a queue is never this large.
+/// We do not track retries of requests whose body is larger than this, because tracking requires
+/// parsing the body a second time to find the queue. Only requests that modify a queue are tracked,
+/// and valid ones are never this large.
 const BODY_BYTES_MAX: usize = 1 << 20;
 
 /// The request parameters that can name the queue being modified. Each action uses at most one of

@@ -14,8 +14,8 @@ use super::generated::Action;
 use crate::backend::Backend;
 use crate::offload::Pacer;
 
-/// Limits the number of queues in a move task's list of allowed destinations. The dead-letter
-/// queue's current source queues are always included, even if that exceeds the limit.
+/// Maximum length of a move task's list of allowed destination queues. Queues that currently use
+/// the dead-letter queue are always added to the list, even if the list is already full.
 const DESTINATIONS_MAX: usize = 20_000;
 const TAG_CASE: &str = "A queue cannot have tag keys that differ only in case.";
 
@@ -35,11 +35,13 @@ impl<S: Backend> Context<'_, S> {
 
     /// Checks that the caller is allowed to set a redrive policy.
     ///
-    /// The caller must be allowed to send to the dead-letter queue. We also make sure that the
-    /// redrive policy cannot be used to bypass a denial. If the caller's identity policies deny
-    /// receiving from the source queue, the caller must not be able to receive from the dead-letter
-    /// queue either. The source queue's own policy is ignored, because the caller is allowed to
-    /// replace it.
+    /// The caller must be allowed to send to the dead-letter queue.
+    ///
+    /// In addition, a caller that is denied access to the source queue's messages could use a
+    /// redrive policy to move them to a queue that it can read. To prevent this, we reject the
+    /// request if the caller can receive from the dead-letter queue but its identity policies deny
+    /// receiving from the source queue. We do not check the source queue's own policy, because the
+    /// caller could simply replace that policy.
     pub(super) async fn authorize_redrive(
         &self,
         source: Source<'_>,
@@ -71,10 +73,10 @@ impl<S: Backend> Context<'_, S> {
         Ok(self.call.authorize(receive, &access)?)
     }
 
-    /// Looks up a destination queue so that access to it can be authorized.
+    /// Looks up a destination queue so that the caller's access to it can be checked.
     ///
-    /// Returns `None` if no authorization is needed. That includes a queue that does not exist,
-    /// because the command will fail later anyway.
+    /// Returns `None` if there is nothing to check. In particular, we skip the check if the queue
+    /// does not exist, because the command will fail later anyway.
     async fn destination(&self, arn: &QueueArn) -> Result<Option<Arc<QueueInfo>>, ApiError> {
         if !self.call.requester().has_policies() || arn.region != self.caller.region {
             return Ok(None);
@@ -91,9 +93,10 @@ impl<S: Backend> Context<'_, S> {
     /// Checks that the caller is allowed to send to every queue that currently uses `queue` as its
     /// dead-letter queue.
     ///
-    /// The dead-letter queue can also hold messages from former sources, which are only discovered
-    /// while the move task runs. For that reason, this method returns every queue that the caller
-    /// may send to, or `None` if the task is unrestricted.
+    /// The dead-letter queue may also hold messages from queues that no longer use it. We do not
+    /// know which queues those are until the move task runs, so we cannot check them here. Instead,
+    /// we return a list of all queues that the caller may send to, and the task is restricted to
+    /// that list. A result of `None` means that the task may send to any queue.
     pub(super) async fn authorize_sources(
         &self,
         queue: &Queue,
@@ -106,9 +109,9 @@ impl<S: Backend> Context<'_, S> {
         loop {
             let (prefix, count_max) = (String::new(), LIST_QUEUES_MAX);
             let page = Page { after, count_max };
-            // We only need to list the caller's own queues. Only the account that owns the
-            // dead-letter queue can start a move task, and all source queues are in that same
-            // account and region.
+            // It is enough to list the queues in the caller's account and region. The caller must
+            // own the dead-letter queue in order to start a move task, and a source queue is always
+            // in the same account and region as its dead-letter queue.
             let list = queue.as_ref().map(|_| ListQueues { prefix, page });
             let listed = self.service.list_queues(self.caller, list).await?;
             let mut pacer = Pacer::start();
@@ -145,8 +148,8 @@ impl<S: Backend> Context<'_, S> {
         Ok(call.authorize(Action::ReceiveMessage.permission(), &access)?)
     }
 
-    /// Rejects a tag if its key differs from another tag's key only in case. Policy conditions are
-    /// case-insensitive, so one of the tags would hide the other.
+    /// Rejects a tag if its key differs from another tag's key only in case. Policy conditions
+    /// ignore case when they look up a tag, so they would only ever see one of the two tags.
     pub(super) fn check_tag_case(
         &self,
         tags: &QueueTags,

@@ -1,4 +1,4 @@
-//! Resolves the users and roles that a queue's policy names to their unique IDs.
+//! Looks up the unique IDs of the users and roles that appear in a queue's policy.
 
 use squorum_identities::named_principals::{self, BindError};
 use squorum_pipeline::{AccessError, Resource};
@@ -29,8 +29,9 @@ impl<S: Backend> Context<'_, S> {
         let Some(policy) = policy.filter(|_| requester.has_policies()) else {
             return Ok(Vec::new());
         };
-        // Reject a policy that does not parse. If we stored it, each malformed statement would
-        // either grant nothing or deny everything.
+        // Reject the policy if it cannot be parsed. Storing it would have surprising effects,
+        // because a malformed statement is treated as either granting nothing or denying
+        // everything.
         if requester.is_enforced() && Policy::parse(policy, PolicyKind::Resource).is_err() {
             return Err(INVALID);
         }
@@ -67,11 +68,11 @@ impl<S: Backend> Context<'_, S> {
         }
     }
 
-    /// Stores a policy's principals in a separate record, for compatibility with nodes that run an
-    /// older version.
+    /// Stores a policy's principals in a separate record instead of with the queue. This is needed
+    /// during an upgrade, for compatibility with nodes that still run the older version.
     ///
-    /// The record is written even if the command that sets the policy is later rejected. It is
-    /// removed after the upgrade has finished.
+    /// Note that the record is written even if the command that sets the policy is later rejected.
+    /// The record is removed after the upgrade has finished.
     async fn store_separately(&self, queue: &str, policy: &str) -> Result<(), ApiError> {
         let key = RecordKey::queue_principals(queue);
         let updated = self.service.update(|| {
@@ -82,8 +83,8 @@ impl<S: Backend> Context<'_, S> {
                 return Ok((Change::default(), ()));
             }
             let mut record = known.unwrap_or_else(|| Record::new(QueuePrincipals::default()));
-            // Retain the previous policy's principals, because that policy applies until the new
-            // one is stored.
+            // Keep the principals from the old policy as well. The old policy remains in effect
+            // until the new one has been stored.
             let before = std::mem::replace(&mut record.value.principals, named);
             let is_new = |arn: &str| record.value.principals.iter().all(|new| new.arn != arn);
             let before: Vec<_> = before.into_iter().filter(|old| is_new(&old.arn)).collect();

@@ -19,7 +19,8 @@ pub(crate) enum Target {
     Queue(Arc<QueueInfo>),
     /// The caller's account, which is the target of `CreateQueue` and `ListQueues`.
     Account,
-    /// The request is a retry of one that has already been applied, and the queue no longer exists.
+    /// The queue no longer exists, but the request is a retry of an earlier request that has
+    /// already been applied.
     Replayed(Box<(AccountId, QueueName, Effect)>),
 }
 
@@ -60,8 +61,9 @@ impl Target {
             // As on AWS, ListQueues is authorized against a queue ARN with an empty name.
             (Target::Account, _) => Resource::queue_name(account, region, ""),
             (Target::Replayed(replayed), _) => {
-                // Retries are only matched if they come from the same principal, so we know that
-                // this caller was already authorized on the earlier attempt.
+                // A request only counts as a retry if it comes from the same principal as the
+                // original request. The original was authorized, so we only need to check for an
+                // explicit `Deny` here.
                 let (account, name, _) = &**replayed;
                 let mut access =
                     AccessRequest::from(Resource::queue_name(account, region, name.as_str()));
@@ -112,8 +114,9 @@ impl Target {
     }
 }
 
-/// Returns `true` if the action sends or receives message content. AWS calls the KMS on the
-/// caller's behalf for these actions, so it rejects anonymous callers if the queue has a KMS key.
+/// Returns `true` if the action sends or receives message content. If the queue has a KMS key, AWS
+/// does not allow anonymous callers to use these actions, because it has to call the KMS on the
+/// caller's behalf.
 fn reads_or_writes_content(request: &Request<'_>) -> bool {
     use Request as R;
     matches!(
@@ -134,7 +137,8 @@ fn pairs<'a>(
 /// Determines which queue a request refers to. Returns the queue's address, along with the error to
 /// report if the queue does not exist.
 ///
-/// AWS validates some parameters before it looks up the queue, so those are checked here too.
+/// This function also validates a few parameters, because AWS reports errors in those parameters
+/// before it reports a missing queue.
 fn address<S>(
     call: &Call<'_, S>,
     request: &Request<'_>,

@@ -44,8 +44,8 @@ struct ManagedArn {
     arn: String,
 }
 
-/// An `AssumeRole` request, together with the role if it exists. A missing role is not an error at
-/// this stage, so that untrusted callers cannot find out whether it exists.
+/// An `AssumeRole` request, together with the role if it exists. A missing role is not reported
+/// until after authorization, so that untrusted callers cannot discover which roles exist.
 pub(crate) struct AssumedRole {
     request: AssumeRole,
     account: String,
@@ -96,8 +96,8 @@ impl AssumedRole {
     }
 
     pub(super) fn assume(&self, context: &Context<'_, impl Records>) -> Result<Value, IamError> {
-        // The request was authorized, which requires the role's trust policy, so the role must
-        // exist.
+        // The role must exist at this point. Otherwise, there would have been no trust policy to
+        // allow the request, and authorization would have failed.
         let (account, role, _) = self.role.as_ref().ok_or(IamError::Internal)?;
         let request = &self.request;
         if !request.provided_contexts.is_empty() {

@@ -32,7 +32,7 @@ impl Action {
                 AlwaysRequired,
                 Category::Write,
             ),
-            // As on AWS, no policy can deny these two actions.
+            // As on AWS, `GetCallerIdentity` and `GetSessionToken` cannot be denied by a policy.
             Action::GetCallerIdentity => (Permission::None, Required, Category::Read),
             Action::GetSessionToken => (Permission::None, AlwaysRequired, Category::Write),
         };

@@ -140,8 +140,8 @@ async fn long_polls_are_reauthorized() {
     })
     .await;
     tokio::time::sleep(std::time::Duration::from_millis(150)).await;
-    // Delete the key that signed the long poll by creating two new ones. The root user can only
-    // have two keys at a time.
+    // The root user can only have two access keys at a time, so creating two new keys deletes the
+    // key that signed the long poll.
     let account = AccountId::default();
     new_root_key(&*fake, account.clone()).await.unwrap();
     let latest = new_root_key(&*fake, account).await.unwrap();

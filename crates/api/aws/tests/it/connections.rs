@@ -133,9 +133,9 @@ async fn request_memory_is_limited() {
     assert_eq!(client.call("ListQueues", &large).await.status, 200);
 }
 
-/// Checks that a long poll with a chunked body does not hold on to more memory than it needs. The
-/// server cannot know the size of such a body in advance, so it must release the excess after
-/// reading it.
+/// Checks that a long poll with a chunked body does not hold more memory than it needs. The server
+/// does not know the size of a chunked body in advance, so it may reserve too much. It must release
+/// the unused memory once the body has been read.
 #[tokio::test]
 async fn chunked_long_polls_release_unused_memory() {
     // Allow only enough memory to read one chunked body at a time.
@@ -356,7 +356,8 @@ async fn response_memory_is_limited() {
     let mut second = second;
     second.read_exact(&mut status).await.unwrap();
     let mut other = first;
-    // The requests can arrive in either order. One of them is rejected, and its delivery is undone.
+    // The server may handle the two requests in either order. Whichever one is rejected should have
+    // its messages returned to the queue.
     if &status != b"HTTP/1.1 400" {
         other.read_exact(&mut status).await.unwrap();
     }

@@ -143,7 +143,8 @@ async fn backend_errors_map_to_aws_errors() {
         running.fake.state().failure = Some(failure);
         let reply = client.call("CreateQueue", r#"{"QueueName":"x"}"#).await;
         check(&reply, status, &json_type, &query_code, message);
-        // A 503 closes the connection, so that the retry can reach another node.
+        // The server should close the connection after a 503 response, so that the client can
+        // reconnect to a different node.
         let closes = reply.header("connection") == Some("close");
         assert_eq!(closes, status == 503);
     }

@@ -171,7 +171,8 @@ async fn system_attributes_are_hashed_separately() {
     let kept = running.fake.state().sent[0].trace_header.clone();
     assert_eq!(kept, "", "a malformed trace header should be dropped");
     // If the message has no `AWSTraceHeader` attribute, the request's `X-Amzn-Trace-Id` header is
-    // stored instead. The response has no digest for it.
+    // stored instead. In that case, the response should not include a digest of the system
+    // attributes.
     let body = json!({"QueueUrl": QUEUE, "MessageBody": "x"}).to_string();
     let sent = client
         .call_with("SendMessage", "X-Amzn-Trace-Id: Root=7\r\n", body)

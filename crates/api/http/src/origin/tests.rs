@@ -38,7 +38,8 @@ fn forwarded_addresses_are_accepted_only_from_trusted_proxies() {
         ("10.0.0.1", &["198.51.100.7"], "198.51.100.7"),
         ("::ffff:10.0.0.1", &["198.51.100.7"], "198.51.100.7"),
         ("fd00::1", &["::ffff:198.51.100.7"], "198.51.100.7"),
-        // The client can put its own entries at the start of the list, so those must be ignored.
+        // A client can forge entries at the start of `X-Forwarded-For`. Check that those entries
+        // are ignored.
         ("10.0.0.1", &["192.0.2.9, 198.51.100.7"], "198.51.100.7"),
         ("10.0.0.1", &["192.0.2.9", "198.51.100.7"], "198.51.100.7"),
         (

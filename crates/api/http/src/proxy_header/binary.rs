@@ -35,8 +35,8 @@ pub(super) fn read(bytes: &[u8]) -> Result<Option<(ProxyHeader, usize)>, ProxyHe
     let Some(bytes) = bytes.get(..length) else {
         return Ok(None);
     };
-    // Handle local connections ourselves. The specification says that their addresses must be
-    // ignored, but the `ppp` crate would validate them.
+    // Handle the `LOCAL` command without using the `ppp` crate. The specification says that the
+    // addresses in such a header must be ignored, but `ppp` would validate them.
     if command == Version::Two | Command::Local {
         return Ok(Some((ProxyHeader::Local, length)));
     }
@@ -49,7 +49,8 @@ fn header(bytes: &[u8]) -> Option<ProxyHeader> {
     let source = match (header.protocol, header.addresses) {
         (Protocol::Stream, Addresses::IPv4(addresses)) => addresses.source_address.into(),
         (Protocol::Stream, Addresses::IPv6(addresses)) => addresses.source_address.into(),
-        // Datagrams, Unix sockets and unspecified addresses do not identify a TCP client.
+        // The header does not describe a TCP connection. It is for a datagram or a Unix socket, or
+        // the address is unspecified.
         _ => return Some(ProxyHeader::Unknown),
     };
     client(source, header.tlvs())
@@ -65,7 +66,8 @@ fn client(address: IpAddr, fields: TypeLengthValues<'_>) -> Option<ProxyHeader> 
         let field = field.ok()?;
         match (field.kind, &*field.value) {
             (ENCRYPTION, [flags, ..]) => client.is_encrypted = flags & IS_ENCRYPTED != 0,
-            // An empty ID means that the client did not connect through an endpoint.
+            // Skip an empty endpoint ID, which means that the client did not connect through a VPC
+            // endpoint.
             (AWS, [AWS_ENDPOINT, id @ ..]) if !id.is_empty() => {
                 let id = str::from_utf8(id).ok().filter(|id| is_endpoint_name(id))?;
                 if client.endpoint.replace(Arc::from(id)).is_some() {

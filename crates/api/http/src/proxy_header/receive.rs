@@ -21,8 +21,9 @@ async fn receive_whole(stream: &mut TcpStream) -> Result<ProxyHeader, ProxyHeade
     let mut buffer = vec![0; BYTES_MAX];
     let mut consumed_bytes = 0;
     loop {
-        // Peek first, so that we never read past the end of the header. The header bytes are
-        // consumed below, which makes the next peek wait for new data.
+        // Peek at the data instead of reading it, so that we never consume bytes that follow the
+        // header. Below, we consume the bytes that turn out to be part of the header. That way, the
+        // next peek waits for new data instead of returning the same bytes again.
         let peeked_bytes = stream.peek(&mut buffer[consumed_bytes..]).await?;
         if peeked_bytes == 0 {
             return Err(io::Error::from(io::ErrorKind::UnexpectedEof).into());

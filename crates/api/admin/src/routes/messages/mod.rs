@@ -174,8 +174,8 @@ impl PeekRequest {
         Ok(builder.page)
     }
 
-    /// Returns the position at which the page starts. Fails if the token belongs to a different
-    /// queue or message state.
+    /// Returns the position at which the page starts. Fails if the pagination token was issued for
+    /// a different queue or a different message state.
     fn start_position(&self, queue: &Arc<QueueInfo>) -> Result<PeekPosition, PeekError> {
         match self.token {
             None => Ok(PeekPosition::default()),
@@ -210,9 +210,10 @@ impl<'a> PageBuilder<'a> {
             || self.page.scanned >= SCANNED_MAX
     }
 
-    /// Adds messages that could not be decrypted to the page. If the page is already full, `rest`
-    /// is the position at which the next page starts, and messages from that position onward are
-    /// left for that page.
+    /// Adds entries to the page for the messages that could not be decrypted.
+    ///
+    /// If the page is already full, `rest` is the position at which the next page starts. Messages
+    /// at or after that position are skipped, because the next page will report them.
     fn add_unreadable(&mut self, messages: Vec<UnreadableMessage>, rest: Option<PeekPosition>) {
         let messages = messages.into_iter();
         let before = messages.filter(|it| rest.is_none_or(|rest| it.position.place < rest.place));

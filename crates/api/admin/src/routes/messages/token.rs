@@ -111,8 +111,8 @@ mod tests {
             };
             let text = token.encode();
             assert_eq!(Token::decode(&text), Some(token));
-            // Every truncated token must be rejected, except for the one that is 16 characters
-            // long. That prefix happens to be a valid token for the start of the partition.
+            // Truncating a token should make it invalid. Skip the length 16, because the first 16
+            // characters happen to form a valid token that points to the start of the partition.
             for cut in (1..text.len()).filter(|cut| *cut != 16) {
                 assert_eq!(Token::decode(&text[..cut]), None, "{cut}");
             }

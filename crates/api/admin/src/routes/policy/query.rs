@@ -80,8 +80,8 @@ fn condition_key(parameter: &str) -> Result<String, String> {
 
 /// Parses the action, and returns it along with the name of the queue or topic that it applies to.
 ///
-/// If the action has no service prefix, we assume that it belongs to SQS. It is treated as an SNS
-/// action only if a topic was specified, or if SQS has no action with that name.
+/// An action without a service prefix could belong to either SQS or SNS. If the request specifies a
+/// topic, we try SNS first. Otherwise, we try SQS first.
 fn action_and_name(
     action: &str,
     queue: Option<String>,

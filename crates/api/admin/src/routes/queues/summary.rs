@@ -79,8 +79,8 @@ fn diagnose(overview: &QueueOverview) -> Option<QueueProblem> {
     let is_overdue = messages.oldest_age.is_some_and(|age| age >= WAIT_MAX);
     let received = traffic.received.last.as_ref();
     let is_polled = received.is_some_and(|last| last.ago < WAIT_MAX);
-    // A consumer that is processing a slow message may not poll for a long time, so an in-flight
-    // message also counts as evidence of a consumer.
+    // A consumer may stop polling for a long time while it processes a message. So if any message
+    // is in flight, assume that the queue has a consumer.
     let has_consumer = is_polled || messages.in_flight > 0;
     match (has_messages && is_overdue, has_consumer) {
         (true, false) => Some(QueueProblem::NoConsumer),

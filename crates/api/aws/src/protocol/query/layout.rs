@@ -1,7 +1,8 @@
 /// Describes how a type from the service model is encoded in the Query protocol.
 ///
-/// Collections are flattened, so each element becomes a separate request parameter or XML element.
-/// These parameters and elements do not have the same names as in JSON.
+/// The Query protocol flattens lists and maps, which means that each entry becomes a separate
+/// request parameter or XML element. Note that the names used for these entries differ from the
+/// field names in JSON.
 #[derive(Debug)]
 pub(crate) enum Layout {
     /// A string, a number, a boolean or base64-encoded bytes.

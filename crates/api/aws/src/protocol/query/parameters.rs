@@ -66,8 +66,9 @@ impl Parameters {
             }
             entries.push(Entry { name, value });
         }
-        // If a name is repeated, the last value must win. `dedup_by_key` keeps the first of each
-        // run and the sort is stable, so reverse the entries first.
+        // If a name is repeated, we want to keep its last value, but `dedup_by_key` keeps the
+        // first. To get the right one, reverse the entries before sorting them. The sort is stable,
+        // so duplicates stay in reverse order.
         entries.reverse();
         entries.sort_by_key(|entry| &text[entry.name.clone()]);
         entries.dedup_by_key(|entry| &text[entry.name.clone()]);
@@ -110,8 +111,9 @@ impl<'a> Node<'a> {
 
     /// Returns the child node called `name`, if there is one.
     pub(super) fn part(self, name: &str) -> Option<Node<'a>> {
-        // The entries are sorted and `/` comes right after `.` in ASCII, so the child's entries are
-        // the ones between `name.` and `name/`.
+        // The child's entries are those that start with `name.`. The entries are sorted, and `/` is
+        // the next ASCII character after `.`, so we can find the range by searching for `name.` and
+        // `name/`.
         let position = |separator: u8| {
             self.descendants.partition_point(|entry| {
                 let rest = self.rest(entry);
@@ -132,8 +134,9 @@ impl<'a> Node<'a> {
 
     /// Returns the elements of a collection, ordered by their indexes.
     ///
-    /// Older clients send a single element without an index, so such a value is treated as a list
-    /// of one element. boto3 sends an empty list as an empty value, so that is accepted too.
+    /// Two special cases are supported. Older clients send a single element without an index, which
+    /// we treat as a list of one element. boto3 sends an empty list as a parameter with an empty
+    /// value, which we treat as an empty list.
     pub(super) fn elements(self) -> Vec<Node<'a>> {
         let numbered = self.descendants.iter().filter_map(|entry| {
             let part = self.rest(entry).split('.').next()?;

@@ -8,11 +8,13 @@ use serde::{Serialize, Serializer};
 use super::layout::Layout;
 use super::parameters::{Node, Parameters};
 
-/// Returns the request as JSON, or `None` if the JSON would be longer than `bytes_max`. The JSON
-/// can be much longer than the parameters, because an escape sequence takes six bytes.
+/// Converts the request's parameters to JSON.
 ///
-/// Parameters that are not in the layout are dropped. These are signature parameters and unknown
-/// parameters, which AWS also ignores.
+/// Returns `None` if the JSON would be longer than `bytes_max`. Note that the JSON can be much
+/// longer than the original parameters, because escaping a character takes up to six bytes.
+///
+/// Parameters that `layout` does not describe are left out. This applies to the signature
+/// parameters, and to unknown parameters, which AWS ignores as well.
 pub(crate) fn to_json(
     layout: &Layout,
     parameters: &Parameters,

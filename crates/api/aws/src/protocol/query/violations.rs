@@ -11,9 +11,9 @@ const REPORTED_MAX: usize = 16;
 #[derive(Debug, Default)]
 pub(super) struct Violations {
     constraints: Vec<String>,
-    /// AWS reports some pattern violations as a standalone sentence rather than in the list of
-    /// constraints. This holds the first such message, which is only used if `constraints` is
-    /// empty.
+    /// AWS normally reports violations as a list of failed constraints, but it uses a standalone
+    /// message for certain patterns. This field holds the first such message. It is only reported
+    /// if `constraints` is empty.
     sentence: Option<String>,
     omits_values: bool,
 }

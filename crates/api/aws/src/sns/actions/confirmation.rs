@@ -1,8 +1,11 @@
 //! Confirmation of cross-account subscriptions.
 //!
-//! A queue in another account is first sent a confirmation token. It receives no notifications
-//! until a caller presents that token. The token consists of random bytes followed by the
-//! subscription ARN, encoded in hexadecimal. Only its digest is stored.
+//! When a caller subscribes a queue that belongs to another account, we first send a confirmation
+//! token to that queue. The queue receives no notifications until someone passes the token to
+//! `ConfirmSubscription`.
+//!
+//! The token consists of random bytes followed by the subscription ARN, encoded in hexadecimal. We
+//! store only a digest of the token.
 
 use std::sync::Arc;
 
@@ -53,8 +56,9 @@ pub(super) async fn confirm(context: &Context<'_, impl Backend>, request: Reques
     let digest = digest_of(&decode_hex(&request.token).ok_or_else(unknown)?);
     let plan = || {
         let Some((topic, mut subscription)) = context.find_subscription()? else {
-            // If the record is still there, the subscription must have expired. Its token has then
-            // expired too, so report an invalid token rather than a missing subscription.
+            // There is no active subscription. If its record still exists, the subscription must
+            // have expired, along with its token. In that case, report an invalid token rather than
+            // a missing subscription.
             let record = context
                 .service
                 .read(&records::subscription(&arn.to_string()))?;

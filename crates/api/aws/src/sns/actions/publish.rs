@@ -182,8 +182,8 @@ async fn publish(
     });
     let sent = context.service.publish(context.caller, publish).await?;
     for ((id, outcome), sent) in outcomes.iter().zip(&sent) {
-        // If the message was a duplicate, we get back the ID of the original instead of its own.
-        // Leave duplicates out of the metrics.
+        // Do not count duplicate messages in the metrics. We can recognize a duplicate because the
+        // backend returns the original message's ID instead of the ID that we assigned.
         if *id == sent.id {
             context.record_outcome(&parsed_topic.topic.arn, outcome);
         }

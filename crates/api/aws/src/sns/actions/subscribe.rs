@@ -101,9 +101,10 @@ fn endpoint(topic: &TopicArn, request: &Request) -> Result<QueueArn, SnsError> {
     }
 }
 
-/// Finds the topic's subscriptions that expired before they were confirmed, and builds a change
-/// that deletes up to [`DELETE_BATCH_SIZE`] of them. Returns that change and the subscriptions that
-/// have not expired.
+/// Cleans up subscriptions that expired before they were confirmed.
+///
+/// Returns a change that deletes up to [`DELETE_BATCH_SIZE`] expired subscriptions, along with a
+/// list of the topic's unexpired subscriptions.
 fn without_expired(
     context: &Context<'_, impl Backend>,
     topic: &Topic,

@@ -77,8 +77,8 @@ pub(super) fn add(
     if tags.len() > TAGS_MAX {
         return Err(SnsError::TooManyTags);
     }
-    // Reject tag keys that differ only in case. Policy conditions are case-insensitive, so one of
-    // the tags would hide the other.
+    // Reject tag keys that differ only in case. Policy conditions ignore case when they look up a
+    // tag, so they would only ever see one of the two tags.
     let distinct = BTreeSet::from_iter(tags.keys().map(|key| key.to_lowercase()));
     if context.call.requester().is_enforced() && distinct.len() < tags.len() {
         return Err(invalid(

@@ -22,8 +22,8 @@ use crate::sns::topic::Topic;
 use crate::sns::validation::{delivery_policy, policy, topic_attributes};
 use crate::sns::xml::{map, text};
 
-/// Maximum number of subscriptions to delete at a time. This keeps each change within the limit of
-/// 64 modified records.
+/// Maximum number of subscriptions to delete at a time. A limit is needed because a single change
+/// to the record store can modify at most 64 records.
 pub(super) const DELETE_BATCH_SIZE: usize = 30;
 const DATA_PROTECTION_BYTES_MAX: usize = 30_720;
 
@@ -129,8 +129,9 @@ fn new_topic(
     Ok(topic)
 }
 
-/// Deletes a topic and its subscriptions in batches. The topic itself is deleted with the last
-/// batch, so a retry can finish an interrupted deletion.
+/// Deletes a topic and its subscriptions. The subscriptions are deleted in batches, and the topic
+/// is deleted together with the last batch. If the request is interrupted, the topic still exists,
+/// so the client can retry to finish the deletion.
 pub(super) async fn delete(context: &Context<'_, impl Backend>) -> ActionResult {
     let arn = context.topic_arn()?;
     let plan = || {

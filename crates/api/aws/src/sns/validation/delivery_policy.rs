@@ -169,7 +169,8 @@ fn check_text(name: &str, text: &str, location: &str) -> Result<(), SnsError> {
     match (name, text.split(';').next().unwrap_or_default()) {
         ("backoffFunction", "linear" | "arithmetic" | "geometric" | "exponential")
         | ("headerContentType", "application/json" | "text/plain") => Ok(()),
-        // A subscription with raw delivery may use other content types.
+        // Only a topic's policy is restricted to the content types above. A subscription's policy
+        // may specify others, for use with raw delivery.
         ("headerContentType", _) if !location.starts_with("http.") => Ok(()),
         ("backoffFunction", _) => rejected(format_args!(
             "Invalid JSON member value [{location}]: the value [{text}] is not a valid backoff function"

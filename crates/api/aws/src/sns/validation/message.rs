@@ -56,8 +56,8 @@ impl MessageInput {
         }
     }
 
-    /// Validates everything except the subject and the size. The caller checks the size, because
-    /// batches report that error differently.
+    /// Validates everything except the message's subject and size. The size check is left to the
+    /// caller, because `Publish` and `PublishBatch` report oversized messages differently.
     pub(in crate::sns) fn check(
         self,
         topic: &Topic,

@@ -103,7 +103,8 @@ pub(in crate::sns) fn is_same(topic: &TopicArn, name: &str, stored: &str, reques
     match name {
         _ if stored == requested => true,
         "Policy" => resource_policy::are_equivalent(stored, requested, &topic.region),
-        // Normalize the stored policy too, because earlier versions of Squorum stored null members.
+        // Normalize the stored policy before comparing it. A policy stored by an earlier version of
+        // Squorum may contain null fields, which normalization removes.
         "DeliveryPolicy" => delivery_policy::validate(stored).is_ok_and(|it| it == requested),
         _ => false,
     }

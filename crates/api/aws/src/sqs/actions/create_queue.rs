@@ -51,14 +51,16 @@ pub(super) async fn handle<S: Backend>(
 
 /// Retries a `CreateQueue` request that failed because the existing queue has a different policy.
 ///
-/// The metadata state machine compares policies as strings. If the stored policy is equivalent to
-/// the requested one, this function repeats the request with the stored string, so that the
-/// remaining attributes are compared as well.
+/// The metadata state machine compares policies as strings, so it reports a mismatch even if two
+/// policies differ only in notation. If the policies are equivalent, we repeat the request with the
+/// stored policy's exact text. The state machine can then go on to compare the remaining
+/// attributes.
 async fn retry_with_stored_policy<S: Backend>(
     context: &Context<'_, S>,
     create: Authorized<CreateQueue>,
 ) -> Result<Arc<QueueInfo>, ServiceError> {
-    // Clear the attempt ID so that this command is not deduplicated as a retry of the first one.
+    // Clear the attempt ID. Otherwise, the new command would be mistaken for a retry of the one
+    // that just failed.
     let caller = &Caller {
         attempt: None,
         ..context.caller.clone()

@@ -108,8 +108,8 @@ fn redrive_policy(policy: &RedrivePolicy) -> String {
 
 /// Formats the `KmsDataKeyReusePeriodSeconds` attribute.
 ///
-/// Returns `None` if the queue has no KMS key and the period has its default value. AWS omits the
-/// attribute in that case, even if it was set explicitly.
+/// Returns `None` if the queue has no KMS key and the reuse period is equal to the default. AWS
+/// omits the attribute in that case, even if the client explicitly set it to the default value.
 fn reuse_period(attributes: &QueueAttributes) -> Option<String> {
     let seconds = attributes.kms_data_key_reuse_period_seconds;
     let is_default = seconds == QueueAttributes::KMS_REUSE_SECONDS_DEFAULT;

@@ -33,8 +33,8 @@ impl TaskHandle {
     }
 
     pub(in crate::sqs) fn decode(text: &str) -> Result<TaskHandle, ApiError> {
-        // Truncate the input so that we never decode a huge string. Valid handles are far below the
-        // limit, and anything that does get truncated fails to parse as JSON.
+        // Truncate the input so that we never decode a huge string. A valid handle is too short to
+        // be truncated. If the input is truncated, it will fail to parse below.
         let json = STANDARD.decode(truncate(text)).ok();
         let handle = json.and_then(|json| serde_json::from_slice(&json).ok());
         handle.ok_or(ApiError::ParameterRejected(

@@ -56,7 +56,8 @@ pub(super) async fn handle<S: Backend>(
             ServiceError::AttemptNotRetryable => ApiError::attempt_not_retryable(&attempt_id),
             error => error.into(),
         })?;
-    // Any early return below drops the delivery, which releases the messages back to the queue.
+    // If we return early after this point, `delivery` is dropped, which makes its messages visible
+    // in the queue again.
     if !delivery.messages.is_empty() && started_at.elapsed() >= REAUTHORIZE_AFTER {
         context.reauthorize_receive(queue).await?;
     }
@@ -81,8 +82,9 @@ pub(super) async fn handle<S: Backend>(
 /// Returns the system attributes requested in `AttributeNames` or `MessageSystemAttributeNames`,
 /// without duplicates.
 ///
-/// The AWS service model defines the older `AttributeNames` parameter as a list of queue attribute
-/// names, so those names are accepted in that list and ignored.
+/// `AttributeNames` is the older of the two parameters, and the AWS service model declares it as a
+/// list of queue attribute names. For that reason, we ignore any queue attribute names in that list
+/// instead of rejecting them.
 fn requested(
     request: &ReceiveMessageRequest<'_>,
 ) -> Result<Vec<MessageSystemAttributeName>, ApiError> {

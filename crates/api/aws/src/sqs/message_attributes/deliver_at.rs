@@ -15,10 +15,9 @@ const FORMAT_RULE: &str = "Must be a Number or String containing milliseconds si
 const SECONDS_RULE: &str =
     "Must be milliseconds since the Unix epoch, but the value appears to be in seconds.";
 /// Timestamps in this range are rejected, because the sender probably used seconds instead of
-/// milliseconds.
-///
-/// Read as seconds, they are dates after 2001. Read as milliseconds, they fall between 1970 and
-/// 1973, so the message would be delivered immediately.
+/// milliseconds. For example, 1,000,000,000 seconds after the epoch is a date in 2001, but the same
+/// number of milliseconds is a date in 1970. If we accepted such a timestamp, the message would be
+/// delivered immediately.
 const LIKELY_SECONDS: std::ops::Range<u64> = 1_000_000_000..100_000_000_000;
 const NANOSECONDS_PER_MS: i128 = 1_000_000;
 
@@ -44,8 +43,8 @@ pub(crate) fn deliver_at_of<'a>(
         ));
     };
     let at = if is_digits(text) {
-        // Saturate on overflow. Such a time is beyond any retention period, so the message will be
-        // rejected later.
+        // If the number is too large for a `u64`, use `u64::MAX`. That time is beyond the queue's
+        // retention period, so the message will be rejected later.
         let at_ms = text.parse().unwrap_or(u64::MAX);
         if LIKELY_SECONDS.contains(&at_ms) {
             return Err(ApiError::invalid(text, DELIVER_AT, SECONDS_RULE));

@@ -44,12 +44,12 @@ impl<'a> Value<'a> {
     }
 }
 
-/// Encodes validated attributes for storage. The attributes must be sorted by name, and `digest` is
-/// their MD5 digest as sent.
+/// Encodes validated attributes for storage. The attributes must be sorted by name, and `digest`
+/// must be the MD5 digest of the attributes that the client sent.
 ///
-/// Numbers are normalized to plain notation. If that changes any value, the digest is recomputed,
-/// because SDKs verify the digest in a receive response against the returned attributes. The stored
-/// digest then differs from the one in the send response.
+/// Numbers are normalized to plain notation. If this changes any value, we have to recompute the
+/// digest, because SDKs check that the digest in a receive response matches the attributes in that
+/// response. In that case, the send response and the receive response contain different digests.
 pub(crate) fn encode_normalized(attributes: &[Attribute<'_>], digest: [u8; 16]) -> Bytes {
     if !attributes
         .iter()

@@ -100,12 +100,13 @@ impl OutgoingMessage<'_> {
 
     /// Validates the message and computes its digests.
     ///
-    /// `source` is the request body. The message body points into that buffer where possible.
-    /// `trace_header` is the request's trace header, which is used if the message does not have its
-    /// own.
+    /// `source` is the request body. Where possible, the message body shares that buffer instead of
+    /// being copied. `trace_header` is the request's trace header, which is used if the message
+    /// does not have its own.
     ///
-    /// The caller must check the message size and that the required IDs are present, because
-    /// batches report those errors differently.
+    /// This method does not check the message size or whether the required IDs are present. Those
+    /// checks are left to the caller, because `SendMessage` and `SendMessageBatch` report the
+    /// errors differently.
     pub(crate) fn prepare(
         self,
         queue: &QueueInfo,
@@ -181,9 +182,10 @@ impl OutgoingMessage<'_> {
     }
 }
 
-/// Validates and returns the message's scheduled delivery time. A delivery time overrides all
-/// delays, so a message cannot also set `DelaySeconds`. A delay of zero is allowed, because clients
-/// send it to mean no delay.
+/// Validates and returns the message's scheduled delivery time.
+///
+/// A delivery time overrides any delay, so it is an error to set `DelaySeconds` as well. As an
+/// exception, `DelaySeconds` may be zero, because clients use that value to mean "no delay".
 fn check_deliver_at(
     queue: &QueueInfo,
     attributes: &[Attribute<'_>],

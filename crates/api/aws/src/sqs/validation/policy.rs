@@ -1,7 +1,8 @@
 //! Validation of a queue's `Policy` attribute.
 //!
-//! This module checks size limits and action names, and skips anything that is not shaped like a
-//! statement. The rest of the policy is validated only when policies are enforced.
+//! This module only checks the size limits and the action names. It skips any part of the document
+//! that does not look like a statement. If policies are being enforced, the policy is also fully
+//! validated in a separate step.
 
 use serde_json::Value;
 use squorum_types::limits::{
@@ -83,8 +84,9 @@ fn one_or_more(value: Option<&Value>) -> &[Value] {
     }
 }
 
-/// Counts the values nested in an object's members. For `Principal`, this is the number of accounts
-/// and services. For `Condition`, it is the number of condition keys across all operators.
+/// Counts the values in a policy element such as `Principal` or `Condition`. For `Principal`, the
+/// result is the total number of accounts and services. For `Condition`, it is the total number of
+/// condition keys across all operators.
 fn one_or_more_within(value: Option<&Value>) -> usize {
     let count = |value: &Value| match value {
         Value::Object(keys) => keys.len(),

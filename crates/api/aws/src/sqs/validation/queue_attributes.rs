@@ -39,8 +39,8 @@ pub(crate) fn create_queue(
     let is_fifo = match fifo_queue.map(|text| parse_bool(QueueAttributeName::FifoQueue, text)) {
         Some(Ok(is_fifo)) => is_fifo,
         Some(Err(error)) if name.ends_with(QueueName::FIFO_SUFFIX) => return Err(error),
-        // A standard queue has no `FifoQueue` attribute, so any value is rejected below as an
-        // unknown attribute.
+        // We can ignore an invalid value here. Standard queues do not support the `FifoQueue`
+        // attribute at all, so it is rejected below as an unknown attribute.
         Some(Err(_)) | None => false,
     };
     let parsed = QueueName::parse(name);

@@ -6,8 +6,8 @@ use crate::sqs::error::ApiError;
 /// Maximum length of a queue URL. An HTTP client cannot send a longer URL to a node.
 const URL_BYTES_MAX: usize = 64 * 1024;
 
-/// The account and queue name in a queue URL. Only the last two path segments are significant, so
-/// clients can use any host name for the service.
+/// The account and queue name in a queue URL. They are taken from the last two path segments. The
+/// rest of the URL is ignored, so clients can use any host name to reach the service.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct QueueAddress {
     /// The queue's account. If the URL does not include one, this is `None` and the caller's

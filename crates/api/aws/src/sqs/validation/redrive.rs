@@ -26,8 +26,8 @@ pub(super) fn parse_redrive(text: &str) -> Result<Option<RedrivePolicy>, ApiErro
         };
         object.get(name).ok_or_else(missing)
     };
-    // Look up `maxReceiveCount` first. If both members are missing, that is the one that AWS
-    // reports.
+    // If both fields are missing, AWS reports the error for `maxReceiveCount`, so check that field
+    // first.
     let (receives, target) = (member("maxReceiveCount")?, member("deadLetterTargetArn")?);
     if object.len() > 2 {
         return Err(rejected(
