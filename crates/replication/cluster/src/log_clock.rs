@@ -1,11 +1,12 @@
 //! The clock that provides the timestamps in a Raft group's log entries.
 //!
-//! Delays, timeouts and retention periods are measured with the log clock, so it advances with the
-//! leader's monotonic clock and is not affected by jumps in the wall clock. The log clock matches
-//! the members' wall clock until that clock jumps, for example when an operator corrects it. From
-//! then on the two clocks differ, and each entry records the offset between them. When the cluster
-//! restarts after a full shutdown, it uses this offset and the wall clock to work out how long it
-//! was down.
+//! Delays, timeouts and retention periods are measured with the log clock, so it must not be
+//! affected by jumps in the wall clock. It therefore advances with the leader's monotonic clock.
+//!
+//! Normally, the log clock shows the same time as the members' wall clocks. If the wall clock
+//! jumps, for example because an operator corrects it, the log clock does not follow. From then on,
+//! each log entry records the offset between the two clocks. When the cluster restarts after a full
+//! shutdown, it uses this offset and the wall clock to work out how long it was down.
 
 use std::sync::Arc;
 
@@ -17,9 +18,10 @@ use crate::ClusterClock;
 
 /// The threshold that separates clock drift from a jump in the wall clock.
 ///
-/// A smaller difference between the log clock and the wall clock is treated as drift or measurement
-/// error, and is corrected gradually. This value therefore also limits the error that those
-/// corrections can add to any duration.
+/// If the log clock and the wall clock differ by no more than this amount, we assume that the cause
+/// is drift or measurement error, and we adjust the log clock gradually. Larger differences are
+/// never corrected in this way, so this value also limits the error that an adjustment can add to a
+/// measured duration.
 const DRIFT_MS_MAX: u64 = 500;
 
 /// Maximum drift correction, in milliseconds per second.
@@ -47,8 +49,8 @@ struct State {
     now_ms: u64,
     /// The monotonic clock reading that corresponds to `now_ms`.
     steady_ms: u64,
-    /// The part of the allowed drift correction that amounted to less than one millisecond. It is
-    /// carried over to the next update.
+    /// The fraction of a millisecond of drift correction that was left over from the last update.
+    /// It is carried over to the next update.
     slew_remainder: u64,
     wall_ahead_ms: i64,
     /// The wall clock offset stored in the last applied entry.
@@ -76,8 +78,9 @@ impl LogClock {
     /// Waits until the current time is known. Nothing may be proposed before then, because the
     /// entry would get a timestamp that is too old.
     pub async fn wait_until_known(&self) {
-        // Start the log clock as soon as the time is known. If we left this until later, a new
-        // member could join in between, and we might again have too few clock readings.
+        // Start the log clock as soon as the time is known. If we waited until the clock is first
+        // used, a new member could join in the meantime. We would have no reading from that
+        // member's clock yet, so the time could become unknown again.
         while !self.advance().is_running {
             self.members.wait_until_known().await;
         }
@@ -212,9 +215,9 @@ impl State {
         if stamp.wall_ahead_ms != self.logged_ahead_ms {
             next.logged_ahead_ms = stamp.wall_ahead_ms;
             next.wall_ahead_ms = stamp.wall_ahead_ms;
-            // Either the wall clock jumped while this node was down, or we are applying this entry
-            // late. In both cases our estimate from the wall clock is wrong, so restart from the
-            // entry's timestamp.
+            // If our clock is far from the entry's timestamp, either the wall clock jumped while
+            // this node was down or we are applying the entry late. In both cases, the time that we
+            // estimated from the wall clock is wrong, so reset the clock to the entry's timestamp.
             if next.now_ms.abs_diff(stamp.now.0) > DRIFT_MS_MAX {
                 next.now_ms = stamp.now.0;
                 next.is_running = false;

@@ -43,8 +43,8 @@ impl ClusterPeers {
     pub fn waiting(&self) -> Vec<JoiningNode> {
         let membership = self.membership.get();
         let waiting = self.introducer.joining_nodes().waiting().into_iter();
-        // Filter out nodes that have already been admitted, because their join requests take a few
-        // seconds to expire.
+        // A node's join request takes a few seconds to expire after the node has been admitted, so
+        // filter out nodes that were already admitted.
         let is_new = |node| membership.member(node).is_none() && !membership.is_removed(node);
         waiting
             .filter(|joining_node| is_new(joining_node.node))

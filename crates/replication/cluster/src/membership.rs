@@ -31,9 +31,10 @@ impl MembershipSender {
 
     /// Publishes `membership` unless it is older than the current value.
     ///
-    /// An older version can arrive after a restart, because the metadata replica may lag behind the
-    /// cluster record. A membership with the same version is accepted if it differs, because the
-    /// cluster record does not store removed members.
+    /// After a restart, the current value is loaded from the cluster record. The local replica of
+    /// the metadata group may lag behind that record, so it can pass us an older version, which we
+    /// ignore. If the version is the same but the contents differ, we accept the update. This is
+    /// necessary because the cluster record does not store removed members.
     pub fn publish(&self, membership: ClusterMembership) {
         self.0.send_if_modified(|current| {
             let is_newer = membership.version > current.version;

@@ -16,8 +16,8 @@ use squorum_types::NodeId;
 const FORMAT: u8 = 1;
 const OWN_ROWS: u32 = u32::MAX;
 const RECORD: u8 = 1;
-/// Identifies the row in which we store the incarnations of the other members and the entries that
-/// they have acknowledged.
+/// Identifies the row that stores each peer's incarnation and the log entries that the peer has
+/// acknowledged.
 pub(super) const NOTES: u8 = 2;
 
 /// The progress of cluster bootstrap, as known to this node.

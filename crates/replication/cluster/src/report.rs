@@ -222,7 +222,8 @@ impl From<proto::NodeReport> for NodeReport {
             }),
             usable_bytes: report.disk_usable_bytes,
             has_started: report.has_started,
-            // Version 0.1.0 does not report its feature level, which is 1.
+            // Version 0.1.0 does not report a feature level. It only supports level 1, so use that
+            // as the default.
             feature_level: report.feature_level.max(1),
             stored_feature_level: report.stored_feature_level,
             reachable_members: report.reachable_members.into_iter().map(NodeId).collect(),

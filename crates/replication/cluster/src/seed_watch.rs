@@ -1,8 +1,9 @@
 //! Detects seeds that belong to another cluster.
 //!
-//! A node joins the cluster of its seeds only if its data directory is empty. A node that was first
-//! started without seeds therefore remains a separate cluster, even though clients expect all seeds
-//! to serve the same queues.
+//! A node only joins its seeds' cluster if its data directory is empty. If the node was first
+//! started without seeds, it has already formed a cluster of its own, and adding seeds later does
+//! not change that. This is a problem because clients expect the node and its seeds to serve the
+//! same queues.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -19,7 +20,8 @@ use crate::bootstrap::request_introduction;
 use crate::{Introduction, MembershipWatch, Stage, stopped};
 
 const INTERVAL: Duration = Duration::from_secs(1);
-/// If a seed that belongs to another cluster stops responding, we keep reporting it for this long.
+/// How long we continue to report that a seed belongs to another cluster after the seed has stopped
+/// responding.
 const OTHER_CLUSTER_EXPIRY: Duration = Duration::from_secs(30);
 
 /// The kind of node found at a seed address.
@@ -99,11 +101,11 @@ impl SeedWatch {
         self.addresses.iter().map(seed).collect()
     }
 
-    /// Checks whether this node's seeds belong to a different cluster, and if so, returns a reason
-    /// to fail the readiness check.
+    /// Checks whether this node's seeds belong to a different cluster. If they do, returns a
+    /// message that explains why the node is not ready.
     ///
-    /// The check passes as long as at least one seed is in this cluster, so that a single outdated
-    /// seed does not take a working cluster out of service.
+    /// The check passes as long as at least one seed is in this cluster. This prevents a single
+    /// outdated seed from taking a working cluster out of service.
     pub fn conflict(&self) -> Option<String> {
         let seeds = self.seeds();
         if seeds.iter().any(|seed| seed.state == SeedState::Member) {

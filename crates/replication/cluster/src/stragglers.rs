@@ -35,9 +35,9 @@ pub fn straggler(members: &[ObservedMember], level: u32) -> Option<Straggler> {
     older.chain(silent).next()
 }
 
-/// Returns `true` if every member has persisted the metadata group's upgrade to `level`. Once this
-/// is true, no member can be restarted with an older binary, so it is safe to upgrade the shards as
-/// well.
+/// Returns `true` if every member has recorded on disk that the metadata group is at feature level
+/// `level`. From that point on, no member can be restarted with an older binary, so it is safe to
+/// raise the feature level of the shards as well.
 pub fn all_have_stored(members: &[ObservedMember], level: u32) -> bool {
     members.iter().all(|member| {
         let report = member.report.as_ref();

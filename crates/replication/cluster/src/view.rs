@@ -452,8 +452,9 @@ mod tests {
         assert!(view.is_cut_off() && !view.is_alive(NodeId(2)));
     }
 
-    /// A member that has not responded yet gets a grace period. Otherwise, a node that has just
-    /// started would allow an operator to treat a running member as lost.
+    /// A member that has not responded yet gets a grace period. Without it, a node that has just
+    /// started would consider all of its peers unreachable, and would let an operator treat a
+    /// running member as lost.
     #[tokio::test(start_paused = true)]
     async fn a_member_that_never_responded_times_out_after_a_second() {
         let view = view(1, &[1, 2, 3]);

@@ -18,8 +18,9 @@ use crate::raft_types::RaftVote;
 /// Maximum time for which one phase of a campaign can keep other nodes from starting an election.
 /// If a sync takes longer than this, we assume that the disk has stalled.
 const PHASE_MAX: Duration = Duration::from_millis(2_500);
-/// How long a campaign remains active after it last made progress. This bridges the gap between two
-/// phases, and gives the winner's first message time to reach the other members.
+/// How long a campaign remains active after it last made progress. This keeps the campaign active
+/// between the end of one phase and the start of the next. It also gives the new leader's first
+/// message time to reach the other members.
 const GRACE: Duration = Duration::from_millis(100);
 
 #[derive(Debug)]
@@ -46,7 +47,8 @@ enum Phase {
     TakingOver,
     SyncingVote,
     CollectingVotes,
-    /// This node has won the election, or has just finished the `TakingOver` phase.
+    /// This node has just won the election or finished the `TakingOver` phase. It keeps vetoing
+    /// other candidates for a short grace period.
     Settling,
 }
 
@@ -66,8 +68,8 @@ impl Campaign {
         Campaign { node, state }
     }
 
-    /// Records that leadership is being transferred to `successor`. Returns `None` if that is
-    /// another node, or if this node is already a candidate.
+    /// Records that leadership is being transferred to `successor`. Does nothing and returns `None`
+    /// if `successor` is another node, or if this node is already a candidate.
     pub(crate) fn transfer_to(&self, successor: NodeId) -> Option<TakeOver<'_>> {
         let mut state = self.state.lock();
         (successor == self.node && state.phase != Phase::SyncingVote).then(|| {
@@ -110,8 +112,8 @@ impl Campaign {
         }
     }
 
-    /// Returns the most recent leader. Candidates do not wait for the old leader to respond,
-    /// because its failure is usually what caused the election.
+    /// Returns the most recent leader. A candidate does not wait for a response from that leader,
+    /// because an election usually means that the leader has failed.
     pub(crate) fn last_leader(&self) -> Option<NodeId> {
         self.state.lock().last_leader
     }
@@ -119,8 +121,8 @@ impl Campaign {
     /// Returns `true` if `rival` must postpone its election. `pending` lists the peers that have
     /// not yet responded to this node's vote requests.
     ///
-    /// A peer that declined to vote for this node is never vetoed, so a split vote is resolved
-    /// without delay.
+    /// We never veto a rival that has declined to vote for this node. If the vote was split, the
+    /// rival can then start a new election without delay.
     pub(crate) fn vetoes(&self, rival: NodeId, pending: &[NodeId]) -> bool {
         let state = self.state.lock();
         let is_recent = state.progressed.elapsed() < GRACE;

@@ -29,8 +29,8 @@ impl EntryBuffer {
 
     pub(crate) fn into_command(self) -> Command {
         let EntryBuffer { mut tag, body } = self;
-        // `unsplit` does not need to copy anything unless the body was reallocated, because the tag
-        // and body are otherwise still adjacent in memory.
+        // The tag and the body are still adjacent in memory unless the body was reallocated, so
+        // `unsplit` can normally join them without copying.
         tag.unsplit(body);
         Command(tag.freeze())
     }

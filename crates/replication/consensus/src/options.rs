@@ -140,14 +140,15 @@ impl GroupOptions {
             // Pre-vote prevents a partitioned node from deposing a leader that the other members
             // can still reach.
             enable_pre_vote: Some(true),
-            // Applied state is not durable when `apply` returns, so a leader cannot simply resume
-            // after a restart. It must win a new election and apply an entry from the new term
-            // first.
+            // Don't let a leader resume its term after a restart. Applied entries are not flushed
+            // immediately, so the restarted leader's state may be missing some of them. The node
+            // must first win a new election and apply an entry from the new term.
             enable_leader_restore: Some(false),
-            // A leader that has lost its quorum must pause its heartbeats, or it could block
-            // elections forever. We do this in the heartbeat ticker and disable openraft's own
-            // check. That check depends on timely responses, so it would trigger an election
-            // whenever a disk stalls.
+            // A leader that has lost its quorum must pause its heartbeats, or it could prevent the
+            // other members from ever holding an election. openraft can do this for us, but it
+            // treats slow responses as a lost quorum, so it would trigger an election whenever a
+            // disk stalls. We disable openraft's check and pause the heartbeats in our own ticker
+            // instead.
             quorum_loss_probe_interval: None,
             // Let the checkpointer trigger snapshots, because it is the only component that knows
             // how much of the state has been flushed.

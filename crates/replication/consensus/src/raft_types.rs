@@ -111,8 +111,9 @@ impl fmt::Debug for Reply {
 
 /// Delivers the result of a write to its proposer.
 ///
-/// The responder owns the proposal's permit. The limit on pending proposals therefore covers
-/// everything that openraft still holds, including proposals whose callers have stopped waiting.
+/// The responder also owns the semaphore permit that limits the number of pending proposals. This
+/// means that a proposal counts toward the limit for as long as openraft holds it, even if the
+/// caller has stopped waiting.
 pub(crate) struct ProposalResponder<T> {
     pub(crate) sender: oneshot::Sender<T>,
     pub(crate) permit: OwnedSemaphorePermit,

@@ -11,9 +11,10 @@ use parking_lot::Mutex;
 use squorum_types::Clock;
 use tokio::time::Instant;
 
-/// Differences between the two clocks are ignored up to this amount, because the clocks are read at
-/// slightly different times and only have millisecond precision. This is smaller than the safety
-/// margin of a leader lease.
+/// The largest difference between the suspend-aware clock and Tokio's clock that is not treated as
+/// a suspend. Some tolerance is needed because the clocks are read at slightly different times and
+/// only have millisecond precision. A suspend that is short enough to go unnoticed is covered by
+/// the safety margin of the leader lease.
 const TOLERANCE_MS: i64 = 10;
 
 /// A suspend detector that is shared by all groups on a node. It is cheap to clone and to query.
@@ -47,8 +48,8 @@ impl SleepWatch {
         }
     }
 
-    /// Returns the time at which a suspend was last detected. Any earlier `Instant` may be much
-    /// older than Tokio's clock indicates.
+    /// Returns the time at which a suspend was last detected. Tokio's clock stops while the machine
+    /// is suspended, so any `Instant` from before this time may be much older than it appears.
     pub fn woke_at(&self) -> Option<Instant> {
         let mut state = self.state.lock();
         let before_ms = millis(self.began.elapsed().as_millis() as u64);

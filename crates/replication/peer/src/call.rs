@@ -85,7 +85,8 @@ impl CallError {
 /// Classifies a tonic status, which represents either an error response or a connection failure.
 impl From<Status> for CallError {
     fn from(status: Status) -> CallError {
-        // A status that was decoded from a response has no source error.
+        // tonic only attaches a source error to a status that it created locally. A status without
+        // one was decoded from a response.
         let Some(source) = status.source() else {
             let (code, message) = (status.code(), status.message().to_owned());
             return match response_headers::removed(&status) {

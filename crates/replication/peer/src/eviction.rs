@@ -53,9 +53,10 @@ impl EvictionQueue {
         });
     }
 
-    /// Aborts the oldest task that can be evicted, after waiting for its grace period to expire.
+    /// Waits until the oldest evictable task is past its grace period, and then aborts that task.
     ///
-    /// This future never completes. The caller is expected to drop it as soon as any task exits.
+    /// The returned future never completes, even after the task has been aborted. The caller is
+    /// expected to drop the future as soon as any task exits.
     pub(crate) async fn evict_oldest(&mut self) {
         while let Some(oldest) = self.tasks.front() {
             let due = oldest.accepted_at + GRACE;

@@ -55,8 +55,9 @@ impl Lane {
 /// Maximum number of requests per connection that are waiting for response headers.
 const REQUESTS_MAX: usize = 4096;
 
-/// HTTP/2 flow control windows for one stream and for a whole connection. They are small enough
-/// that a 1 MB/s link can drain them within [`Lane::ping_timeout`].
+/// HTTP/2 flow control windows for one stream and for a whole connection. A ping may be queued
+/// behind a full window of data, so the windows are small enough that a 1 MB/s link can send that
+/// data within [`Lane::ping_timeout`].
 pub(crate) const STREAM_WINDOW_BYTES: u32 = 1 << 20;
 pub(crate) const CONNECTION_WINDOW_BYTES: u32 = 4 << 20;
 /// Maximum HTTP/2 frame size. Entries can be several MiB, and splitting them into small frames
@@ -130,8 +131,9 @@ impl Link {
         }
     }
 
-    /// Discards the current connection after a failure or timeout, unless it is newer than
-    /// `generation`. The next request reconnects after a backoff.
+    /// Reports that the connection identified by `generation` has failed or timed out. The
+    /// connection is discarded unless it has already been replaced, and the next request reconnects
+    /// after a backoff.
     pub(crate) fn failed(&self, generation: u64) {
         let mut state = self.state.lock();
         if state.generation <= generation && !matches!(state.phase, Phase::Idle) {

@@ -47,7 +47,7 @@ struct Peer {
     links: [Arc<Link>; LANES.len()],
 }
 
-/// The identity that this node presents to its peers, and the state used to verify theirs.
+/// This node's identity, along with the state needed to verify the identities of its peers.
 pub(crate) struct Identity {
     pub(crate) node: NodeId,
     feature_level: u32,

@@ -51,8 +51,10 @@ pub(crate) fn removal(node: NodeId) -> Status {
     status
 }
 
-/// Returns the ID of the removed node if `status` reports a removal. Version 0.1.0 does not send
-/// the header, so the message is parsed as a fallback and its wording must not change.
+/// If `status` reports that a node was removed from the cluster, returns that node's ID.
+///
+/// The ID is normally read from a header. Version 0.1.0 does not send this header, so we fall back
+/// to parsing the error message. For this reason, the wording of the message must not change.
 pub(crate) fn removed(status: &Status) -> Option<NodeId> {
     if let Some(node) = status.metadata().get(REMOVED.as_str()) {
         return parse(node.to_str().ok()?);

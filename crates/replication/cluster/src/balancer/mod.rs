@@ -47,7 +47,8 @@ pub trait Leaderships: Send + Sync + 'static {
 pub struct LedGroup {
     pub group: GroupId,
     pub last_log_index: u64,
-    /// For each of the other members, the highest log index that is known to be replicated on it.
+    /// For each of the other members, the index of the last log entry that the member is known to
+    /// have stored.
     pub matched_indexes: BTreeMap<NodeId, u64>,
 }
 

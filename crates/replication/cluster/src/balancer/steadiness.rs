@@ -12,8 +12,8 @@ const LAG_ENTRIES_MAX: u64 = 1_000;
 
 /// Tracks how long each member has been alive and caught up in the groups that this node leads.
 ///
-/// A member that lags far behind in any other group is not considered caught up, because it needs
-/// its disk and CPU to catch up in that group.
+/// A member's progress in the remaining groups matters too. If the member is far behind in any of
+/// them, it needs its disk and CPU to catch up there, so we don't consider it caught up.
 #[derive(Debug, Default)]
 pub(super) struct Steadiness {
     since: BTreeMap<(GroupId, NodeId), Instant>,

@@ -275,8 +275,8 @@ fn joining_advice(node: NodeId, record: &ClusterRecord, replies: &[SeedReply]) -
              that seed"
         );
     }
-    // Only count a member as missing if we polled its address. A member that is not one of our
-    // seeds may well be running.
+    // Only count a member as missing if we polled its address. We don't poll members that are not
+    // among our seeds, so we can't tell whether they are running.
     let is_missing = |member: &&Member| {
         replies.iter().any(|reply| reply.address == member.address)
             && !responses(replies).any(|(_, seed)| seed.node == member.node)
@@ -336,7 +336,8 @@ fn create_cluster(own: &Introduction, replies: &[SeedReply], new_id: ClusterId) 
         bootstrap_node,
         stage,
         membership_version: 0,
-        // `disagreement` has checked that all seeds have the same feature level.
+        // We can use our own feature level, because `disagreement` has already checked that every
+        // seed has the same one.
         feature_level: own.feature_level,
     })
 }

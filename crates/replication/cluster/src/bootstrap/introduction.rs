@@ -20,8 +20,8 @@ pub struct Introduction {
     pub record: Option<ClusterRecord>,
     /// The node's previous ID, if it used to be a member and has lost its data.
     pub replaces: Option<NodeId>,
-    /// A digest of the root access keys that this node is configured to bootstrap a cluster with.
-    /// Empty if no root keys are configured.
+    /// A digest of the root access keys that this node would install in a new cluster. Empty if no
+    /// root keys are configured.
     pub root_keys_digest: Bytes,
 }
 

@@ -46,14 +46,14 @@ pub struct Bootstrap<S> {
 }
 
 impl<S: Store> Bootstrap<S> {
-    /// Waits for as long as it takes for this node to become part of a bootstrapped cluster, then
-    /// sets the cluster ID in [`Peers`].
+    /// Waits until this node is part of a bootstrapped cluster, then sets the cluster ID in
+    /// [`Peers`]. There is no timeout.
     ///
     /// It is safe to drop the future. Doing so has the same effect as a crash, and no state is
     /// lost.
     ///
-    /// The record is written on the current worker thread, which blocks for one or two flushes.
-    /// This is acceptable because it happens once in a node's lifetime, before any other work has
+    /// Writing the cluster record blocks the current worker thread for one or two flushes. This is
+    /// acceptable because it happens only once in a node's lifetime, before any other work has
     /// started.
     pub async fn run(self) -> Result<ClusterRecord, BootstrapError> {
         let mut rounds = interval(ROUND_INTERVAL);

@@ -1,5 +1,5 @@
-//! Detects when the machine resumes from suspend or the wall clock jumps. Timers do not notice
-//! either event.
+//! Detects when the machine resumes from suspend or the wall clock jumps. Timers use the monotonic
+//! clock, so they do not account for either event.
 
 use parking_lot::Mutex;
 use tokio::sync::watch;

@@ -95,13 +95,14 @@ impl ClusterClock {
 
     /// Returns the median of the members' wall clocks.
     ///
-    /// With an even number of clocks, we use the earlier of the two middle values, because a slow
-    /// clock only retains messages longer, whereas a fast clock deletes them early. `reached` is a
-    /// time that is known to be in the past. If the earlier value is before that time, we use the
-    /// later value instead.
+    /// With an even number of clocks, there are two middle values. We normally use the earlier one,
+    /// because a slow clock only retains messages longer, whereas a fast clock deletes them early.
+    /// However, the caller knows that the time `reached` has already passed. If the earlier value
+    /// is before `reached`, it must be wrong, so we use the later value instead.
     ///
-    /// Returns `None` until enough members have reported their clocks. Right after startup, this
-    /// requires all members. Once they have had time to respond, a majority is sufficient.
+    /// Returns `None` until enough members have reported their clocks. Right after startup, we
+    /// require a reading from every member. Once the members have had time to respond, a majority
+    /// is sufficient.
     pub fn wall(&self, reached: Timestamp) -> Option<Timestamp> {
         let steady_ms = self.steady_ms();
         let (clocks, members) = self.clocks(steady_ms);

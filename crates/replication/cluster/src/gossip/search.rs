@@ -36,8 +36,8 @@ impl Search {
                 continue;
             }
             let connection = gossip.peers.connection_at(node, &candidate);
-            // The exchange fails if nothing responds, or if the process is rejected as a copy of
-            // the member.
+            // The exchange fails if nothing is listening at this address, or if the process there
+            // turns out to be a copy of the member. In either case, try the next address.
             if let Ok(address) = gossip.poll_at(node, &candidate, connection).await {
                 let address = address.unwrap_or(candidate);
                 tracing::info!(%node, old_address, address, "member address changed");

@@ -20,8 +20,8 @@ use crate::{
 
 const NODES: [NodeId; 3] = [NodeId(1), NodeId(2), NodeId(3)];
 
-/// A log entry that the members have acknowledged to their leader too recently for it to appear in
-/// their gossip reports.
+/// A log entry that the members have just acknowledged to their leader. It does not appear in their
+/// gossip reports yet.
 const RECENTLY_ACKNOWLEDGED: (GroupId, LogId) = (GroupId(7), LogId { term: 4, index: 99 });
 
 struct Source(NodeId);
@@ -254,8 +254,8 @@ async fn a_member_failure_and_recovery_are_detected() {
     first.sees_alive(&[1, 2]).await;
 }
 
-/// A node that can accept connections but cannot open its own never gets a response to its gossip
-/// requests. It must therefore consider itself cut off from the cluster.
+/// If a node can accept connections but cannot open any, its gossip requests never get a response.
+/// The node must therefore consider itself cut off from the cluster.
 #[tokio::test(start_paused = true)]
 async fn a_node_with_only_incoming_connections_is_cut_off() {
     let network = Network::default();

@@ -13,8 +13,9 @@ use tokio::time::Instant;
 /// Maximum time to wait for a member to verify this node's identity. A member that cannot connect
 /// to this node never completes the check.
 const VERIFICATION_TIMEOUT: Duration = Duration::from_secs(15);
-/// Maximum time to wait for a member's first response. The wait is short because one member may be
-/// hung while the rest of the cluster needs this node.
+/// Maximum time to wait for a member's first response. We keep this short so that a hung member
+/// cannot delay this node's startup for long. The rest of the cluster may need this node in the
+/// meantime.
 const FIRST_RESPONSE_TIMEOUT: Duration = Duration::from_secs(2);
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
@@ -46,8 +47,9 @@ pub struct Admissions {
 impl Admissions {
     pub fn record(&self, member: NodeId, incarnation: Option<Incarnation>, admission: Admission) {
         self.decisions.send_if_modified(|decisions| {
-            // Only the process that rejected this node can withdraw the rejection. The rejection
-            // remains in effect if that process becomes unreachable or a copy of it responds.
+            // A rejection can only be withdrawn by the process that issued it. It remains in effect
+            // if that process becomes unreachable, or if we get a different response from a copy of
+            // that member.
             let is_unchanged = |(by, former): &(Option<Incarnation>, Admission)| {
                 matches!(former, Admission::Rejected(_)) && *by != incarnation
                     || *former == admission
@@ -82,11 +84,11 @@ impl Admissions {
         self.is_participating.load(Ordering::Relaxed)
     }
 
-    /// Waits until the reachable members have checked this node's identity and none of them rejects
-    /// it. The reason for waiting is published to `progress`.
+    /// Waits until every reachable member has checked this node's identity and none of them rejects
+    /// the node. While waiting, this method publishes the reason for the delay to `progress`.
     ///
-    /// Without this wait, copies of several members could find each other and form a second
-    /// cluster.
+    /// If nodes skipped this wait, copies of several members could find each other and form a
+    /// second cluster.
     pub async fn wait_for_admission(
         &self,
         others: &BTreeSet<NodeId>,

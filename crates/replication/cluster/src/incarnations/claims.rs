@@ -94,7 +94,8 @@ impl Claims {
         self.notified.notify_waiters();
     }
 
-    /// Waits until the gossip task is woken to complete an identity check.
+    /// Waits for a notification that the gossip task should poll the members now in order to
+    /// complete an identity check.
     pub async fn notified(&self) {
         self.notified.notified().await;
     }
@@ -121,13 +122,15 @@ impl Claims {
     }
 
     /// Records that the member `node` is running at `address`, and rejects other processes that
-    /// claim to be that member. `requested_at` is the time at which we sent the request that the
-    /// member responded to.
+    /// claim to be that member.
     ///
-    /// Any other process that claimed to be the member before that time must be a copy, because two
-    /// processes never run on the same data directory. The exception is a claimant with a lower
-    /// boot counter, which may be the member's previous process. Such a claimant is treated as a
-    /// copy only if it sends another request after the newer process has responded.
+    /// `requested_at` is the time at which we sent the request that the member responded to. If
+    /// another process claimed to be the member before that time, it must have been started from a
+    /// copy of the data directory, because two processes never run on the same directory.
+    ///
+    /// There is one exception. A claimant with a lower boot counter may simply be the process that
+    /// the member was running before it restarted. We only treat such a claimant as a copy if it
+    /// sends another request after the newer process has responded.
     pub fn record_running(
         &self,
         node: NodeId,
@@ -186,8 +189,9 @@ impl From<proto::RejectedNode> for RejectedPeer {
 }
 
 impl IdentityClaim {
-    /// Records that a newer process is running as the same member. Returns `true` if this claimant
-    /// has sent a request since we first saw the newer process.
+    /// Records that a newer process is running under the same node ID as this claimant. Returns
+    /// `true` if the claimant has sent a request since we first saw the newer process, which means
+    /// that both processes were running at the same time.
     fn outlives_successor(&mut self) -> bool {
         if self.superseded_at.is_none() {
             // Discard an earlier approval so that the claimant is verified again if it is still
@@ -197,8 +201,8 @@ impl IdentityClaim {
         self.last_seen_at > *self.superseded_at.get_or_insert_with(Instant::now)
     }
 
-    /// Stores the result of an identity check. A claimant that was seen running at the same time as
-    /// the member stays rejected, regardless of later results.
+    /// Stores the result of an identity check. If the claimant was ever seen running at the same
+    /// time as the real member, it stays rejected and the new result is ignored.
     fn decide(&mut self, node: NodeId, result: Result<(), IdentityConflict>) {
         if matches!(
             self.result,

@@ -38,8 +38,9 @@ impl PeerIncarnations {
         }
     }
 
-    /// Admits `incarnation` as the member's current process. If `is_restored` is set, the member's
-    /// previous acknowledgements are discarded.
+    /// Admits `incarnation` as the member's current process. `is_restored` means that the member
+    /// was restored from a backup. In that case, we forget which log entries it had acknowledged,
+    /// because it may no longer have them.
     pub(super) fn admit(&self, node: NodeId, incarnation: Incarnation, is_restored: bool) {
         {
             let mut acknowledged = self.acknowledged.lock();

@@ -141,11 +141,12 @@ impl Incarnations {
         }
     }
 
-    /// Returns the log entries that the member `node` is known to have acknowledged. After a
-    /// restart, the member is only admitted if it still has all of them.
+    /// Returns the log entries that the member `node` is known to have acknowledged. When the
+    /// member restarts, we only admit it if it still has all of these entries.
     ///
-    /// `recent` contains the entries that the member acknowledged to this node as its leader. The
-    /// member may have stopped before it reported those entries in gossip.
+    /// Most acknowledgements are learned through gossip, but the member may have stopped before it
+    /// reported the latest ones. The caller therefore passes in `recent`, the entries that the
+    /// member has acknowledged directly in the groups that this node leads.
     pub fn acknowledged(&self, node: NodeId, recent: Vec<(GroupId, LogId)>) -> Vec<proto::EntryId> {
         self.members.record_entries(node, recent);
         self.members.acknowledged(node)

@@ -36,8 +36,9 @@ pub(super) fn verify(
     if claimed.boot_count <= known.boot_count {
         return Err(IdentityConflict::Outdated);
     }
-    // The first time that a copy starts, it has the same boot counter that the real member would
-    // have after a restart. The only way to tell them apart is to check for missing log entries.
+    // When a copy of the data directory is started for the first time, it has the same boot counter
+    // that the real member would have after a restart. We can only recognize the copy by checking
+    // whether it is missing any log entries.
     match missing_entry {
         Some((group, index)) => Err(IdentityConflict::MissingEntry { group, index }),
         None => Ok(()),

@@ -1,14 +1,14 @@
-//! Decides whether a cluster is available without a given node. The functions in this module
-//! perform no I/O.
+//! Decides whether a cluster can stay available without a given node. The functions in this module
+//! perform no I/O. They apply the following rules:
 //!
-//! 1. A member is available without the node if it can reach a majority that excludes the node, and
-//!    if every group has a leader among the members that it reaches.
-//! 2. A majority of the members must be available in this sense. Together, those members have every
-//!    acknowledged entry.
-//! 3. Members running version 0.1.0 do not report which peers they can reach. They are assumed to
-//!    reach the members that responded in the same round.
-//! 4. A node that has been removed from the cluster is never needed. One member's response is
-//!    sufficient evidence of the removal.
+//! 1. A member can serve requests without the node if it can reach a majority of the cluster
+//!    without counting the node, and if it can also reach the leader of every group.
+//! 2. The cluster is available if a majority of its members can serve requests in this way. Every
+//!    acknowledged entry is then stored on at least one of those members.
+//! 3. Members running version 0.1.0 do not report which peers they can reach. We assume that they
+//!    can reach every member that responded to us in the same round of requests.
+//! 4. If the node has been removed from the cluster, the cluster does not need it. It is enough for
+//!    one member to report the removal.
 
 use std::collections::BTreeSet;
 
@@ -208,8 +208,10 @@ mod tests {
         assert_ne!(evaluate(&record(5), &with_failures(2)), "");
     }
 
-    /// Right after a node fails, the other members still report it as reachable. It must not count
-    /// toward their majority, because another member may have been down for a long time.
+    /// Right after a node fails, the other members still report it as reachable. We must ignore the
+    /// failed node when we check whether a member can reach a majority. Otherwise, a member that
+    /// has lost contact with the rest of the cluster would appear to have a majority when it does
+    /// not.
     #[test]
     fn a_member_that_depends_on_the_node_is_not_available_without_it() {
         let third = report(3, &[1, 2, 3]);

@@ -145,8 +145,8 @@ fn membership_changes(input: &StatusInput<'_>, groups: &[ObservedGroup<'_>]) -> 
 fn waiting(input: &StatusInput<'_>, candidate: &JoiningNode) -> Finding {
     let node = candidate.node;
     let mut members = input.members.iter();
-    // Guess which member this node is meant to replace. The best candidate is a member with the
-    // same address, followed by any unreachable member.
+    // Guess which member this node is meant to replace. Prefer a member that has the same address,
+    // and otherwise pick any unreachable member.
     let has_same_address =
         |member: &&ObservedMember| address(input, member.node) == candidate.address;
     let lost = members
@@ -335,8 +335,8 @@ fn wrong_clock(input: &StatusInput<'_>, node: NodeId, off_ms: i64) -> Finding {
     )
 }
 
-/// Returns a finding if a member cannot flush its state store. Such a member keeps running until the
-/// next write to its state, and then exits.
+/// Returns a finding if a member cannot flush its state store. The member is still running at this
+/// point, but it will exit the next time it tries to write to the store.
 fn state_write_failure(input: &StatusInput<'_>, member: &ObservedMember) -> Option<Finding> {
     let report = member.report.as_ref().filter(|_| member.is_alive)?;
     let failure = report.state_failure.as_ref()?;

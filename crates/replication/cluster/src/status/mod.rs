@@ -98,7 +98,7 @@ pub enum NodeState {
     Unreachable,
 }
 
-/// The stage of a node's membership in the cluster.
+/// The current stage in a member's life cycle.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum MembershipStatus {

@@ -70,8 +70,9 @@ fn alone(input: &StatusInput<'_>) -> Option<Finding> {
     })
 }
 
-/// Returns a finding if the cluster will have two members after all pending changes. The finding is
-/// omitted while there is no majority, because no member can be added then.
+/// Returns a finding if the cluster will be left with two members once all pending membership
+/// changes are complete. The finding advises adding a third member. That is impossible without a
+/// majority, so no finding is returned if the majority has been lost.
 fn two_members(input: &StatusInput<'_>) -> Option<Finding> {
     let membership = input.membership;
     let staying = membership.members.iter().filter(|member| {

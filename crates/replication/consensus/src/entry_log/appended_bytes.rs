@@ -5,8 +5,9 @@ use parking_lot::Mutex;
 /// Tracks the size of a group's log, so that a retention limit in bytes can be converted to a log
 /// index.
 ///
-/// Entries appended before the group was started are treated as having zero size. As a result, the
-/// log may retain more than was requested, but never less.
+/// We don't know the sizes of entries that were appended before the group was started, so we count
+/// them as zero. This underestimates the size of the log, which means that we may retain more
+/// entries than requested, but never fewer.
 #[derive(Debug, Default)]
 pub(crate) struct AppendedBytes(Mutex<Counts>);
 

@@ -17,12 +17,13 @@ const RETAINED_PER_SENT_BYTE: u64 = 2;
 /// Prevents log entries from being purged while a follower is receiving a snapshot. Each such
 /// follower has one *hold* on the log.
 ///
-/// If the entries that follow a snapshot were purged during the transfer, the follower would
-/// immediately need another snapshot. In a busy group it would never catch up.
+/// After installing a snapshot, the follower needs the entries that come after it. If those entries
+/// were purged during the transfer, the follower would immediately need another snapshot, and in a
+/// busy group it would never catch up.
 ///
-/// The amount of log retained is proportional to the number of snapshot bytes sent, because a
-/// follower cannot catch up with a log that grows faster than that anyway. The size of the log is
-/// therefore bounded by the size of the group's state.
+/// A hold only retains an amount of log that is proportional to the number of snapshot bytes sent
+/// so far. If the log grows faster than that, the follower cannot catch up anyway. Since a snapshot
+/// is about as large as the group's state, this also bounds the size of the log.
 #[derive(Debug, Default)]
 pub(crate) struct Holds(Mutex<Inner>);
 
@@ -45,9 +46,9 @@ struct Hold {
 
 /// A guard that prevents log entries from being purged while a snapshot is being sent.
 ///
-/// If the guard is dropped before the snapshot is installed, the hold is released, because the next
-/// attempt will use a newer snapshot. This ensures that an unreachable follower cannot make the log
-/// grow.
+/// If the guard is dropped before the follower has installed the snapshot, the entries may be
+/// purged again. They are no longer needed, because the next attempt will send a newer snapshot.
+/// This ensures that an unreachable follower cannot make the log grow.
 #[derive(Debug)]
 pub(crate) struct HoldGuard {
     holds: Arc<Holds>,
@@ -91,9 +92,9 @@ impl Holds {
     /// Returns how far the log can be purged without removing entries that are being held for a
     /// follower. Returns `None` if there are no holds.
     ///
-    /// Given a number of bytes, `before_last` must return the index to purge up to in order to
-    /// retain that much log. Each hold is allowed to retain `bytes_min` bytes, even if little of
-    /// its snapshot has been sent.
+    /// `before_last(n)` must return the highest index up to which the log can be purged while still
+    /// keeping its last `n` bytes. Each hold may retain at least `bytes_min` bytes, even if only a
+    /// small part of the snapshot has been sent.
     pub(crate) fn lowest(
         &self,
         bytes_min: u64,

@@ -133,9 +133,9 @@ impl RaftLogStorage<TypeConfig> for LogStorage {
 
     /// Saves the vote and waits until it has been synced.
     ///
-    /// If the only change is that the vote is now committed, we skip the write, because the term
-    /// and the candidate are already on disk. This lets a new leader send its first message without
-    /// waiting for a sync.
+    /// When a candidate wins an election, openraft saves the same vote again, this time marked as
+    /// committed. We skip that write, because the term and the candidate are already on disk. This
+    /// lets the new leader send its first message without waiting for a sync.
     async fn save_vote(&mut self, vote: &RaftVote) -> io::Result<()> {
         self.campaign.saving_vote(vote);
         if self.reader.view.only_commits_stored_vote(vote) {
@@ -171,8 +171,9 @@ impl RaftLogStorage<TypeConfig> for LogStorage {
     async fn read_committed(&mut self) -> io::Result<Option<LogId>> {
         let state = self.log().state(self.reader.group);
         let last = state.last.map_or(0, |last| last.index);
-        // If the log lost its tail, the committed ID may be past the last entry. Ignore it in that
-        // case, because the remaining entries are not necessarily the ones that were committed.
+        // If entries were lost from the end of the log, the stored commit position may be past the
+        // last entry. Ignore the position in that case, because we can't be sure that the remaining
+        // entries are the ones that were committed.
         let committed = state.committed.filter(|committed| committed.index <= last);
         Ok(committed.map(from_log))
     }

@@ -24,8 +24,9 @@ impl CheckpointMark {
     /// Allows the log to be purged up to `index`, even if that leaves less than the configured
     /// retention.
     ///
-    /// All groups share the same log segments, so a few old entries of an idle group would
-    /// otherwise prevent every later segment from being reclaimed.
+    /// This is needed because all groups share the same log segments. Without it, an idle group
+    /// could keep a few entries in an old segment indefinitely, which would prevent that segment
+    /// and all later ones from being reclaimed.
     pub fn allow_purge_up_to(self, index: Option<u64>) -> CheckpointMark {
         CheckpointMark {
             purge_override: index,
@@ -37,8 +38,8 @@ impl CheckpointMark {
 impl<O: Send + 'static> Group<O> {
     /// Starts a checkpoint by recording the group's current applied state.
     ///
-    /// Call this *before* [`flush`](squorum_store::Store::flush). Everything covered by the mark is
-    /// then on disk when the flush returns.
+    /// Call this *before* [`flush`](squorum_store::Store::flush). This guarantees that the recorded
+    /// state is on disk when the flush returns.
     pub fn begin_checkpoint(&self) -> CheckpointMark {
         CheckpointMark {
             applied: self.inner.published_state.applied(),
@@ -46,12 +47,13 @@ impl<O: Send + 'static> Group<O> {
         }
     }
 
-    /// Completes a checkpoint. The caller must have flushed the store since calling
-    /// [`begin_checkpoint`](Self::begin_checkpoint), and the flush must have finished.
+    /// Completes a checkpoint. Between [`begin_checkpoint`](Self::begin_checkpoint) and this call,
+    /// the caller must flush the store and wait for the flush to finish.
     ///
-    /// The mark becomes the group's Raft snapshot, and the log is purged up to it, except for the
-    /// entries retained for followers. This method returns once openraft has accepted the snapshot.
-    /// The purge happens later, when none of the affected entries are being sent to a follower.
+    /// The state recorded in `mark` becomes the group's Raft snapshot, and the log is purged up to
+    /// that point, except for the entries that are retained for followers. This method returns as
+    /// soon as openraft has accepted the snapshot. openraft purges the entries later, once it is no
+    /// longer sending any of them to a follower.
     pub async fn finish_checkpoint(&self, mark: CheckpointMark) -> Result<(), CheckpointError> {
         let Some(id) = mark.applied.log_id else {
             return Ok(());

@@ -26,9 +26,11 @@ pub fn holds_entry<S: Store>(
     if found.first().is_some_and(|found| found.id == entry) {
         return Ok(true);
     }
-    // The entry is not in the log, so check whether it is part of the state. We do this second
-    // because an entry is only purged once the state contains it. We also check the installed
-    // snapshot, because the log may still contain conflicting entries right after an installation.
+    // The entry is not in the log, so check whether it has been applied to the state. The order of
+    // the two checks matters. An entry is only purged after it has been applied, so if it was
+    // purged just before we read the log, we will find it here. An entry that is covered by the
+    // installed snapshot counts too, because the log may still contain conflicting entries right
+    // after a snapshot is installed.
     let purged = log.state(group).purged.map(|purged| purged.index);
     let installed = StoredState::read(store, group)?.installed.log_id;
     let installed = installed.map(|installed| installed.index());

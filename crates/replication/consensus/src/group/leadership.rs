@@ -25,8 +25,9 @@ pub struct Leadership {
     /// Whether this node is the leader, is not transferring leadership, and has applied an entry
     /// from its own term. If so, its state includes every previously acknowledged write.
     ///
-    /// This flag ignores the lease, because a lease can expire without triggering a notification.
-    /// See [`Group::can_serve_locally`].
+    /// Note that this flag can be `true` even though the leader's lease has expired, because there
+    /// is no notification when a lease expires. Use [`Group::can_serve_locally`] to check the lease
+    /// as well.
     pub ready_to_serve: bool,
 }
 
@@ -93,7 +94,7 @@ pub(super) struct LeadershipWatch {
     pub(super) server_metrics: WatchReceiverOf<TypeConfig, RaftServerMetrics<TypeConfig>>,
     pub(super) applied_term: watch::Receiver<u64>,
     pub(super) transfer_fence: TransferFenceWatch,
-    /// Keeps the group reachable by peers until it stops.
+    /// The group's entry in the RPC registry. Peers can reach the group until this is dropped.
     pub(super) registration: Option<Registration>,
     pub(super) leadership: watch::Sender<Leadership>,
     pub(super) on_fatal: FatalHook,
@@ -132,7 +133,7 @@ impl LeadershipWatch {
             let stopped = tokio::select! {
                 biased;
                 changed = self.server_metrics.changed() => changed.is_err(),
-                // The sender stays alive as long as a group handle or the apply thread exists.
+                // This channel cannot close while a group handle or the apply thread still exists.
                 Ok(()) = self.applied_term.changed() => false,
                 () = self.transfer_fence.changed() => false,
             };
@@ -167,8 +168,9 @@ impl LeadershipWatch {
             .send_if_modified(|current| std::mem::replace(current, next) != next);
     }
 
-    /// Invokes the fatal error hook unless the group was shut down normally. The core publishes the
-    /// reason in its final metrics before it closes the channel.
+    /// Invokes the fatal error hook unless the group was shut down normally. We find out why the
+    /// group stopped from the Raft core's final metrics, which the core publishes before it closes
+    /// the metrics channel.
     async fn report_failure(mut self) {
         let stopped = async {
             while self.raft_metrics.borrow_watched().running_state.is_ok() {

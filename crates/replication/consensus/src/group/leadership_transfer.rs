@@ -33,7 +33,8 @@ const LAG_MAX: u64 = 4096;
 /// Tracks the terms in which this node must not serve local reads because of a leadership transfer.
 #[derive(Debug)]
 pub(super) struct TransferFence {
-    /// The highest fenced term. All lower terms are fenced as well.
+    /// The highest term in which this node must not serve local reads. The restriction also applies
+    /// to all lower terms.
     fenced_term: watch::Sender<u64>,
     pending: Mutex<()>,
 }
@@ -133,9 +134,10 @@ impl<O: Send + 'static> Group<O> {
 
     /// Starts the transfer in openraft.
     ///
-    /// The core processes messages in order, so reading its term before and after the request
-    /// reveals the term in which the transfer started. If this node won a new term in between, the
-    /// request is sent again.
+    /// openraft does not tell us in which term the transfer started. However, the Raft core
+    /// processes messages in order, so we can find out by reading its term before and after sending
+    /// the request. If this node won another election between the two reads, we send the request
+    /// again.
     async fn begin_transfer(&self, to: NodeId) -> Result<TransferStart, Fatal<TypeConfig>> {
         let (mut term, mut is_leader) = self.own_term().await?;
         if !is_leader {
@@ -150,8 +152,9 @@ impl<O: Send + 'static> Group<O> {
                 return Ok(TransferStart::InTerm(term));
             }
             if !is_leader {
-                // This node may still win the new term, but only after the transfer request was
-                // processed, so that term does not need to be fenced.
+                // A new term has started, and this node is not its leader. Even if this node goes
+                // on to win that term, openraft has already processed the transfer request, so the
+                // transfer cannot apply to it. Only the earlier terms need to be fenced.
                 return Ok(TransferStart::InTerm(term - 1));
             }
         }
@@ -183,7 +186,8 @@ impl<O: Send + 'static> Group<O> {
 }
 
 enum TransferStart {
-    /// The transfer has started. The value is the latest term in which it may have started.
+    /// The transfer has started. We don't always know the exact term in which it started, so the
+    /// value is an upper bound on that term.
     InTerm(u64),
     NotStarted,
 }

@@ -51,9 +51,9 @@ impl<O: Send + 'static> Group<O> {
             .inner
             .raft
             .client_write_ff(entry.into_command(), Some(responder));
-        // The send never has to wait, because the semaphore limits proposals to half of the
-        // channel's capacity. Use `unconstrained` so that Tokio's cooperative scheduling does not
-        // force a yield.
+        // Sending to the Raft core never has to wait, because the semaphore prevents proposals from
+        // filling more than half of the channel. Use `unconstrained` so that Tokio's cooperative
+        // scheduling does not force a yield either.
         match tokio::task::unconstrained(write).now_or_never() {
             Some(Ok(())) => Ok(receiver),
             Some(Err(_)) => Err(ProposeError::Stopped),
@@ -140,8 +140,9 @@ mod tests {
         assert_eq!(rejection, not_leader(Some(NodeId(5))));
         let rejection = rejected(forward(None, ForwardReason::LeaseExpired));
         assert_eq!(rejection, not_leader(None));
-        // The error for a discarded entry also identifies the new leader, but it must not become
-        // `NotLeader`, because the entry may still be committed.
+        // When an entry is discarded, openraft's error also names the new leader. We must not
+        // convert this error to `NotLeader`, which would tell the caller that the entry was never
+        // appended. In fact, the entry may still be committed.
         let discarded = forward(Some(5), ForwardReason::NotLeader);
         let error = from_write_error(ClientWriteError::LogEntryDiscarded(discarded));
         assert_eq!(Err(error), unknown::<()>(UnknownReason::Discarded));
@@ -174,7 +175,8 @@ mod tests {
         assert!(response_sender.send(Ok(response)).is_ok());
         assert_eq!(outcome(receiver, leadership.clone(), 3).await, Ok(7_u32));
 
-        // When the group stops, it drops the response senders first and the leadership sender last.
+        // Simulate the group stopping. As in a real group, the response sender is dropped before
+        // the leadership sender.
         let (dropped, receiver) = oneshot::channel();
         drop((dropped, watch));
         assert_eq!(

@@ -12,16 +12,17 @@ const RETAINED_ENTRIES: u64 = 16;
 /// Frees log space by purging entries whose effects are already in the state store. This includes
 /// the entries that are normally retained for slow followers.
 ///
-/// A node calls this when it starts on a full disk, because applying the rest of the log requires
-/// free space. The store must have just been opened, so that all of its contents are on disk, and
-/// the group must not be running yet.
+/// A node calls this when it starts on a full disk, because it needs free space to apply the
+/// remaining entries. The group must not be running yet. The store must be freshly opened, which
+/// guarantees that all of its contents are on disk.
 pub fn purge_stored<S: Store>(
     group: GroupId,
     log: &dyn EntryLog,
     store: &S,
 ) -> Result<(), StartError> {
     let applied = StoredState::read(store, group)?.applied.log_id;
-    // If the state is ahead of the log, it came from a snapshot. `Group::start` handles that case.
+    // The state can only be ahead of the log if a snapshot was just installed. Leave that case to
+    // `Group::start`.
     let last = log.state(group).last.map(from_log);
     let Some(applied) = applied.filter(|applied| last >= Some(*applied)) else {
         return Ok(());

@@ -40,8 +40,9 @@ impl<O: Send + 'static> Group<O> {
     /// Waits until a quorum has confirmed that this node is the leader in `term`. Only
     /// acknowledgements of messages that were sent after `since` are counted.
     ///
-    /// openraft performs the same check, but it sometimes attributes an acknowledgement to a later
-    /// request. See [`LeaseAcks`](crate::transport::LeaseAcks).
+    /// openraft performs the same check, but we can't rely on it, because it sometimes mistakes the
+    /// response to one request for the response to a later one. See
+    /// [`LeaseAcks`](crate::transport::LeaseAcks).
     async fn wait_for_quorum_ack(&self, since: Instant, term: u64) -> Result<(), ReadError> {
         let configs = || {
             let metrics = self.inner.metrics.borrow_watched();
@@ -53,8 +54,8 @@ impl<O: Send + 'static> Group<O> {
             .inner
             .lease_acks
             .wait_for_quorum_after(since, leader, configs);
-        // A heartbeat is already in flight. If no quorum responds within one lease period, this
-        // node can no longer act as the leader.
+        // A heartbeat is already in flight, so we only need to wait for the responses. Give up
+        // after one lease period, because by then this node can no longer act as the leader.
         let acked = tokio::time::timeout(self.inner.lease, acked).await;
         acked.map_err(|_| ReadError::NoQuorum)
     }

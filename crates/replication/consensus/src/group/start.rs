@@ -216,8 +216,9 @@ fn spawn(
         // Linux truncates thread names to 15 characters.
         .name(format!("apply-{}", group.0))
         .spawn(move || {
-            // Locals are dropped in reverse order, even during a panic, so the worker is dropped
-            // before the exit is signaled.
+            // Declare `_ended` first. Locals are dropped in reverse order, even during a panic, so
+            // this ensures that the worker has been dropped by the time we signal that the thread
+            // has exited.
             let _ended = ended;
             let mut worker = worker;
             while let Ok(job) = jobs.recv()
@@ -251,10 +252,11 @@ fn check_state_not_ahead_of_log(
 
 /// Discards the log if it conflicts with an installed snapshot.
 ///
-/// A snapshot is durable as soon as it is installed, but conflicting entries from a deposed leader
-/// are only truncated afterwards. A crash between these steps leaves stale entries at indexes that
-/// the snapshot covers. openraft refuses to start in that state, and purging up to the snapshot
-/// would leave the later stale entries in place.
+/// The log may contain entries from a deposed leader that conflict with a newly received snapshot.
+/// The snapshot is made durable first, and the conflicting entries are truncated afterwards. If the
+/// node crashes between these two steps, the stale entries remain in the log, and openraft refuses
+/// to start. Purging the log up to the snapshot would not be enough, because there may be more
+/// stale entries after that point.
 fn discard_conflicting_log(
     group: GroupId,
     log: &dyn EntryLog,
@@ -271,7 +273,8 @@ fn discard_conflicting_log(
         applied_index = index(applied),
         "discarding log entries that conflict with an installed snapshot"
     );
-    // Discard the whole log, because the entries after the snapshot conflict with it too.
+    // Discard the whole log. Any entries beyond the snapshot's last index also conflict with the
+    // snapshot, so there is nothing worth keeping.
     let dropped = log.truncate_after(group, None);
     dropped.map_err(|error| StartError::Raft {
         group,

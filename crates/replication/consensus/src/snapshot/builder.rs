@@ -29,8 +29,8 @@ pub(crate) struct SnapshotBuilder {
 }
 
 impl SnapshotBuilder {
-    /// Returns a checkpoint that is safely on disk. If the builder was not created with one, this
-    /// flushes the store.
+    /// Returns a checkpoint that is safely on disk. If no flushed checkpoint was passed to the
+    /// builder, this method creates one by flushing the store.
     async fn checkpoint(&mut self) -> io::Result<AppliedState> {
         if let Some(flushed) = self.flushed.take() {
             return Ok(flushed);

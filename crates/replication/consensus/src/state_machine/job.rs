@@ -23,8 +23,8 @@ pub(crate) enum Jobs {
     /// Runs jobs on the group's apply thread. Submitting never blocks, because the queue holds one
     /// job and at most one job is pending at a time.
     Thread(SyncSender<Job>),
-    /// Runs jobs on the thread that submits them. The `_ended` sender is dropped along with the
-    /// worker, which signals that it has stopped.
+    /// Runs jobs on the thread that submits them. The `_ended` sender is dropped together with the
+    /// worker, so its receiver can tell when the worker has stopped.
     Inline {
         worker: Mutex<Option<Box<dyn Worker>>>,
         _ended: oneshot::Sender<()>,

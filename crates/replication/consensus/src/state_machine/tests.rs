@@ -102,8 +102,9 @@ async fn nothing_is_applied_after_a_failed_sync() {
     assert_eq!(node.applied(), None);
 }
 
-/// A checkpoint records its log position before it flushes the store. If an entry is applied in
-/// between, the snapshot's rows may include that entry, but its metadata must not.
+/// A checkpoint records its log position first and then flushes the store. An entry may be applied
+/// between those two steps. The snapshot's rows may then include the effects of that entry, but the
+/// log position that is reported to openraft must not include it.
 #[tokio::test]
 async fn snapshot_metadata_never_exceeds_what_was_flushed() {
     let mut node = adapters();
@@ -175,8 +176,9 @@ async fn installing_a_snapshot_replaces_the_state_and_records_its_position() {
     );
     let summary = |node: &Adapters| Ledger::open(&node.store, GroupId(1)).unwrap().summary();
     assert_eq!(summary(&follower), summary(&leader));
-    // The installed snapshot must survive an immediate crash. So must the record of its position,
-    // which is what permits the state to be ahead of the log.
+    // The installed snapshot must survive an immediate crash. The row that records the snapshot's
+    // log position must survive too, because without that row, the group would refuse to start with
+    // a state that is ahead of its log.
     let stored = StoredState::read(&follower.store.crash(0), GroupId(1)).unwrap();
     assert_eq!(stored.applied, stored.installed);
     assert_eq!(stored.applied.log_id, Some(log_id(1, 8)));

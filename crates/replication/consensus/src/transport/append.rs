@@ -72,8 +72,9 @@ struct AppendStream<S, T> {
     connection: Connection,
     generation: u64,
     input: S,
-    /// The channel to the peer, or `None` once the input has ended. Its capacity covers the maximum
-    /// number of in-flight requests.
+    /// The channel through which requests are sent to the peer, or `None` once openraft has no more
+    /// requests to send. The channel is large enough to hold the maximum number of in-flight
+    /// requests.
     requests: Option<mpsc::Sender<wire::AppendRequest>>,
     responses: Inbound,
     /// Whether we are still waiting for openraft to produce the first request.
@@ -208,8 +209,9 @@ where
                 tokio::time::sleep_until(self.response_deadline).await;
             }
         };
-        // openraft implements its retry backoff inside the request stream. Wait for the first
-        // request before reporting any error, or the backoff would be skipped.
+        // After a failure, openraft backs off by delaying the first request of the next stream. We
+        // must wait for that request before we report any error. Otherwise, openraft would retry
+        // without backing off.
         if self.is_new && has_capacity {
             self.is_new = false;
             return Event::Request(self.input.next().await);
@@ -236,7 +238,8 @@ where
             bytes: bytes(&request),
             sent_at,
         });
-        // The send only fails if the stream is broken, and the response side reports that error.
+        // Sending only fails if the stream is broken. We can ignore the error here, because we will
+        // see it when we read the next response.
         let _ = requests.try_send(messages::append(&request));
     }
 

@@ -48,10 +48,10 @@ pub(crate) struct PeerClient {
     node: NodeId,
     apply_on: ApplyOn,
     heartbeat_interval: Duration,
-    /// Whether this client only sends heartbeats, which are batched with those of other groups.
+    /// Whether this client is used only for heartbeats. Heartbeats are batched across all groups.
     for_heartbeats: bool,
-    /// Permission to send a snapshot, if this client had to wait for it. The permit is saved for
-    /// openraft's next attempt.
+    /// A permit to send a snapshot. If the client has to wait for a permit, it stores the permit
+    /// here and uses it when openraft retries the transfer.
     permit: Option<SendPermit>,
 }
 
@@ -76,8 +76,9 @@ pub(super) fn raft_client(connection: &Connection) -> RaftClient<Connection> {
 /// Converts an RPC error into an openraft error. The variant matters, because openraft backs off
 /// after `Unreachable` but simply retries after `NetworkError`.
 pub(super) fn rpc_error(error: &CallError) -> RPCError<TypeConfig> {
-    // A response from a process that has not been admitted cannot affect the group, because that
-    // process is not the member we expected. There is no reason to retry quickly in that case.
+    // If the response came from a process that has not been admitted, the request never reached the
+    // real member and cannot have affected the group. Report the member as unreachable in that
+    // case, so that openraft backs off.
     let is_member = !matches!(error, CallError::UnadmittedIncarnation);
     if is_member && error.may_have_been_processed() {
         NetworkError::from_string(error).into()
@@ -95,8 +96,8 @@ fn malformed(status: &Status) -> RPCError<TypeConfig> {
 const VOTE_TIMEOUT: Duration = Duration::from_secs(10);
 /// Timeout for pre-vote requests, which require no disk I/O.
 const PRE_VOTE_TIMEOUT: Duration = Duration::from_millis(150);
-/// The gRPC status code that a candidate returns to veto another node's pre-vote. Older versions
-/// handle it as if there had been no response.
+/// The gRPC status code that a candidate returns to veto another node's pre-vote request. Nodes
+/// running older versions treat this code as if the candidate had not responded.
 pub(super) const VETO: Code = Code::Aborted;
 
 impl Network {
@@ -177,7 +178,8 @@ impl RaftNetworkV2<TypeConfig> for PeerClient {
         );
         let message = messages::heartbeat(self.group, &request);
         let transport = Arc::clone(&self.transport);
-        // Time out before the next heartbeat is due, so that it is not delayed.
+        // Use a timeout that is shorter than the heartbeat interval, so that a slow response does
+        // not delay the next heartbeat.
         let timeout = self.heartbeat_interval * 9 / 10;
         let sent_at = Instant::now();
         let result = heartbeat::send(transport, self.node, message, timeout).await?;
@@ -271,8 +273,9 @@ impl RaftNetworkV2<TypeConfig> for PeerClient {
         let connection = self.transport.connection(self.node, Lane::Snapshot)?;
         let throttle = &self.transport.snapshot_throttle;
         let Some(_permit) = self.permit.take().or_else(|| throttle.try_acquire()) else {
-            // The log may be purged past this snapshot while we wait for a permit. Return an error
-            // after the wait, so that openraft retries with a fresh snapshot.
+            // Another snapshot is being sent, so we have to wait for a permit. In the meantime, the
+            // entries that follow our snapshot may be purged, which would make it useless. Once we
+            // have the permit, return an error so that openraft retries with a fresh snapshot.
             drop(snapshot);
             tokio::select! {
                 biased;

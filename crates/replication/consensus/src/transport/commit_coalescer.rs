@@ -24,8 +24,8 @@ const DELAY_FACTOR: u32 = 3;
 const DELAY_MIN: Duration = Duration::from_millis(1);
 const DELAY_MAX: Duration = Duration::from_millis(10);
 /// A stream is considered busy once this many batches of entries have been sent in quick
-/// succession. The value is high enough that sending, receiving and deleting a single message does
-/// not count as busy.
+/// succession. The value is high enough that a client does not make the stream busy just by
+/// sending, receiving and deleting a single queue message.
 const BUSY_STREAK: u32 = 4;
 
 type Request = AppendEntriesRequest<TypeConfig>;
@@ -38,8 +38,8 @@ pub(super) struct CommitCoalescer {
     /// The time until which a commit notification may be delayed. It is set by the first
     /// notification after a batch of entries, and later notifications do not extend it.
     until: Option<Instant>,
-    /// Counts how many batches of entries in a row arrived soon enough that no separate commit
-    /// notification was needed.
+    /// The number of consecutive batches of entries that arrived before the deadline for sending a
+    /// separate commit notification.
     streak: u32,
 }
 

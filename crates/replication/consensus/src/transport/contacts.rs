@@ -55,8 +55,9 @@ pub(super) fn may_send(silent_for: Duration, lease: Duration) -> bool {
     let Some(past_lease) = silent_for.checked_sub(lease) else {
         return true;
     };
-    // The other members start an election after one lease period plus one election timeout. The
-    // timeout is shorter than a lease, so a pause of two lease periods is enough.
+    // The pause must be long enough for the other members to start an election, which takes one
+    // lease period plus one election timeout. An election timeout is shorter than a lease period,
+    // so two lease periods are enough.
     let period = 2 * lease;
     past_lease.as_nanos() / period.as_nanos().max(1) % 2 == 1
 }
@@ -84,7 +85,7 @@ mod tests {
         assert_eq!(silent(2, began), Some(at(30)));
         // With five voters, the leader must reach two of its four peers to have a majority.
         assert_eq!(silent(4, began), Some(at(10)));
-        // Contacts from before the node was re-elected are ignored.
+        // Heartbeats that were delivered before the node was re-elected are ignored.
         assert_eq!(silent(2, at(100)), Some(at(100)));
     }
 

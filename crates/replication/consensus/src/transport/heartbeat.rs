@@ -90,8 +90,9 @@ impl Batch {
             Ok(responses) => {
                 transport.registry.contacts.record_delivery(peer, sent_at);
                 let results = forward(responses, &mut senders);
-                // The response stream is open, so the connection is healthy. A heartbeat that times
-                // out now only affects its own group.
+                // The peer has started to respond, so we know that the connection is healthy. If
+                // the result of a heartbeat does not arrive in time, only that heartbeat fails, and
+                // we keep the connection.
                 let _ = tokio::time::timeout_at(deadline, results).await;
             }
             Err(error) => {

@@ -56,8 +56,8 @@ pub(super) async fn install(
     let snapshot = Snapshot { meta, snapshot };
     let response = group.raft.install_full_snapshot(leader, snapshot).await;
     let vote = response.map_err(service::stopped)?.vote;
-    // If the votes differ, this node saw a higher vote during the transfer and discarded the
-    // snapshot.
+    // Only count the snapshot as installed if our vote matches the leader's. Otherwise, this node
+    // saw a higher vote during the transfer and discarded the snapshot.
     if vote == leader {
         registry.snapshots.installed.increment();
         registry.snapshots.installed_bytes.add(bytes);
@@ -68,12 +68,12 @@ pub(super) async fn install(
 /// Returns `true` if the log already contains the snapshot's last entry, and therefore everything
 /// that the snapshot covers.
 ///
-/// Entries and snapshots use separate connections, so later entries can overtake a snapshot. Such a
-/// snapshot is redundant, and installing it would make openraft assume that the log ends at the
-/// snapshot.
+/// This can happen because entries and snapshots are sent over separate connections, so entries may
+/// arrive before a snapshot that was sent earlier. The snapshot is then redundant. It must not be
+/// installed, because openraft would assume that the log ends at the snapshot's last entry.
 ///
-/// The check is made by sending openraft an empty AppendEntries request with the leader's vote.
-/// This also renews the leader's lease, just as the snapshot would have.
+/// To perform the check, we send openraft an empty AppendEntries request with the leader's vote. As
+/// a side effect, this renews the leader's lease, just as installing the snapshot would have.
 async fn is_in_log(
     group: &RunningGroup,
     leader: RaftVote,

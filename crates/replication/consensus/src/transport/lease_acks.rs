@@ -1,12 +1,15 @@
 //! Tracks the acknowledgements on which a leader's lease is based.
 //!
 //! After a follower accepts a message from its leader, it does not vote for another candidate for
-//! one lease period.
+//! one lease period. The leader therefore measures its lease from the time at which it sent the
+//! message.
 //!
-//! openraft matches a response to its request by the last log ID that it acknowledges. A commit
-//! notification has the same last log ID as the preceding request, so the response to that request
-//! could extend the lease based on a notification that was never received, or even sent. This
-//! module avoids the problem by tracking the send time of each individual message.
+//! openraft does not always get this time right, because it matches responses to requests by their
+//! last log ID. A commit notification contains no entries, so it has the same last log ID as the
+//! request before it. openraft can therefore mistake the response to the earlier request for a
+//! response to the notification, and extend the lease even though the follower never received the
+//! notification. This module avoids the problem by recording the send time of each individual
+//! message.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -35,8 +38,8 @@ impl LeaseAcks {
 
     /// Returns the time at which the leader's current lease started.
     ///
-    /// This is the latest time for which a quorum has acknowledged a message sent at that time or
-    /// later.
+    /// This is the latest time `t` such that every member of some quorum has acknowledged a message
+    /// that was sent at or after `t`.
     pub(crate) fn quorum_ack_time(
         &self,
         (leader, term): (NodeId, u64),

@@ -93,8 +93,8 @@ impl RaftTransport {
 
     /// Pauses or resumes the replication of shards to this node.
     ///
-    /// A paused replica rejects entries and snapshots, but still votes and responds to heartbeats.
-    /// For the purposes of replication, its leader treats it as unreachable.
+    /// A paused replica rejects entries and snapshots, so the leader backs off as if the replica
+    /// were unreachable. However, the replica still votes and responds to heartbeats.
     pub fn pause_shards(&self, is_paused: bool) {
         let flag = &self.registry.are_shards_paused;
         flag.store(is_paused, Ordering::Relaxed);

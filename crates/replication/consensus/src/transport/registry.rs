@@ -47,7 +47,7 @@ pub(crate) struct RunningGroup {
     pub(crate) lease: Duration,
     pub(crate) ballots: Arc<Ballots>,
     /// The term in which this node is the leader, and the time at which the heartbeat ticker first
-    /// noticed this. `None` if this node is not the leader.
+    /// saw the node leading in that term. `None` if this node is not the leader.
     pub(crate) leader_term: Mutex<Option<(u64, Instant)>>,
     /// Counts the incoming snapshot transfers that have been started. Each transfer checks this
     /// counter to find out whether a newer one has replaced it.

@@ -54,8 +54,8 @@ impl RaftService {
     /// allowed to vote in that group.
     fn group_for_vote(&self, request: &wire::VoteRequest) -> Result<Arc<RunningGroup>, Status> {
         let group = self.registry.get(request.group)?;
-        // There is no need to wait during a leadership transfer, because the old leader has given
-        // up its lease.
+        // A restarted node normally waits until any lease that it granted has expired. This is
+        // unnecessary during a leadership transfer, because the old leader has given up its lease.
         if !request.leadership_transfer && Instant::now() < group.may_vote_at {
             return Err(Status::unavailable(
                 "this node restarted recently and cannot vote yet",
@@ -70,9 +70,10 @@ const SLOW_RESPONSE_THRESHOLD: Duration = Duration::from_millis(5);
 
 /// Handles a heartbeat. A successful response extends the leader's lease.
 ///
-/// openraft only responds after all earlier writes have been synced, but granting a lease requires
-/// no disk I/O. This function therefore responds early if the disk is slow. Otherwise the leader's
-/// lease would expire, and it could neither serve local reads nor accept proposals.
+/// openraft does not respond to a heartbeat until all earlier writes have been synced. On a slow
+/// disk, the leader's lease could expire in the meantime, and the leader could then neither serve
+/// local reads nor accept proposals. Granting a lease does not actually require any disk I/O, so if
+/// openraft is slow to respond, this function responds without waiting for the sync.
 async fn handle_heartbeat(
     group: &RunningGroup,
     heartbeat: AppendEntriesRequest<TypeConfig>,
@@ -111,10 +112,12 @@ async fn append(
 /// Maximum time for this node to sync the old leader's entries during a leadership transfer.
 const TAKE_OVER_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Handles a leadership transfer request, whose target may be this node or another one.
+/// Handles a leadership transfer request. The target of the transfer may be this node or another
+/// one.
 ///
-/// openraft only waits briefly for the log to be synced. The old leader has already stopped
-/// serving, so it is better to keep retrying than to abandon the transfer.
+/// The target must sync its log before it can take over, and openraft gives up if that takes more
+/// than a moment. By then the old leader has already stopped serving requests, so we keep retrying
+/// instead of abandoning the transfer.
 async fn take_over(
     group: &RunningGroup,
     request: TransferLeaderRequest<TypeConfig>,
@@ -136,8 +139,8 @@ async fn take_over(
 /// Returns `true` if a pre-vote request should be vetoed because this node's own election is still
 /// in progress.
 ///
-/// We never veto a candidate that has a longer log, because this node may be waiting for entries
-/// that will never arrive.
+/// We never veto a candidate whose log is longer than ours. In that situation, our own campaign may
+/// be stuck waiting for entries that will never arrive.
 fn vetoes(group: &RunningGroup, request: &VoteRequest<TypeConfig>) -> bool {
     let (ballots, rival) = (&group.ballots, NodeId(request.vote.leader_id.voted_for));
     let own_index = group.raft.metrics().borrow_watched().last_log_index;

@@ -64,8 +64,8 @@ mod tests {
         for _ in 0..5 {
             throttle.pass(500).await;
         }
-        // Each chunk uses half a second of the rate limit. The last chunk only has to wait for the
-        // four chunks before it.
+        // At this rate, each chunk takes half a second. A chunk only waits for the chunks before
+        // it, so the fifth one is sent after two seconds.
         assert_eq!(began.elapsed(), Duration::from_secs(2));
         // An idle period must not allow a burst afterwards.
         tokio::time::advance(Duration::from_secs(60)).await;

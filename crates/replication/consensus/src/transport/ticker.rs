@@ -40,8 +40,9 @@ fn trigger_heartbeat(group: &Arc<RunningGroup>, contacts: &Contacts) {
     if leads_and_may_send(group, contacts) {
         let trigger = group.raft.trigger();
         let heartbeat = tokio::task::unconstrained(trigger.heartbeat());
-        // Failures can be ignored. If the core's queue is full, it is replicating entries, which
-        // also act as heartbeats. If the core has stopped, the group is about to be unregistered.
+        // It is safe to ignore a failure here. If the Raft core's queue is full, the core is busy
+        // replicating entries, and those messages serve as heartbeats. If the core has stopped, the
+        // group is about to be unregistered anyway.
         let _ = heartbeat.now_or_never();
     }
 }

@@ -16,8 +16,8 @@ pub(super) struct Vetoes(watch::Sender<Round>);
 #[derive(Debug, Default)]
 struct Round {
     number: u64,
-    /// The peers that have yet to respond. Granted pre-votes are not reported to openraft until
-    /// they do.
+    /// The peers that have not yet responded to our pre-vote request. We don't report any granted
+    /// pre-votes to openraft until all of these peers have responded.
     awaited: BTreeSet<NodeId>,
     is_vetoed: bool,
 }

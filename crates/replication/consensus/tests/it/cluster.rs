@@ -283,8 +283,9 @@ impl LeaseWatch {
             while !stopped.load(Ordering::Relaxed) {
                 for first in &groups {
                     for second in &groups {
-                        // Check the first member again after the second. If it is still serving,
-                        // the two leases must have overlapped.
+                        // The checks don't happen at the same instant, so check the first member
+                        // again after the second. If the first member is still serving, the two
+                        // leases must have overlapped.
                         let both = first.node() != second.node()
                             && first.can_serve_locally()
                             && second.can_serve_locally()

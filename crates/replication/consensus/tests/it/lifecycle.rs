@@ -206,8 +206,8 @@ async fn effects_are_published_before_the_proposal_completes() {
     }
 }
 
-/// A group must publish the state that it finds at startup, because applying later entries does not
-/// do so.
+/// At startup, a group must call `committed` for the state that is already in the store. Those
+/// entries are not applied again, so they would otherwise never be published.
 #[tokio::test]
 async fn the_initial_state_is_published() {
     let node = Node::new();

@@ -201,8 +201,8 @@ async fn a_late_response_does_not_extend_the_lease() {
     tokio::time::sleep(LONG_LEASE / 3).await;
     cluster.log(others[0]).release();
     committed.await.unwrap();
-    // By now the leader has sent the commit notification to the second follower, but the link is
-    // cut.
+    // By now the leader has sent a commit notification to the second follower. The link is cut, so
+    // the follower has not received it.
     tokio::time::sleep(LONG_LEASE / 10).await;
     cluster.log(others[1]).release();
     tokio::time::sleep(LONG_LEASE.saturating_sub(cut.elapsed())).await;

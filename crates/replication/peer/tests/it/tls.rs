@@ -102,8 +102,8 @@ async fn a_stalled_handshake_is_evicted_for_a_new_connection() {
     let mut incoming = accept_tls(listener, two, 1).boxed();
     let mut non_member = TcpDialer.dial(&address).await.unwrap();
     non_member.write_all(&[22, 3]).await.unwrap();
-    // Wait for less than the handshake timeout. Timers fire in order, so if the connection is
-    // closed by then, it must have been evicted.
+    // Use a timeout that is shorter than the handshake timeout. Timers fire in order, so if the
+    // connection is closed before our timeout expires, the server must have evicted it.
     let closed = tokio::time::timeout(Duration::from_millis(1_900), non_member.read_u8());
     let (closed, dialled, accepted) = tokio::join!(closed, one.dial(&address), incoming.next());
     assert!(closed.unwrap().is_err());

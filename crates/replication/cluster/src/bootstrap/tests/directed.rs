@@ -151,7 +151,8 @@ fn an_empty_node_requests_to_join_an_existing_cluster() {
 }
 
 /// When seeds return different versions of the cluster record, the node must use the newest one. An
-/// older version may still show the node as newly admitted.
+/// older version may still show the node as newly admitted, and the node would then wrongly
+/// conclude that it is allowed to copy the record.
 #[test]
 fn only_a_newly_admitted_node_copies_the_record() {
     let with_state = |state, membership_version| {
@@ -201,7 +202,8 @@ fn a_member_that_lost_its_data_prevents_a_new_bootstrap() {
     let bootstrap_node = Ok(with_record(1, record(&[1, 2, 3], Stage::Bootstrapping)));
     let round = replies([bootstrap_node, Ok(lost(2)), Err("timeout")]);
     assert_waits(&lost(2), &round, "as member 0000000000000007");
-    // The same applies to a standalone node that lists only itself as a seed.
+    // A node that has lost its data must not bootstrap a new cluster even if it is its own only
+    // seed.
     let alone = Introduction {
         replaces: Some(NodeId(7)),
         ..empty(1, 1)

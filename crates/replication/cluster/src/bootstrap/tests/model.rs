@@ -58,8 +58,9 @@ impl World {
         self.random.below(self.machines.len() as u64) as usize
     }
 
-    /// Makes `machine` poll one address at random. Addresses are polled in separate steps, so any
-    /// amount of time can pass between the responses that go into a decision.
+    /// Makes `machine` poll one randomly chosen address. Each poll is a separate step of the
+    /// simulation, so some of the responses may be out of date by the time the machine acts on
+    /// them.
     fn poll(&mut self, machine: usize, fails: bool) {
         if self.machines[machine].process.is_none() {
             return;
