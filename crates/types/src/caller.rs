@@ -95,8 +95,8 @@ pub struct Attempt {
     pub number: u32,
 }
 
-/// The client that made a request. It is passed through every layer because account checks,
-/// policies and network rules all depend on it.
+/// The client that made a request. This value is passed through every layer of the server, because
+/// it is needed to check accounts, policies and network rules.
 #[derive(Clone, Debug)]
 pub struct Caller {
     /// The account in which unqualified queue names are resolved.
@@ -110,9 +110,9 @@ pub struct Caller {
     pub source_address: IpAddr,
     /// The request ID, which appears in the response and in the logs.
     pub request_id: String,
-    /// Identifies which attempt of which call this request is, so that retries can be detected.
-    /// This is only set for requests that modify queues, and only if the client numbers its
-    /// attempts.
+    /// Identifies the SDK call that this request belongs to and its attempt number, so that retries
+    /// can be detected. This is only set for requests that modify queues, and only if the client
+    /// sends an attempt number.
     pub attempt: Option<Attempt>,
 }
 

@@ -1,8 +1,8 @@
 //! Feature levels, which let a cluster upgrade one node at a time.
 //!
-//! Every change to how entries are applied, to the contents of entries, or to the disk format is a
-//! [`Feature`]. A feature stays disabled until the cluster reaches its level. See `FeatureLevel` in
-//! `squorum-meta` for how levels rise.
+//! Any change to the contents of log entries, the way they are applied, or the on-disk format is
+//! represented by a [`Feature`]. Each feature has a level, and stays disabled until the cluster
+//! reaches that level. See `FeatureLevel` in `squorum-meta` for how the cluster's level is raised.
 
 /// The highest feature level that this build supports. Level 1 is the first release.
 pub const FEATURE_LEVEL: u32 = 6;
@@ -14,7 +14,7 @@ pub enum Feature {
     ReportedLevels,
     /// The metadata group detects when a client retries a request.
     RetryDetection,
-    /// Entries carry a monotonic clock in addition to the wall clock.
+    /// Log entries carry a timestamp from a monotonic clock, in addition to the wall-clock time.
     MonotonicLogClock,
     /// Messages can be scheduled for an absolute time.
     ScheduledMessages,
@@ -26,20 +26,22 @@ pub enum Feature {
     Topics,
     /// Messages get new IDs when they move between queues.
     NewIdsOnMove,
-    /// Shards defer messages that cannot be decrypted.
+    /// If a message cannot be decrypted, it is hidden for a short time so that later messages can
+    /// be delivered. Without this feature, the whole receive fails.
     DeferredMessages,
     /// Retrying a FIFO receive fails if the messages that it returned have since been changed.
     /// Without this feature, the retry is treated as a new receive.
     ReceiveRetryRejection,
     /// The metadata group stores the names of the members.
     MemberNames,
-    /// `RedriveAllowPolicy` also applies to existing source queues.
+    /// A queue's `RedriveAllowPolicy` is also enforced on source queues that already use it as
+    /// their dead-letter queue.
     RedriveAllowPolicy,
     /// Subscriptions can have a delivery policy. This needs a feature level because an older node
     /// would erase the policy when it rewrote the subscription.
     DeliveryPolicies,
-    /// A node with a full disk can go on standby. This needs a feature level because an older node
-    /// would still transfer leadership to a node on standby.
+    /// A node with a full disk can go on standby. This requires a feature level because older nodes
+    /// do not know about standby, and would try to transfer leadership to such a node.
     Standby,
     /// Authorization data is stored with queues and move tasks. A queue stores the principals that
     /// its policy refers to, and a move task stores the queues that its creator is allowed to send
@@ -50,7 +52,7 @@ pub enum Feature {
     /// The cluster's signing keys can be rotated, and new FIFO queues and topics use keyed
     /// deduplication digests.
     ClusterKeys,
-    /// Each stored secret records whether it has been encrypted ever since it was created.
+    /// Each stored secret has a flag that indicates whether it has always been stored encrypted.
     ExposureTracking,
 }
 

@@ -77,7 +77,8 @@ impl PartitionId {
 
 /// The ID of a message, which is a version 4 UUID.
 ///
-/// A message keeps its ID when it is dead-lettered. From feature level 5, a move task assigns a new ID.
+/// A message keeps its ID when it is moved to a dead-letter queue. However, at feature level 5 and
+/// above, it gets a new ID when it is moved by a move task.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct MessageId(pub [u8; 16]);
 
@@ -91,8 +92,10 @@ impl MessageId {
 
     /// Generates a new ID for a message that has been moved to position `seq` of `partition`.
     ///
-    /// The ID is unique because positions are never reused and the arrival time distinguishes
-    /// clusters. Replicas compute the ID independently, so this function must never change.
+    /// The ID is a hash of the message's position and arrival time. Positions are never reused, so
+    /// the ID is unique within a cluster. The arrival time is included so that different clusters
+    /// generate different IDs. Each replica computes the ID independently, so this function must
+    /// never change.
     pub fn for_moved_message(partition: PartitionId, seq: u64, arrived_at_ms: u64) -> MessageId {
         use sha2::{Digest, Sha256};
         let digest = Sha256::new()

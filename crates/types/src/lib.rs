@@ -2,8 +2,9 @@
 //! receipt handles. The [`service`] module defines the traits through which the AWS front end calls
 //! the node.
 //!
-//! This crate performs no I/O and depends on neither an async runtime nor Raft. [`Clock`] and
-//! [`Entropy`] are two of the four interfaces through which Squorum accesses the outside world.
+//! This crate performs no I/O and does not depend on an async runtime or on Raft. It defines the
+//! [`Clock`] and [`Entropy`] traits, through which the rest of Squorum reads the time and obtains
+//! random numbers.
 
 pub mod accept;
 mod attributes;

@@ -44,8 +44,9 @@ pub const FIFO_ID_BYTES_MAX: usize = 128;
 /// Maximum number of in-flight messages per queue. A message is in flight from when it is received
 /// until it is deleted or becomes visible again.
 pub const IN_FLIGHT_MAX: u64 = 120_000;
-/// A tenant of a standard queue must have at least this many messages in flight before it can be
-/// considered noisy for having too many in flight.
+/// A tenant of a standard queue is considered noisy if it has a large share of the queue's
+/// in-flight messages. This rule only applies once the tenant has at least this many messages in
+/// flight.
 pub const NOISY_IN_FLIGHT_MIN: u64 = 30;
 pub const DEDUPLICATION_WINDOW_MS: u64 = 5 * 60 * 1000;
 pub const RECEIVE_ATTEMPT_WINDOW_MS: u64 = 5 * 60 * 1000;

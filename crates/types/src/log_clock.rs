@@ -3,15 +3,16 @@
 
 use crate::Timestamp;
 
-/// Maximum amount by which an ordinary entry can advance the log clock. The limit prevents one bad
-/// timestamp from expiring every message.
+/// Maximum amount by which a single entry can normally advance the log clock. Without this limit,
+/// one timestamp far in the future could cause every message to expire.
 pub const LOG_CLOCK_STEP_MS_MAX: u64 = 60_000;
 
 /// Returns the value of the log clock after applying an entry with the timestamp `stamp`.
 ///
-/// The clock never goes backwards, and normally advances by at most [`LOG_CLOCK_STEP_MS_MAX`]. It
-/// can jump further for the first entry in the log and for the first entry that a new leader
-/// timestamps.
+/// The clock never goes backwards, and normally advances by at most [`LOG_CLOCK_STEP_MS_MAX`]. This
+/// limit does not apply to the first entry in the log, or if `is_first_stamp` is set. That flag
+/// marks the first timestamp from a new leader, and the first timestamp after a shard has been
+/// idle.
 pub fn log_clock_after(clock: Timestamp, stamp: Timestamp, is_first_stamp: bool) -> Timestamp {
     let jumps = is_first_stamp || clock == Timestamp(0);
     let bounded = if jumps {

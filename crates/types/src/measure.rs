@@ -54,8 +54,8 @@ impl Drop for GaugeGuard<'_> {
     }
 }
 
-/// Upper bounds of the buckets of a [`DurationHistogram`], in microseconds. The smallest bucket
-/// suits a sync on a fast disk, and the largest suits the longest possible long poll. An additional
+/// Upper bounds of the buckets in a [`DurationHistogram`], in microseconds. They range from the
+/// time that a fast disk takes to sync up to the maximum duration of a long poll. An additional
 /// bucket counts anything longer.
 pub const BUCKET_BOUNDS_MICROS: [u64; 18] = [
     100, 250, 500, 1_000, 2_500, 5_000, 10_000, 25_000, 50_000, 100_000, 250_000, 500_000,

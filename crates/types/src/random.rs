@@ -1,10 +1,10 @@
 //! A seeded random number generator for simulations and tests.
 
-/// A SplitMix64 generator. It is not suitable for secrets.
+/// A SplitMix64 random number generator. It must not be used to generate secrets.
 ///
-/// A given seed produces the same sequence on every platform and in every version, so a failure can
-/// be reproduced from its seed. The `rand` crate does not guarantee this when sampling from a
-/// range.
+/// A given seed produces the same sequence on every platform and in every version, so a test
+/// failure can be reproduced from its seed. We do not use the `rand` crate because it makes no such
+/// guarantee for numbers sampled from a range.
 #[derive(Debug, Clone)]
 pub struct Random(u64);
 

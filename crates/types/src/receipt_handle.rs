@@ -14,8 +14,8 @@ pub struct ReceiptHandle {
     /// The message's position in its partition.
     pub seq: u64,
     /// Identifies this delivery of the message. The number comes from a per-shard counter and is
-    /// never reused. We cannot use the receive count instead, because undoing a receive would make
-    /// an old handle valid again.
+    /// never reused. The message's receive count would not work here, because undoing a receive
+    /// restores the previous count, which would make an old handle valid again.
     pub delivery_number: u64,
 }
 
@@ -75,8 +75,8 @@ impl ReceiptHandle {
     }
 }
 
-/// Returns the truncated SHA-256 hash of the key and the fields. Both have a fixed length, so
-/// length extension attacks do not apply.
+/// Returns the truncated SHA-256 hash of the key followed by the handle's fields. The input has a
+/// fixed length, so the hash is not vulnerable to length extension attacks.
 fn checksum(key: &ReceiptHandleKey, fields: &[u8]) -> [u8; CHECKSUM_BYTES] {
     let digest = Sha256::new()
         .chain_update(key.0)

@@ -7,11 +7,12 @@ use parking_lot::Mutex;
 
 use self::table::Table;
 
-/// Rate-limits the responses to requests with invalid signatures, separately for each client
-/// address.
+/// Rate-limits the responses to requests with invalid signatures. Each client address has its own
+/// limit.
 ///
-/// Requests with a valid signature are never delayed, even if they come from a throttled address,
-/// because many clients may share one load balancer.
+/// Requests with a valid signature are never delayed, even if they come from a throttled address.
+/// This matters because many clients may connect through the same load balancer, and therefore
+/// share an address.
 #[derive(Debug, Default)]
 pub struct SignatureThrottle(Mutex<Table>);
 

@@ -72,8 +72,8 @@ fn redact_field(kind: FieldKind, value: &Value) -> Value {
             Value::String(truncate(text, bytes_max).into_owned())
         }
         Value::Array(values) => {
-            // If tags are given as a list, as they are in IAM, each element is a structure with
-            // ordinary field names. Only SQS uses a map.
+            // SQS passes tags as a map, but IAM passes them as a list of structures. The keys of
+            // those structures are ordinary field names, so do not treat them as map keys.
             let kind = match kind {
                 FieldKind::Map => FieldKind::Plain,
                 _ => kind,
@@ -110,7 +110,7 @@ fn is_hidden(name: &str) -> bool {
 /// Lowercases the first letter of a field name, as CloudTrail does. For example, `QueueUrl` becomes
 /// `queueUrl` and `MD5OfMessageBody` becomes `mD5OfMessageBody`.
 fn cloudtrail_name(name: &str) -> String {
-    // This is the only SQS parameter that CloudTrail leaves unchanged.
+    // This is the only SQS parameter whose name CloudTrail does not change.
     if name == "AWSAccountIds" {
         return name.to_owned();
     }

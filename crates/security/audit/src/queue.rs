@@ -87,8 +87,8 @@ impl Queue {
 
     /// Blocks until the writer thread has work to do.
     ///
-    /// If the last write did not finish, this waits for `pause` and then tells the thread to retry
-    /// it. The write is not retried if the log has been closed.
+    /// If the last write did not finish, this method waits for `pause` and then tells the writer
+    /// thread to retry the write, unless the log has been closed.
     pub(crate) fn next(&self, write_buffer: &mut WriteBuffer, pause: Duration) -> Next {
         let retry_at = Instant::now() + pause;
         let mut state = self.state.lock();

@@ -105,8 +105,8 @@ impl Writer {
 /// Opens a file for appending, creating it with mode 0600 if necessary. Errors include the path.
 pub(crate) fn open(path: &Path) -> io::Result<File> {
     let mut options = OpenOptions::new();
-    // Read access is needed to check for a trailing partial line. It also lets a named pipe be
-    // opened without waiting for a reader.
+    // We need read access to check whether the file ends with a partial line. If the file is a
+    // named pipe, read access also lets us open it without waiting for a reader.
     options.read(true).append(true).create(true).mode(0o600);
     options.open(path).map_err(|error| {
         let path = path.display();

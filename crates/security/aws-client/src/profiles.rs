@@ -146,8 +146,9 @@ fn is_plain_key(key: &str) -> bool {
 fn sdk_value(key: &str, value: &str) -> String {
     match key {
         "source_profile" => escape(value),
-        // `aws-config` treats " #" and " ;" as the start of a comment, except on continuation
-        // lines. Put the command on a continuation line, after the shell's no-op `:`.
+        // The command may contain " #" or " ;", which `aws-config` treats as the start of a comment
+        // everywhere except on a continuation line. To avoid this, we put the shell's no-op command
+        // `:` on the first line and the real command on a continuation line.
         PROCESS => format!(":\n {}", value.replace('\n', " ")),
         _ => value.lines().next().unwrap_or_default().to_owned(),
     }

@@ -70,8 +70,8 @@ pub async fn profile_credentials(
     sts: &Address,
     transport: Transport,
 ) -> Result<Option<Credentials>, ProfileCredentialsError> {
-    // Environment variables can override this setting, so we also restrict the transport to the
-    // same address below.
+    // Setting `endpoint_url` is not enough, because environment variables can override it. Below,
+    // we also restrict the transport so that it can only connect to this address.
     profiles.set("endpoint_url", sts.to_string());
     let config = ProviderConfig::without_region()
         .with_region(Some(Region::new(region.to_owned())))

@@ -19,8 +19,8 @@ pub(crate) const SALT_BYTES: usize = 16;
 pub(crate) const HEADER_BYTES: usize = 1 + SALT_BYTES + NONCE_BYTES;
 /// The HKDF `info` label for deriving data keys. This string is part of the persistent format.
 const HKDF_INFO: &[u8] = b"squorum data key";
-/// Maximum number of data keys to cache for decryption. Each node switches to a new data key every
-/// few minutes.
+/// Maximum number of data keys to cache for decryption. An account can have many data keys, because
+/// each node switches to a new one every few minutes.
 const DERIVED_MAX: usize = 1024;
 
 /// An account's encryption key. The data keys that encrypt the account's messages are derived from

@@ -7,10 +7,10 @@ pub struct AwsManaged {
     pub name: &'static str,
     /// The policy ID that AWS uses.
     pub id: &'static str,
-    /// The version of AWS's policy that our document is based on.
+    /// The version of the original AWS policy that our copy is based on.
     pub version: u32,
-    /// The feature level that introduced this policy. Older nodes do not know the policy, so they
-    /// cannot authorize requests from a principal that it is attached to.
+    /// The feature level that introduced this policy. Older nodes do not have the policy, so if it
+    /// were attached to a principal, they would be unable to authorize that principal's requests.
     pub feature_level: u32,
     pub document: &'static str,
 }
@@ -84,8 +84,9 @@ pub const AWS_MANAGED: [AwsManaged; 9] = [
         feature_level: 3,
         document: r#"{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Action":["iam:GenerateCredentialReport","iam:GenerateServiceLastAccessedDetails","iam:Get*","iam:List*","iam:SimulateCustomPolicy","iam:SimulatePrincipalPolicy"],"Resource":"*"}]}"#,
     },
-    // We add `squorum:*` to the excluded actions. On AWS, a power user cannot administer the
-    // servers that run a service, so the same should be true here.
+    // Unlike the AWS version of this policy, ours also excludes `squorum:*`. A power user on AWS
+    // cannot administer the servers that run a service, so a power user should not be able to
+    // administer a Squorum cluster either.
     AwsManaged {
         name: "PowerUserAccess",
         id: "ANPAJYRXTHIB4FOVS3ZXS",

@@ -9,9 +9,9 @@ use thiserror::Error;
 const ID_CHARACTERS: std::ops::RangeInclusive<usize> = 4..=128;
 /// Minimum length of a secret access key. Shorter secrets are too easy to guess.
 const SECRET_CHARACTERS_MIN: usize = 16;
-/// Maximum number of root access keys in the file. The limit exists because all of the keys are
-/// written in a single command when the cluster is bootstrapped, and each key can take up to two
-/// records.
+/// Maximum number of root access keys in the file. When the cluster is bootstrapped, all of the
+/// keys are written by a single command. A command can only write a limited number of records, and
+/// each key needs up to two.
 const ROOT_KEYS_MAX: usize = 31;
 
 /// A profile from the credentials file.

@@ -20,9 +20,11 @@ pub enum Exposure {
 /// Returns `true` if a secret that is generated now will only ever be stored encrypted.
 ///
 /// Encryption cannot be disabled once it is enabled, so every later write of the secret is
-/// encrypted too. This includes rejected writes, which still end up in the log. When retrying a
-/// write of the same secret, the caller must reuse the original result instead of calling this
-/// function again.
+/// encrypted too. This includes rejected writes, which still end up in the log.
+///
+/// If the caller retries a write of the same secret, it must reuse the original result instead of
+/// calling this function again. Encryption may have been enabled in the meantime, after the first
+/// attempt had already written the secret in plaintext.
 pub fn is_always_encrypted(records: &impl Records) -> Result<bool, RecordError> {
     let has_flag = Feature::ExposureTracking.is_enabled_at(records.feature_level());
     Ok(has_flag && records.read(&RecordKey::encryption())?.is_some())
@@ -78,8 +80,8 @@ pub fn cluster_key_exposure(
 ) -> Option<Exposure> {
     match purpose {
         _ if key.is_always_encrypted => None,
-        // The original receipt handle key is always exposed, because it is stored in the cluster's
-        // own row, which is never encrypted.
+        // The original receipt handle key is always exposed, because it is stored with the
+        // cluster's basic metadata, which is never encrypted.
         KeyPurpose::ReceiptHandle => Some(Exposure::Certain),
         _ => unflagged_secret_exposure(encryption),
     }
@@ -96,8 +98,9 @@ pub fn access_key_exposure(
     owner_revision: u64,
 ) -> Option<Exposure> {
     let is_newer = |(revision, at_ms)| {
-        // A higher revision does not prove that the key is newer, because renaming its user also
-        // increases the revision. Check the creation time as well.
+        // We want to know whether the key was created after encryption was enabled. A higher
+        // revision does not prove this, because renaming the key's user also increases the
+        // revision. We therefore check the creation time as well.
         owner_revision == revision || (owner_revision > revision && key.created_at_ms > at_ms)
     };
     match unflagged_secret_exposure(encryption)? {

@@ -1,8 +1,9 @@
 //! Binds the users and roles in a resource-based policy to their unique IDs.
 //!
-//! An ARN in a policy refers to the principal that had the ARN when the policy was saved. If a user
-//! is deleted and another is created with the same name, the new user does not inherit any access.
-//! As on AWS, the policy then contains the unique ID of the deleted principal instead of its ARN.
+//! An ARN in a policy refers to the principal that had the ARN when the policy was saved. This
+//! means that if a user is deleted and another is created with the same name, the new user does not
+//! inherit any access. As on AWS, once a principal has been deleted, its ARN in the policy is
+//! replaced with its unique ID.
 
 use serde_json::Value;
 use squorum_policy::PolicyError;
@@ -81,8 +82,8 @@ pub fn effective_for_queue(
         .map(|PolicyPrincipal { arn, id }| NamedPrincipal { arn, id })
         .collect();
     if principals.is_empty() {
-        // Fall back to the separate record in which the principals were stored before feature level
-        // 6.
+        // Before feature level 6, a queue's principals were stored in a separate record, so fall
+        // back to that record.
         let key = RecordKey::queue_principals(&queue.arn().to_string());
         let record = records.get::<QueuePrincipals>(&key)?;
         principals = record.map(|it| it.value.principals).unwrap_or_default();

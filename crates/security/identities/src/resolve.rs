@@ -79,8 +79,8 @@ fn resolve_session(
     let account = account(&token.account)?;
     let mut principal = session_principal(identities, &account, &token)?;
     principal.token_issued_at_ms = Some(token.issued_at_ms);
-    // Lookups use the first matching tag, so insert the session tags first to override the role's
-    // tags.
+    // Session tags override the role's tags. A lookup returns the first matching tag, so insert the
+    // session tags at the front of the list.
     let tags = token
         .tags
         .iter()
@@ -100,8 +100,8 @@ fn resolve_session(
         let policies = attached(identities, &inline, &managed_policies)?;
         principal.session_policies = Some(policies);
     }
-    // Limit the session to the lifetime of the signing key, in case the token was forged with a
-    // leaked key.
+    // Do not let the session outlive the key that signed its token. If that key was leaked, the
+    // token could have been forged with any expiry time.
     let expires_at = Some(Timestamp(token.expires_at_ms).min(cluster_keys::valid_until(key)));
     let id = token.access_key_id;
     Ok(Credential::new(id, secret, account, principal, expires_at))

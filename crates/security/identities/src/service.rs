@@ -19,8 +19,8 @@ pub struct Access {
 pub trait Identities: Records {
     /// Returns the cluster's authentication state.
     ///
-    /// This first waits until the node has applied every change that was acknowledged more than a
-    /// second ago. It only has to wait if the node is lagging or partitioned.
+    /// The result reflects every change that was acknowledged more than a second ago. If this node
+    /// is lagging or partitioned, the method waits until the node has applied those changes.
     fn access(&self) -> impl Future<Output = Result<Access, RecordError>> + Send;
 
     /// Looks up an access key and its principal. `token` is the session token, if there is one.

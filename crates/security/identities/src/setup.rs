@@ -67,8 +67,8 @@ pub async fn prepare(
     };
     let change = Change::default().put(&RecordKey::access(), &Record::new(access));
     match identities.commit(change).await {
-        // Another request prepared the cluster before we could, using its own keys, so do not
-        // return ours.
+        // A concurrent request prepared the cluster first and created its own root keys, so do not
+        // return the keys that we created.
         Err(ChangeError::Conflict) => Ok(Vec::new()),
         changed => Ok(changed.map(|()| keys)?),
     }
@@ -97,8 +97,8 @@ pub async fn new_root_key(
     account: AccountId,
 ) -> Result<RootKey, AuthSetupError> {
     let stored = identities.update(|| {
-        // Generate a new key on every attempt, because a rejected attempt may have written its
-        // secret to the log in plaintext.
+        // Generate a new key on every attempt. If an earlier attempt was rejected, its secret may
+        // still have been written to the log in plaintext, so we must not reuse it.
         let entropy = identities.entropy();
         let key = RootKey {
             access_key_id: new_access_key_id(AccessKeyKind::LongTerm, &account, entropy),

@@ -2,8 +2,8 @@ use crate::key::Key;
 use crate::values::Arn;
 use crate::{Budget, KeyValue, Request};
 
-/// The number of budget steps charged for looking up a condition key, and for each value if the key
-/// has several.
+/// The budget steps charged for looking up a condition key. Every lookup costs `LOOKUP_STEPS`, and
+/// a multivalued key costs an additional `ELEMENT_STEPS` per value.
 const LOOKUP_STEPS: usize = 128;
 const ELEMENT_STEPS: usize = 8;
 

@@ -7,8 +7,8 @@ use crate::action::{assumes_role, permission, sqs};
 /// The result of evaluating the policies that apply to a request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum PolicyDecision {
-    /// The request is allowed. No reason is given for the root user, because it does not need a
-    /// policy to allow its requests.
+    /// The request is allowed. The reason is `None` if the caller is a root user whose request did
+    /// not need to be allowed by any policy.
     Allowed(Option<Reason>),
     /// The request is explicitly denied by a statement.
     Denied(Reason),

@@ -74,7 +74,8 @@ impl Key {
         }
     }
 
-    /// Returns the cost of searching the principal's tags for this key.
+    /// Returns the number of budget steps to charge for looking up this key in the principal's
+    /// tags.
     pub(crate) fn search_steps(&self, principal: &Principal) -> usize {
         let Key::PrincipalTag(tag) = self else {
             return 0;

@@ -9,9 +9,10 @@ const INITIAL_CAPACITY: usize = 1_024;
 
 /// Builds the SigV4 canonical request.
 ///
-/// Returns `None` if a signed header is missing from the request. To limit the size of the output,
-/// this also returns `None` if repeated names in `signed_headers` would make the canonical headers
-/// larger than the headers that were sent.
+/// Returns `None` if a signed header is missing from the request. It also returns `None` if the
+/// canonical headers would be larger than the headers that were sent. This can happen if
+/// `signed_headers` repeats a name, and the check prevents a small request from producing a very
+/// large output.
 pub(crate) fn canonical_request(
     head: &Parts,
     signed_headers: &str,

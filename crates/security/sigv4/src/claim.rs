@@ -136,8 +136,9 @@ impl SignatureClaim<'_> {
         if !has_host {
             return Err(SignatureError::HostNotSigned);
         }
-        // To check that every `x-amz-*` header is signed, we only need to compare the counts. The
-        // signed names are unique, and a signed header that is missing from the request is caught
+        // To check that every `x-amz-*` header is signed, it is enough to compare the number that
+        // were signed with the number that were sent. This works because the list of signed headers
+        // has no duplicates. If it names a header that was not sent, we will detect that later,
         // when we build the canonical request.
         match has_date && signed == sent.count() {
             true => Ok(()),

@@ -88,8 +88,9 @@ impl SignatureError {
     }
 }
 
-/// Formats the time between two timestamps for an error message. AWS always reports whole minutes,
-/// but we fall back to seconds because a presigned URL can have any lifetime.
+/// Formats the time between two timestamps for an error message. AWS always reports this in
+/// minutes. We use seconds if the time is not a whole number of minutes, which can happen because a
+/// presigned URL can have any lifetime.
 fn span(later: AmzDate, earlier: AmzDate) -> String {
     let seconds = later.unix_seconds.saturating_sub(earlier.unix_seconds);
     match seconds % 60 {

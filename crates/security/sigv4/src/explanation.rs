@@ -63,14 +63,15 @@ fn hide_in_query(query: &str) -> String {
         Some((name, _)) if name.eq_ignore_ascii_case(TOKEN) => format!("{name}={HIDDEN}"),
         _ => pair.to_owned(),
     });
-    // Stop early if there are very many parameters. Each one takes up at least one character, so
-    // the rest would be truncated anyway.
+    // Limit the number of parameters that we process. Each parameter takes up at least one
+    // character, so any parameters beyond this limit would be cut off when the line is truncated.
     let shown: Vec<_> = pairs.take(LINE_CHARACTERS_MAX).collect();
     shown.join("&")
 }
 
-/// Redacts a header's value unless the header is known to be harmless. Otherwise, a client could
-/// read a secret header that is added by a proxy, simply by listing it as a signed header.
+/// Redacts a header's value unless the header is known to be harmless. A proxy may add a secret
+/// header to the request. Without redaction, a client could list that header as signed and then
+/// read its value from the error message.
 fn hide_in_header(line: &str) -> String {
     const PREFIXES: [&str; 4] = ["accept", "amz-sdk-", "content-", "x-amz-"];
     const NAMES: [&str; 4] = ["date", "host", "user-agent", "x-amzn-query-mode"];

@@ -80,7 +80,7 @@ fn to_wire_format(head: &Parts, body: &[u8]) -> Vec<u8> {
 }
 
 /// Verifies a request and returns the parts that the server would act on, or `None` if the request
-/// is rejected. The access key ID is also used as the secret.
+/// is rejected. For fuzzing, the secret access key is the same as the access key ID.
 fn verified_meaning(head: &Parts, body: &[u8]) -> Option<Meaning> {
     let claim = read_claim(head).ok()??;
     let id = &*claim.access_key_id;

@@ -25,8 +25,9 @@ pub(crate) fn parameters(query: &str) -> impl Iterator<Item = (Cow<'_, [u8]>, Co
 pub(crate) fn write_query(text: &mut Vec<u8>, query: &str) {
     let signed =
         parameters(query).filter(|(name, _)| !name.eq_ignore_ascii_case(b"x-amz-signature"));
-    // Store all pairs in one buffer, with a NUL between name and value. NUL is smaller than any
-    // encoded byte, so sorting the pairs orders them by name first.
+    // Store all the parameters in one buffer, with a NUL byte between each name and its value. NUL
+    // sorts before any encoded byte, so a plain byte comparison orders the parameters by name and
+    // then by value.
     let (mut buffer, mut pairs) = (Vec::new(), Vec::new());
     for (name, value) in signed {
         let start = buffer.len();

@@ -20,8 +20,9 @@ pub fn read_claim(head: &Parts) -> Result<Option<SignatureClaim<'_>>, SignatureE
         None if presigned.is_version_2() => Err(SignatureError::Unsupported),
         None if !presigned.is_signed() => Ok(None),
         Some(_) if presigned.is_signed() => Err(SignatureError::Ambiguous),
-        // Reject duplicate parameters. Their order determines which value is used, but the
-        // signature does not cover the order.
+        // Reject duplicate parameters. If a parameter appears twice, the order determines which
+        // value is used. The signature does not cover the order, so an attacker could swap the
+        // values without invalidating it.
         _ if presigned.has_duplicates => Err(SignatureError::Ambiguous),
         None => presigned.claim().map(Some),
         Some(authorization) => from_header(head, authorization).map(Some),
@@ -84,7 +85,7 @@ fn incomplete(fields: [Option<&str>; FIELDS.len()], date: Option<&str>) -> Signa
 }
 
 /// Returns the error for a malformed `Credential` field. If the access key ID contains slashes, it
-/// is redacted, because it is usually a secret access key entered by mistake.
+/// is probably a secret access key that was entered by mistake, so we redact it.
 fn malformed_credential(credential: &str) -> SignatureError {
     SignatureError::Credential(match credential.rmatch_indices('/').nth(3) {
         Some((scope, _)) if credential[..scope].contains('/') => {

@@ -99,8 +99,8 @@ impl CertificateAuthority {
         parameters.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];
         let certificate = parameters.self_signed(&key)?.pem();
         create_directory(directory)?;
-        // Write the key first. If the process stops before the certificate is written, the next run
-        // reports an incomplete CA.
+        // Write the key before the certificate. If the process stops between the two writes, the
+        // next run will find only the key and report that the CA is incomplete.
         write(&directory.join(CA_KEY), &key.serialize_pem())?;
         write(&directory.join(CA), &certificate)?;
         Ok(CertificateAuthority {

@@ -130,7 +130,8 @@ fn read(directory: &Path) -> Result<Configurations, CertificateError> {
         ca,
         reason: error.to_string(),
     })?;
-    // The CA has been validated, so report any remaining error against the node certificate.
+    // We have already validated the CA certificate, so attribute any further error to the node
+    // certificate.
     let failed = |error: Error| invalid(certificate, "certificate", &error);
     let resolver = Arc::new(rustls::sign::SingleCertAndKey::from(Arc::clone(&pair.key)));
     let mut client = ClientConfig::builder_with_provider(provider())

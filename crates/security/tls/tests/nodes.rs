@@ -62,8 +62,8 @@ async fn nodes_accept_only_peers_from_the_same_ca() {
     let foreign = identity(other.path(), "node2");
     assert!(handshake(&one, foreign.client()).await.is_err());
     assert!(handshake(&foreign, one.client()).await.is_err());
-    // Make the client trust the node's CA while presenting a foreign certificate. This ensures that
-    // it is the node that rejects the connection.
+    // This client presents a certificate from another CA, but it trusts the node's CA. The client
+    // therefore has no reason to abort the handshake, so any rejection must come from the node.
     let mut trusting = ClientConfig::clone(&one.client());
     trusting.client_auth_cert_resolver = foreign.client().client_auth_cert_resolver.clone();
     assert!(is_alert(&handshake(&one, trusting.into()).await));

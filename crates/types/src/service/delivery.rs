@@ -19,7 +19,7 @@ pub struct ReceivedMessage {
     pub receive_count: u64,
     /// The sequence number, or `None` for a standard queue.
     pub sequence_number: Option<u128>,
-    /// The message group ID. Like the string fields below, this is empty if it is not set.
+    /// The message group ID. This field and the string fields below are empty if they are not set.
     pub group_id: String,
     pub deduplication_id: String,
     pub trace_header: String,

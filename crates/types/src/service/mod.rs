@@ -38,8 +38,9 @@ use crate::{AccountId, AttributeChanges, Caller, Permission, QueueName, QueueTag
 /// operation that returns any other error had no effect. Batch operations return one result per
 /// entry, in the order of the entries.
 ///
-/// If the caller numbers its [attempts](crate::Attempt), a retry returns the result of the earlier
-/// attempt. A delayed attempt that arrives after its own retry has no effect.
+/// If the client sends an [attempt number](crate::Attempt) with each request, a retry returns the
+/// result of the earlier attempt. If the earlier attempt is delayed and arrives after the retry, it
+/// has no effect.
 pub trait QueueService: Queues + Messages + MoveTasks {}
 
 impl<S: Queues + Messages + MoveTasks> QueueService for S {}
@@ -63,7 +64,8 @@ pub trait Queues: Send + Sync + 'static {
     ) -> impl Future<Output = Result<Arc<QueueInfo>, ServiceError>> + Send;
 
     /// Checks whether another attempt of the caller's request has already taken effect, and returns
-    /// its result if so. This is used when a request finds that its queue no longer exists.
+    /// its result if so. The front end calls this method when it finds that a request's queue does
+    /// not exist, because the queue may have been deleted since an earlier attempt succeeded.
     ///
     /// After this call, any earlier attempt that is still in transit will have no effect, even if
     /// the queue is recreated.

@@ -58,7 +58,8 @@ impl MoveStatus {
 #[derive(Clone, Debug)]
 pub struct StartMove {
     pub destination: Option<QueueArn>,
-    /// See [`MoveTask::allowed_destinations`]. It must be `None` below feature level 6.
+    /// The queues that the task may send messages to (see [`MoveTask::allowed_destinations`]). This
+    /// must be `None` if the cluster's feature level is below 6.
     pub allowed_destinations: Option<Vec<QueueId>>,
     pub messages_per_second_max: Option<u32>,
 }

@@ -19,8 +19,8 @@ pub enum MessageState {
 /// changes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct PeekPlace {
-    /// A counter that is incremented by every purge. Messages from earlier generations no longer
-    /// exist.
+    /// The queue's generation, which is incremented every time the queue is purged. Messages from
+    /// earlier generations no longer exist.
     pub generation: u32,
     pub priority: u8,
     pub lane: u32,
@@ -54,7 +54,7 @@ pub struct PeekedMessage {
     pub visible_at: Option<Timestamp>,
     /// The sequence number, or `None` for a standard queue.
     pub sequence_number: Option<u128>,
-    /// The message group ID. Like the string fields below, this is empty if it is not set.
+    /// The message group ID. This field and the string fields below are empty if they are not set.
     pub group_id: String,
     pub deduplication_id: String,
     pub trace_header: String,

@@ -1,7 +1,8 @@
 use crate::{AccountId, QueueArn, QueueAttributes, QueueId, QueueName, Region, Timestamp};
 
-/// A snapshot of a queue's metadata. The front end validates requests against this snapshot, and
-/// the node uses its version to detect whether it is out of date.
+/// A snapshot of a queue's metadata. The front end validates requests against this snapshot. The
+/// node then checks the snapshot's version to detect whether the metadata has changed in the
+/// meantime.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct QueueInfo {
     pub id: QueueId,
@@ -14,11 +15,11 @@ pub struct QueueInfo {
     /// Whether deduplication is scoped to the message group. This is fixed when the queue is
     /// created.
     pub deduplicates_by_group: bool,
-    /// Identifies the key that is used to compute deduplication digests, or 0 if they are computed
-    /// without a key. This is fixed when the queue is created.
+    /// The number of the key that is used to compute deduplication digests, or 0 if no key is used.
+    /// This is fixed when the queue is created.
     pub deduplication_key: u32,
-    /// Number of partitions. It never changes for a FIFO queue, because it determines which
-    /// partition stores each message group.
+    /// Number of partitions in the queue. For a FIFO queue this number never changes, because it is
+    /// used to map each message group to a partition.
     pub partition_count: u16,
     pub created_at: Timestamp,
     pub modified_at: Timestamp,

@@ -52,7 +52,8 @@ pub enum QuotaError {
 }
 
 /// A guard that must be held until a new queue or topic has been created. Other requests to create
-/// resources in the same account wait for it, so that their quota checks count the new resource.
+/// resources in the same account wait until the guard is dropped. This ensures that their quota
+/// checks include the new resource.
 #[derive(Debug, Default)]
 #[must_use]
 pub struct CreationPermit {

@@ -5,8 +5,8 @@ use bytes::Bytes;
 use super::{MoveTask, QueueInfo};
 use crate::{AttributeChanges, MessageId, QueueAttributes, QueueName, QueueTags, Timestamp};
 
-/// The result of an earlier attempt of a request. If a client retries a request after the queue has
-/// been deleted, this result is returned instead.
+/// The result of an earlier attempt of a request. If a client retries the request after the queue
+/// has been deleted, we return this result rather than reporting that the queue does not exist.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Effect {
     /// The move task that the call started or cancelled, if any.
@@ -46,8 +46,8 @@ pub struct QueueList {
     pub has_more: bool,
 }
 
-/// A message to send. The front end has validated it against the queue's attributes, and the node
-/// repeats those checks if the attributes have changed since then.
+/// A message to send. The front end has already validated the message against the queue's
+/// attributes. If the attributes have changed since then, the node repeats the validation.
 #[derive(Clone, Debug)]
 pub struct SendEntry {
     pub body: Bytes,

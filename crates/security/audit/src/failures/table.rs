@@ -1,10 +1,13 @@
 //! Tracks recent signature failures and computes the delay for each error response.
 //!
-//! Each failure from a network is assigned a time slot, normally one interval after that
-//! network's previous slot. If the slot falls within the next second, the error is returned
-//! immediately, so a client with a wrong key sees it without delay. Otherwise, the response is
-//! delayed by up to a few seconds. As a result, a client that retries in a loop gets ten responses
-//! per second, and a client that opens many connections has to wait on all of them.
+//! Failures are tracked separately for each client network. Every failure is assigned a time slot,
+//! which is normally 100 ms after the slot of the network's previous failure. If the slot falls
+//! within the next second, the error is returned immediately. This means that a client that makes
+//! only a few requests with the wrong key is not slowed down. If the slot is further in the future,
+//! the response is delayed by up to three seconds.
+//!
+//! As a result, a client that retries in a loop gets ten responses per second. Opening more
+//! connections does not avoid the delay, because it applies to all of the client's connections.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BinaryHeap, HashMap};
@@ -51,8 +54,8 @@ pub(super) struct Table {
 
 #[derive(Clone, Copy, Debug)]
 struct Network {
-    /// The time slot that the rate limiter assigned to this network's most recent failure. The
-    /// response is only delayed if the slot is beyond the end of the burst window.
+    /// The time slot that was assigned to this network's most recent failure. A response is delayed
+    /// only if its slot is more than `burst_window_ms` in the future.
     slot_ms: u64,
     last_failure: u64,
 }
@@ -74,9 +77,9 @@ impl Table {
         while self.waiting.peek().is_some_and(|end| end.0 <= now_ms) {
             self.waiting.pop();
         }
-        // If too many responses are already delayed, respond immediately to free the connection. A
-        // throttling error would be worse: SDKs do not retry after a signature error, but they do
-        // retry throttled calls, which would triple the load.
+        // If too many responses are already delayed, send the signature error immediately to free
+        // the connection. We could return a throttling error instead, but that would triple the
+        // load, because SDKs retry throttled calls. They do not retry after a signature error.
         if delay_ms == 0 || self.waiting.len() >= self.limits.waiting_max {
             return Duration::ZERO;
         }

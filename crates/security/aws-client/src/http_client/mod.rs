@@ -108,8 +108,8 @@ pub async fn exchange(
     let mut round_trip = std::pin::pin!(round_trip);
     tokio::select! {
         result = &mut round_trip => result,
-        // The connection may close before we have read the buffered response, so keep waiting for
-        // it.
+        // The connection may close while the response is still buffered, so keep waiting until we
+        // have read the response.
         _ = connection => round_trip.await,
     }
 }

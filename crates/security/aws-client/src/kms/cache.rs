@@ -18,9 +18,9 @@ const OUTAGE_PAUSE: Duration = Duration::from_secs(30);
 
 /// A cache of data keys, indexed by name.
 ///
-/// Concurrent lookups of the same key share one KMS call, so their timeouts do not add up. An
-/// expired key remains in use while the KMS is unavailable, but it is evicted as soon as the KMS
-/// rejects it.
+/// Concurrent lookups of the same key share one KMS call, rather than each waiting in turn for its
+/// own call to time out. If the KMS is unavailable, we continue to use a cached key even after it
+/// has expired. However, a key is evicted as soon as the KMS rejects it.
 #[derive(Debug)]
 pub struct KeyCache<K>(Mutex<State<K>>);
 
@@ -90,8 +90,8 @@ impl<K: Clone> State<K> {
 
     /// Returns the in-flight call for this key, or registers a new one.
     fn call(&mut self, name: &str) -> Call<K> {
-        // Clean up any calls that no task is waiting for. Their callers were cancelled, so they
-        // will never complete.
+        // Remove any calls that no task is waiting for. This happens when all the waiting tasks are
+        // cancelled, in which case the call will never complete.
         self.calls.retain(|_, call| Arc::strong_count(call) > 1);
         Arc::clone(self.calls.entry(name.to_owned()).or_default())
     }

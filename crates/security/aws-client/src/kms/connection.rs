@@ -17,7 +17,7 @@ use tokio::time::Instant;
 
 use crate::kms::region;
 
-/// A failed call only causes the client to be recreated if the client is at least this old.
+/// Minimum age that the client must reach before we recreate it after a failed call.
 const AGE_MIN: Duration = Duration::from_secs(1);
 const AGE_MAX: Duration = Duration::from_secs(15 * 60);
 /// The delay before the first retry. The SDK's default of one second would use up most of a call's
@@ -71,8 +71,9 @@ impl Connection {
                 loader = loader.profile_files(profiles.sdk_files());
                 loader = loader.profile_name(profiles.sdk_name());
             }
-            // This is not fatal, because the credentials may come from the environment. If they do
-            // not, the SDK will fail on the same files and report the error.
+            // Failing to read the profiles is not fatal, because the credentials may come from the
+            // environment. If the environment has no credentials, the SDK will try to read the same
+            // files and report the error itself.
             Err(error) => tracing::debug!(%error, "cannot read the AWS profiles"),
         }
         // Build our own region chain, because the SDK's default one would query the instance

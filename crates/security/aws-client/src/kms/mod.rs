@@ -26,16 +26,16 @@ use self::connection::Connection;
 use self::error::Failure;
 pub use self::error::{KmsDenial, KmsError};
 
-/// The timeout for a KMS call, including retries. This is kept shorter than the time that a client
-/// will wait for its message to be sent.
+/// The timeout for a KMS call, including retries. A client that is sending a message may be waiting
+/// for the call, so this must be shorter than the client's own timeout.
 const TIMEOUT: Duration = Duration::from_secs(3);
-/// Maximum number of concurrent KMS calls. Each call uses a file descriptor, and we need to leave
-/// enough of them for storage.
+/// Maximum number of concurrent KMS calls. Each call uses a file descriptor, so the limit ensures
+/// that enough descriptors remain available for storage.
 const CONCURRENT_CALLS_MAX: usize = 32;
 const LOG_INTERVAL: Duration = Duration::from_secs(10);
-/// The name under which the cluster is identified in the KMS encryption context. This ties each
-/// wrapped data key to its cluster, and also shows up in the KMS's audit log. This string is part
-/// of the persistent format.
+/// The name of the entry in the KMS encryption context that identifies the cluster. The entry ties
+/// each wrapped data key to its cluster, and also appears in the KMS's audit log. This string is
+/// part of the persistent format.
 const CLUSTER_CONTEXT: &str = "squorum:cluster";
 
 /// A data key that the KMS has decrypted.

@@ -1,9 +1,11 @@
 //! The keys that the cluster generates for its own use.
 //!
-//! Each purpose has a *key ring*, which holds the current key, the retired keys that are still
-//! valid for verification, and the pending key during a rotation. A signing key that has never been
-//! rotated may not have a key ring record. In that case it is read from its original location and
-//! treated as key number 1.
+//! The cluster has a separate *key ring* for each purpose, such as signing session tokens. A ring
+//! holds the current key and any retired keys that are still valid for verification. During a
+//! rotation, it also holds the pending key.
+//!
+//! If a signing key has never been rotated, there may be no stored ring for it. In that case, the
+//! key is read from the place where it was first stored, and is treated as key number 1.
 
 mod rotation;
 #[cfg(test)]
@@ -22,8 +24,8 @@ pub use crate::key_purpose::KeyPurpose;
 /// Loads the key ring for the given purpose. The ring is empty if the cluster has not needed this
 /// kind of key yet.
 ///
-/// The cluster's original receipt handle key is not stored as a record, so the caller has to add
-/// that key to the ring.
+/// Note that this function only reads records. The cluster's original receipt handle key is stored
+/// elsewhere, so the caller has to add that key to the ring.
 pub fn load(records: &impl Records, purpose: KeyPurpose) -> Result<Record<KeyRing>, RecordError> {
     let stored = records.get::<KeyRing>(&purpose.record_key())?;
     let mut ring = stored.unwrap_or_else(|| Record::new(KeyRing::default()));
@@ -96,10 +98,10 @@ pub fn valid_until(key: &ClusterKey) -> Timestamp {
     }
 }
 
-/// Returns the number of the deduplication key to use for a new FIFO queue or topic. If the cluster
-/// has no such key yet, one is created.
+/// Returns the number that identifies the deduplication key for a new FIFO queue or topic. If the
+/// cluster does not have a deduplication key yet, one is created.
 ///
-/// Returns 0 if the cluster is not able to store the key in encrypted form.
+/// Returns 0, meaning that no key is used, if the cluster cannot store the key in encrypted form.
 pub async fn current_deduplication_key(records: &impl Records) -> Result<u32, ChangeError> {
     if !is_always_encrypted(records)? {
         return Ok(0);

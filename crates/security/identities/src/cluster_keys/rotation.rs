@@ -12,8 +12,9 @@ use thiserror::Error;
 use super::{KeyPurpose, valid_until};
 
 const HOUR_MS: u64 = 60 * 60 * 1000;
-/// How much longer a retired key stays valid, beyond the lifetime of its tokens. This margin is
-/// needed because each node keeps signing with the old key until it has applied the rotation.
+/// Extra time for which a retired key stays valid, in addition to the lifetime of the tokens that
+/// it signed. This margin is needed because each node keeps signing with the old key until it has
+/// applied the rotation.
 const MARGIN_MS: u64 = 60 * 1000;
 /// Maximum number of valid signing keys in a ring. This limits the number of keys that a token is
 /// checked against.
@@ -55,10 +56,12 @@ impl From<RecordError> for RotationError {
 fn token_lifetime_ms(purpose: KeyPurpose) -> Option<u64> {
     match purpose {
         KeyPurpose::Session => Some(36 * HOUR_MS),
-        // A standard queue accepts a receipt handle for as long as it retains the message.
+        // A standard queue accepts a receipt handle for as long as the message is retained, which
+        // can be up to 14 days.
         KeyPurpose::ReceiptHandle => Some(14 * 24 * HOUR_MS),
-        // Allow twice the maximum retention period. A notification can spend the full period in its
-        // original queue, and then the same time again in a queue that it is moved to.
+        // A signed notification can be retained for twice the maximum retention period. It can
+        // spend 14 days in its original queue, and another 14 days after being moved to a different
+        // queue.
         KeyPurpose::Sns => Some(28 * 24 * HOUR_MS),
         KeyPurpose::Deduplication => None,
     }
@@ -88,8 +91,8 @@ pub fn stage(
         }
         _ => {}
     }
-    // If an earlier rotation was abandoned, skip the number of its key, because that number may
-    // already have been reported.
+    // If an earlier rotation was abandoned, do not reuse the number of its pending key, because
+    // that number may already have been reported.
     let abandoned = ring.pending.as_ref().map_or(0, |key| key.number);
     ring.pending = Some(ClusterKey {
         number: next_number(ring).max(abandoned.saturating_add(1)),

@@ -94,8 +94,8 @@ async fn the_first_deduplication_key_is_created_once_and_only_with_encryption() 
     assert_eq!((numbers, records.revision()), ((Ok(1), Ok(1)), 2));
 }
 
-/// An attacker with a leaked session key can forge a token with any expiry time, so the key's own
-/// expiry must limit the session.
+/// An attacker with a leaked session key can forge a token with any expiry time. A session must
+/// therefore end when its key expires, regardless of what the token says.
 #[tokio::test]
 async fn a_session_does_not_outlive_its_key() {
     let (records, purpose) = (InMemory::default(), KeyPurpose::Session);

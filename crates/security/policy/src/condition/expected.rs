@@ -5,8 +5,8 @@ use crate::json::Json;
 use crate::pattern::{ArnPattern, Case, Pattern, Syntax};
 use crate::values::{Arn, Date, Network, parse_address, parse_number};
 
-/// The number of budget steps charged for each value in the request, and for each comparison with a
-/// value in the policy.
+/// The budget steps charged for evaluating a condition. Each value in the request costs
+/// `VALUE_STEPS`, plus `COMPARISON_STEPS` for every policy value that it is compared with.
 const VALUE_STEPS: usize = 32;
 const COMPARISON_STEPS: usize = 4;
 

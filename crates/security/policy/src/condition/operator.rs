@@ -82,8 +82,8 @@ impl Operator {
 
     /// Returns the result of the operator when the key is absent from the request.
     ///
-    /// `ForAllValues` is vacuously true in that case, so policies should combine it with a `Null`
-    /// condition.
+    /// Note that `ForAllValues` is true for an absent key, because there are no values that could
+    /// fail to match. A policy that requires the key to be present should add a `Null` condition.
     pub(super) fn holds_without_key(self) -> bool {
         self.if_exists
             || match self.quantifier {

@@ -13,8 +13,8 @@ pub(super) enum Required {
     /// the resource-based policy allows the caller's role.
     BoundaryAndSession,
     /// An identity-based policy, the permissions boundary and the session policies must all allow
-    /// the request. This applies if the resource-based policy allows only the caller's account,
-    /// does not mention the caller, or belongs to another account.
+    /// the request. This applies if the resource belongs to another account. It also applies if the
+    /// resource-based policy does not mention the caller, or names only the caller's account.
     Everything,
 }
 

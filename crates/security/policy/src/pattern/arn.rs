@@ -35,8 +35,9 @@ impl ArnPattern {
         parts.all(|(pattern, part)| pattern.matches(part, Case::Sensitive, context))
     }
 
-    /// Returns `true` if the pattern matches resources in any account. For ARNs without an account,
-    /// such as those of S3 buckets, the resource name is checked instead.
+    /// Returns `true` if the pattern matches resources in every account. Some ARNs, such as those
+    /// of S3 buckets, have no account component. For these, we check whether the pattern matches
+    /// every resource name.
     pub(crate) fn matches_any_account(&self) -> bool {
         let [.., account, resource] = &self.0;
         account.matches_anything() || (account.is_empty() && resource.matches_anything())

@@ -11,10 +11,10 @@ use crate::Budget;
 pub(super) const BATCH_BYTES: usize = 4_096;
 
 const WORD_BITS: usize = u64::BITS as usize;
-/// The number of budget steps charged for building the transition table, for every 64 states.
+/// Building the transition table costs this many budget steps for every 64 states.
 const BUILD_STEPS: usize = 512;
-/// The number of budget steps charged for each byte of input. One more step per byte is added for
-/// every 64 states.
+/// The base cost of matching one byte of input, in budget steps. Each byte also costs one step for
+/// every 64 states in the automaton.
 const BYTE_STEPS: usize = 2;
 
 /// The bit masks for a group of 64 states.
@@ -46,8 +46,8 @@ pub(super) fn any_matches(
     }
     let (mut words, entered) = build(patterns, width, case);
     for &byte in text {
-        // A `?` state is entered on the first byte of a character and stays active through its
-        // continuation bytes.
+        // The `?` wildcard matches one character, which may span several bytes. Its state is
+        // entered on the first byte and stays active for any UTF-8 continuation bytes.
         let continues = if is_continuation(byte) { u64::MAX } else { 0 };
         let mut carry = 0;
         for (word, entered) in words.iter_mut().zip(&entered[usize::from(byte) * width..]) {

@@ -23,8 +23,8 @@ const ONE: u8 = 0xfe;
 /// The placeholder for a policy variable.
 const VARIABLE: u8 = 0xfd;
 
-/// The number of budget steps charged for matching a pattern, in addition to the cost of its
-/// length.
+/// The fixed cost of matching a pattern, in budget steps. There is an additional cost that depends
+/// on the pattern's length.
 const PATTERN_STEPS: usize = 16;
 /// Case folding changes the length of a string by at most this factor.
 const FOLDING_FACTOR: usize = 12;
@@ -41,7 +41,7 @@ pub(crate) struct Pattern {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Case {
     Sensitive,
-    /// Ignores ASCII case only, which is sufficient for action names.
+    /// Ignores the case of ASCII letters only. This is sufficient for action names.
     Insensitive,
 }
 

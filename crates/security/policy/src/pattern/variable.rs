@@ -47,9 +47,9 @@ pub(super) struct VariableScanner<'a> {
     /// The position in the text up to which we have counted quotes.
     counted: usize,
     quotes: usize,
-    /// The position of the last closing brace that we found. Which braces are quoted depends on
-    /// whether the search starts after an even or an odd number of quotes, so we cache one result
-    /// for each case.
+    /// The cached position of the last closing brace that we found. Whether a brace counts as
+    /// quoted depends on whether an even or odd number of quotes precede the start of the search.
+    /// We therefore cache two positions, one for each case.
     ends: [usize; 2],
 }
 

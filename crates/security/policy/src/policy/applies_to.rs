@@ -27,9 +27,9 @@ impl AppliesTo {
             (PolicyKind::Identity, _) => Err(Malformed::PrincipalInIdentityPolicy),
             (_, (Some(json), None)) => Principals::parse(json).map(AppliesTo::Only),
             (_, (None, Some(json))) => Principals::parse(json).map(AppliesTo::AllExcept),
-            // AWS accepts a statement that has no principal. If it is an `Allow`, it grants
-            // nothing. If it is a `Deny`, we still enforce it, because ignoring it would expose
-            // queues that were protected in earlier versions.
+            // AWS accepts a statement that has no principal. Such a statement grants nothing if its
+            // effect is `Allow`. However, we do enforce it if its effect is `Deny`, because
+            // ignoring it would expose queues that were protected in earlier versions of Squorum.
             (PolicyKind::Resource, (None, None)) => Ok(AppliesTo::EveryoneExceptRoot),
             (_, (None, None)) => Err(Malformed::NoPrincipal),
             (_, (Some(_), Some(_))) => Err(Malformed::Syntax),
@@ -43,8 +43,9 @@ impl AppliesTo {
             // A statement without a `Principal` element cannot grant access to a resource.
             AppliesTo::AttachedIdentity | AppliesTo::EveryoneExceptRoot => None,
             AppliesTo::Only(principals) => principals.find(request.principal),
-            // Exclude the caller even if `NotPrincipal` only matches its account, so that the
-            // statement never grants more than was intended.
+            // The statement does not apply if `NotPrincipal` matches the caller in any way, even if
+            // it only lists the caller's account. This ensures that the statement never grants more
+            // than was intended.
             AppliesTo::AllExcept(principals) => match principals.find(request.principal) {
                 Some(_) => None,
                 None => Some(PrincipalMatch::Caller),

@@ -45,9 +45,9 @@ pub struct Policy {
 impl Policy {
     /// Parses and validates a policy document, with the same rules and error messages as AWS.
     ///
-    /// A queue policy may omit `Resource`, which then defaults to the queue, and it may have no
-    /// statements. Such policies remain valid because versions that did not enforce policies
-    /// accepted them.
+    /// A queue policy may omit `Resource`, which then defaults to the queue. It may also have no
+    /// statements at all. We allow both for backward compatibility, because they were accepted by
+    /// older versions of Squorum, which did not enforce policies.
     pub fn parse(text: &str, kind: PolicyKind) -> Result<Policy, PolicyError> {
         Ok(Policy::read(&Json::parse(text)?, kind)?)
     }

@@ -9,8 +9,8 @@ use crate::{Identity, Principal};
 /// allow the request. The variants are ordered from least to most specific.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum PrincipalMatch {
-    /// The statement names the caller's account. This leaves the decision to that account's own
-    /// policies.
+    /// The statement specifies the caller's account rather than the caller itself. In this case,
+    /// the policies in that account determine whether the request is allowed.
     Account,
     /// The statement specifies the role that the caller has assumed.
     Role,
@@ -91,8 +91,8 @@ impl Principals {
 
     /// Returns `true` if this `NotPrincipal` element exempts the caller from a `Deny`.
     ///
-    /// To exempt a user, the element must also list the user's account. To exempt a session, it
-    /// must also list the account and the role.
+    /// To exempt a user, the element must list both the user and the user's account. To exempt a
+    /// role session, it must list the session, the role and the account.
     pub(super) fn exempts(&self, caller: &Principal) -> bool {
         if self.everyone {
             return true;

@@ -10,8 +10,8 @@ impl Policy {
     }
 
     /// Returns the statements that allow all principals but have a condition that restricts the
-    /// caller. Such a statement can still be unsafe, because an attacker may have written the
-    /// condition to match their own requests.
+    /// caller. Such a statement is not necessarily safe. For example, an attacker who was able to
+    /// edit the policy could have added a condition that matches their own requests.
     pub fn conditionally_public_statements(&self) -> Vec<String> {
         self.names_of(|statement| allows_everyone(statement) && has_caller_condition(statement))
     }

@@ -30,8 +30,9 @@ impl ResourcePattern {
         }
         let service = parts.get(2).copied().unwrap_or_default();
         if parts.len() < ARN_PARTS {
-            // In an identity-based policy, the missing components of a short ARN default to `*`.
-            // Other policies apply to a single resource, so they must use a complete ARN.
+            // An identity-based policy may omit the trailing components of an ARN, which then
+            // default to `*`. Other kinds of policy apply to a single resource, so they must use a
+            // complete ARN.
             if kind != PolicyKind::Identity {
                 return Err(invalid_arn());
             }

@@ -5,12 +5,13 @@ impl Policy {
     /// Parses a queue policy that has already been stored. The policy may be invalid, because older
     /// versions of Squorum did not enforce policies and accepted any JSON object.
     ///
-    /// An invalid statement never allows anything. If it may have been intended as a `Deny`, it
-    /// denies all actions to everyone except the root user of the account that owns the queue. A
-    /// document that is not valid JSON is treated the same way.
+    /// An invalid statement never allows anything. If the statement may have been intended as a
+    /// `Deny`, it denies all actions to everyone except the root user of the account that owns the
+    /// queue. A document that is not valid JSON has the same effect.
     ///
-    /// Failing closed is safer, because operators notice a queue that rejects too many requests,
-    /// but not one that accepts too many. The root user can always replace the policy.
+    /// It is safer to deny too much than too little. Operators will notice if a queue rejects
+    /// legitimate requests, but they are unlikely to notice if it accepts requests that it should
+    /// deny. The root user can always replace the policy.
     pub fn parse_stored(text: &str) -> Policy {
         let denies_all = || Policy {
             statements: vec![Statement::deny_all_except_root()],
@@ -23,8 +24,8 @@ impl Policy {
         };
         let mut statements = match json.fields() {
             Ok(fields) => read_statements(fields),
-            // Duplicate fields make the document ambiguous, so treat all of it as one invalid
-            // statement.
+            // Duplicate fields make the document ambiguous, so treat the whole document as a single
+            // invalid statement.
             Err(_) => vec![replace_invalid(&json)],
         };
         let others = fields.iter();
@@ -36,8 +37,8 @@ impl Policy {
 }
 
 fn read_statements(fields: ObjectFields<'_>) -> Vec<Statement> {
-    // If the version is invalid, enable variables so that `Deny` statements that use them still
-    // apply.
+    // If the `Version` element is invalid, assume that policy variables are supported. Otherwise, a
+    // `Deny` statement that uses a variable might not be enforced.
     let has_variables = read_version(fields).unwrap_or(true);
     let statements = fields.get("Statement").map(Json::one_or_more);
     let statements = statements.unwrap_or_default().iter().map(|json| {

@@ -2,8 +2,9 @@ use std::net::IpAddr;
 
 use ipnet::IpNet;
 
-/// A network whose prefix is this length or shorter is so large that allowing it is considered
-/// public access. The limit is just short of the private IPv6 range, which is a `/7`.
+/// If a network's prefix has this many bits or fewer, the network is so large that allowing it is
+/// considered public access. The private IPv6 range has a 7-bit prefix, so it is not considered
+/// public.
 const PUBLIC_PREFIX_MAX: u8 = 6;
 
 /// A CIDR block in a policy condition.

@@ -117,11 +117,12 @@ fn duplicates_and_deep_nesting_are_rejected() {
     }
 }
 
-/// Examples of policies that older versions may have stored without validating them, each with the
-/// callers that it should allow.
+/// Policies that older versions may have stored without validation. Each policy is paired with a
+/// list of the callers that it should allow.
 ///
-/// The callers are the owning account's root user, a user with full permissions, and an anonymous
-/// caller. `ALLOW` is replaced with a statement that allows everyone.
+/// We test three callers: the root user of the account that owns the queue, a user with full
+/// permissions, and an anonymous caller. The placeholder `ALLOW` stands for a statement that allows
+/// everyone.
 const STORED: [(&str, &str); 13] = [
     (r#"{}"#, "root user"),
     (r#"{"Statement":"odd"}"#, "root user"),

@@ -152,8 +152,8 @@ impl Case {
     }
 }
 
-/// Returns a replacement for `byte` that will change the meaning of a request, no matter where in
-/// the request the byte appears.
+/// Returns a different byte to substitute for `byte`. The substitution changes the meaning of a
+/// request no matter where in the request it is made.
 fn other(byte: u8) -> u8 {
     match byte {
         b'0'..=b'8' | b'a'..=b'y' | b'A'..=b'Y' => byte + 1,

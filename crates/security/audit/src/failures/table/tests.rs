@@ -86,8 +86,8 @@ proptest! {
         }
     }
 
-    /// Checks that after its initial burst, a client never gets more than one response per
-    /// interval. Responses that were capped at the maximum delay are not counted.
+    /// Checks that once a client has used up its initial burst, it never gets more than one
+    /// response per interval. The check ignores responses whose delay was capped at the maximum.
     #[test]
     fn no_failure_pattern_exceeds_the_rate_limit(pauses_ms in prop::collection::vec(0..250_u64, 1..200)) {
         let mut table = Table::new(LIMITS);
