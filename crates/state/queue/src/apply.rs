@@ -37,10 +37,11 @@ pub struct CommandOutcome {
     pub session: u64,
     pub number: u64,
     pub outcome: Outcome,
-    /// The messages to include in the response, if bodies were requested.
+    /// The messages to include in the response, if the caller asked for message bodies.
     ///
-    /// For a receive, these are the delivered messages that still exist. For a move task, this is
-    /// the message that has no route. A retried move command does not return that message again.
+    /// For a receive, these are the delivered messages that still exist. A move command returns a
+    /// message only if none of the command's routes matched it, and does not return that message
+    /// again when the command is retried.
     pub messages: Vec<StoredMessage>,
     /// Whether `messages` was left empty because earlier commands in the batch had already filled
     /// the response. The gateway can fetch the missing messages by retrying the command.

@@ -55,7 +55,7 @@ impl IndexKey for (u64, u64) {
     }
 }
 
-/// A key made of an expiry time and a hash.
+/// A key that consists of an expiry time and a hash.
 impl IndexKey for (u64, [u8; 16]) {
     fn lowest(order: u64) -> Self {
         (order, [0; 16])
@@ -89,8 +89,8 @@ enum Covered<K> {
 #[derive(Debug)]
 pub(crate) struct Index<K> {
     table: Table,
-    /// The range of sort values that this index uses. The rest of the table may belong to another
-    /// index.
+    /// The range of sort values that this index uses. Two indexes can share a table by using
+    /// different ranges.
     orders: Range<u64>,
     window: BTreeMap<K, Bytes>,
     covered: Covered<K>,

@@ -65,17 +65,18 @@ pub(crate) enum Table {
     Attempt = 22,
     /// Expiry index for receive attempts, keyed by partition, generation, expiry time and hash.
     AttemptExpiry = 23,
-    /// The send times of messages that were transferred from other queues. These messages can
-    /// expire before the ones stored ahead of them, so they need their own index. Keyed by
-    /// partition, generation, send time and sequence number.
+    /// The send times of messages that were transferred from other queues, keyed by partition,
+    /// generation, send time and sequence number. A transferred message can keep its original send
+    /// time, so it may expire earlier than the messages that were stored before it. This index is
+    /// used to find such messages.
     Expiry = 24,
     /// Tenant state, keyed by partition, generation and tenant (4 bytes).
     Tenant = 25,
     /// The first visible message of each tenant, keyed by partition, generation, order and sequence
     /// number.
     TenantHead = 26,
-    /// All visible messages of each tenant except the first. Keyed by partition, generation, tenant
-    /// (4 bytes), sort order and sequence number.
+    /// Each tenant's visible messages, except for its first one, which is in `TenantHead`. Keyed by
+    /// partition, generation, tenant (4 bytes), sort order and sequence number.
     TenantMessage = 27,
     /// Generations awaiting garbage collection after a purge or drop, keyed by queue ID, partition
     /// index and generation.
@@ -86,8 +87,7 @@ pub(crate) enum Table {
     OutboxHead = 51,
     /// The progress of incoming transfers, keyed by source shard.
     Inbox = 52,
-    /// A single row that tracks which messages published to FIFO topics still have a deduplication
-    /// record.
+    /// A single row that records which FIFO topic messages still have a deduplication record.
     Publications = 53,
     /// Deduplication records of FIFO topics, keyed by a 16-byte hash.
     Publication = 54,
@@ -137,8 +137,8 @@ pub fn messages_range(shard: ShardId, partition: PartitionId) -> Range<Bytes> {
         .start(Table::Message)
         .with(partition.queue.0.to_be_bytes())
         .with(partition.index.to_be_bytes());
-    // The generation comes next in the key. It never reaches `u32::MAX`, so we can use that value
-    // as the upper bound.
+    // The next component of the key is the generation. A generation never reaches `u32::MAX`, so we
+    // can use that value as the upper bound of the range.
     let end = start.clone().with([u8::MAX; 4]);
     start.into()..end.into()
 }

@@ -26,30 +26,30 @@ pub struct Limits {
     pub sessions_max: usize,
     /// Idle time after which a session expires.
     pub session_ttl_ms: u64,
-    /// Minimum time for which a session must have been idle before it can be evicted.
+    /// How long a session must have been idle before it can be evicted.
     ///
     /// If the shard already has `sessions_max` sessions, opening a new one evicts the session that
-    /// has been idle the longest. This value must be much longer than the time for which a command
-    /// can remain pending.
+    /// has been idle the longest. This value must be much greater than the longest time that a
+    /// command can remain pending.
     pub session_idle_ms: u64,
     /// Limits how much background work a single command performs. Each kind of work, such as
     /// expiring messages, may take up to this many steps.
     pub step_budget: usize,
-    /// Limit on the number of bytes of message bodies that a single log entry moves to other
-    /// queues. Once an entry reaches the limit, it stops moving messages.
+    /// Maximum total size of the message bodies that a single log entry can move to other queues,
+    /// in bytes. Once an entry reaches the limit, it stops moving messages.
     pub moved_bytes_max: usize,
     /// Maximum number of messages in the outbox. No messages are moved to other queues while the
     /// outbox is full.
     pub outbox_max: u64,
-    /// Maximum number of fan-out batches that can wait in the outbox for any one target shard. When
-    /// a shard reaches this limit, publishing to its queues is rejected. These batches do not count
-    /// toward `outbox_max`.
+    /// Maximum number of fan-out batches that can wait in the outbox for any one target shard. Once
+    /// this many are waiting, attempts to publish to queues on that shard are rejected. Fan-out
+    /// batches do not count toward `outbox_max`.
     pub fan_out_batches_max: u64,
     /// Maximum number of in-flight messages per partition. Gateways enforce the same limit across
     /// all partitions of a queue.
     pub in_flight_max: u64,
-    /// Minimum number of in-flight messages at which a tenant can be considered noisy because of
-    /// its message count.
+    /// A tenant is not considered noisy because of its number of in-flight messages until it has at
+    /// least this many in flight.
     pub noisy_in_flight_min: u64,
 }
 

@@ -25,8 +25,9 @@ use crate::rows::{self, corrupt};
 
 /// Limits the work that one transfer request causes on the target shard.
 ///
-/// The target writes one copy of a published message per recipient. Those copies may add up to this
-/// many times the size limit of the request.
+/// A request carries a published message only once, but the target shard writes a copy for each
+/// recipient. The total size of those copies is limited to the request's size limit multiplied by
+/// this factor.
 const COPY_FACTOR: usize = 16;
 
 /// Tracks which transfers are pending for each target shard. Only the ranges of transfer numbers

@@ -18,8 +18,8 @@ use crate::step::EntryTime;
 #[derive(Debug)]
 struct Cached {
     partition: Partition,
-    /// Identifies the last entry that used the partition. The partition with the lowest value is
-    /// evicted first.
+    /// The value of the entry counter when the partition was last used. The partition with the
+    /// lowest value is evicted first.
     used_at: u64,
     /// Number of index keys that the partition had in memory when it was last saved.
     window_len: usize,

@@ -1,8 +1,9 @@
 //! Deduplication for FIFO topics.
 //!
 //! After a message is published, other messages with the same deduplication ID are discarded for
-//! five minutes. All topics on a shard share one sequence. The log clock is monotonic, so records
-//! expire in sequence order.
+//! five minutes. Each published message gets a sequence number from a counter that is shared by all
+//! topics on the shard. Because the log clock never goes backward, deduplication records expire in
+//! the order of their sequence numbers.
 
 use bytes::Bytes;
 use squorum_proto::queue::{

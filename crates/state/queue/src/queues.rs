@@ -30,7 +30,8 @@ pub(crate) struct LiveQueue(Arc<QueueRow>);
 impl LiveQueue {
     /// Wraps a queue's row, or returns `None` if the queue was dropped or has not been configured.
     ///
-    /// A queue can have a row without being configured if a purge reached the shard first.
+    /// Note that an unconfigured queue can still have a row. This happens if a `Purge` command
+    /// reaches the shard before the first `Configure` command.
     pub(crate) fn new(row: Arc<QueueRow>) -> Option<LiveQueue> {
         (!row.dropped && row.settings.is_some()).then_some(LiveQueue(row))
     }

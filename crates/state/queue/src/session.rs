@@ -30,10 +30,11 @@ use crate::rows::{self, corrupt};
 /// Maximum number of ranges of acknowledged command numbers that a session stores above
 /// `acknowledged_below`.
 ///
-/// We must never drop a range, because the gateway stops sending it once the acknowledgement has
-/// been applied. There is at least one outstanding command between any two ranges, so the number of
-/// ranges is bounded by the number of outstanding commands. That is at most a full window plus the
-/// gateway's pending batches, which is less than this limit.
+/// We must never discard a range, because the gateway does not repeat an acknowledgement once it
+/// has been applied. This limit is therefore set high enough that it is never reached. Any two
+/// ranges are separated by at least one unacknowledged command, so the number of ranges is bounded
+/// by the number of such commands. At most, these are a full window of stored outcomes plus the
+/// commands in the gateway's pending batches.
 const RANGES_MAX: usize = 16 * 1024;
 
 /// The status of a command number within a session.
@@ -48,8 +49,8 @@ pub(crate) enum CommandStatus {
 pub(crate) struct Session {
     id: u64,
     acknowledged_below: u64,
-    /// The acknowledged command numbers above `acknowledged_below`. They are stored as disjoint
-    /// ranges, by mapping the first number of each range to the last.
+    /// The acknowledged command numbers above `acknowledged_below`, stored as disjoint ranges. Each
+    /// key is the first number of a range, and its value is the last.
     acknowledged: BTreeMap<u64, u64>,
     last_seen: Timestamp,
     /// Maps each command number to the row that stores its outcome. A row is identified by its
@@ -301,8 +302,8 @@ impl Session {
         }
     }
 
-    /// Merges any ranges that touch `acknowledged_below` into it, by advancing it to just past
-    /// their end.
+    /// Advances `acknowledged_below` past any acknowledged ranges that it overlaps or adjoins, and
+    /// removes those ranges.
     fn raise_watermark(&mut self) {
         while let Some((&first, &last)) = self.acknowledged.first_key_value() {
             if first > self.acknowledged_below {

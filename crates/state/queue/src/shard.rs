@@ -48,8 +48,8 @@ pub struct Shard {
     pub(crate) partitions: Partitions,
     pub(crate) garbage: Garbage,
     pub(crate) outbox: Outbox,
-    /// Number of bytes of message bodies that the current entry has written so far in order to move
-    /// messages or to copy published messages.
+    /// Total size of the message bodies that the current entry has written so far, in bytes. Only
+    /// moved messages and copies of published messages are counted.
     pub(crate) moved_bytes: usize,
     /// Counts of the messages discarded by the current entry.
     pub(crate) discards: Discards,
@@ -132,8 +132,8 @@ impl Shard {
         self.outbox.len()
     }
 
-    /// Returns the progress of the transfers to each shard that this shard has ever transferred to.
-    /// All transfers with a lower number than the returned one are complete.
+    /// Returns the first unacknowledged transfer number for each shard that this shard has ever
+    /// sent transfers to. All transfers with lower numbers are complete.
     pub fn transfers_settled(&self) -> impl Iterator<Item = (ShardId, u64)> {
         self.outbox.first_numbers()
     }

@@ -30,8 +30,9 @@ pub enum SizeChange {
     Bytes(Generation, i64),
 }
 
-/// Returns the changes that a transaction makes to the storage size of each partition. Changes of
-/// generation and dropped partitions come first, followed by the changes in size.
+/// Returns the changes that a transaction makes to the storage size of each partition. The result
+/// first lists the partitions that started a new generation or were dropped, and then the changes
+/// in size.
 pub fn size_changes<V: View>(
     txn: &Overlay<'_, V>,
     shard: ShardId,

@@ -57,9 +57,10 @@ pub trait Records: Send + Sync + 'static {
     /// Tries to apply a change, without retrying. Most callers should use
     /// [`update`](Records::update), which retries on conflict.
     ///
-    /// The future completes once the change is in effect on every member. A change to topics
-    /// completes as soon as the local node has applied it, because nodes catch up before they read
-    /// topics.
+    /// The future normally completes once the change is in effect on every member. However, if the
+    /// change only affects topics, the future completes as soon as the local node has applied it.
+    /// There is no need to wait for the other nodes, because a node always catches up before it
+    /// reads a topic.
     fn commit(&self, change: Change) -> impl Future<Output = Result<(), ChangeError>> + Send;
 
     /// Returns the cluster's feature level. Every member supports this level, and no member can be

@@ -56,8 +56,8 @@ pub(super) fn run<T: Txn>(
 /// Returns the transfers that have not been applied yet. `next` is the next transfer number that
 /// this shard expects.
 ///
-/// Returns `None` if the numbers have a gap or are out of order, or if there are too many
-/// transfers.
+/// Returns `None` if the transfer numbers are not consecutive and in ascending order, or if there
+/// are too many transfers.
 fn new_transfers(transfers: &[Transfer], next: u64) -> Option<&[Transfer]> {
     let first = transfers.first().map_or(next, |transfer| transfer.number);
     let known = usize::try_from(next.checked_sub(first)?).ok()?;
@@ -82,10 +82,9 @@ fn is_queue_known<T: Txn>(
     Ok(row.is_some_and(|row| row.dropped || row.settings.is_some()))
 }
 
-/// Stores the message of an incoming transfer. If the transfer carries a message that was published
-/// to a topic, each recipient gets a copy.
-///
-/// Returns `false` if the message cannot be stored and must go back to the source shard.
+/// Stores the message that an incoming transfer carries. If the message was published to a topic,
+/// each recipient gets a copy. Returns `false` if the message cannot be stored and must go back to
+/// the source shard.
 fn store_transfer<T: Txn>(
     shard: &mut Shard,
     txn: &mut T,

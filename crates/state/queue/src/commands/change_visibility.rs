@@ -45,8 +45,8 @@ fn change_one<T: Txn>(
         return Ok(EntryResult::BeyondLimit);
     }
     if change.visibility_timeout_ms > 0 {
-        // In a standard queue, the old timeout may already have expired without the message being
-        // received again. In that case, the message is visible and we hide it again.
+        // In a standard queue, the message may be visible at this point, because its old timeout
+        // has expired and no consumer has received it since. If so, this call hides it again.
         partition.hide_until(step, reference.seq, delivery, deadline.0)?;
     } else if delivery.deadline_ms > 0 {
         partition.return_from_flight(step, reference.seq, delivery)?;

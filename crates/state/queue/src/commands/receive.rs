@@ -42,8 +42,8 @@ pub(super) fn run<T: Txn>(
     } else {
         receive_standard(partition, step, count, timeout_ms)?
     };
-    // The receive may have removed the first message of the partition by expiring or dead-lettering
-    // it, so move the head forward.
+    // The receive may have removed the partition's first message, if that message had expired or
+    // had to be dead-lettered. Advance the head to the first message that still exists.
     partition.advance_head(step)?;
     Ok(received(deliveries, receive))
 }

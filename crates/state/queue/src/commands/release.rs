@@ -9,8 +9,8 @@ use crate::session::CommandStatus;
 use crate::shard::Shard;
 use crate::step::Step;
 
-/// Undoes a receive because its client has disconnected. If the receive has not been applied yet,
-/// it is marked as released so that it does nothing when it arrives.
+/// Undoes a receive whose client has disconnected. If the receive has not been applied yet, we mark
+/// it as released, so that it has no effect when it is applied later.
 pub(super) fn run<T: Txn>(
     shard: &mut Shard,
     txn: &mut T,
@@ -60,8 +60,8 @@ fn undo_in<T: Txn>(
     received: &Received,
 ) -> Result<(), StoreError> {
     partition.advance(step)?;
-    // The client may have retried with the same attempt ID and received these messages after all.
-    // If so, they must stay in flight.
+    // The client may have retried the receive with the same attempt ID, in which case the retry
+    // returned the same messages. The client now holds those messages, so they must stay in flight.
     if let Some(attempt) = received.attempt_hash.first_chunk::<16>()
         && !partition.release_attempt(step, *attempt, &received.messages)?
     {

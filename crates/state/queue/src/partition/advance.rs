@@ -14,9 +14,8 @@ impl Partition {
     /// Processes the visibility timeouts, delays and retention periods that have expired.
     ///
     /// Each kind of work is limited to `step_budget` steps. If any work is left over, the
-    /// partition's status reports it as due.
-    ///
-    /// Returns `false` if the partition may still contain messages past their retention period.
+    /// partition's status reports that more work is due. Returns `false` if the partition may still
+    /// contain messages past their retention period.
     pub(crate) fn advance<T: Txn>(&mut self, step: &mut Step<'_, T>) -> Result<bool, StoreError> {
         self.return_due(step)?;
         if step.settings.fifo {

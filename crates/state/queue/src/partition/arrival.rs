@@ -1,12 +1,13 @@
 //! Handles messages that arrive from another queue.
 //!
 //! A transferred message keeps its receive count, and in a standard queue it also keeps its
-//! original send time. It has a delivery row from the start, like a message that was received and
-//! became visible again.
+//! original send time. It is given a delivery row as soon as it arrives, so it looks like a message
+//! that has been received and has become visible again.
 //!
-//! In a standard queue, a transferred message may be older than the messages stored before it. The
-//! retention scan from the head of the partition would miss it, so it is tracked in the expiry
-//! index.
+//! In a standard queue, a transferred message may therefore be older than the messages stored
+//! before it. We normally find expired messages by scanning from the head of the partition until we
+//! reach one that has not expired. That scan could miss a transferred message, so we also track
+//! these messages in the expiry index.
 
 use bytes::{Bytes, BytesMut};
 use squorum_proto::queue::id_change::Kind;
@@ -47,8 +48,7 @@ impl Partition {
         self.store_with_history(step, message, message.source, &envelope)
     }
 
-    /// Determines whether the IDs of a transferred message should change, and returns the change if
-    /// so.
+    /// Returns the change to make to a transferred message's IDs, or `None` if they stay the same.
     ///
     /// As on AWS, a message gets a new message ID when a move task redrives it. When a FIFO message
     /// is dead-lettered, its message ID becomes its deduplication ID.
@@ -124,8 +124,9 @@ impl Partition {
         let sent_at = if fifo {
             self.send_time(step)
         } else {
-            // Don't let the send time lie in the future, which could happen after a wall-clock
-            // adjustment. Otherwise it could be later than the send time of the next message.
+            // If the wall clock has been adjusted, the original send time may be in the future.
+            // Clamp it to the current time, so that it cannot be later than the next message's send
+            // time.
             Timestamp(step.to_log_ms(message.sent_at_ms)).min(step.now)
         };
         let lane = if fifo { ORDINARY_LANE } else { INDEXED_LANE };
@@ -186,8 +187,8 @@ impl Partition {
         &mut self,
         view: &V,
     ) -> Result<Option<(Timestamp, u64)>, StoreError> {
-        // The floor is 0 if no message has ever been transferred to this partition. In that case,
-        // skip the lookup so that the floor stays at 0.
+        // A floor of 0 means that no message has ever been transferred to this partition. Skip the
+        // lookup in that case, because it would overwrite the floor.
         if self.row.expiry_floor == 0 {
             return Ok(None);
         }

@@ -105,9 +105,10 @@ impl Partition {
 
     /// Records that a receive with an attempt ID has been undone.
     ///
-    /// Retries with the same ID may have returned the same messages. This method returns `true`
-    /// only once all of those receives have been undone, because then no client holds the messages.
-    /// It returns `false` if the attempt's record no longer exists.
+    /// The client may have retried the receive with the same ID and been given the same messages.
+    /// Returns `true` if the original receive and all such retries have now been undone, which
+    /// means that no client holds the messages. Returns `false` otherwise, or if the attempt's
+    /// record no longer exists.
     pub(crate) fn release_attempt<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,

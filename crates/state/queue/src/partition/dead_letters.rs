@@ -25,11 +25,12 @@ pub(super) enum Disposition {
 }
 
 impl<T> Step<'_, T> {
-    /// Checks whether `candidate` should be dead-lettered, and returns the dead-letter settings if
-    /// so.
+    /// Returns the dead-letter settings if `candidate` should be dead-lettered, or `None`
+    /// otherwise.
     ///
-    /// A message is dead-lettered once it has reached its maximum receive count. If the outbox is
-    /// full, the message is delivered again instead, and is dead-lettered later.
+    /// A message is dead-lettered once it has reached its maximum receive count. However, it cannot
+    /// be moved while the outbox is full. In that case, we deliver it again and dead-letter it
+    /// later.
     pub(crate) fn dead_letters_of(&self, candidate: &Candidate) -> Option<&DeadLetters> {
         let receives = candidate.delivery.as_ref()?.receive_count;
         let dead_letters = self.dead_letters?;

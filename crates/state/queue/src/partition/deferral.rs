@@ -2,7 +2,8 @@
 //!
 //! A deferred message is in flight, but no consumer holds it. In a FIFO queue, it blocks only its
 //! own message group. In a standard queue, it goes to the back of the queue when it becomes visible
-//! again. Deferred messages therefore cannot starve other messages, no matter how many there are.
+//! again. This means that even a large number of deferred messages cannot prevent other messages
+//! from being delivered.
 
 use squorum_proto::queue::{AttemptRow, DeliveryReference};
 use squorum_store::{StoreError, Txn};
@@ -29,21 +30,23 @@ impl Partition {
         // expired, allowing another consumer to receive the message.
         let is_current = row.delivery_number == delivery.delivery_number;
         let has_other_delivery = !is_current && row.delivery_number != 0;
-        // Don't let the receive count of a transferred message drop to 0. Undoing a delivery
-        // deletes the delivery row when the count reaches 0, and a transferred message must keep
-        // that row.
+        // Don't let the receive count of a transferred message drop to 0. A transferred message
+        // must always have a delivery row, but that row is deleted if undoing a delivery brings the
+        // count down to 0.
         let was_transferred = row.sent_at_ms > 0 || row.source.is_some();
         if row.receive_count > u64::from(has_other_delivery) + u64::from(was_transferred) {
             row.receive_count -= 1;
         }
         if is_current {
-            // Reset the delivery number to 0, which no receipt handle uses. If the receive is
-            // released later, the release will then skip this message.
+            // Reset the delivery number to 0, which no receipt handle uses. If a `Release` command
+            // later undoes the receive, the number will no longer match, so the command will leave
+            // this message alone.
             row.delivery_number = 0;
             row.is_deferred = true;
         }
-        // There is no need to hide a FIFO message that has already become visible again, because
-        // its group moved to the back of the queue when that happened.
+        // Hiding the message lets other messages be delivered first. That is unnecessary for a FIFO
+        // message that has already become visible again, because its group was moved to the back of
+        // the queue at that point.
         if is_current && (row.deadline_ms > 0 || !step.settings.fifo) {
             return self.hide_until(step, delivery.seq, row, until.0);
         }

@@ -1,15 +1,18 @@
 //! Fair scheduling of messages among the tenants of a standard partition.
 //!
-//! As on AWS, a tenant is *noisy* while it uses more than a tenth of the consumers' capacity. This
-//! is the case if it has more than a tenth of the in-flight messages (and at least a few dozen), or
-//! more than a tenth of the recent time that messages spent in flight. All other tenants are
-//! *quiet*.
+//! As on AWS, a tenant is *noisy* if it is using more than a tenth of the consumers' capacity. All
+//! other tenants are *quiet*. We measure usage in two ways, and either can make a tenant noisy:
+//!
+//! - The tenant owns more than a tenth of the in-flight messages. This test applies only once the
+//!   tenant has a few dozen messages in flight.
+//! - The tenant's messages account for more than a tenth of the time that all messages have
+//!   recently spent in flight.
 //!
 //! The next message to deliver is the earliest one that does not belong to a noisy tenant, so quiet
 //! tenants are served in arrival order. Messages without a tenant are never deprioritized. If only
 //! noisy tenants have messages, the tenant with the fewest in-flight messages is served first, and
-//! ties go to the tenant with the smallest recent share. This keeps a slightly noisy tenant from
-//! waiting behind one that floods the queue.
+//! ties go to the tenant with the smallest share of in-flight time. This keeps a slightly noisy
+//! tenant from waiting behind one that floods the queue.
 //!
 //! Only a few tenants can be noisy at the same time, so the search for a quiet tenant is short
 //! regardless of the total number of tenants.
@@ -63,7 +66,7 @@ struct Noise {
 struct TenantHeadScan {
     /// The earliest message that belongs to a quiet tenant.
     quiet: Option<TenantHead>,
-    /// The least noisy of the noisy tenants, given as its load and its first message.
+    /// The load and first message of the noisy tenant that has the lowest load.
     noisy: Option<(Noise, TenantHead)>,
     /// Number of noisy tenants that the scan skipped before it reached a quiet tenant.
     noisy_tenants: u64,
@@ -91,8 +94,8 @@ impl Partition {
     ) -> Result<Vec<Candidate>, StoreError> {
         let mut chosen = Vec::with_capacity(count);
         let mut taken = Taken::default();
-        // Only messages without a tenant are read at the cursor, so skip the scan if there are
-        // none.
+        // The cursor only finds messages that have no tenant. If there are no such messages, we can
+        // skip the scan.
         let others = self.row.visible - self.visible_of_tenants();
         let fresh = match others {
             0 => Vec::new(),
@@ -230,8 +233,9 @@ impl Partition {
         self.row.flight.map_or(0, |flight| flight.visible)
     }
 
-    /// Builds the [`Candidate`] for the next message and returns it along with its sort key. The
-    /// sort key is `None` if the message was read at the cursor and not from an index.
+    /// Builds the [`Candidate`] for the next message and returns it along with its sort key. Only
+    /// messages found through an index have a sort key, so it is `None` for a message that was read
+    /// at the cursor.
     fn candidate<T: Txn>(
         &self,
         step: &Step<'_, T>,

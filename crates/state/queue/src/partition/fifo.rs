@@ -25,8 +25,8 @@ use crate::keys::{ORDINARY_LANE, trailing_seq};
 use crate::rows::{self, corrupt};
 use crate::step::Step;
 
-/// Number of messages to read ahead when scanning a group. This is enough to fill the largest
-/// possible receive and still know which message comes next.
+/// Number of messages to read ahead when scanning a group. This is enough to satisfy the largest
+/// possible receive and also find the message that follows.
 const READ_AHEAD: usize = 10;
 
 /// A message group from which the current receive takes messages.
@@ -112,7 +112,8 @@ impl Partition {
     }
 
     /// Locks the groups that a receive took messages from. If the visibility timeout is zero, the
-    /// groups move to the back of the queue instead.
+    /// messages stay visible, so we move their groups to the back of the queue instead of locking
+    /// them.
     pub(crate) fn groups_served<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,

@@ -1,8 +1,9 @@
 //! A negative cache of rows that are known not to exist.
 //!
 //! Looking up a missing row is the most expensive kind of read, because it searches every level of
-//! the store. The contents of this cache depend on the replica's recent activity, so the cache is
-//! only ever used to skip lookups.
+//! the store. Note that the contents of the cache depend on recent activity and can differ between
+//! replicas. The cache must therefore only be used to skip lookups, and must never affect the
+//! result of a command.
 
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;

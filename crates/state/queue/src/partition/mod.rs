@@ -80,16 +80,17 @@ pub(crate) struct Partition {
     available: Index<(u64, u64)>,
     deduplication_expiries: Index<(u64, [u8; 16])>,
     attempt_expiries: Index<(u64, [u8; 16])>,
-    /// Messages that were transferred from other queues, ordered by send time. They need their own
-    /// index because they can expire before the messages stored ahead of them.
+    /// Messages that were transferred from other queues, ordered by send time. A transferred
+    /// message may expire earlier than the messages that were stored before it, so we need a
+    /// separate index to find it.
     expiries: Index<(u64, u64)>,
     /// Index of the first visible message of each tenant.
     tenant_heads: Index<(u64, u64)>,
     tenants: Tenants,
     /// Cached links between consecutive messages of a group. Used only by FIFO queues.
     successors: Successors,
-    /// Caches which messages have been removed, so that we can skip looking them up. An entry is
-    /// dropped once the head of the partition moves past it.
+    /// Remembers which messages have been removed, so that we can skip looking them up. A message
+    /// is dropped from this cache once the head of the partition has moved past it.
     missing_messages: MissingRows,
     /// Caches which FIFO messages have never been received, so that we can skip looking up their
     /// delivery rows.

@@ -30,8 +30,9 @@ impl Partition {
     /// determine the destination of each message.
     ///
     /// If a message matches none of the routes, we stop and return that message to the caller. The
-    /// caller needs the name of the source queue, which is in the message, to find a route. The ID
-    /// is not enough, because the queue may have been recreated under the same name with a new ID.
+    /// message contains the name of its source queue, which the caller needs in order to find a
+    /// route. The source queue's ID would not be enough, because the queue may have been deleted
+    /// and recreated with the same name but a different ID.
     pub(crate) fn move_out<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,

@@ -76,8 +76,8 @@ impl Partition {
 
     /// Returns `true` if a message in a standard queue is visible, or `false` if it is delayed.
     ///
-    /// This only works for messages that have never been received and that are tracked by an index,
-    /// not by the cursor.
+    /// The message must never have been received, and it must be tracked by an index. This method
+    /// does not work for messages that receives find through the cursor.
     fn is_visible<T: Txn>(
         &self,
         step: &Step<'_, T>,
@@ -113,9 +113,10 @@ impl Partition {
     /// Moves the head of the partition forward to the first message that still exists, removing
     /// expired messages along the way.
     ///
-    /// Returns `true` if the step budget ran out and expired messages may remain. Messages are
-    /// stored in order of send time, so if the last message we examined has not expired, neither
-    /// has any later one.
+    /// Returns `true` if the step budget ran out and expired messages may remain. Note that running
+    /// out of budget does not always leave expired messages behind. Messages are stored in order of
+    /// send time, so if the last message we examined has not expired, then no later message has
+    /// expired either.
     pub(crate) fn advance_head<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,

@@ -6,8 +6,9 @@
 //!
 //! Small samples can be misleading. For example, if three messages are in flight, a tenant that
 //! owns one of them has a one-third share, even if it rarely sends anything. To compensate, we
-//! ignore the tenant's first few messages (ten, for a threshold of one tenth) until the sample
-//! covers a long enough period.
+//! ignore the tenant's first few messages until the sample covers a long enough period. The number
+//! of ignored messages depends on the threshold at which a tenant becomes noisy. If the threshold
+//! is one tenth, we ignore ten messages.
 
 use squorum_proto::queue::{FlightStats, TenantRow};
 use squorum_types::Timestamp;
@@ -16,8 +17,8 @@ use squorum_types::Timestamp;
 /// gives older activity less and less weight.
 const SAMPLE_MS_MAX: u64 = 60_000;
 /// Once a tenant's usage has been measured for this long, we stop ignoring its first few messages.
-/// A tenant that has had only a few messages in all that time must have messages that are slow to
-/// process.
+/// If only a few messages give a tenant a large share over such a long period, then those messages
+/// really are slow to process.
 const SAMPLE_MS_LONG: u64 = SAMPLE_MS_MAX / 2;
 
 /// Functions that read and update the usage statistics in a `TenantRow`.

@@ -1,9 +1,10 @@
 //! Scheduled messages, which become visible at a given wall-clock time even if the wall clock is
 //! adjusted while they wait.
 //!
-//! Scheduled messages exist only in standard queues. They share a table with the delay index. The
-//! high bit of their due time is set, which marks them as scheduled and sorts them after all
-//! messages that are delayed by the log clock.
+//! Scheduled messages exist only in standard queues. They are stored in the same table as ordinary
+//! delayed messages, whose due times refer to the log clock. To tell the two apart, we set the high
+//! bit of a scheduled message's due time. This also makes scheduled messages sort after all
+//! ordinary delayed messages.
 //!
 //! This behavior requires feature level 2. At lower levels, a scheduled message is treated as an
 //! ordinary delayed message.
@@ -64,8 +65,8 @@ impl Partition {
         view: &V,
     ) -> Result<Option<(Timestamp, u64, bytes::Bytes)>, StoreError> {
         let floor = &mut self.row.schedule_floor;
-        // The floor is 0 if the partition has never had a scheduled message. In that case, skip the
-        // lookup so that the floor stays at 0.
+        // A floor of 0 means that the partition has never had a scheduled message. Skip the lookup
+        // in that case, because it would overwrite the floor.
         if *floor == 0 {
             return Ok(None);
         }

@@ -1,7 +1,8 @@
 //! Message selection in standard partitions.
 //!
-//! Messages that became visible after a timeout or a delay are in the ready index. Messages that
-//! have never been received are read at the cursor. A receive merges the two sources in order.
+//! A receive takes messages from two sources and merges them in order. The first source is the
+//! ready index, which holds messages that became visible after a timeout or a delay. The second is
+//! the message table, from which new messages are read starting at the partition's cursor.
 
 use bytes::Bytes;
 use squorum_store::{Cursor, StoreError, Txn};
@@ -19,8 +20,8 @@ use crate::stored_message::StoredMessage;
 impl Partition {
     /// Selects up to `count` visible messages from a standard partition.
     ///
-    /// Messages that have reached their maximum receive count are dead-lettered and not selected.
-    /// The step budget limits how much of this work one call does.
+    /// A message that has reached its maximum receive count is dead-lettered instead of being
+    /// selected. The step budget limits how much dead-lettering a single call can do.
     pub(crate) fn choose_standard<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
@@ -51,8 +52,8 @@ impl Partition {
         let floor = &mut self.row.ready_floor;
         let ready = self.ready.first_many(step.txn, self.keys, floor, count)?;
         let mut ready = ready.into_iter().peekable();
-        // Skip the scan if the ready index has enough messages that sort ahead of the cursor. Any
-        // message that the scan could find would come after them.
+        // We don't need to scan from the cursor if the ready index already has enough messages that
+        // sort before the cursor. Any message that the scan found would be delivered after those.
         let below_cursor = |key: &(u64, u64)| key.0 <= self.row.cursor_seq;
         let scan = ready.len() < count || !ready.clone().all(|(key, _)| below_cursor(&key));
         let fresh = if scan {

@@ -16,16 +16,17 @@ use crate::step::Step;
 pub(crate) enum State {
     /// The message has not been stored yet, or has been removed.
     Absent,
-    /// The message is visible, but is not in any index. Either receives find it through the cursor
-    /// or its message group, or the current command has already selected it.
+    /// The message is visible, but is not in any index. This is the case for a message that
+    /// receives find through the cursor or through its message group. It is also the case for a
+    /// message that the current command has already selected.
     Visible,
     /// The message is visible and is in the ready index or its tenant's index. Used only by
     /// standard queues.
     Ready { tenant: u32, order: u64, lane: u32 },
     /// The message is in the delay index. Used only by standard queues.
     Delayed { tenant: u32, due_ms: u64 },
-    /// The message is waiting for the queue's delivery delay to elapse, so the maturity watermark
-    /// has not passed it yet. Used only by FIFO queues.
+    /// The queue's delivery delay has not elapsed for the message yet. In other words, the message
+    /// is at or above the maturity watermark. Used only by FIFO queues.
     Immature,
     /// The message is in flight and is in the deadline index.
     InFlight { tenant: u32, deadline_ms: u64 },

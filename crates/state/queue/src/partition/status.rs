@@ -18,18 +18,18 @@ pub struct PartitionStatus {
     pub visible: u64,
     pub in_flight: u64,
     pub delayed: u64,
-    /// Number of receives that the partition could satisfy with at least one message each. In a
-    /// standard queue, this is the number of visible messages. In a FIFO queue, it is the number of
-    /// groups that have a message ready.
+    /// Number of receives that could each be given at least one message right now. In a standard
+    /// queue, this is the number of visible messages. In a FIFO queue, it is the number of groups
+    /// that have a message ready.
     pub deliverable: u64,
-    /// The next time at which a timeout, delay or retention period expires. The time is in the past
-    /// if the last entry left work unfinished.
+    /// The next time at which a timeout, delay or retention period expires. If the last log entry
+    /// could not process everything that had already expired, this time is in the past.
     pub next_due: Option<Timestamp>,
     /// The send time of the oldest message. `None` if the partition is empty, or if no entry has
     /// accessed it yet.
     pub oldest_sent_at: Option<Timestamp>,
-    /// Number of noisy tenants that receives currently skip, even though their messages are at the
-    /// front of the queue.
+    /// Number of noisy tenants whose messages are at the front of the queue but are currently being
+    /// skipped by receives.
     pub noisy_tenants: u64,
     /// Whether all visible messages belong to noisy tenants.
     pub noisy_only: bool,
@@ -111,8 +111,9 @@ impl Partition {
 
 /// Reads a partition's status from the store, or returns `None` if the partition does not exist.
 ///
-/// A node uses this function until it has applied an entry for the partition. Exact due times are
-/// not stored, so any partition with messages is reported as due.
+/// A node normally learns a partition's status by applying a log entry that accesses the partition.
+/// Until that has happened, it uses this function instead. The stored row does not say when the
+/// next timeout expires, so we report that work is due for any partition that contains messages.
 pub fn read_status<V: View>(
     view: &V,
     shard: ShardId,

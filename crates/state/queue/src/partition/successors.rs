@@ -27,8 +27,9 @@ impl Successors {
         }
     }
 
-    /// Caches a series of consecutive messages that were found by scanning a group. New messages
-    /// are always added at the end of a group, so none can appear between these later.
+    /// Caches a series of consecutive messages that were found by scanning a group. This is safe
+    /// because new messages are always appended to the group, so they are never inserted into the
+    /// middle of the series.
     pub(super) fn record_run(&mut self, seqs: &[u64]) {
         self.clear_if_full();
         self.next

@@ -1,10 +1,11 @@
 //! Per-tenant state in a standard partition.
 //!
-//! This module tracks each tenant's visible messages and the consumer time spent on them. The
-//! [`fair`](super::fair) module uses this state to choose the next message.
+//! This module tracks each tenant's visible messages and the time that consumers have spent on
+//! them. The [`fair`](super::fair) module uses this state to choose the next message.
 //!
-//! A tenant's messages are stored in the indexed lane, which the cursor does not read. Its visible
-//! messages are kept in a per-tenant order, whether or not they have been received before.
+//! A tenant's messages are stored in the indexed lane of the message table, so receives do not find
+//! them through the cursor. Instead, we keep a sorted index of each tenant's visible messages,
+//! whether or not they have been received before.
 //!
 //! Invariants:
 //!
@@ -12,7 +13,7 @@
 //!    does not grow with the number of past tenants.
 //! 2. A tenant's first visible message is recorded in its row and in the tenant head index. Its
 //!    other visible messages are in the tenant message table. A single scan of the head index finds
-//!    every tenant with a deliverable message, ordered by first message.
+//!    every tenant with a deliverable message, in the order of their first messages.
 //! 3. A partition that has never had a tenant does not track in-flight time, and skips all of this
 //!    bookkeeping.
 

@@ -39,8 +39,8 @@ fn bodies_omitted_from_a_full_response_are_returned_on_retry() {
             })
             .collect()
     };
-    // The first two receives fill the response, so the third has its bodies omitted. The fourth
-    // finds no messages and has nothing to omit.
+    // The first two receives use up the response's size limit, so the third returns no message
+    // bodies. The fourth receive finds no messages, so it is not marked as having omitted any.
     let expected = [
         (10, 10, false),
         (10, 10, false),
@@ -91,8 +91,8 @@ fn an_entry_moves_a_limited_number_of_bytes() {
         scenario.now_ms += 1_000;
         scenario.send_envelopes(tenant, body(), 5);
         for left in [20, 40, 60] {
-            // The old messages must not be delivered a second time. The new messages should only be
-            // delivered once all of the old ones have been moved.
+            // The old messages must be dead-lettered and not delivered again. The new messages
+            // should only be delivered once all of the old ones have been moved to the outbox.
             let outcomes = scenario.run_together(vec![receive(10, 1_000); 3]);
             let fresh = outcomes.iter().map(delivered_count).sum::<usize>();
             assert_eq!(scenario.replica.shard.pending_transfers(), left);
@@ -103,8 +103,9 @@ fn an_entry_moves_a_limited_number_of_bytes() {
 
 /// Checks that a long run of deleted messages does not block receives.
 ///
-/// The first message in the queue expires. It is followed by more deleted messages than a single
-/// entry can skip, but the messages after those must still be delivered.
+/// In this test, the first message in the queue expires, and it is followed by more deleted
+/// messages than a single log entry can skip. The messages that come after the deleted ones must
+/// still be delivered.
 #[test]
 fn a_long_gap_after_an_expired_head_does_not_block_receives() {
     for (fifo, tenant) in [(true, NO_TENANT), (false, NO_TENANT), (false, 5)] {
@@ -162,9 +163,9 @@ fn the_longest_idle_session_is_evicted_at_the_session_limit() {
     assert!(!scenario.opens(1));
 }
 
-/// Checks that draining a FIFO group needs only one scan per ten messages, since scans are the most
-/// expensive store operation. The test restarts the replica to clear its caches, so it has to rely
-/// on read-ahead.
+/// Checks that draining a FIFO group needs only one scan per ten messages. This matters because
+/// scans are the most expensive store operation. The replica is restarted to clear its caches, so
+/// it can only avoid scans by reading ahead.
 #[test]
 fn a_fifo_backlog_takes_one_scan_for_ten_messages() {
     let fifo = proto::QueueSettings {

@@ -50,8 +50,9 @@ fn play(
     played: &mut usize,
 ) -> Result<(), String> {
     let mut checks = campaign.checks.chosen();
-    // Skip the history check if the run includes transfers. The check only sees outcomes, which
-    // don't say which messages were moved, so only the reference model can track them.
+    // Skip the history check if the run includes transfers. The check only sees command outcomes,
+    // and those don't say which messages were moved. Only the reference model can track moved
+    // messages.
     checks.history &= !profile.transfers;
     let mut run = Run::new(profile.rules, checks, campaign.step_budget);
     for step in steps {

@@ -23,8 +23,9 @@ struct Drainer<'a> {
 /// Receives and deletes all messages. Checks that no message was lost and that the store contains
 /// only the expected permanent rows.
 pub(crate) fn drain(run: &mut Run, ticks_to_sweep: usize) -> Result<(), String> {
-    // Apply an empty entry far in the future to expire the existing sessions. Otherwise we might
-    // not be able to open our own.
+    // Apply an empty entry with a timestamp far in the future, so that the existing sessions
+    // expire. Otherwise the shard might be at its session limit, and we could not open our own
+    // session.
     let now_ms = run.clock_ms() + IDLE_MS;
     run.apply(
         &proto::Entry {
@@ -165,8 +166,8 @@ impl Drainer<'_> {
         let tick = proto::Tick {
             partitions: named.collect(),
         };
-        // Only the permanent partition and queue rows should remain, plus three others: the shard
-        // row, our session's row and the outcome of the last tick.
+        // Each partition and each queue keeps one row permanently. Only three other rows should
+        // remain: the shard's row, our session's row, and the row with the last tick's outcome.
         let kept = 3 + partitions.len() + self.run.history.queues_count();
         for _ in 0..self.ticks_to_sweep {
             self.command(Operation::Tick(tick.clone()))?;

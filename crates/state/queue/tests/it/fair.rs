@@ -59,12 +59,12 @@ fn the_first_ten_messages_of_a_backlog_are_discounted() {
     assert_eq!(scenario.receive(10, 600_000).0, [FLOOD; 10]);
     scenario.send(QUIET, 1);
     scenario.now_ms += 1_000;
-    // All of the consumers' time has gone to the flooding tenant. It is not considered noisy yet,
-    // because its first ten messages are ignored.
+    // The flooding tenant has used all of the consumers' time. However, it is not considered noisy
+    // yet, because a tenant's first ten messages don't count toward its share.
     assert_eq!(scenario.receive(1, 600_000).0, [FLOOD]);
-    // Only the messages after the first ten count toward the tenant's share. That share is now
-    // 1/11, which is below the threshold of 10%. The next receive raises it to 2/12, which makes
-    // the tenant noisy.
+    // The tenant has now had 11 messages in flight, but the first ten don't count. Its share is
+    // therefore 1/11, which is below the threshold of 10%. The next receive raises the share to
+    // 2/12, which makes the tenant noisy.
     assert_eq!(scenario.receive(1, 600_000).0, [FLOOD]);
     assert_eq!(scenario.receive(2, 600_000).0, [QUIET, FLOOD]);
 }
@@ -112,13 +112,14 @@ fn the_noisy_tenant_with_the_fewest_messages_in_flight_goes_first() {
     }
     scenario.send(FLOOD, 10);
     scenario.now_ms += 50;
-    // The second tenant is not considered noisy yet, because its first ten messages are ignored.
+    // The second tenant is not considered noisy yet, because a tenant's first ten messages don't
+    // count toward its share.
     for _ in 0..2 {
         assert_eq!(scenario.receive(7, 600_000).0, [OTHER; 7]);
     }
     scenario.now_ms += 300;
-    // Both tenants are now noisy. The second tenant is served until it has more messages in flight
-    // than the first.
+    // Both tenants are now noisy, so the one with fewer messages in flight goes first. That is the
+    // second tenant, until it overtakes the flooding tenant.
     assert_eq!(
         scenario.receive(8, 600_000).0,
         [OTHER, OTHER, OTHER, OTHER, OTHER, OTHER, OTHER, FLOOD]

@@ -23,7 +23,7 @@ pub(crate) struct Caches {
 }
 
 impl Caches {
-    /// Caches so small that almost everything is evicted immediately.
+    /// Cache sizes that are so small that almost everything is evicted immediately.
     pub(crate) const TINY: Caches = Caches {
         window_entries: 2,
         window_entries_total: 4,

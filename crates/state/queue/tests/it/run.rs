@@ -177,8 +177,8 @@ impl Run {
             return same(&format!("status of dropped partition {id}"), &None, status);
         };
         let expected = partition.status();
-        // An entry can access a partition without updating its clock, so make a copy and bring that
-        // up to the current time.
+        // An entry can access a partition without advancing the partition's clock. Make a copy of
+        // the partition and advance the copy to the current time.
         let mut now = partition.clone();
         now.pass_time(self.model.clock_ms());
         let deliverable = match self.model.queues[&key.0].settings.fifo {

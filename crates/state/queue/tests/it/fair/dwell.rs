@@ -29,8 +29,8 @@ const MANY: Setting = Setting {
     quiet_tenants: 5,
     quiet_percent: 40,
 };
-/// A simulation with only three consumers, so that a single message makes up a third of everything
-/// in flight.
+/// A simulation with only three consumers. A single message then accounts for a third of the
+/// in-flight messages.
 const FEW: Setting = Setting {
     consumers: 3,
     quiet_tenants: 3,
@@ -91,8 +91,8 @@ fn load(
             working.insert((scenario.now_ms + work_ms, delivery.seq), *delivery);
             free -= 1;
         }
-        // Send the quiet tenants' messages last, so that they can be received in the next
-        // millisecond at the earliest.
+        // Send the quiet tenants' messages at the end of each simulated millisecond, so that they
+        // cannot be received until the next one.
         for _ in 0..setting.consumers {
             if random.below(100 * WORK_MS) < setting.quiet_percent {
                 let tenant = FLOOD + 1 + random.below(setting.quiet_tenants) as u32;
@@ -139,8 +139,9 @@ fn p99_during_flood(setting: Setting) -> u64 {
     load(setting, seed, backlog, true, milliseconds).dwell_p99_ms
 }
 
-/// Checks that quiet tenants keep their priority when there are only three consumers. In that case,
-/// a single message already gives a tenant a third of the in-flight messages.
+/// Checks that quiet tenants keep their priority when there are only three consumers. With so few
+/// consumers, a tenant with just one message in flight already owns a third of all in-flight
+/// messages.
 #[test]
 fn quiet_tenants_only_wait_for_the_next_free_consumer() {
     let p99_ms = p99_during_flood(FEW);

@@ -62,13 +62,14 @@ impl Gateway {
             }
         }
         if !self.held.is_empty() && random.once_in(100) {
-            // Acknowledge a number that we have not used yet. If a command with that number is sent
-            // later, it will look like one that was delayed.
+            // Acknowledge a command number that we have not used yet. If we later send a command
+            // with that number, the shard will see it as a delayed command that was already
+            // acknowledged.
             self.acknowledged.insert(self.held[0]);
         }
         if !self.pending.is_empty() && random.once_in(40) {
-            // Give up on a command by acknowledging it without waiting for its outcome. The command
-            // may even be in the same entry as the acknowledgement.
+            // Abandon a command by acknowledging it without waiting for its outcome. Note that the
+            // command and its acknowledgement may end up in the same log entry.
             let at = random.below(self.pending.len() as u64) as usize;
             let number = *self.pending.keys().nth(at).unwrap();
             self.pending.remove(&number);

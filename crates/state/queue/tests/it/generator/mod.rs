@@ -173,8 +173,9 @@ impl Generator {
             };
             let opens = matches!(command.operation, Some(Operation::OpenSession(_)));
             if opens && batch.commands.is_empty() {
-                // Don't start a batch with `OpenSession`, because that would revive an expired
-                // session and reset its command numbers. Real gateways never reuse a session ID.
+                // Don't start a batch with `OpenSession`. If the session has expired, that would
+                // reopen it under the same ID and reset its command numbers. A real gateway never
+                // does this, because it never reuses a session ID.
                 continue;
             }
             gateway.sent(&command);
@@ -214,8 +215,8 @@ impl Generator {
             400..700 => (clock_ms + random.below(self.profile.step_ms), false),
             700..720 => (clock_ms - random.below(100_000), random.once_in(2)),
             720..960 if !due_ms.is_empty() => {
-                // Prefer timeouts that expire soon. The later ones are already covered often enough
-                // by the random clock jumps.
+                // Prefer to advance the clock to a timeout that expires soon. The random clock
+                // jumps already reach the later timeouts often enough.
                 let soon = due_ms
                     .len()
                     .min(1 + random.below(due_ms.len() as u64) as usize)

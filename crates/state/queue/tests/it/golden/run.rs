@@ -1,8 +1,8 @@
 //! Applies fixed logs and checks the resulting state against golden digests.
 //!
-//! The effect of a command on rows, keys and the digest must never change. A newer version applies
-//! logs written by older versions, and its digests are compared with those of nodes that have not
-//! been upgraded.
+//! The effect of a command on rows, keys and the digest must never change, for two reasons. First,
+//! a new version of Squorum has to apply logs that were written by older versions. Second, an
+//! upgraded node's digests are compared with those of nodes that have not been upgraded yet.
 
 use squorum_proto::queue as proto;
 use squorum_proto::queue::command::Operation;

@@ -27,7 +27,7 @@ pub(super) struct MessageHistory {
     visible_at_ms: u64,
     delivery: Option<Delivery>,
     receive_count: u64,
-    /// Set when the delivery may have been undone, but the checker has no way to tell. Either way,
+    /// Whether the checker is unable to tell if the delivery was undone. Even if it was not undone,
     /// no client holds the message.
     is_in_doubt: bool,
     pub(super) removed: bool,
@@ -142,18 +142,19 @@ impl MessageHistory {
         self.is_in_doubt = false;
         match &mut self.delivery {
             Some(delivery) => delivery.deadline_ms = deadline_ms,
-            // There is no current delivery because the most recent receive was undone, so treat the
-            // message as delayed.
+            // The most recent receive was undone, so the message has no current delivery whose
+            // deadline we could change. Treat the message as delayed instead.
             None => self.visible_at_ms = deadline_ms,
         }
         Ok(())
     }
 
-    /// Records that a receive was released. The delivery is undone unless another receive also
-    /// returned it.
+    /// Records that a receive was released. This undoes the delivery, unless another receive
+    /// returned the same delivery.
     ///
-    /// A delivery made for a receive attempt is undone only if the attempt's record still exists,
-    /// which the checker cannot observe.
+    /// If the receive had an attempt ID, the shard undoes the delivery only if it still has the
+    /// attempt's record. The checker cannot see that record, so it cannot tell whether the delivery
+    /// was undone.
     pub(super) fn released(
         &mut self,
         delivery_number: u64,

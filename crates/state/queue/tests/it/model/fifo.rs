@@ -61,7 +61,8 @@ impl Partition {
         outcome
     }
 
-    /// Selects messages, repeating the selection until none of them needs to be dead-lettered.
+    /// Selects messages for delivery. If any of them have to be dead-lettered, we do that and then
+    /// repeat the selection.
     pub(super) fn choose_or_dead_letter(
         &mut self,
         context: &mut ReceiveContext<'_>,
@@ -143,8 +144,8 @@ impl Partition {
                     && message.state == State::InFlight(attempt.deadline_ms)
             })
         });
-        // Don't replay the result if the timeout is zero, because that would make the messages
-        // visible instead of keeping them in flight.
+        // A retry with a visibility timeout of zero does not get the original result. Applying that
+        // timeout would make the messages visible, but they have to stay in flight.
         if !unchanged || receive.visibility_timeout_ms == 0 {
             return None;
         }

@@ -66,8 +66,8 @@ impl Partition {
         None
     }
 
-    /// Returns the next visible message of a standard queue, dead-lettering any that have reached
-    /// the maximum receive count.
+    /// Returns the next visible message in a standard queue. Messages that have reached the maximum
+    /// receive count are dead-lettered and skipped.
     fn first_or_dead_letter(&mut self, context: &mut ReceiveContext<'_>) -> Option<u64> {
         loop {
             let seq = self.next_fair_message(context.rules)?;

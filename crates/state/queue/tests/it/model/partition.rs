@@ -500,7 +500,7 @@ impl Partition {
                     && attempt.received.messages == received.messages
             };
             // If the attempt's record is gone, we can't tell whether a retry returned the same
-            // messages, so leave them in flight.
+            // messages to the client. To be safe, leave the messages in flight.
             let Some(attempt) = self.attempts.iter_mut().find(same) else {
                 return;
             };

@@ -102,8 +102,8 @@ impl Partition {
     pub(super) fn make_visible(&mut self, at: usize) {
         self.leave_flight(at);
         if self.messages[at].state != State::Visible {
-            // Change the state first, so that the message is not counted as in flight if the
-            // tenant's statistics are reset.
+            // The call below may reset the tenant's statistics. Change the message's state first,
+            // so that the new statistics do not count it as in flight.
             self.messages[at].state = State::Chosen;
             self.start_sample_if_idle(self.messages[at].tenant);
         }

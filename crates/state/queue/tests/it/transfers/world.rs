@@ -37,7 +37,7 @@ pub(super) struct World {
     machines: Vec<Machine>,
     now_ms: u64,
     receives_max: u64,
-    /// Maps each source queue to the ID of its dead-letter queue and the version of its own
+    /// For each source queue, the ID of its dead-letter queue and the version of the source queue's
     /// settings.
     targets: BTreeMap<u64, (u64, u64)>,
     next_queue: u64,
