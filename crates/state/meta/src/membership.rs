@@ -8,7 +8,8 @@
 //!
 //! Invariants:
 //!
-//! 1. A node is admitted at most once. A removed node ID can never rejoin.
+//! 1. A node is admitted at most once. The cluster remembers the last 1,024 removed node IDs, and
+//!    does not allow them to rejoin.
 //! 2. An admitted node fetches the cluster record from other members, and stores it before it
 //!    becomes `Joining`. This distinguishes a member that lost its record from a member that never
 //!    had one.
@@ -111,8 +112,8 @@ impl ClusterMembership {
         self.members.sort_by_key(|member| member.node);
     }
 
-    /// Removes a node permanently. If a replacement for the node is still joining, the replacement
-    /// carries on and becomes an additional member.
+    /// Removes a node permanently. If another node is currently joining in order to replace it,
+    /// that node continues to join and becomes an ordinary new member.
     pub(crate) fn remove(&mut self, node: NodeId) {
         self.members.retain(|member| member.node != node);
         for member in &mut self.members {
