@@ -25,9 +25,8 @@ pub(super) fn is_custom(region: &Region) -> bool {
     !AWS.split(' ').chain(LOCAL).any(|it| it == region.as_str())
 }
 
-/// Returns the maximum number of regions that we have to read in order to check the limit on custom
-/// regions. This is enough to find [`CUSTOM_REGIONS_MAX`] custom regions even if every well-known
-/// region is also in use.
+/// Returns the number of an account's regions to read when checking [`CUSTOM_REGIONS_MAX`]. The
+/// account may also use any of the well-known regions, so we allow for all of those as well.
 pub(super) fn regions_to_read() -> usize {
     AWS.split(' ').count() + LOCAL.len() + CUSTOM_REGIONS_MAX
 }
