@@ -42,7 +42,7 @@ impl Reply {
     /// HTTP Basic challenge, which prompts browsers and scrapers to authenticate.
     pub(crate) fn rejection(error: AccessError) -> Reply {
         let status = StatusCode::from_u16(error.status()).unwrap_or(StatusCode::FORBIDDEN);
-        let mut message = error.client_message().to_string();
+        let mut message = error.client_message();
         if error == AccessError::PlainHttp {
             message += " This node requires TLS, so its admin URL must start with https://.";
         }
