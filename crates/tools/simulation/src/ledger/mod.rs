@@ -105,7 +105,8 @@ pub fn run(seed: u64, trace: Trace) -> Report {
     let mut planning = Random::new(random.next_u64());
     let faults_until_ms = QUIET_MS + world::fault_phase_ms(&mut planning);
     let nodes = world::NODE_NAMES.len();
-    let faults = world::plan(&mut planning, nodes, QUIET_MS, faults_until_ms);
+    let mut faults = world::plan(&mut planning, nodes, QUIET_MS, faults_until_ms);
+    world::add_snapshot_power_cuts(&mut planning, &mut faults);
     let software = {
         let shared = shared.clone();
         move |machine| node::run(machine, shared.clone())

@@ -96,6 +96,9 @@ const SYNC_MS_MAX: u64 = 500;
 /// Maximum free space to leave when simulating a full disk. This is enough for a few log segments.
 const FREE_BYTES_MAX: u64 = 1 << 20;
 
+/// Minimum duration of an isolation during which the other nodes are likely to elect a new leader.
+const LONG_ISOLATION_MS: u64 = 500;
+
 /// Chooses how long to keep injecting faults.
 ///
 /// The duration is a compromise. In general, many short runs find more bugs than a few long runs.
@@ -119,6 +122,32 @@ pub fn plan(random: &mut Random, nodes: usize, begin_ms: u64, end_ms: u64) -> Ve
         };
     }
     plan
+}
+
+/// Adds a power cut to some of the long isolations in `plan`. The power fails when the isolated node
+/// has just installed a snapshot.
+///
+/// A leader that was isolated may have log entries that conflict with the snapshot. Independent
+/// faults almost never cause a crash before those entries are discarded.
+pub fn add_snapshot_power_cuts(random: &mut Random, plan: &mut Vec<Planned>) {
+    for Planned { at_ms, fault } in plan.clone() {
+        if let Fault::Isolate { node, for_ms, .. } = fault
+            && for_ms >= LONG_ISOLATION_MS
+            && random.once_in(2)
+        {
+            let fault = Fault::PowerCutSoon {
+                node,
+                cut_point: PowerCutPoint::Store {
+                    operation: Operation::ReplaceRange,
+                    after: 0,
+                    takes_effect: true,
+                },
+                down_ms: duration(random),
+            };
+            plan.push(Planned { at_ms, fault });
+        }
+    }
+    plan.sort_by_key(|planned| planned.at_ms);
 }
 
 fn fault(random: &mut Random, nodes: usize) -> Fault {

@@ -17,7 +17,7 @@ use turmoil::Sim;
 
 use self::disks::Disks;
 use self::fault::{DiskFaultKind, LinkFault, NodeNumber};
-pub use self::fault::{Fault, Planned, fault_phase_ms, plan};
+pub use self::fault::{Fault, Planned, add_snapshot_power_cuts, fault_phase_ms, plan};
 use self::fault_counts::FaultCounts;
 use self::links::{LATENCY_MS_MAX, Links};
 pub use self::network::{PEER_PORT, SimDialer, address_of, listen};

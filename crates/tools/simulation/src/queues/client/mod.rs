@@ -3,6 +3,7 @@
 
 mod consumer;
 mod counter;
+mod idle_poll;
 mod mover;
 mod operator;
 mod producer;
@@ -83,6 +84,7 @@ pub(super) async fn run(shared: Shared, seed: u64) -> turmoil::Result {
     while let Some(ended) = others.join_next().await {
         ended?;
     }
+    idle_poll::check(base(0), base(1)).await;
     Ok(())
 }
 

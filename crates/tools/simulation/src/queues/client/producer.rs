@@ -163,6 +163,11 @@ impl Producer {
     }
 }
 
+/// Returns a message for a standard queue.
+pub(super) fn standard_entry(tag: Tag) -> SendEntry {
+    entry(&OutgoingMessage { tag, group: None })
+}
+
 fn entry(message: &OutgoingMessage) -> SendEntry {
     let deduplication_id = match message.group {
         Some(_) => message.tag.0.to_string(),
