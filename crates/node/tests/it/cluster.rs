@@ -364,14 +364,14 @@ impl Client {
             .await
     }
 
-    /// Sends 90 distinct messages for each partition of a standard queue, and returns the total.
+    /// Sends 1,030 distinct messages for each partition of a standard queue, and returns the total.
     ///
-    /// A gateway only moves on to the next partition when about 1 MiB of sends is pending for the
-    /// previous one, so the messages are large and are all sent concurrently.
+    /// A gateway only moves on to the next partition when about 1,000 small messages are pending
+    /// for the previous one, so all of the messages are sent concurrently.
     pub(crate) async fn fill_partitions(&self, queue: &Arc<QueueInfo>) -> usize {
-        let batches = 9 * usize::from(queue.partition_count);
+        let batches = 103 * usize::from(queue.partition_count);
         let sends = (0..batches).map(|batch| {
-            let entries = (0..10).map(|n| entry("", &format!("{:011000}", 10 * batch + n)));
+            let entries = (0..10).map(|n| entry("", &(10 * batch + n).to_string()));
             self.send_all(queue, entries.collect())
         });
         for sent in join_all(sends).await {

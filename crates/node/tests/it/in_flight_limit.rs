@@ -7,7 +7,7 @@ use squorum_types::service::ServiceError;
 
 use crate::cluster::{Client, Cluster, NODES, TIMEOUT, block_on};
 
-const LIMIT: usize = 100;
+const LIMIT: usize = 1_100;
 /// How far we allow the limit to be exceeded. Some excess is expected, because a gateway's replica
 /// can be a few receives behind the leader.
 const LAG: usize = 50;

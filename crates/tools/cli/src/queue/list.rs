@@ -197,6 +197,6 @@ mod tests {
             text.matches("Check that the consumers are running").count(),
             1
         );
-        assert!(text.ends_with("did not respond: b2\n"), "{text}");
+        assert!(text.ends_with("Unreachable nodes: b2\n"), "{text}");
     }
 }
