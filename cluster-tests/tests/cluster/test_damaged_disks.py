@@ -17,7 +17,7 @@ pytestmark = pytest.mark.timeout(900)
 
 # From the start on: it tries for a while, then waits for others.
 READY_DEADLINE_SECONDS = 300.0
-PUT_AWAY = re.compile("lost acknowledged data.*quarantining")
+PUT_AWAY = re.compile("lost acknowledged data.*rejoining the cluster")
 BODIES = {f"message {number}" for number in range(30)}
 
 

@@ -130,7 +130,7 @@ def test_a_node_behind_its_marker_comes_back_by_itself(cluster):
     for segment in backup.iterdir():
         if segment.name != "marker":
             shutil.copy2(segment, log / segment.name)
-    restored.expected_errors.append(re.compile("lost acknowledged data.*quarantining"))
+    restored.expected_errors.append(re.compile("lost acknowledged data.*rejoining the cluster"))
     restored.start()
     assert ids_of(cluster, 1) != lost
     for node in cluster.nodes:
