@@ -258,5 +258,8 @@ def test_the_command_shows_tables_and_json(queue, node):
     assert delayed.stdout.startswith("No messages found (0 scanned)")
     missing = squorum(node, "nowhere")
     assert (missing.returncode, missing.stdout) == (1, "")
-    assert missing.stderr == "squorum: the queue does not exist\n"
+    assert missing.stderr == (
+        'squorum: the queue does not exist: there is no queue "nowhere" in account 000000000000 '
+        "and region us-east-1; run `squorum queue list` to see all queues\n"
+    )
     assert made.counters() == (12, 0, 0)

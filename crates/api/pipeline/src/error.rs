@@ -35,7 +35,8 @@ pub enum AccessError {
     /// The action requires the token in the node's data directory.
     #[error(
         "Only the owner of the node's data directory can perform this action. Run `squorum \
-         secure` on the node, as a user who can read that directory."
+         secure` on the node, as a user who can read that directory, and check that --data-dir \
+         and --admin refer to the same node."
     )]
     OwnerRequired,
     #[error(

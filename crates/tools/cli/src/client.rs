@@ -163,6 +163,10 @@ impl AdminClient {
             request = self.authenticate(request, signer.as_ref())?;
         }
         let response = exchange(address, &self.tls, request, timeout)?;
+        // A proxy in front of the admin port may add the same header, so a success is accepted.
+        if response.has_request_id && (400..500).contains(&response.status) {
+            return Err(RequestError::NotAdminPort(address.clone()));
+        }
         match (response.status, credentials_error) {
             (401, None) => Err(RequestError::Unauthenticated(address.clone())),
             (401, Some(error)) => Err(RequestError::AccessDenied(format!(
@@ -323,6 +327,19 @@ pub(crate) mod tests {
             (503, "not ready: why\n")
         );
         assert_eq!(server.join().unwrap(), ["GET /health/ready HTTP/1.1"]);
+    }
+
+    #[test]
+    fn the_sqs_port_is_recognized_whatever_its_status() {
+        for status in ["404 Not Found", "403 Forbidden"] {
+            let response = format!(
+                "HTTP/1.1 {status}\r\nx-amzn-requestid: 1\r\ncontent-length: 2\r\n\r\n{{}}"
+            );
+            let (admin, server) = serve(&[&response]);
+            let error = failure(&admin, Duration::from_secs(60));
+            assert!(matches!(error, RequestError::NotAdminPort(_)), "{error}");
+            server.join().unwrap();
+        }
     }
 
     #[test]

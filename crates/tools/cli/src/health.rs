@@ -49,7 +49,11 @@ mod tests {
 
     fn check(status: u16, body: &'static str) -> (bool, String) {
         let body = body.into();
-        readiness(Ok(NodeResponse { status, body }))
+        readiness(Ok(NodeResponse {
+            status,
+            body,
+            has_request_id: false,
+        }))
     }
 
     #[test]

@@ -48,6 +48,9 @@ impl TlsArguments {
 pub(crate) struct NodeResponse {
     pub status: u16,
     pub body: Bytes,
+    /// Whether the response has an AWS request ID. The SQS port sends one, and the admin port does
+    /// not.
+    pub has_request_id: bool,
 }
 
 impl NodeResponse {
@@ -72,6 +75,8 @@ pub(crate) enum RequestError {
     ConnectionLost(Address, #[source] hyper::Error),
     #[error("invalid response from {}: {}", .0, printable::line(.1))]
     InvalidResponse(Address, String),
+    #[error("{0} is an SQS port, but this command needs the node's admin port (9325 by default)")]
+    NotAdminPort(Address),
     /// The node requires authentication, but no credentials were found.
     #[error("{0} requires authentication; {CREDENTIALS_HINT}")]
     Unauthenticated(Address),
@@ -127,6 +132,7 @@ pub(crate) fn exchange(
     match result {
         Ok(Ok(Ok(response))) => Ok(NodeResponse {
             status: response.status().as_u16(),
+            has_request_id: response.headers().contains_key("x-amzn-requestid"),
             body: response.into_body(),
         }),
         Ok(Ok(Err(error))) => Err(match error {

@@ -14,7 +14,7 @@ use squorum_types::{AccountId, Region};
 
 use self::list::ListArguments;
 use self::peek::PeekArguments;
-use crate::client::{AdminClient, percent_encode};
+use crate::client::{AdminClient, RequestError, percent_encode};
 use crate::output::{OutputArguments, print_result};
 
 #[derive(Debug, Args)]
@@ -64,6 +64,19 @@ impl QueueNameArguments {
             percent_encode(&self.account),
             percent_encode(&self.name)
         )
+    }
+
+    /// Adds the name, account and region to the error for a queue that does not exist, because a
+    /// mistake in any of them has the same result.
+    fn explain(&self, error: RequestError) -> RequestError {
+        match error {
+            RequestError::Rejected { status: 404, .. } => RequestError::Other(format!(
+                "the queue does not exist: there is no queue {:?} in account {} and region {}; \
+                 run `squorum queue list` to see all queues",
+                self.name, self.account, self.region
+            )),
+            other => other,
+        }
     }
 }
 

@@ -72,7 +72,7 @@ pub(super) fn run(
     arguments: &PeekArguments,
     output: Output,
 ) -> Result<String, RequestError> {
-    let page = fetch_messages(admin, arguments)?;
+    let page = fetch_messages(admin, arguments).map_err(|error| arguments.queue.explain(error))?;
     match output {
         Output::Text => Ok(render(&page, |page| messages_table::text(page, now()))),
         Output::Json => json_line(&page).map_err(RequestError::other),

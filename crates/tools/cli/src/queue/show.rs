@@ -13,7 +13,9 @@ pub(super) fn run(
     output: Output,
 ) -> Result<String, RequestError> {
     let path = format!("{}?region={}", queue.path(), percent_encode(&queue.region));
-    let queue: QueueSummary = admin.get(&path, TIMEOUT)?;
+    let queue: QueueSummary = admin
+        .get(&path, TIMEOUT)
+        .map_err(|error| queue.explain(error))?;
     match output {
         Output::Text => Ok(render(&queue, format)),
         Output::Json => json_line(&queue).map_err(RequestError::other),

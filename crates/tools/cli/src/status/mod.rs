@@ -131,13 +131,21 @@ fn failure_report(arguments: &StatusArguments, error: &RequestError) -> (String,
         ),
         RequestError::AccessDenied(_) => (
             format!("cannot read the status from {address}: {error}"),
-            "check that --admin points to an admin port and that your credentials are \
-             valid; alternatively, run the command on the node itself, with \
-             SQUORUM_DATA_DIR set to the node's data directory",
+            "check the scheme in --admin and your credentials; alternatively, run the command on \
+             the node itself, with SQUORUM_DATA_DIR set to the node's data directory",
         ),
         RequestError::Rejected { status, .. } => (
             format!("{address} returned HTTP status {status}: {error}"),
             "use --admin to query another node, or check this node's log",
+        ),
+        RequestError::NotAdminPort(_) => (error.to_string(), "correct the port in --admin"),
+        RequestError::Tls(..) | RequestError::Certificate(..) => (
+            error.to_string(),
+            "check that the node uses TLS, and that --ca names the CA that signed its certificate",
+        ),
+        RequestError::ConnectionLost(..) => (
+            error.to_string(),
+            "check that --admin points to an admin port, and read the node's log",
         ),
         _ => (
             error.to_string(),
