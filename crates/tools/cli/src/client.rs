@@ -163,7 +163,7 @@ impl AdminClient {
             request = self.authenticate(request, signer.as_ref())?;
         }
         let response = exchange(address, &self.tls, request, timeout)?;
-        // A proxy in front of the admin port may add the same header, so a success is accepted.
+        // Only check 4xx responses, because a proxy for the admin port may add the same header.
         if response.has_request_id && (400..500).contains(&response.status) {
             return Err(RequestError::NotAdminPort(address.clone()));
         }
@@ -330,7 +330,7 @@ pub(crate) mod tests {
     }
 
     #[test]
-    fn the_sqs_port_is_recognized_whatever_its_status() {
+    fn a_client_error_with_a_request_id_is_reported_as_the_wrong_port() {
         for status in ["404 Not Found", "403 Forbidden"] {
             let response = format!(
                 "HTTP/1.1 {status}\r\nx-amzn-requestid: 1\r\ncontent-length: 2\r\n\r\n{{}}"
