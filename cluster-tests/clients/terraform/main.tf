@@ -1,4 +1,4 @@
-# Terraform's AWS provider with Squorum behind IAM, STS, SQS and SNS:
+# Terraform's AWS provider with Squorum behind IAM, STS, SQS, SNS and Lambda:
 #
 #   export AWS_ACCESS_KEY_ID=… AWS_SECRET_ACCESS_KEY=…
 #   terraform apply -var endpoint=http://localhost:9324
@@ -18,10 +18,11 @@ provider "aws" {
   skip_metadata_api_check = true
 
   endpoints {
-    iam = var.endpoint
-    sns = var.endpoint
-    sqs = var.endpoint
-    sts = var.endpoint
+    iam    = var.endpoint
+    lambda = var.endpoint
+    sns    = var.endpoint
+    sqs    = var.endpoint
+    sts    = var.endpoint
   }
 }
 

@@ -1,5 +1,5 @@
-"""Terraform makes users, keys, policies, roles, queues and topics, finds them as it made them,
-and takes them away. It runs in the network of a node, from where nothing else can be reached."""
+"""Terraform makes users, keys, policies, roles, queues, topics and mappings, finds them as it made
+them, and takes them away. It runs in the network of a node, from where nothing else can be reached."""
 
 import json
 import os
@@ -8,11 +8,15 @@ import subprocess
 
 import pytest
 
+from squorum_tests.machines.network import HOST_OCTET
 from squorum_tests.programs import clients
+from squorum_tests.programs.function import Function
 from squorum_tests.sqs import client
 from squorum_tests.sqs.access_keys import ROOT, AccessKey
+from squorum_tests.sqs.bulk import wait_until_empty
 from squorum_tests.sqs.client import ACCOUNT, REGION
 from squorum_tests.sqs.identities import session_of
+from squorum_tests.sqs.mapping import lambda_at
 from squorum_tests.sqs.queue import Queue, code_of
 
 # The provider alone is a program of 700 MB.
@@ -21,11 +25,33 @@ PLUGINS = os.environ.get("SQUORUM_TERRAFORM_PLUGINS", "")
 
 
 @pytest.fixture
-def terraform(request, tmp_path):
-    """Runs a command of it, and gives what it printed."""
+def cluster(make_cluster):
+    """Three nodes, not yet started."""
     if shutil.which("terraform") is None or not PLUGINS:
         pytest.skip("needs terraform, and SQUORUM_TERRAFORM_PLUGINS: a mirror with hashicorp/aws")
-    place = request.getfixturevalue("closed_cluster").places[0]
+    return make_cluster()
+
+
+@pytest.fixture
+def function(cluster):
+    subnet = cluster.places[0].host.rpartition(".")[0]
+    with Function("resize", host=f"{subnet}.{HOST_OCTET}") as function:
+        yield function
+
+
+@pytest.fixture
+def closed_cluster(cluster, function):
+    for node in cluster.nodes:
+        node.found_closed()
+        node.environment["SQUORUM_FUNCTION"] = f"{function.name}={function.url}"
+    cluster.start()
+    return cluster
+
+
+@pytest.fixture
+def terraform(closed_cluster, tmp_path):
+    """Runs a command of it, and gives what it printed."""
+    place = closed_cluster.places[0]
     for configuration in (clients.PROGRAMS / "terraform").glob("*.tf"):
         shutil.copy(configuration, tmp_path)
     environment = {
@@ -51,7 +77,8 @@ def terraform(request, tmp_path):
     return run
 
 
-def test_it_makes_what_it_is_told(closed_cluster, terraform):
+@pytest.mark.lambda_fact("3.6-8")
+def test_it_makes_what_it_is_told(closed_cluster, terraform, function):
     terraform("apply", "-no-color", "-auto-approve")
     # Nothing is to be changed: all reads back as it was set.
     terraform("plan", "-no-color", "-detailed-exitcode")
@@ -68,10 +95,12 @@ def test_it_makes_what_it_is_told(closed_cluster, terraform):
     session = session_of(sts.assume_role(RoleArn=made["purger"], RoleSessionName="purge"))
     Queue(client.of_service("sqs", endpoint, session), url).purge()
     check_topics(terraform, endpoint, worker)
+    check_mappings(terraform, endpoint, function)
     terraform("destroy", "-no-color", "-auto-approve")
     assert code_of(queue.receive) == "InvalidClientTokenId"
     assert client.of_service("iam", endpoint, ROOT).list_users()["Users"] == []
     assert client.of_service("sns", endpoint, ROOT).list_topics()["Topics"] == []
+    assert lambda_at(endpoint, ROOT).list_event_source_mappings()["EventSourceMappings"] == []
 
 
 def check_topics(terraform, endpoint: str, worker: AccessKey) -> None:
@@ -95,3 +124,19 @@ def check_topics(terraform, endpoint: str, worker: AccessKey) -> None:
     assert billed() == ["refund"]
     sns.publish(TopicArn=f"{topics}:payments.fifo", Message="paid", MessageGroupId="g")
     assert [json.loads(body)["Message"] for body in ledger.bodies()] == ["paid"]
+
+
+def check_mappings(terraform, endpoint: str, function: Function) -> None:
+    """The filter, the concurrency limit and the tags are removed in place."""
+    sqs = client.of_service("sqs", endpoint, ROOT)
+    photos = Queue(sqs, sqs.get_queue_url(QueueName="photos")["QueueUrl"])
+    kept, dropped = (json.dumps({"kind": kind}) for kind in ("photo", "video"))
+    for body in (kept, dropped):
+        photos.send(body)
+    wait_until_empty(photos)
+    assert function.bodies == [kept]
+    terraform("apply", "-no-color", "-auto-approve", "-var=selective=false")
+    terraform("plan", "-no-color", "-detailed-exitcode", "-var=selective=false")
+    photos.send(dropped)
+    wait_until_empty(photos)
+    assert function.bodies == [kept, dropped]

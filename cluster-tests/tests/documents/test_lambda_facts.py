@@ -1,0 +1,7 @@
+"""Every fact on Lambda has a test that names it, or a reason why it is not imitated."""
+
+from squorum_tests.parity.numbered_facts import facts_named_by, facts_that_need_a_test
+
+
+def test_every_fact_is_tested_or_not_imitated():
+    assert facts_named_by("lambda_fact") == facts_that_need_a_test("lambda_facts.toml")
