@@ -11,13 +11,14 @@ from dataclasses import dataclass
 
 import pytest
 
-from squorum_tests.nodes.node import Node
+from squorum_tests.nodes.node import Node, free_port
 from squorum_tests.sqs import client
 from squorum_tests.sqs.access_keys import OTHER_ACCOUNTS, ROOT, root_of
 from squorum_tests.sqs.client import ACCOUNT
 from squorum_tests.sqs.declared import IAM_VALUES, admin_routes, declared_actions
 from squorum_tests.sqs.every_action import as_form, calls, json_call, query_call
 from squorum_tests.sqs.identities import new_user, set_policy
+from squorum_tests.sqs.mapping import Mapping, lambda_at, rest_call
 from squorum_tests.sqs.policies import allow, deny, document, trust
 from squorum_tests.sqs.queue import Queue
 from squorum_tests.sqs.signatures import Request, Signer
@@ -103,8 +104,8 @@ class Matrix:
 def matrix(make_node):
     made = []
 
-    def make(service):
-        node = make_node()
+    def make(service, *arguments):
+        node = make_node(arguments=arguments)
         node.found_closed()
         node.start()
         made.append(Matrix(node, service))
@@ -188,6 +189,42 @@ def test_sns(matrix):
         m.check(case)
     tagged = m.form("sns", "CreateTopic", {"Name": "tagged", "Tags": TAGS})
     m.check(Case("CreateTopic with tags", tagged, ["sns:CreateTopic", "sns:TagResource"]))
+    assert m.wrong == []
+
+
+def test_lambda(matrix):
+    m = matrix("lambda", "--function", f"f=http://127.0.0.1:{free_port()}/")
+    api = lambda_at(m.node.endpoint, ROOT)
+    source = Queue(m.sqs, m.sqs.create_queue(QueueName="q")["QueueUrl"])
+    mapping = Mapping(api, source.arn, "f", Tags=TAG)
+    by_id, by_arn = {"UUID": mapping.uuid}, {"Resource": mapping.arn}
+    create = {"EventSourceArn": source.arn, "FunctionName": "f:NEW"}
+    asked = {
+        "CreateEventSourceMapping": create,
+        "GetEventSourceMapping": by_id,
+        "UpdateEventSourceMapping": {**by_id, "BatchSize": 1},
+        "ListEventSourceMappings": {},
+        "ListTags": by_arn,
+        "TagResource": {**by_arn, "Tags": {"a": "b"}},
+        "UntagResource": {**by_arn, "TagKeys": ["a"]},
+        "GetFunction": {"FunctionName": "f"},
+        "GetFunctionConfiguration": {"FunctionName": "f"},
+        "DeleteEventSourceMapping": by_id,
+    }
+    assert asked.keys() == declared_actions("lambda")
+    consuming = ("ReceiveMessage", "DeleteMessage", "GetQueueAttributes")
+    using = ["lambda:InvokeFunction", *(f"sqs:{name}" for name in consuming)]
+    for action, parameters in asked.items():
+        case = Case(action, rest_call(api, action, **parameters), [f"lambda:{action}"])
+        if action.startswith(("Create", "Update")):
+            case.needs += using
+            case.set_resource_policy = m.queue_policy(source.url)
+        else:
+            case.is_tagged = mapping.uuid in str(parameters)
+        m.check(case)
+    action = "CreateEventSourceMapping"
+    tagged = rest_call(api, action, **{**create, "FunctionName": "f:TAGGED"}, Tags=TAG)
+    m.check(Case(f"{action} with tags", tagged, [f"lambda:{action}", "lambda:TagResource", *using]))
     assert m.wrong == []
 
 
