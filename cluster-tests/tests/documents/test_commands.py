@@ -33,6 +33,7 @@ DOCUMENTS = (
     *("docs/operate/nodes.md", "docs/operate/inspecting-queues.md", "docs/operate/upgrades.md"),
     *("docs/deploy/docker-compose.md", "CONTRIBUTING.md", "cluster-tests/README.md"),
     "scripts/bench-peers/README.md",
+    "docs/develop/functions.md",
     *(f"examples/{name}/README.md" for name in DIRECTORIES),
 )
 # Commands that no test runs, by their beginnings, and why.
@@ -199,6 +200,15 @@ def test_quickstart(tmp_path, environment):
             printed = machine.follow(rest)
         assert_as_shown((machine.directory / "log").read_text(), banner)
     for output, (_, shown_output) in zip(printed, rest, strict=True):
+        assert_as_shown(output, shown_output)
+
+
+@pytest.mark.documented("cat > service.py", "python3 service.py", "until ", "uuid=", "aws ")
+def test_calling_a_function(tmp_path, environment):
+    steps = steps_of("docs/develop/functions.md")
+    with network.Network(1) as machines:
+        printed = Machine(machines.enter(0), tmp_path / "machine", environment).follow(steps)
+    for output, (_, shown_output) in zip(printed, steps, strict=True):
         assert_as_shown(output, shown_output)
 
 
