@@ -192,7 +192,7 @@ def test_other_recorded_errors(sns, topic):
 def test_errors_name_squorum_for_what_only_aws_supports(sns, topic, fifo_topic):
     subscription = fifo_topic.subscribe(queue_arn("absent"))
     for call in (
-        lambda: sns.subscribe(TopicArn=topic.arn, Protocol="https", Endpoint="https://a.test"),
+        lambda: sns.subscribe(TopicArn=topic.arn, Protocol="email", Endpoint="ana@a.test"),
         lambda: sns.publish(PhoneNumber="+15555550100", Message="m"),
         lambda: sns.create_platform_application(Name="a", Platform="GCM", Attributes={"a": "b"}),
         lambda: fifo_topic.set(ArchivePolicy={"MessageRetentionPeriod": 1}),

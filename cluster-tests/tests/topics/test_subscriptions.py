@@ -69,8 +69,8 @@ def test_endpoints_that_are_refused(sns, topic, fifo_topic, queue):
         "SNS topics"
     ):
         topic.subscribe(queue_arn("q.fifo"))
-    for protocol in ("http", "email", "sms", "lambda"):
-        with invalid(f"Squorum does not support the protocol {protocol}; only sqs is supported"):
+    for protocol in ("application", "email", "email-json", "firehose", "sms"):
+        with invalid(f"Squorum does not support the protocol {protocol}…"):
             sns.subscribe(TopicArn=topic.arn, Protocol=protocol, Endpoint="x")
     with invalid("Amazon SNS does not support this protocol string: nope"):
         sns.subscribe(TopicArn=topic.arn, Protocol="nope", Endpoint="x")
