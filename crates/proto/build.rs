@@ -4,15 +4,16 @@ use std::error::Error;
 use std::path::Path;
 
 /// The files that define persisted and replicated formats.
-const FORMATS: [&str; 4] = [
+const FORMATS: [&str; 5] = [
     "squorum/queue.proto",
     "squorum/meta.proto",
     "squorum/identity.proto",
     "squorum/topic.proto",
+    "squorum/push.proto",
 ];
 /// Messages that contain secrets. They do not derive `Debug`, so that a secret cannot be logged by
 /// accident.
-const SECRETS: [&str; 8] = [
+const SECRETS: [&str; 9] = [
     ".squorum.identity.AccessKey",
     ".squorum.identity.Access",
     ".squorum.identity.AccountKey",
@@ -20,6 +21,7 @@ const SECRETS: [&str; 8] = [
     ".squorum.identity.SessionToken",
     ".squorum.meta.RecordPut",
     ".squorum.meta.RecordRow",
+    ".squorum.push.EndpointSecret",
     ".squorum.topic.SigningKey",
 ];
 /// The files that define the RPC services between nodes.
@@ -39,6 +41,9 @@ fn main() -> Result<(), Box<dyn Error>> {
         let mut config = config();
         config.extern_path(".squorum.queue", "crate::queue");
         config.extern_path(".squorum.meta", "crate::meta");
+        config.extern_path(".squorum.identity", "crate::identity");
+        config.extern_path(".squorum.topic", "crate::topic");
+        config.extern_path(".squorum.push", "crate::push");
         tonic_prost_build::configure()
             .codec_path("crate::SizedCodec")
             .compile_fds_with_config(protox::compile(SERVICES, [&root])?, config)?;
@@ -51,7 +56,7 @@ fn main() -> Result<(), Box<dyn Error>> {
 fn config() -> prost_build::Config {
     let mut config = prost_build::Config::new();
     config.bytes(["."]);
-    config.btree_map([".squorum.topic"]);
+    config.btree_map([".squorum.topic", ".squorum.push"]);
     config.skip_debug(SECRETS);
     config
 }

@@ -6,6 +6,7 @@ use bytes::Bytes;
 use squorum_cluster::ClusterRecord;
 use squorum_consensus::{ApplyOn, Timings};
 use squorum_encryption::MasterKeyRing;
+use squorum_functions::PushSettings;
 use squorum_meta::command::ChangeRecords;
 use squorum_peer::{Incarnation, PeerTls};
 use squorum_queue::Limits;
@@ -78,6 +79,8 @@ pub struct NodeOptions {
     /// The TLS configuration for incoming and outgoing connections between nodes. If this is
     /// `None`, the connections are not encrypted.
     pub peer_tls: Option<PeerTls>,
+    /// The functions and URLs that mappings and subscriptions may call.
+    pub push: Arc<PushSettings>,
 }
 
 /// The root access keys of a new cluster. All seeds must be configured with the same keys.
@@ -145,6 +148,7 @@ impl NodeOptions {
             master_keys: None,
             kms: None,
             peer_tls: None,
+            push: Arc::default(),
         }
     }
 

@@ -217,7 +217,7 @@ impl TryFrom<&meta::QueueInfo> for QueueInfo {
             id: QueueId(info.id),
             account: AccountId::parse(&info.account).ok_or(MalformedError("account"))?,
             region: Region::parse(&info.region).ok_or(MalformedError("region"))?,
-            name: QueueName::parse(&info.name).map_err(|_| MalformedError("queue name"))?,
+            name: QueueName::parse_stored(&info.name).map_err(|_| MalformedError("queue name"))?,
             version: info.version,
             attributes: attributes.try_into()?,
             deduplicates_by_group: info.deduplicates_by_group,

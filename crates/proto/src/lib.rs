@@ -56,6 +56,17 @@ pub mod topic {
     include!(concat!(env!("OUT_DIR"), "/squorum.topic.rs"));
 }
 
+/// Event source mappings, and subscriptions whose endpoint is a URL or a function.
+#[allow(
+    missing_debug_implementations,
+    unreachable_pub,
+    clippy::all,
+    clippy::too_many_lines
+)]
+pub mod push {
+    include!(concat!(env!("OUT_DIR"), "/squorum.push.rs"));
+}
+
 /// Raft RPCs between the members of a group.
 #[cfg(feature = "rpc")]
 #[allow(

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use crate::{identity, meta, topic};
+use crate::{identity, meta, push, topic};
 
 macro_rules! hide {
     ($($message:ty, $name:literal;)*) => {$(
@@ -22,5 +22,6 @@ hide! {
     identity::SessionToken, "SessionToken";
     meta::RecordPut, "RecordPut";
     meta::RecordRow, "RecordRow";
+    push::EndpointSecret, "EndpointSecret";
     topic::SigningKey, "SigningKey";
 }

@@ -19,6 +19,7 @@ mod master_keys;
 mod named_files;
 mod open_files;
 mod output;
+mod push;
 #[cfg(test)]
 mod reference;
 mod root_keys;
@@ -55,7 +56,7 @@ enum Command {
     ///
     /// Flags take precedence over environment variables, which take precedence over the
     /// configuration file. Set SQUORUM_LOG to change the log level.
-    Serve(ServeArguments),
+    Serve(Box<ServeArguments>),
     #[command(flatten)]
     Ask(squorum_cli::Command),
     /// Validate or print settings without starting a node

@@ -5,6 +5,8 @@
 
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use squorum_admin::AdminPort;
+use squorum_functions::PushSettings;
+use squorum_push::RunnerOptions;
 
 /// The highest open-file limit that we try to set. This is the default value of `fs.nr_open`, a cap
 /// that the kernel enforces even if the process's hard limit is unlimited.
@@ -26,6 +28,8 @@ pub(crate) struct OpenFiles {
     pub(crate) admin_connections: usize,
     pub(crate) peer_connections: usize,
     pub(crate) peer_handshakes: usize,
+    /// Maximum number of concurrent requests to the endpoints of HTTP subscriptions.
+    pub(crate) push_requests: usize,
 }
 
 impl Default for OpenFiles {
@@ -38,6 +42,7 @@ impl Default for OpenFiles {
             admin_connections: AdminPort::CONNECTIONS_MAX,
             peer_connections: squorum_peer::CONNECTIONS_MAX,
             peer_handshakes: squorum_peer::HANDSHAKES_MAX,
+            push_requests: 0,
         }
     }
 }
@@ -51,15 +56,23 @@ impl OpenFiles {
     pub(crate) fn allocate(
         log_retention_bytes: u64,
         checkpoint_bytes: u64,
+        push: &PushSettings,
     ) -> anyhow::Result<OpenFiles> {
         let limit = raise_limit();
-        let segments = log_segments(log_retention_bytes, checkpoint_bytes);
-        let wanted = OpenFiles::default().total(segments);
+        let push_requests = match push.allowed.is_empty() {
+            true => 0,
+            false => (limit / 16).min(RunnerOptions::HTTP_REQUESTS_MAX),
+        };
+        // Reserve as many descriptors again for the connections that stay open between requests.
+        let calls = push.functions.values().map(|it| it.concurrency as usize);
+        let outgoing = calls.sum::<usize>() + 2 * push_requests;
+        let reserved = log_segments(log_retention_bytes, checkpoint_bytes) + outgoing;
+        let wanted = OpenFiles::default().total(reserved);
         let advice = format!(
             "raise the limit to at least {wanted} using `ulimit -n`, the systemd setting \
              LimitNOFILE=, or `docker run --ulimit nofile=`"
         );
-        let Some(shares) = OpenFiles::within(limit, segments) else {
+        let Some(shares) = OpenFiles::within(limit, reserved) else {
             anyhow::bail!("the limit of {limit} open files is too low to run a node; {advice}");
         };
         if limit < wanted {
@@ -68,14 +81,18 @@ impl OpenFiles {
                 shares.client_connections
             );
         }
-        Ok(shares)
+        Ok(OpenFiles {
+            push_requests,
+            ..shares
+        })
     }
 
     /// Splits a total of `limit` descriptors between storage and connections. Returns `None` if too
-    /// few would be left for clients.
-    fn within(limit: usize, segments: usize) -> Option<OpenFiles> {
+    /// few would be left for clients. `reserved` is the number that log segments and outgoing calls
+    /// need.
+    fn within(limit: usize, reserved: usize) -> Option<OpenFiles> {
         let full = OpenFiles::default();
-        if limit >= full.total(segments) {
+        if limit >= full.total(reserved) {
             return Some(full);
         }
         let others = OpenFiles {
@@ -84,16 +101,17 @@ impl OpenFiles {
             admin_connections: (limit / 32).clamp(8, full.admin_connections),
             peer_connections: (limit / 16).clamp(PEER_CONNECTIONS_MIN, full.peer_connections),
             peer_handshakes: (limit / 64).clamp(4, full.peer_handshakes),
+            push_requests: 0,
         };
-        let rest = limit.checked_sub(others.total(segments))?;
+        let rest = limit.checked_sub(others.total(reserved))?;
         (rest >= CLIENT_CONNECTIONS_MIN).then_some(OpenFiles {
             client_connections: rest.min(full.client_connections),
             ..others
         })
     }
 
-    fn total(&self, segments: usize) -> usize {
-        let storage = segments + usize::from(self.tables);
+    fn total(&self, reserved: usize) -> usize {
+        let storage = reserved + usize::from(self.tables);
         let peers = self.peer_connections + self.peer_handshakes;
         RESERVE + storage + peers + self.admin_connections + self.client_connections
     }

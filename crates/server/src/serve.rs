@@ -10,6 +10,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::Context;
+use futures::FutureExt;
 use squorum_admin::{AdminPort, AdminState, OwnerToken, Running};
 use squorum_aws::Server;
 use squorum_log::Log;
@@ -31,7 +32,7 @@ use crate::open_files::OpenFiles;
 use crate::root_keys::RootKeys;
 use crate::shutdown::{report_exit, stopped, transfer_leadership_on_stop, watch_signals};
 use crate::storage::StateStore;
-use crate::{audit, file_system, master_keys, output, sandbox, storage, tls};
+use crate::{audit, file_system, master_keys, output, push, sandbox, storage, tls};
 
 /// Maximum time to wait for a runtime to shut down. Tasks that are still running are cancelled.
 const DROP_TIMEOUT: Duration = Duration::from_secs(5);
@@ -61,6 +62,7 @@ pub(crate) fn run(
     configuration.open_files = OpenFiles::allocate(
         configuration.log_retention_bytes,
         configuration.checkpoint_bytes,
+        &configuration.push,
     )?;
     let raft = runtime("raft")?;
     let http = runtime(REQUEST_THREADS)?;
@@ -119,9 +121,7 @@ async fn serve(configuration: &Configuration, raft: &Runtime) -> anyhow::Result<
     let admin = tokio::spawn(admin.serve(state, stopped(admin_stop)));
 
     let entropy: Arc<dyn Entropy> = Arc::new(SystemEntropy);
-    let directory = DataDirectory::open(&configuration.data_dir)?;
-    crate::directory_mode::warn_if_public(directory.path());
-    file_system::warn_if_unsupported(directory.path());
+    let directory = open_data_directory(configuration)?;
     let mut start = raft.spawn(start(configuration.clone(), Arc::clone(&entropy), progress));
     let (node, log, store) = tokio::select! {
         started = &mut start => started??,
@@ -145,6 +145,11 @@ async fn serve(configuration: &Configuration, raft: &Runtime) -> anyhow::Result<
     if let Some(lost) = directory.replaced()? {
         raft.spawn(delete_quarantined(node.clone(), lost, directory));
     }
+    let runner = push::runner(
+        node.gateway(),
+        &pipeline,
+        configuration.open_files.push_requests,
+    );
     running_sender.send_replace(Some(Running {
         node: node.clone(),
         server: server.handle(),
@@ -152,19 +157,29 @@ async fn serve(configuration: &Configuration, raft: &Runtime) -> anyhow::Result<
     }));
 
     let (shutdown_requested, expulsion) = transfer_leadership_on_stop(node.clone(), stop, raft);
+    let shutdown_requested = shutdown_requested.shared();
+    let runner = tokio::spawn(runner.run(shutdown_requested.clone()));
     server.run(shutdown_requested).await;
+    runner.await?;
     // Cancel the banner task, which is still running if the node never became ready.
     banner_task.abort();
     raft.spawn(async move { node.shutdown().await }).await?;
     admin_stop_sender.send_replace(true);
     admin.await?;
-    raft.spawn_blocking(move || audit.flush(AUDIT_TIMEOUT))
-        .await?;
+    let flush = move || audit.flush(AUDIT_TIMEOUT);
+    raft.spawn_blocking(flush).await?;
     // Drop the last handles to the log and the store on a blocking thread, because dropping them
     // flushes their data.
     running_sender.send_replace(None);
     raft.spawn_blocking(move || drop((log, store))).await?;
     report_exit(expulsion.await.ok().flatten(), &data_directory)
+}
+
+fn open_data_directory(configuration: &Configuration) -> anyhow::Result<DataDirectory> {
+    let directory = DataDirectory::open(&configuration.data_dir)?;
+    crate::directory_mode::warn_if_public(directory.path());
+    file_system::warn_if_unsupported(directory.path());
+    Ok(directory)
 }
 
 /// Waits until this node has rejoined the cluster under its new ID and replaced the old one, then
@@ -207,6 +222,7 @@ async fn start(
         master_keys: master_keys::open(&configuration)?,
         kms: master_keys::kms_options(&configuration)?,
         peer_tls: links.encryption,
+        push: Arc::new(configuration.push_settings()),
         data_directory: Some(configuration.data_dir.clone()),
         bootstrap_keys: keys.as_ref().map(|it| it.for_bootstrap(&*entropy, &*clock)),
         name: configuration.name,

@@ -1,7 +1,7 @@
 //! The identity of the client that made a request.
 
 use std::fmt;
-use std::net::IpAddr;
+use std::net::{IpAddr, Ipv4Addr};
 
 /// A twelve-digit AWS account ID.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -119,6 +119,20 @@ pub struct Caller {
 impl Caller {
     /// The principal of a request without a signature.
     pub const ANONYMOUS: &'static str = "anonymous";
+
+    /// Returns the caller for work that the cluster performs by itself, such as receiving messages
+    /// for a function. `service` is a service principal such as `lambda.amazonaws.com`.
+    pub fn service(service: &str, account: AccountId, region: Region) -> Caller {
+        Caller {
+            account,
+            region,
+            principal: service.to_owned(),
+            sender_id: service.to_owned(),
+            source_address: Ipv4Addr::LOCALHOST.into(),
+            request_id: String::new(),
+            attempt: None,
+        }
+    }
 
     /// Returns `true` if the request has a signature. The signature is verified only if
     /// authentication is enabled.

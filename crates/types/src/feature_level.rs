@@ -5,7 +5,7 @@
 //! reaches that level. See `FeatureLevel` in `squorum-meta` for how the cluster's level is raised.
 
 /// The highest feature level that this build supports. Level 1 is the first release.
-pub const FEATURE_LEVEL: u32 = 6;
+pub const FEATURE_LEVEL: u32 = 7;
 
 /// A behaviour that the cluster enables when it reaches a feature level.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -54,6 +54,9 @@ pub enum Feature {
     ClusterKeys,
     /// Each stored secret has a flag that indicates whether it has always been stored encrypted.
     ExposureTracking,
+    /// The metadata group stores event source mappings, and subscriptions with the protocols
+    /// `http`, `https` and `lambda` together with their internal queues.
+    PushDelivery,
 }
 
 impl Feature {
@@ -78,6 +81,7 @@ impl Feature {
             | Feature::SessionTags
             | Feature::ClusterKeys
             | Feature::ExposureTracking => 6,
+            Feature::PushDelivery => 7,
         }
     }
 

@@ -19,6 +19,7 @@ pub mod limits;
 mod log_clock;
 pub mod measure;
 mod message;
+pub mod message_attributes;
 mod permission;
 pub mod printable;
 mod queue_name;

@@ -1,8 +1,9 @@
+use squorum_functions::PushService;
 use squorum_identities::Identities;
 use squorum_topics::Topics;
 use squorum_types::service::{QueueService, Quotas};
 
-/// The backend that provides queues, topics, identities and quotas to the AWS services.
-pub trait Backend: QueueService + Topics + Identities + Quotas {}
+/// The backend that provides queues, topics, functions, identities and quotas to the AWS services.
+pub trait Backend: QueueService + Topics + PushService + Identities + Quotas {}
 
-impl<S: QueueService + Topics + Identities + Quotas> Backend for S {}
+impl<S: QueueService + Topics + PushService + Identities + Quotas> Backend for S {}

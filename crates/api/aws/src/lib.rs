@@ -1,9 +1,10 @@
-//! The SQS port, which serves the Amazon SQS, SNS, IAM and STS APIs.
+//! The SQS port, which serves the Amazon SQS, SNS, Lambda, IAM and STS APIs.
 //!
 //! ```text
 //! port                 reads a request and routes it to a service
 //!    │
-//! sqs, sns, iam, sts   one folder per service, with its actions, permissions and errors
+//! sqs, sns, lambda,    one folder per service, with its actions, permissions and errors
+//! iam, sts
 //!    │
 //! protocol, shape      the AWS JSON 1.0 and Query protocols
 //! ```
@@ -26,6 +27,7 @@ mod fake;
 pub mod fuzzing;
 mod hex;
 mod iam;
+mod lambda;
 mod offload;
 mod port;
 mod protocol;
@@ -41,4 +43,3 @@ pub use self::hex::hex;
 pub use self::port::{ActionCounts, LIMITS, Server, ServerHandle};
 pub use self::protocol::ResponseClass;
 pub use self::sns::{TopicCounters, TopicCounts, may_deliver};
-pub use self::sqs::{Attribute, CodecError, Value, stored_attributes};

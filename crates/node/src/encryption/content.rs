@@ -92,7 +92,7 @@ impl<S: Store> Encryptor<S> {
             envelope = decrypt(envelope, &*key.ok_or(corrupt.clone())?)?;
         }
         let sent_at = labels.sent_at(stored.sent_at);
-        let envelope = labels.apply(envelope, queue.attributes.is_fifo());
+        let envelope = labels.apply(envelope, queue);
         Ok((envelope.ok_or(corrupt)?, sent_at))
     }
 }

@@ -4,6 +4,7 @@
 use squorum_proto::queue::id_change::Kind;
 use squorum_proto::queue::{self as proto, Addressee, IdChange};
 use squorum_topics::{SubscriptionId, notification};
+use squorum_types::service::QueueInfo;
 use squorum_types::{MessageEnvelope, MessageId, Timestamp};
 
 #[derive(Debug, Default)]
@@ -56,12 +57,12 @@ impl Labels {
     pub(super) fn apply(
         self,
         mut envelope: MessageEnvelope,
-        is_fifo_queue: bool,
+        queue: &QueueInfo,
     ) -> Option<MessageEnvelope> {
         // Build the SNS notification before changing the message ID, because the notification's
         // signature covers the original ID.
         if let Some(addressee) = &self.addressee {
-            envelope = notification::delivered_envelope(envelope, addressee, is_fifo_queue)?;
+            envelope = notification::delivered_envelope(envelope, addressee, queue)?;
         }
         for change in self.id_changes {
             match change.kind? {

@@ -26,7 +26,9 @@ impl<S: Store> Inner<S> {
         // That way every member selects the same queues, and their metrics can be summed across
         // nodes.
         for queue in top_queues(&self.gateway.queue_messages(|_| true)) {
-            if let Ok(Some(info)) = self.gateway.groups.meta.live_queue(queue) {
+            if let Ok(Some(info)) = self.gateway.groups.meta.live_queue(queue)
+                && !info.name.is_internal()
+            {
                 named.insert(QueueKey::from_info(&info), queue);
             }
         }

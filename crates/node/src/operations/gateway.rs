@@ -11,6 +11,7 @@ use squorum_types::Entropy;
 use tokio::sync::watch;
 
 use super::limits::Limits;
+use super::push::PushState;
 use super::receive::ReadinessTrust;
 use crate::cluster_keys::ClusterKeys;
 use crate::disk_admission::DiskAdmission;
@@ -36,6 +37,7 @@ pub struct Gateway<S> {
     pub(crate) limits: Limits,
     pub(crate) dispatch: Dispatch,
     pub(crate) activity: Activity,
+    pub(crate) push: PushState,
     pub(crate) entropy: Arc<dyn Entropy>,
 }
 

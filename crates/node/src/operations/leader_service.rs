@@ -7,9 +7,10 @@ use prost::Message;
 use squorum_proto::gateway::gateway_server::Gateway as GatewayRpc;
 use squorum_proto::gateway::{
     ConfirmMetaRequest, ConfirmMetaResponse, CountRequest, CountResponse, PeekRequest,
-    PeekResponse, ProposeMetaRequest, ProposeMetaResponse, ReadRefusalsRequest,
-    ReadRefusalsResponse, ReadTrafficRequest, ReadTrafficResponse, SubmitRequest, SubmitResponse,
-    confirm_meta_response, count_response, peek_response, propose_meta_response,
+    PeekResponse, ProposeMetaRequest, ProposeMetaResponse, ReadJobsRequest, ReadJobsResponse,
+    ReadRefusalsRequest, ReadRefusalsResponse, ReadTrafficRequest, ReadTrafficResponse,
+    SubmitRequest, SubmitResponse, confirm_meta_response, count_response, peek_response,
+    propose_meta_response,
 };
 use squorum_proto::{gateway as proto, meta};
 use squorum_store::Store;
@@ -161,6 +162,14 @@ impl<S: Store> GatewayRpc for LeaderService<S> {
         Ok(Response::new(ReadTrafficResponse {
             queues: queues.collect(),
         }))
+    }
+
+    async fn read_jobs(
+        &self,
+        request: Request<ReadJobsRequest>,
+    ) -> Result<Response<ReadJobsResponse>, Status> {
+        let jobs = self.gateway()?.local_jobs(request.get_ref());
+        Ok(Response::new(ReadJobsResponse { jobs }))
     }
 
     async fn read_refusals(

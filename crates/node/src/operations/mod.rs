@@ -6,6 +6,8 @@
 //! - Message operations (`send`, `receive`, `delete`, `change_visibility`) use `execute` to run one
 //!   operation on each partition involved.
 //! - `publish` proposes a single operation to the topic's shard.
+//! - `push` supports the runner of mappings and subscriptions, which is otherwise an ordinary
+//!   consumer.
 
 mod attempts;
 mod change_visibility;
@@ -24,6 +26,7 @@ mod partition_order;
 mod peek;
 mod permissions;
 mod publish;
+mod push;
 mod queue_service;
 mod queues;
 mod quotas;
@@ -39,4 +42,5 @@ pub(crate) use self::leader_service::{LeaderService, StartingMeta};
 pub(crate) use self::limits::Limits;
 pub use self::locate::PartitionPlacement;
 pub use self::overview::{QueueMessages, QueueOverview, QueuesOverview};
+pub(crate) use self::push::PushState;
 pub(crate) use self::started::WeakGateway;

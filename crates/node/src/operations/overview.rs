@@ -26,7 +26,7 @@ const PAGE_ROWS: usize = 1_000;
 
 #[derive(Clone, Debug)]
 pub struct QueuesOverview {
-    /// All queues, ordered by ID.
+    /// All queues except internal ones, ordered by ID.
     pub queues: Vec<QueueOverview>,
     /// The members that did not respond. Requests that these members handled are missing from the
     /// traffic statistics.
@@ -70,7 +70,8 @@ impl<S: Store> Gateway<S> {
         let targets: BTreeSet<_> = policies
             .map(|policy| QueueKey::from(&policy.target))
             .collect();
-        let queues = infos.into_iter().map(|queue| QueueOverview {
+        let listed = infos.into_iter().filter(|queue| !queue.name.is_internal());
+        let queues = listed.map(|queue| QueueOverview {
             messages: messages.remove(&queue.id).unwrap_or_default(),
             traffic: traffic.remove(&queue.id).unwrap_or_default(),
             is_dead_letter_queue: targets.contains(&QueueKey::from_info(&queue)),

@@ -50,8 +50,12 @@ impl<S: Store> Gateway<S> {
         let shard_count = self.cluster.shard_count;
         let node_count = self.cluster.membership.get().active().count();
         let node_count = u16::try_from(node_count).unwrap_or(u16::MAX);
-        let partition_count =
-            plan::partition_count(&attributes, shard_count, node_count, self.cluster.cores);
+        let partition_count = match name.is_internal() {
+            true => 1,
+            false => {
+                plan::partition_count(&attributes, shard_count, node_count, self.cluster.cores)
+            }
+        };
         let deduplication_key = match attributes.is_fifo() {
             true => self.cluster_keys.current_deduplication_key().await?,
             false => 0,

@@ -10,7 +10,9 @@ use super::groups::Groups;
 use crate::cluster_keys::ClusterKeys;
 use crate::disk_admission::DiskAdmission;
 use crate::encryption::Encryptor;
-use crate::operations::{Activity, ClusterContext, Dispatch, Gateway, Limits, LocalGroups};
+use crate::operations::{
+    Activity, ClusterContext, Dispatch, Gateway, Limits, LocalGroups, PushState,
+};
 use crate::options::NodeOptions;
 use crate::proposals::WorkDriver;
 use crate::records::RecordStore;
@@ -63,6 +65,7 @@ pub(super) fn new_gateway<S: Store>(
             traffic: Arc::default(),
             denials: Arc::default(),
         },
+        push: PushState::new(Arc::clone(&options.push)),
         entropy: Arc::clone(&parts.entropy),
     }
 }

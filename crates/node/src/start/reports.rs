@@ -11,6 +11,7 @@ use squorum_encryption::MasterKeyRing;
 use squorum_log::LogId;
 use squorum_peer::PeerTls;
 use squorum_proto::cluster::{EncryptionReport, SpaceReport};
+use squorum_proto::push::PushReport;
 use squorum_store::Store;
 use squorum_types::{GroupId, NodeId};
 
@@ -103,6 +104,10 @@ impl<S: Store> ReportSource for Reports<S> {
 
     fn space(&self) -> Option<SpaceReport> {
         self.started.get()?.disks.standby.report()
+    }
+
+    fn push(&self) -> Option<PushReport> {
+        Some(self.started.get()?.push_report())
     }
 
     fn uses_peer_tls(&self) -> bool {

@@ -56,7 +56,7 @@ pub(super) struct Counters {
 impl Counters {
     /// Registers a queue on first use, and gives it its own counters if a slot is available.
     pub(super) fn register(&mut self, key: &QueueKey) {
-        if self.named.len() < NAMED_ON_FIRST_USE {
+        if self.named.len() < NAMED_ON_FIRST_USE && !key.name.is_internal() {
             self.named.entry(key.clone()).or_default();
         }
     }
@@ -97,7 +97,10 @@ impl Counters {
         for activity in queues.values().take_while(|_| free_slots > 0) {
             let activity = activity.lock();
             let messages = activity.messages_last_minute(now);
-            if messages > 0 && !self.named.contains_key(&activity.key) {
+            if messages > 0
+                && !activity.key.name.is_internal()
+                && !self.named.contains_key(&activity.key)
+            {
                 *busy.entry(activity.key.clone()).or_default() += messages;
             }
         }

@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use squorum_log::LogId;
 use squorum_proto::cluster as proto;
+use squorum_proto::push::PushReport;
 use squorum_types::{Clock, GroupId, GroupMembership, NodeId, Timestamp};
 
 use super::disk::DiskSpace;
@@ -52,6 +53,9 @@ pub struct NodeReport {
     /// The node's disk space state. `None` if the node cannot measure its data directory or runs an
     /// older version.
     pub space: Option<proto::SpaceReport>,
+    /// The state of the node's outgoing calls. `None` if the node is still starting or runs an
+    /// older version.
+    pub push: Option<PushReport>,
 }
 
 impl NodeReport {
@@ -130,6 +134,9 @@ pub trait ReportSource: Send + Sync + 'static {
 
     /// Returns the node's disk space state, or `None` if the node does not measure its disk.
     fn space(&self) -> Option<proto::SpaceReport>;
+
+    /// Returns the state of the node's outgoing calls, or `None` if the node is still starting.
+    fn push(&self) -> Option<PushReport>;
 }
 
 /// Builds this node's [`NodeReport`]. Cheap to clone.
@@ -164,6 +171,7 @@ impl Reporter {
             uses_peer_tls: self.source.uses_peer_tls(),
             encryption: self.source.encryption(),
             space: self.source.space(),
+            push: self.source.push(),
         }
     }
 }
@@ -202,6 +210,7 @@ impl From<NodeReport> for proto::NodeReport {
             uses_peer_tls: report.uses_peer_tls,
             encryption: Some(report.encryption),
             space: report.space,
+            push: report.push,
         }
     }
 }
@@ -233,6 +242,7 @@ impl From<proto::NodeReport> for NodeReport {
             uses_peer_tls: report.uses_peer_tls,
             encryption: report.encryption.unwrap_or_default(),
             space: report.space,
+            push: report.push,
         }
     }
 }

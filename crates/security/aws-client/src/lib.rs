@@ -6,6 +6,7 @@
 pub mod http_client;
 mod ini;
 pub mod kms;
+mod node_credentials;
 mod profiles;
 mod transport;
 mod user_credentials;
@@ -13,6 +14,7 @@ mod user_credentials;
 use aws_config::{BehaviorVersion, ConfigLoader};
 
 pub use self::ini::{IniError, Section, parse_ini};
+pub use self::node_credentials::NodeCredentials;
 pub use self::profiles::{Profiles, ProfilesError, expand_home, variable};
 pub use self::transport::Transport;
 pub use self::user_credentials::{

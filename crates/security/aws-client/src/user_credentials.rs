@@ -122,7 +122,7 @@ async fn provide(provider: &impl ProvideCredentials) -> Result<Credentials, Cred
 
 /// Returns the message of the innermost error. The SDK wraps the useful message in several generic
 /// errors.
-fn root_cause(error: &(dyn Error + 'static)) -> String {
+pub(crate) fn root_cause(error: &(dyn Error + 'static)) -> String {
     let chain = std::iter::successors(Some(error), |error| (*error).source());
     let cause = chain.last().unwrap_or(error);
     let message = cause.downcast_ref().and_then(ErrorMetadata::message);

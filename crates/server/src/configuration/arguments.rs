@@ -3,6 +3,7 @@
 //! The doc comments on the fields of [`ServeArguments`] are the text of `squorum serve --help` and
 //! of the settings reference. Run `make reference` after changing them.
 
+use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 use std::path::PathBuf;
 
@@ -12,6 +13,7 @@ use serde::{Deserialize, Deserializer};
 
 use super::address::ListenAddress;
 use super::limits::{CONNECTION_MEMORY_MIB, COUNT};
+use super::push::FunctionTable;
 
 /// Valid range of the `shards` setting. Like the ranges below, it applies whether the value comes
 /// from a flag, an environment variable or the configuration file.
@@ -27,6 +29,7 @@ const CLUSTER: &str = "Cluster";
 const TLS: &str = "TLS";
 const ACCESS: &str = "Access control and auditing";
 const ENCRYPTION: &str = "Encryption at rest";
+const PUSH: &str = "Functions and HTTP subscriptions";
 const STORAGE: &str = "Storage and memory";
 const LIMITS: &str = "Quotas and limits";
 const SPECIAL: &str = "Testing and recovery";
@@ -244,6 +247,39 @@ pub(crate) struct ServeArguments {
     #[arg(help_heading = ENCRYPTION)]
     pub(super) kms_key: Option<String>,
 
+    /// Functions that queues and topics can invoke
+    ///
+    /// The node posts each event to exactly this URL. Repeat the flag to define several functions,
+    /// and use the same definitions on every node. To set a function's format, timeout or
+    /// concurrency, add a `[functions.NAME]` table to the configuration file.
+    #[arg(
+        long,
+        env = "SQUORUM_FUNCTION",
+        value_name = "NAME=URL,…",
+        value_delimiter = ','
+    )]
+    #[arg(help_heading = PUSH, hide_env_values = true)]
+    #[serde(default, deserialize_with = "list")]
+    pub(super) function: Vec<String>,
+
+    #[arg(skip)]
+    #[serde(default)]
+    pub(super) functions: BTreeMap<String, FunctionTable>,
+
+    /// URL prefixes that subscriptions with the protocols http and https may call
+    ///
+    /// A URL matches if it has the same scheme, host and port, and its path starts with the same
+    /// segments. If this is not set, no URL can be subscribed.
+    #[arg(
+        long,
+        env = "SQUORUM_PUSH_ALLOW",
+        value_name = "URL,…",
+        value_delimiter = ','
+    )]
+    #[arg(help_heading = PUSH)]
+    #[serde(default, deserialize_with = "list")]
+    pub(super) push_allow: Vec<String>,
+
     /// Memory for buffering writes to the state store, in MiB [default: 1/32 of memory, at least
     /// 128 and at most 512]
     #[arg(long, env = "SQUORUM_MEMTABLE_MIB", value_name = "MIB")]
@@ -396,6 +432,8 @@ impl ServeArguments {
             &mut self.allowed_hosts,
             &mut self.allowed_regions,
             &mut self.seeds,
+            &mut self.function,
+            &mut self.push_allow,
         ];
         for list in lists {
             let parts = list.iter().map(|part| part.trim());
@@ -439,6 +477,9 @@ impl ServeArguments {
             master_key_file: self.master_key_file.or(file.master_key_file),
             kms_endpoint: self.kms_endpoint.or(file.kms_endpoint),
             kms_key: self.kms_key.or(file.kms_key),
+            function: either(self.function, file.function),
+            functions: file.functions,
+            push_allow: either(self.push_allow, file.push_allow),
             cluster_listen: self.cluster_listen.or(file.cluster_listen),
             cluster_tls_directory: self.cluster_tls_directory.or(file.cluster_tls_directory),
             advertise: self.advertise.or(file.advertise),

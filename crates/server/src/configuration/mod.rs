@@ -11,6 +11,7 @@ mod ingress;
 mod limits;
 mod memory;
 mod origin;
+mod push;
 mod small_disk;
 #[cfg(test)]
 mod tests;
@@ -19,6 +20,7 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 
 use squorum_aws_client::http_client::Address;
+use squorum_functions::PushSettings;
 use squorum_http::Ingress;
 use squorum_pipeline::AllowedHosts;
 use squorum_tls::PairFiles;
@@ -56,6 +58,9 @@ pub(crate) struct Configuration {
     pub(crate) audit_log: Option<PathBuf>,
     pub(crate) root_credentials_file: Option<PathBuf>,
     pub(crate) public_url: Option<String>,
+    /// The functions and allowed URL prefixes. Use [`Configuration::push_settings`] to include the
+    /// node's own ports.
+    pub(crate) push: PushSettings,
     pub(crate) shards: u16,
     pub(crate) memtable_bytes: usize,
     pub(crate) block_cache_bytes: usize,
@@ -124,6 +129,7 @@ impl ServeArguments {
         let ingress = given.ingress()?;
         Ok(Configuration {
             limits: given.client_limits()?,
+            push: given.push()?,
             cluster_listen,
             advertise: given
                 .advertise

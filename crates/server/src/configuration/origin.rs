@@ -6,7 +6,7 @@ use clap::ArgMatches;
 use clap::parser::ValueSource;
 
 use super::file::read_file;
-use super::{Configuration, MIB, ServeArguments, ingress};
+use super::{Configuration, MIB, ServeArguments, ingress, push};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Setting {
@@ -46,7 +46,9 @@ fn origin(key: &str, matches: &ArgMatches, file: Option<(&PathBuf, &toml::Table)
         Some(ValueSource::EnvVariable) => {
             format!("SQUORUM_{}", key.replace('-', "_").to_uppercase())
         }
-        _ => match file.filter(|(_, keys)| keys.contains_key(key)) {
+        _ => match file.filter(|(_, keys)| {
+            keys.contains_key(key) || (key == "function" && keys.contains_key("functions"))
+        }) {
             Some((path, _)) => path.display().to_string(),
             None => "default".to_owned(),
         },
@@ -76,6 +78,7 @@ impl Configuration {
             None => (String::new(), String::new()),
         };
         let [listen, network, proxy_protocol, trusted_proxies] = ingress::formatted(&self.ingress);
+        let [functions, push_allow] = push::formatted(&self.push);
         vec![
             ("data-dir", self.data_dir.display().to_string()),
             ("name", self.name.clone()),
@@ -95,6 +98,8 @@ impl Configuration {
             ("master-key-file", file(&self.master_key_file)),
             ("kms-endpoint", kms_endpoint),
             ("kms-key", kms_key),
+            ("function", functions),
+            ("push-allow", push_allow),
             ("cluster-listen", self.cluster_listen.to_string()),
             ("cluster-tls-directory", file(&self.cluster_tls_directory)),
             ("advertise", self.advertise.clone()),

@@ -138,6 +138,12 @@ pub(crate) fn parse_region(row: &[u8]) -> Option<Region> {
     Region::parse(std::str::from_utf8(region).ok()?)
 }
 
+/// Returns `true` if `row` is a key that ends with the name of an internal queue.
+pub(crate) fn is_internal_name(row: &[u8]) -> bool {
+    let name = row.rsplit(|byte| *byte == SEPARATOR).next();
+    name.is_some_and(|name| name.starts_with(&[QueueName::INTERNAL_PREFIX as u8]))
+}
+
 /// Returns the key range of the queue names that start with `prefix`. If `after` is given, the
 /// range starts just past that name.
 pub(crate) fn names(

@@ -111,7 +111,7 @@ pub fn queue_regions<V: View>(
 }
 
 /// Counts an account's queues, stopping at `count_max`. If `region` is `None`, all regions are
-/// included.
+/// included. Internal queues are not counted.
 pub fn count_queues<V: View>(
     view: &V,
     account: &AccountId,
@@ -122,7 +122,7 @@ pub fn count_queues<V: View>(
         Some(region) => keys::names(account, region, "", None),
         None => keys::names_above_region(account, None),
     };
-    count(view, &range, count_max)
+    count(view, &range, count_max, |key| !keys::is_internal_name(key))
 }
 
 /// Counts the records in a key range, stopping at `count_max`.
@@ -132,13 +132,20 @@ pub fn count_records<V: View>(
     count_max: usize,
 ) -> Result<usize, StoreError> {
     let range = keys::record(range.start)..keys::record(range.end);
-    count(view, &range, count_max)
+    count(view, &range, count_max, |_| true)
 }
 
-fn count<V: View>(view: &V, range: &Range<Vec<u8>>, count_max: usize) -> Result<usize, StoreError> {
+fn count<V: View>(
+    view: &V,
+    range: &Range<Vec<u8>>,
+    count_max: usize,
+    is_counted: impl Fn(&[u8]) -> bool,
+) -> Result<usize, StoreError> {
     let (mut cursor, mut count) = (view.scan(&range.start..&range.end)?, 0);
-    while count < count_max && cursor.advance()? {
-        count += 1;
+    while count < count_max
+        && let Some((key, _)) = cursor.next()?
+    {
+        count += usize::from(is_counted(key));
     }
     Ok(count)
 }
@@ -216,6 +223,13 @@ fn list<V: View>(
     let mut queues = Vec::new();
     // The cursor does not see concurrent writes, so this loop always terminates.
     while cursor.advance()? {
+        // The names of internal queues sort after all other names.
+        if cursor
+            .row()
+            .is_some_and(|(key, _)| keys::is_internal_name(key))
+        {
+            break;
+        }
         if queues.len() == count_max {
             return Ok(QueueList {
                 queues,

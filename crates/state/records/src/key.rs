@@ -27,26 +27,37 @@ pub enum RecordKind {
     OwnedSubscription = 15,
     SigningKey = 16,
     KeyRing = 17,
+    /// An event source mapping. The `squorum-functions` crate builds the keys for this kind and the
+    /// next.
+    Mapping = 18,
+    /// An index that ensures that a queue has at most one mapping to each function.
+    MappingPair = 19,
+    /// The `squorum-topics` crate builds the keys for this kind and the next.
+    PushSubscription = 20,
+    EndpointSecret = 21,
 }
 
 impl RecordKind {
     /// The record kinds that contain secrets. These records are encrypted on disk once the cluster
     /// has a master key.
-    pub const SECRET: [RecordKind; 6] = [
+    pub const SECRET: [RecordKind; 7] = [
         RecordKind::Access,
         RecordKind::Root,
         RecordKind::User,
         RecordKind::AccountKey,
         RecordKind::SigningKey,
         RecordKind::KeyRing,
+        RecordKind::EndpointSecret,
     ];
 
     /// The record kinds that are related to topics.
-    pub(crate) const TOPIC_KINDS: [RecordKind; 4] = [
+    pub(crate) const TOPIC_KINDS: [RecordKind; 6] = [
         RecordKind::Topic,
         RecordKind::Subscription,
         RecordKind::OwnedSubscription,
         RecordKind::SigningKey,
+        RecordKind::PushSubscription,
+        RecordKind::EndpointSecret,
     ];
 }
 

@@ -4,6 +4,8 @@
 //! |---|---|
 //! | `service` | The topic operations that a node provides to the front end |
 //! | `notification` | Formats a published message for a queue's consumers |
+//! | `delivery_queue` | Holds the notifications for a URL or a function until they are delivered |
+//! | `delivery_policy` | Computes the retry schedule of a subscription |
 //! | `signer` | Signs notifications |
 //! | `filter` | Evaluates subscription filter policies |
 //! | `json` | Reads the JSON in published messages |
@@ -14,6 +16,8 @@
 //! its subscribers.
 
 mod arn;
+mod delivery_policy;
+pub mod delivery_queue;
 mod filter;
 pub mod json;
 pub mod notification;
@@ -22,6 +26,7 @@ mod service;
 mod signer;
 
 pub use self::arn::{SubscriptionArn, SubscriptionId, TopicArn};
+pub use self::delivery_policy::{DeliveryPolicy, RetryPolicy};
 pub use self::filter::{FilterError, FilterPolicy, Filterable};
 pub use self::service::{Publication, Publish, Recipient, Topics};
 pub use self::signer::{SignatureVersion, Signer, SigningError};

@@ -10,9 +10,11 @@ use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
 use bytes::Bytes;
 use md5::{Digest, Md5};
 use prost::Message;
-use serde_json::Value;
+use serde_json::{Value, json};
+use squorum_proto::push::QueuedNotification;
 use squorum_proto::queue::Addressee;
 use squorum_proto::topic::{Notification, Signature};
+use squorum_types::service::QueueInfo;
 use squorum_types::{MessageEnvelope, MessageId, Timestamp, calendar};
 
 use crate::{
@@ -50,10 +52,20 @@ pub fn stored_envelope(publication: &Publication) -> MessageEnvelope {
 pub fn delivered_envelope(
     mut envelope: MessageEnvelope,
     addressee: &Addressee,
-    is_fifo_queue: bool,
+    queue: &QueueInfo,
 ) -> Option<MessageEnvelope> {
     let subscription = SubscriptionId(addressee.subscription.as_ref().try_into().ok()?);
     let notification = Notification::decode(envelope.body).ok()?;
+    if queue.name.is_internal() {
+        // The runner of a delivery queue formats the notification itself, and needs the ID of the
+        // published message to do so.
+        let queued = QueuedNotification {
+            notification: Some(notification),
+            is_raw: addressee.is_raw,
+        };
+        envelope.body = queued.encode_to_vec().into();
+        return Some(envelope);
+    }
     if addressee.is_raw {
         envelope.body = notification.message;
     } else {
@@ -61,7 +73,7 @@ pub fn delivered_envelope(
         envelope.body_md5 = Md5::digest(&envelope.body).into();
         envelope.attributes = Bytes::new();
     }
-    if addressee.seq > 0 && !is_fifo_queue {
+    if addressee.seq > 0 && !queue.attributes.is_fifo() {
         envelope.group_id.clear();
         envelope.deduplication_id.clear();
     }
@@ -76,27 +88,17 @@ pub fn document(
     seq: u64,
     subscription: SubscriptionId,
 ) -> String {
-    let Notification {
-        base_url,
-        topic_arn,
-        ..
-    } = notification;
     let mut fields = signed_fields(notification, id);
     if let Some(number) = sequence_number(seq) {
         fields.insert(2, ("SequenceNumber", number.to_string()));
     }
     if let Some(signature) = &notification.signature {
-        fields.extend(signature_fields(signature, base_url));
+        fields.extend(signature_fields(signature, &notification.base_url));
     }
-    let mut link =
-        format!("{base_url}/?Action=Unsubscribe&SubscriptionArn={topic_arn}:{subscription}");
-    if !notification.unsubscribe_key.is_empty() {
-        link.extend([
-            "&Token=",
-            &unsubscribe_token(&notification.unsubscribe_key, subscription),
-        ]);
-    }
-    fields.push(("UnsubscribeURL", link));
+    fields.push((
+        "UnsubscribeURL",
+        unsubscribe_url(notification, subscription),
+    ));
     let mut lines = lines(fields);
     if !notification.attributes.is_empty() {
         let attributes = notification.attributes.iter().map(|attribute| {
@@ -108,6 +110,45 @@ pub fn document(
         lines.push(format!("  \"MessageAttributes\" : {{\n{attributes}\n  }}"));
     }
     object(&lines)
+}
+
+/// Formats a notification as the event with which SNS invokes a Lambda function.
+pub fn lambda_event(
+    notification: &Notification,
+    id: MessageId,
+    subscription: SubscriptionId,
+) -> String {
+    let attributes = notification.attributes.iter();
+    let attributes =
+        attributes.map(|it| (&it.name, json!({"Type": it.data_type, "Value": it.value})));
+    let mut message = json!({
+        "Subject": null,
+        "UnsubscribeUrl": unsubscribe_url(notification, subscription),
+        "MessageAttributes": Value::from_iter(attributes),
+    });
+    let signature = notification.signature.iter();
+    let signature = signature.flat_map(|it| signature_fields(it, &notification.base_url));
+    for (name, value) in signed_fields(notification, id).into_iter().chain(signature) {
+        message[name.replace("URL", "Url")] = value.into();
+    }
+    let record = json!({
+        "EventSource": "aws:sns",
+        "EventVersion": "1.0",
+        "EventSubscriptionArn": format!("{}:{subscription}", notification.topic_arn),
+        "Sns": message,
+    });
+    json!({"Records": [record]}).to_string()
+}
+
+fn unsubscribe_url(notification: &Notification, subscription: SubscriptionId) -> String {
+    let (base_url, topic_arn) = (&notification.base_url, &notification.topic_arn);
+    let mut link =
+        format!("{base_url}/?Action=Unsubscribe&SubscriptionArn={topic_arn}:{subscription}");
+    if !notification.unsubscribe_key.is_empty() {
+        let token = unsubscribe_token(&notification.unsubscribe_key, subscription);
+        link.extend(["&Token=", &token]);
+    }
+    link
 }
 
 /// Returns the token that lets a client unsubscribe without signing its request. `key` is the
@@ -127,9 +168,29 @@ pub fn sign(
     signer.sign(version, &text_to_sign(signed_fields(notification, id)))
 }
 
-/// A message that asks the owner of a queue to confirm a subscription that someone else created.
+/// The reason that an endpoint is sent a [`Confirmation`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ConfirmationKind {
+    /// The endpoint was subscribed by someone who is not known to own it.
+    Subscribe,
+    /// The subscription was cancelled through its `UnsubscribeURL`.
+    Unsubscribe(SubscriptionId),
+}
+
+impl ConfirmationKind {
+    /// Returns the `Type` of the document.
+    pub fn type_name(self) -> &'static str {
+        match self {
+            ConfirmationKind::Subscribe => "SubscriptionConfirmation",
+            ConfirmationKind::Unsubscribe(_) => "UnsubscribeConfirmation",
+        }
+    }
+}
+
+/// A message with a link that confirms or restores a subscription.
 #[derive(Debug)]
 pub struct Confirmation<'a> {
+    pub kind: ConfirmationKind,
     pub id: MessageId,
     pub topic_arn: &'a str,
     pub token: &'a str,
@@ -149,14 +210,21 @@ impl Confirmation<'_> {
             base_url,
             ..
         } = *self;
-        let message = format!(
-            "You have chosen to subscribe to the topic {topic_arn}.\n\
-             To confirm the subscription, visit the SubscribeURL included in this message."
-        );
+        let message = match self.kind {
+            ConfirmationKind::Subscribe => format!(
+                "You have chosen to subscribe to the topic {topic_arn}.\n\
+                 To confirm the subscription, visit the SubscribeURL included in this message."
+            ),
+            ConfirmationKind::Unsubscribe(id) => format!(
+                "You have chosen to deactivate subscription {topic_arn}:{id}.\n\
+                 To cancel this operation and restore the subscription, visit the SubscribeURL \
+                 included in this message."
+            ),
+        };
         let link =
             format!("{base_url}/?Action=ConfirmSubscription&TopicArn={topic_arn}&Token={token}");
         let mut fields = vec![
-            ("Type", "SubscriptionConfirmation".to_owned()),
+            ("Type", self.kind.type_name().to_owned()),
             ("MessageId", self.id.to_string()),
             ("Token", token.to_owned()),
             ("TopicArn", topic_arn.to_owned()),

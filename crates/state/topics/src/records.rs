@@ -1,7 +1,8 @@
 //! Storage of topics and subscriptions as records in the metadata group. The record keys are part
 //! of the on-disk format and must never change.
 
-use squorum_proto::topic::Subscription;
+use squorum_proto::push::EndpointSecret;
+use squorum_proto::topic::{Protocol, Subscription};
 use squorum_records::{Change, RecordError, RecordKey, RecordKind, Records};
 use squorum_types::{Region, Timestamp};
 
@@ -29,6 +30,40 @@ pub fn subscription(arn: &str) -> RecordKey {
 pub fn owned_subscription(region: &Region, owner: &str, arn: &str) -> RecordKey {
     let name = format!("{region}:{owner}:{arn}");
     RecordKey::new(RecordKind::OwnedSubscription, &[name.as_bytes()])
+}
+
+/// Returns the key of a `PushSubscription` record.
+pub fn push_subscription(arn: &str) -> RecordKey {
+    RecordKey::new(RecordKind::PushSubscription, &[arn.as_bytes()])
+}
+
+/// Returns the key of a subscription's `EndpointSecret` record.
+pub fn endpoint_secret(arn: &str) -> RecordKey {
+    RecordKey::new(RecordKind::EndpointSecret, &[arn.as_bytes()])
+}
+
+/// Returns a subscription's endpoint, including the password if its URL has one.
+pub fn endpoint_of(
+    records: &impl Records,
+    subscription: &Subscription,
+) -> Result<String, RecordError> {
+    let secret = records.get::<EndpointSecret>(&endpoint_secret(&subscription.arn))?;
+    Ok(secret.map_or_else(|| subscription.endpoint.clone(), |secret| secret.value.url))
+}
+
+/// Returns the name that the SNS API uses for a protocol.
+pub fn protocol_name(protocol: Protocol) -> &'static str {
+    match protocol {
+        Protocol::Sqs => "sqs",
+        Protocol::Http => "http",
+        Protocol::Https => "https",
+        Protocol::Lambda => "lambda",
+    }
+}
+
+/// Returns `true` if the subscription's endpoint is a URL.
+pub fn is_http(subscription: &Subscription) -> bool {
+    matches!(subscription.protocol(), Protocol::Http | Protocol::Https)
 }
 
 /// Returns the key of the `SigningKey` record.

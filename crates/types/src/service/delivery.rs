@@ -39,7 +39,7 @@ pub struct Delivery {
 
 /// A receive operation that can still be undone, because its messages have not reached the client
 /// yet. Implementations must not block.
-pub trait PendingReceive: Send {
+pub trait PendingReceive: Send + Sync {
     /// Records that the client has received the messages.
     fn confirm(self: Box<Self>);
 

@@ -13,6 +13,7 @@ use std::time::Instant;
 
 use bytes::Bytes;
 use squorum_audit::AuditLog;
+use squorum_functions::{EndpointError, PushService, PushSettings};
 use squorum_pipeline::Pipeline;
 use squorum_records::testing::{HasRecords, InMemory};
 use squorum_topics::{Publish, Topics};
@@ -52,6 +53,22 @@ impl Quotas for InstantBackend {
         _: NewResource<'_>,
     ) -> Result<CreationPermit, ServiceError> {
         Ok(CreationPermit::default())
+    }
+}
+
+impl PushService for InstantBackend {
+    fn push_settings(&self) -> &PushSettings {
+        static NONE: std::sync::LazyLock<PushSettings> =
+            std::sync::LazyLock::new(PushSettings::default);
+        &NONE
+    }
+
+    async fn resolve_endpoint(
+        &self,
+        host: &str,
+        _: u16,
+    ) -> Result<Vec<std::net::SocketAddr>, EndpointError> {
+        Err(EndpointError::Unresolvable(host.to_owned()))
     }
 }
 

@@ -20,7 +20,7 @@ use crate::offload::Offload;
 use crate::protocol::{Protocol, Response, protocol_of};
 use crate::sns::Sns;
 use crate::sqs::ApiError;
-use crate::{iam, sns, sqs, sts};
+use crate::{iam, lambda, sns, sqs, sts};
 
 /// Maximum length of a `Host` header that we will copy into queue URLs. This allows for the longest
 /// DNS name plus a port. A limit is needed because a single response can contain 1,000 URLs.
@@ -178,7 +178,10 @@ impl<S: Backend> Port for Exchange<'_, S> {
 
     fn action(&self) -> Action<'_> {
         Action {
-            service: sqs::SERVICE,
+            service: match lambda::matches(self.request.head) {
+                true => lambda::SERVICE,
+                false => sqs::SERVICE,
+            },
             name: "",
             permission: Permission::None,
             signature: Signature::Optional,
@@ -190,6 +193,9 @@ impl<S: Backend> Port for Exchange<'_, S> {
         match self.protocol {
             _ if self.connection_info.lacks_tls => Err(AccessError::PlainHttp),
             _ if self.is_overloaded => Err(AccessError::Unavailable),
+            _ if lambda::matches(self.request.head) => {
+                Ok(Authentication::Signature(&[lambda::SERVICE]))
+            }
             // SQS is the only service that uses AWS JSON, so the request must be signed for SQS.
             Protocol::Json => Ok(Authentication::Signature(&[sqs::SERVICE])),
             Protocol::Query(_) | Protocol::None => Ok(Authentication::Signature(&[
@@ -232,11 +238,15 @@ impl<S: Backend> Port for Exchange<'_, S> {
                 call.run(sts::Operation::new(action, format, parameters))
                     .await
             }
+            Route::Lambda(route) => Box::pin(call.run(lambda::Operation::new(route, body))).await,
             Route::SigningCertificate => call.run(sns::GetCertificate).await,
         }
     }
 
     fn reject(&self, error: AccessError) -> Response {
-        ApiError::from(error).response(self.protocol, self.request.id)
+        match lambda::matches(self.request.head) {
+            true => lambda::LambdaError::from(error).response(),
+            false => ApiError::from(error).response(self.protocol, self.request.id),
+        }
     }
 }

@@ -105,7 +105,7 @@ impl PendingRequest {
         match route {
             Route::Sqs(action, _) => self.slot = *action as usize,
             Route::Sns(action, _) => self.slot = FIRST_SNS_SLOT + *action as usize,
-            Route::Iam(..) | Route::Sts(..) | Route::SigningCertificate => {}
+            Route::Lambda(_) | Route::Iam(..) | Route::Sts(..) | Route::SigningCertificate => {}
         }
     }
 

@@ -7,7 +7,7 @@ use crate::iam::IamError;
 use crate::protocol::query::{Parameters, ResponseFormat};
 use crate::protocol::{Protocol, Response};
 use crate::sqs::ApiError;
-use crate::{iam, sns, sqs, sts};
+use crate::{iam, lambda, sns, sqs, sts};
 
 #[derive(Debug)]
 pub(super) enum Route {
@@ -17,6 +17,7 @@ pub(super) enum Route {
     Sns(sns::Action, Parameters),
     Iam(iam::Action, ResponseFormat, Parameters),
     Sts(sts::Action, ResponseFormat, Parameters),
+    Lambda(lambda::Route),
     SigningCertificate,
 }
 
@@ -29,6 +30,9 @@ impl Route {
         body: &Bytes,
         request_id: &str,
     ) -> Result<Route, Box<Response>> {
+        if lambda::matches(head) {
+            return lambda::Route::resolve(head).map(Route::Lambda);
+        }
         let sqs_error = |error: ApiError| Box::new(error.response(protocol, request_id));
         let format = match protocol {
             Protocol::Json => {

@@ -25,6 +25,7 @@ use crate::sns::{Sns, TopicCounters};
 use crate::sqs::{Action, ApiError, action_of};
 
 const REQUEST_ID: HeaderName = HeaderName::from_static("x-amzn-requestid");
+const ERROR_TYPE: HeaderName = HeaderName::from_static("x-amzn-errortype");
 const QUERY_ERROR: HeaderName = HeaderName::from_static("x-amzn-query-error");
 
 /// Default HTTP limits, chosen to work with unmodified AWS SDKs.
@@ -246,6 +247,9 @@ fn http_response(
     }
     if let Ok(request_id) = HeaderValue::from_maybe_shared(Bytes::from(request_id)) {
         headers.insert(REQUEST_ID, request_id);
+    }
+    if let Some(error_type) = from.error_type {
+        headers.insert(ERROR_TYPE, HeaderValue::from_static(error_type));
     }
     if let Some(query_error) = from.query_error {
         headers.insert(QUERY_ERROR, query_error);

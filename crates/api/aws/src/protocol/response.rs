@@ -66,6 +66,8 @@ pub(crate) struct Response {
     pub(crate) content_type: HeaderValue,
     /// The value of the `x-amzn-query-error` header.
     pub(crate) query_error: Option<HeaderValue>,
+    /// The value of the `x-amzn-errortype` header, which carries the error code in REST APIs.
+    pub(crate) error_type: Option<&'static str>,
     pub(crate) body: Bytes,
     pub(crate) delivery: Option<Delivery>,
     pub(crate) closes_connection: bool,
@@ -105,6 +107,7 @@ impl Response {
             class: ResponseClass::Success,
             content_type,
             query_error: None,
+            error_type: None,
             body,
             delivery: None,
             closes_connection: false,

@@ -8,8 +8,10 @@ use std::time::Duration;
 use parking_lot::Mutex;
 use prost::Message;
 use squorum_identities::Identities;
-use squorum_proto::topic::Subscription;
-use squorum_topics::{FilterPolicy, SubscriptionArn, SubscriptionId, TopicArn, records};
+use squorum_proto::topic::{Protocol, Subscription};
+use squorum_topics::{
+    FilterPolicy, SubscriptionArn, SubscriptionId, TopicArn, delivery_queue, records,
+};
 use squorum_types::QueueArn;
 use tokio::time::timeout;
 
@@ -52,9 +54,31 @@ pub(super) struct ParsedTopic {
     pub(super) subscribers: Vec<Subscriber>,
 }
 
+/// A set of protocols whose subscribers receive the same text.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Protocols(u8);
+
+impl Protocols {
+    pub(super) const ALL: Protocols = Protocols(u8::MAX);
+
+    pub(super) fn only(protocol: Protocol) -> Protocols {
+        Protocols(1 << protocol as u8)
+    }
+
+    pub(super) fn remove(&mut self, protocol: Protocol) {
+        self.0 &= !Protocols::only(protocol).0;
+    }
+
+    pub(super) fn includes(self, subscriber: &Subscriber) -> bool {
+        self.0 & Protocols::only(subscriber.protocol).0 != 0
+    }
+}
+
 #[derive(Debug)]
 pub(super) struct Subscriber {
     pub(super) id: SubscriptionId,
+    pub(super) protocol: Protocol,
+    /// The subscribed queue, or the delivery queue if the endpoint is a URL or a function.
     pub(super) queue: QueueArn,
     pub(super) dead_letter_queue: Option<QueueArn>,
     pub(super) is_raw: bool,
@@ -176,9 +200,17 @@ impl Cached {
 
 impl Subscriber {
     fn parse(subscription: &Subscription) -> Option<Subscriber> {
+        let (arn, protocol) = (
+            SubscriptionArn::parse(&subscription.arn)?,
+            subscription.protocol(),
+        );
         Some(Subscriber {
-            id: SubscriptionArn::parse(&subscription.arn)?.id,
-            queue: QueueArn::parse(&subscription.endpoint)?,
+            id: arn.id,
+            protocol,
+            queue: match protocol {
+                Protocol::Sqs => QueueArn::parse(&subscription.endpoint)?,
+                _ => delivery_queue::arn(&arn),
+            },
             dead_letter_queue: QueueArn::parse(&subscription.dead_letter_queue),
             is_raw: subscription.is_raw,
             filter: FilterPolicy::parse_stored(&subscription.filter_policy).ok()?,

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use squorum_pipeline::AccessError;
 use squorum_pipeline::{AccessRequest, Pipeline, Resource};
 use squorum_policy::{Identity, Principal};
+use squorum_proto::topic::Protocol;
 use squorum_topics::{Recipient, SERVICE_PRINCIPAL, TopicArn, notification};
 use squorum_types::QueueArn;
 use squorum_types::service::Authorized;
@@ -13,7 +14,7 @@ use squorum_types::service::{KeyDenial, QueueInfo, ServiceError};
 use thiserror::Error;
 
 use super::Context;
-use super::catalog::ParsedTopic;
+use super::catalog::{ParsedTopic, Subscriber};
 use super::error::SnsError;
 use super::metrics::TopicCounts;
 use super::topic::Topic;
@@ -48,6 +49,15 @@ pub(super) struct DeliveryOutcome {
     last_dropped: Option<(QueueArn, DeliveryFailure)>,
 }
 
+impl DeliveryOutcome {
+    pub(super) fn new(message: &ValidatedMessage) -> DeliveryOutcome {
+        let mut outcome = DeliveryOutcome::default();
+        outcome.counts.published = 1;
+        outcome.counts.published_bytes = message.size_bytes as u64;
+        outcome
+    }
+}
+
 impl<S: Backend> Context<'_, S> {
     /// Determines which queues should receive a message, and adds them to the message's list of
     /// recipients. This also signs the message, unless all matching subscriptions use raw delivery
@@ -56,19 +66,23 @@ impl<S: Backend> Context<'_, S> {
         &self,
         parsed_topic: &Arc<ParsedTopic>,
         message: &mut ValidatedMessage,
-    ) -> Result<DeliveryOutcome, SnsError> {
+        outcome: &mut DeliveryOutcome,
+    ) -> Result<(), SnsError> {
         let topic = &parsed_topic.topic;
         let notification = &message.publication.notification;
-        let matching = self
-            .sns
-            .filtering
-            .select(parsed_topic, notification)
-            .await?;
-        let mut outcome = DeliveryOutcome::default();
-        outcome.counts.published = 1;
-        outcome.counts.published_bytes = message.size_bytes as u64;
-        outcome.counts.filtered_out = (parsed_topic.subscribers.len() - matching.len()) as u64;
-        if matching.iter().any(|subscriber| !subscriber.is_raw) {
+        let filtering = &self.sns.filtering;
+        let mut matching = filtering.select(parsed_topic, notification).await?;
+        matching.retain(|it| message.protocols.includes(it));
+        let candidates = parsed_topic.subscribers.iter();
+        let candidates = candidates
+            .filter(|it| message.protocols.includes(it))
+            .count();
+        outcome.counts.filtered_out += (candidates - matching.len()) as u64;
+        // A raw message that SQS cannot hold is wrapped in an envelope if it becomes a dead letter.
+        let is_invalid_raw =
+            !message.is_valid_raw && matching.iter().any(|it| it.protocol != Protocol::Sqs);
+        message.publication.notification.is_invalid_raw = is_invalid_raw;
+        if is_invalid_raw || matching.iter().any(|subscriber| !subscriber.is_raw) {
             self.complete_envelope(topic, message).await?;
         } else {
             message.publication.notification.attributes.clear();
@@ -76,6 +90,12 @@ impl<S: Backend> Context<'_, S> {
         let mut pacer = Pacer::start();
         for subscriber in matching {
             pacer.pace().await;
+            if subscriber.protocol != Protocol::Sqs {
+                let recipient = self.delivery_queue(subscriber).await?;
+                outcome.counts.delivered += u64::from(recipient.is_some());
+                message.publication.recipients.extend(recipient);
+                continue;
+            }
             let (subscription, is_raw) = (subscriber.id, subscriber.is_raw);
             let is_valid = !is_raw || message.is_valid_raw;
             let mut queue = self
@@ -105,7 +125,20 @@ impl<S: Backend> Context<'_, S> {
                 }
             }
         }
-        Ok(outcome)
+        Ok(())
+    }
+
+    /// Returns the recipient for a subscriber whose endpoint is a URL or a function. Its delivery
+    /// queue accepts any message from the topic, but does not exist until `Subscribe` has completed.
+    async fn delivery_queue(&self, subscriber: &Subscriber) -> Result<Option<Recipient>, SnsError> {
+        match self.service.recipient(&subscriber.queue).await {
+            Err(ServiceError::QueueDoesNotExist) => Ok(None),
+            found => Ok(Some(Recipient {
+                queue: Authorized::new(found?),
+                subscription: subscriber.id,
+                is_raw: subscriber.is_raw,
+            })),
+        }
     }
 
     /// Fills in the fields that appear only in the JSON envelope, such as the signature.

@@ -56,6 +56,9 @@ pub(crate) enum SnsError {
     Quota(QuotaError),
     #[error("{0}")]
     Forbidden(&'static str),
+    /// The node's settings do not allow calls to the endpoint.
+    #[error("{0}")]
+    EndpointNotAllowed(String),
     #[error(transparent)]
     Access(#[from] AccessError),
     #[error(
@@ -126,6 +129,7 @@ impl SnsError {
                 (403, "TopicLimitExceeded")
             }
             E::Forbidden(_)
+            | E::EndpointNotAllowed(_)
             | E::Access(AccessError::Denied(_))
             | E::Quota(QuotaError::RegionNotAllowed { .. }) => (403, "AuthorizationError"),
             E::Access(error) => return error.into(),

@@ -1,4 +1,4 @@
-//! The Amazon SNS API, which provides topics that fan out messages to queues.
+//! The Amazon SNS API, which provides topics that fan out messages to queues, URLs and functions.
 //!
 //! ```text
 //! declarations the permission that each action requires

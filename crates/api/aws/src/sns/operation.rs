@@ -1,6 +1,7 @@
 //! Connects SNS to the request pipeline.
 
 use serde_json::Value;
+use squorum_functions::mask_password;
 use squorum_pipeline::{AccessRequest, Call, Category};
 use squorum_types::service::Authorized;
 
@@ -85,7 +86,14 @@ impl<S: Backend> squorum_pipeline::Operation<S> for Operation<'_> {
     /// Returns the parameters to record in the audit log. Publish requests are omitted to keep
     /// message content out of the log.
     fn parameters(&self, request: &Value) -> Option<Value> {
-        (self.action.declaration().category != Category::Messages).then(|| request.clone())
+        if self.action.declaration().category == Category::Messages {
+            return None;
+        }
+        let mut request = request.clone();
+        if let Some(Value::String(endpoint)) = request.get_mut("Endpoint") {
+            *endpoint = mask_password(endpoint);
+        }
+        Some(request)
     }
 
     async fn load(&self, call: &Call<'_, S>, request: &Value) -> Result<Target, SnsError> {

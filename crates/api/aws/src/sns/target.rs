@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use serde_json::Value;
+use squorum_functions::EndpointUrl;
 use squorum_identities::is_same_secret;
 use squorum_pipeline::{AccessRequest, Call, ConditionKeys, Requirement, Resource};
 use squorum_proto::topic::Subscription;
@@ -238,7 +239,10 @@ fn condition_keys(action: Action, request: &Value) -> ConditionKeys {
     if action == Action::Subscribe {
         for (key, name) in [("sns:protocol", "Protocol"), ("sns:endpoint", "Endpoint")] {
             if let Some(value) = request.get(name).and_then(Value::as_str) {
-                keys.add(key, truncate(value));
+                // A condition must see the URL that will be called, without credentials and with
+                // `..` resolved.
+                let url = EndpointUrl::parse(value).map(|url| url.request_url());
+                keys.add(key, truncate(url.as_deref().unwrap_or(value)));
             }
         }
     }

@@ -77,8 +77,13 @@ impl Topic {
             .unwrap_or(MESSAGE_BYTES_DEFAULT)
     }
 
+    /// Returns `true` if the topic's maximum message size is above the default.
+    pub(super) fn has_large_messages(&self) -> bool {
+        self.message_bytes_max() > MESSAGE_BYTES_DEFAULT
+    }
+
     pub(super) fn subscriptions_max(&self) -> usize {
-        match self.arn.is_fifo() || self.message_bytes_max() > MESSAGE_BYTES_DEFAULT {
+        match self.arn.is_fifo() || self.has_large_messages() {
             true => REDUCED_SUBSCRIPTIONS_MAX,
             false => SUBSCRIPTIONS_MAX,
         }

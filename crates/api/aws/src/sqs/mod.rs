@@ -31,7 +31,7 @@ mod validation;
 pub(crate) use self::actions::placeholder_task_handle;
 pub(crate) use self::error::ApiError;
 pub(crate) use self::generated::Action;
-pub use self::message_attributes::{Attribute, CodecError, Value, stored_attributes};
+pub(crate) use self::message_attributes::{Attribute, Value};
 pub(crate) use self::operation::Operation;
 pub(crate) use self::request::{action_of, from_query};
 pub(crate) use self::validation::{has_only_valid_characters, is_identifier};

@@ -6,6 +6,7 @@ use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
+use squorum_functions::{EndpointError, PushService, PushSettings};
 use squorum_records::testing::{HasRecords, InMemory};
 use squorum_topics::{Publish, Topics, notification};
 use squorum_types::service::{
@@ -382,6 +383,22 @@ impl Quotas for Fake {
         _: NewResource<'_>,
     ) -> Result<CreationPermit, ServiceError> {
         Ok(CreationPermit::default())
+    }
+}
+
+impl PushService for Fake {
+    fn push_settings(&self) -> &PushSettings {
+        static NONE: std::sync::LazyLock<PushSettings> =
+            std::sync::LazyLock::new(PushSettings::default);
+        &NONE
+    }
+
+    async fn resolve_endpoint(
+        &self,
+        host: &str,
+        _: u16,
+    ) -> Result<Vec<std::net::SocketAddr>, EndpointError> {
+        Err(EndpointError::Unresolvable(host.to_owned()))
     }
 }
 

@@ -15,6 +15,7 @@ use super::ReceiveParams;
 use crate::error::unavailable;
 use crate::operations::Gateway;
 use crate::replicas::{ReadinessIndex, ReceivePermit};
+use crate::routing;
 
 /// Initial delay before a long poll tries again after it was woken but found no messages. The delay
 /// doubles with each attempt.
@@ -64,6 +65,19 @@ impl<S: Store> Gateway<S> {
             }
         }
         self.check_majority().map(|()| None)
+    }
+
+    /// Waits until a local readiness index shows available messages in the queue, without receiving
+    /// them.
+    pub(crate) async fn wait_until_deliverable(
+        &self,
+        queue: &QueueInfo,
+    ) -> Result<(), ServiceError> {
+        let partitions = Vec::from_iter(routing::partitions(queue));
+        if self.partitions_with_messages(&partitions).is_empty() {
+            Registration::new(self, &partitions)?.next_permit().await;
+        }
+        Ok(())
     }
 
     /// Waits for messages by querying the leaders periodically. This is used in standby, when the

@@ -7,9 +7,10 @@ use squorum_peer::{CallError, Connection, Lane, MESSAGE_BYTES_MAX, Peers, call};
 use squorum_proto::gateway::gateway_client::GatewayClient;
 use squorum_proto::gateway::{
     ConfirmMetaRequest, CountRequest, Counts, ObservedDenial, PeekRequest, ProposeMetaRequest,
-    ReadRefusalsRequest, ReadTrafficRequest, SubmitRequest, confirm_meta_response, count_response,
-    peek_response, propose_meta_response,
+    ReadJobsRequest, ReadRefusalsRequest, ReadTrafficRequest, SubmitRequest, confirm_meta_response,
+    count_response, peek_response, propose_meta_response,
 };
+use squorum_proto::push::JobReport;
 use squorum_queue::{Peeked, RESPONSE_BYTES};
 use squorum_types::limits::{self, RECEIVE_MESSAGES};
 use squorum_types::{NodeId, PartitionId, QueueId, ShardId};
@@ -169,6 +170,17 @@ impl LeaderClient {
         let rpc =
             |mut client: Client| async move { client.read_refusals(ReadRefusalsRequest {}).await };
         Ok(self.send_rpc(node, deadline, rpc).await?.denials)
+    }
+
+    /// Returns one page of the jobs that `node` runs.
+    pub(crate) async fn jobs(
+        &self,
+        node: NodeId,
+        request: ReadJobsRequest,
+        deadline: Instant,
+    ) -> Result<Vec<JobReport>, SubmitError> {
+        let rpc = |mut client: Client| async move { client.read_jobs(request).await };
+        Ok(self.send_rpc(node, deadline, rpc).await?.jobs)
     }
 
     /// Sends an RPC to the gateway service of `leader`. On failure, the error indicates whether the

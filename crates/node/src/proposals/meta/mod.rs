@@ -355,6 +355,11 @@ impl<S: Store> MetaHandle<S> {
         self.notifiers.work.notified().await;
     }
 
+    /// Returns a future that completes when the local replica applies a command after this call.
+    pub(crate) fn next_applied(&self) -> impl Future<Output = ()> + Send + '_ {
+        self.recent.changed()
+    }
+
     /// Waits until a move task may have been added, removed or changed.
     pub(crate) async fn moves_changed(&self) {
         self.notifiers.moves.notified().await;

@@ -141,6 +141,7 @@ async fn advance_with_reports(view: &ClusterView, nodes: &[(u64, u64)], millisec
                 uses_peer_tls: false,
                 encryption: Default::default(),
                 space: None,
+                push: None,
             };
             let offset = ClockOffset {
                 offset_ms: 0,

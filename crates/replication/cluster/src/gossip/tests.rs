@@ -27,6 +27,10 @@ const RECENTLY_ACKNOWLEDGED: (GroupId, LogId) = (GroupId(7), LogId { term: 4, in
 struct Source(NodeId);
 
 impl ReportSource for Source {
+    fn push(&self) -> Option<squorum_proto::push::PushReport> {
+        None
+    }
+
     fn state_failure(&self) -> Option<String> {
         None
     }

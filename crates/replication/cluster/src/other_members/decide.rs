@@ -175,6 +175,7 @@ mod tests {
             uses_peer_tls: false,
             encryption: Default::default(),
             space: None,
+            push: None,
         }))
     }
 

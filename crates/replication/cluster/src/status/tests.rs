@@ -159,6 +159,7 @@ fn report(node: u64) -> NodeReport {
         uses_peer_tls: false,
         encryption: Default::default(),
         space: None,
+        push: None,
     }
 }
 

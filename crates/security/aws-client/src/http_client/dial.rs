@@ -15,7 +15,11 @@ const ADDRESSES_MAX: usize = 16;
 /// Resolves `host` and connects to whichever of its addresses responds first. This function has no
 /// timeout, so the caller must apply one.
 pub(super) async fn dial(host: &str, port: u16) -> io::Result<TcpStream> {
-    let addresses: Vec<SocketAddr> = lookup_host((host, port)).await?.collect();
+    connect_to_any(lookup_host((host, port)).await?.collect()).await
+}
+
+/// Connects to whichever of the addresses responds first. The caller must apply a timeout.
+pub async fn connect_to_any(addresses: Vec<SocketAddr>) -> io::Result<TcpStream> {
     first_to_connect(addresses, TcpStream::connect).await
 }
 

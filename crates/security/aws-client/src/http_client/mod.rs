@@ -18,6 +18,8 @@ use tokio_rustls::TlsConnector;
 use tokio_rustls::rustls::ClientConfig;
 use tokio_rustls::rustls::pki_types::ServerName;
 
+pub use self::dial::connect_to_any;
+
 /// The scheme, host and port of an HTTP or HTTPS server.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Address {

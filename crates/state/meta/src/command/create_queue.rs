@@ -79,7 +79,8 @@ impl CreateQueue {
         let key = QueueKey {
             account: AccountId::parse(&create.account).ok_or(MalformedError("account"))?,
             region: Region::parse(&create.region).ok_or(MalformedError("region"))?,
-            name: QueueName::parse(&create.name).map_err(|_| MalformedError("queue name"))?,
+            name: QueueName::parse_stored(&create.name)
+                .map_err(|_| MalformedError("queue name"))?,
         };
         let attributes = create.attributes.as_ref();
         let attributes = attributes.ok_or(MalformedError("attributes"))?;

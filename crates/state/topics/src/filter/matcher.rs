@@ -26,6 +26,11 @@ pub(super) enum Matcher {
     /// Matches an exact string, boolean or null.
     Equal(Value),
     Number(Interval),
+    /// Matches a number only if it is written in the same form, so that `300` differs from `300.0`.
+    Literal {
+        number: f64,
+        is_integer: bool,
+    },
     Text(TextPattern),
     Network(IpNet),
     Present,
@@ -59,6 +64,17 @@ impl Matcher {
                 TextPattern::parse(operator, operand).map(Matcher::Text)
             }
             _ => invalid(format_args!("Unrecognized match type {operator}")),
+        }
+    }
+
+    /// Like [`parse`](Self::parse), but a plain number is compared as it is written.
+    pub(super) fn parse_literal(value: &Value) -> Result<Matcher, FilterError> {
+        match value {
+            Value::Number(number) => Ok(Matcher::Literal {
+                number: numeric::comparable(number)?,
+                is_integer: !number.is_f64(),
+            }),
+            other => Matcher::parse(other),
         }
     }
 

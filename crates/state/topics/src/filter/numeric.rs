@@ -60,7 +60,7 @@ fn comparison(operator: &str, operand: Option<&Value>) -> Result<Interval, Filte
 }
 
 /// Converts a number to `f64`, rejecting integers that cannot be represented exactly.
-fn comparable(number: &Number) -> Result<f64, FilterError> {
+pub(super) fn comparable(number: &Number) -> Result<f64, FilterError> {
     match number.as_f64() {
         Some(double) if number.as_i128().is_none_or(|whole| whole == double as i128) => Ok(double),
         _ => invalid(format_args!("Cannot compare number : {number}")),

@@ -32,6 +32,8 @@ struct Reader {
     /// The matchers of each condition. A condition is satisfied if any of its matchers matches.
     matchers: Vec<Vec<Matcher>>,
     is_nested: bool,
+    /// Whether plain numbers are compared as they are written rather than by value.
+    has_literal_numbers: bool,
     /// The path to the value that is being parsed. Every key in the path is followed by a dot.
     path: String,
 }
@@ -69,7 +71,20 @@ impl FilterPolicy {
             Ok(_) => return invalid("Filter is not an object"),
             Err(error) => return invalid(format_args!("failed to parse JSON. {error}")),
         };
-        let mut reader = Reader::default();
+        FilterPolicy::build(Reader::default(), members).map(Some)
+    }
+
+    /// Builds a policy from one of Lambda's event patterns. The syntax is the same, but plain
+    /// numbers are compared as they are written, so `300` does not match `300.0`.
+    pub fn from_event_pattern(members: Map<String, Value>) -> Result<FilterPolicy, FilterError> {
+        let reader = Reader {
+            has_literal_numbers: true,
+            ..Reader::default()
+        };
+        FilterPolicy::build(reader, members)
+    }
+
+    fn build(mut reader: Reader, members: Map<String, Value>) -> Result<FilterPolicy, FilterError> {
         let alternatives = reader.read_object(&members, 1)?;
         drop(members);
         let complexities = alternatives.iter().map(|it| it.complexity);
@@ -84,12 +99,12 @@ impl FilterPolicy {
         if points.sum::<usize>() > WILDCARD_POINTS_MAX {
             return Err(FilterError::WildcardsInPolicy);
         }
-        Ok(Some(FilterPolicy {
+        Ok(FilterPolicy {
             paths: reader.paths,
             tables: Tables::new(reader.matchers),
             alternatives: alternatives.iter().map(|it| it.conditions).collect(),
             is_nested: reader.is_nested,
-        }))
+        })
     }
 
     /// Removes insignificant whitespace from a policy, leaving keys and numbers exactly as written.
@@ -175,10 +190,11 @@ impl Reader {
         if values.is_empty() {
             return invalid("Empty arrays are not allowed");
         }
-        let matchers = values
-            .iter()
-            .map(Matcher::parse)
-            .collect::<Result<_, _>>()?;
+        let parse = match self.has_literal_numbers {
+            true => Matcher::parse_literal,
+            false => Matcher::parse,
+        };
+        let matchers = values.iter().map(parse).collect::<Result<_, _>>()?;
         let position = self.paths.len();
         if position == CONDITIONS_MAX {
             return invalid("Filter policy can not have more than 5 keys");

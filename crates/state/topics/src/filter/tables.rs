@@ -24,7 +24,7 @@ const ADDRESS_BYTES_MAX: usize = 45;
 pub(super) enum Leaf<'a> {
     Null,
     Boolean(bool),
-    Number(f64),
+    Number { number: f64, is_integer: bool },
     String(&'a str),
 }
 
@@ -34,6 +34,8 @@ pub(super) struct Tables {
     pub(super) when_absent: Conditions,
     rest: Unindexed,
     numbers: Ranges<i64>,
+    /// Numbers that must be written with a fraction or exponent (index 0), or without (index 1).
+    literals: [Ranges<i64>; 2],
     /// IP address ranges, keyed by IP version and address.
     addresses: Ranges<(u8, u128)>,
     /// String ranges for case-sensitive matching (index 0) and case-insensitive matching (index 1).
@@ -72,6 +74,7 @@ type Entries<K> = Vec<(Range<K>, Groups)>;
 struct Builder {
     rest: Unindexed,
     numbers: Entries<i64>,
+    literals: [Entries<i64>; 2],
     addresses: Entries<(u8, u128)>,
     texts: [Texts<Entries<TextKey>>; 2],
 }
@@ -102,6 +105,7 @@ impl Tables {
             when_absent,
             rest: builder.rest,
             numbers: Ranges::new(&builder.numbers),
+            literals: builder.literals.map(|entries| Ranges::new(&entries)),
             addresses: Ranges::new(&builder.addresses),
             texts: builder.texts.map(|texts| Texts {
                 forward: Ranges::new(&texts.forward),
@@ -117,9 +121,11 @@ impl Tables {
         let mut groups = match leaf {
             Leaf::Null => self.rest.null,
             Leaf::Boolean(value) => self.rest.booleans[usize::from(value)],
-            Leaf::Number(number) => {
+            Leaf::Number { number, is_integer } => {
                 let key = ordered(number);
-                self.numbers.find(|bound| *bound <= key)
+                let mut groups = self.numbers.find(|bound| *bound <= key);
+                groups |= self.literals[usize::from(is_integer)].find(|bound| *bound <= key);
+                groups
             }
             Leaf::String(text) => self.find_string(text, scratch),
         };
@@ -191,6 +197,10 @@ impl Builder {
                     Bound::Unbounded => i64::MAX,
                 };
                 self.numbers.push((start..end, group));
+            }
+            Matcher::Literal { number, is_integer } => {
+                let key = ordered(number);
+                self.literals[usize::from(is_integer)].push((key..key + 1, group));
             }
             Matcher::Network(network) => {
                 let (version, last) = address_key(network.broadcast());

@@ -61,7 +61,8 @@ pub(super) fn walk(policy: &FilterPolicy, content: &Content) -> Option<(Choices,
                     walk.leaf(Leaf::String(text), position)
                 }
                 (Some(position), Attribute::Number(number)) => {
-                    walk.leaf(Leaf::Number(*number), position)
+                    let (number, is_integer) = (*number, number.fract() == 0.0);
+                    walk.leaf(Leaf::Number { number, is_integer }, position)
                 }
                 (Some(position), Attribute::Array(array)) => walk.node(array.root(), position),
             })
@@ -83,7 +84,10 @@ impl<'a> Walk<'a> {
             Value::Object(children) => self.object(children, position),
             Value::Null => self.leaf(Leaf::Null, position),
             Value::Boolean(value) => self.leaf(Leaf::Boolean(value), position),
-            Value::Number(text) => self.leaf(Leaf::Number(json::number(text)), position),
+            Value::Number(text) => {
+                let (number, is_integer) = (json::number(text), !text.contains(['.', 'e', 'E']));
+                self.leaf(Leaf::Number { number, is_integer }, position)
+            }
             Value::String(text) => self.leaf(Leaf::String(&text), position),
         }
     }

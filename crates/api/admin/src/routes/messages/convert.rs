@@ -5,7 +5,8 @@ use std::collections::BTreeMap;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use squorum_admin_api::messages::{Message, MessageAttribute};
-use squorum_aws::{CodecError, Value, hex, stored_attributes};
+use squorum_aws::hex;
+use squorum_types::message_attributes::{CodecError, Value, stored_attributes};
 use squorum_types::service::PeekedMessage;
 
 pub(super) fn to_message(message: &PeekedMessage) -> Result<Message, CodecError> {

@@ -1,8 +1,8 @@
-//! Confirmation of cross-account subscriptions.
+//! Confirmation of subscriptions.
 //!
-//! When a caller subscribes a queue that belongs to another account, we first send a confirmation
-//! token to that queue. The queue receives no notifications until someone passes the token to
-//! `ConfirmSubscription`.
+//! When a caller subscribes a URL, or a queue that belongs to another account, we first send a
+//! confirmation token to that endpoint. The endpoint receives no notifications until someone passes
+//! the token to `ConfirmSubscription`.
 //!
 //! The token consists of random bytes followed by the subscription ARN, encoded in hexadecimal. We
 //! store only a digest of the token.
@@ -14,7 +14,7 @@ use serde::Deserialize;
 use sha2::{Digest, Sha256};
 use squorum_proto::topic::{ConfirmationToken, Notification, Subscription};
 use squorum_records::Change;
-use squorum_topics::notification::Confirmation;
+use squorum_topics::notification::{Confirmation, ConfirmationKind};
 use squorum_topics::{
     Publication, Publish, Recipient, SubscriptionArn, SubscriptionId, TopicArn, records,
 };
@@ -74,7 +74,7 @@ pub(super) async fn confirm(context: &Context<'_, impl Backend>, request: Reques
             token if is_pending => token.has_confirmed = true,
             _ => return Err(SnsError::Forbidden("Subscription already confirmed")),
         }
-        subscription.pending_until_ms = 0;
+        (subscription.pending_until_ms, subscription.is_deactivated) = (0, false);
         subscription.is_authenticated = context.caller.is_signed()
             && request
                 .authenticate_on_unsubscribe
@@ -110,12 +110,12 @@ pub(super) fn new_token(
     hex(&token)
 }
 
-/// Sends the confirmation token to the queue, provided that the queue accepts messages from the
-/// topic.
+/// Sends a confirmation token to a subscribed queue or a delivery queue.
 pub(super) async fn send_token(
     context: &Context<'_, impl Backend>,
     topic: &Topic,
-    queue: &QueueArn,
+    queue: Authorized<Arc<QueueInfo>>,
+    kind: ConfirmationKind,
     token: String,
 ) -> Result<(), SnsError> {
     let (id, at, version) = (
@@ -126,6 +126,7 @@ pub(super) async fn send_token(
     let (topic_arn, base_url) = (topic.arn.to_string(), context.base_url.to_owned());
     let document = context.sns.signing.sign(context.service, move |signer| {
         Confirmation {
+            kind,
             id,
             topic_arn: &topic_arn,
             token: &token,
@@ -135,9 +136,6 @@ pub(super) async fn send_token(
         .document(signer, version)
     });
     let document = document.await?;
-    let Some(recipient) = recipient(context, &topic.arn, queue).await? else {
-        return Ok(());
-    };
     let fifo_id = if queue.name.is_fifo() {
         id.to_string()
     } else {
@@ -148,6 +146,10 @@ pub(super) async fn send_token(
         notification: Notification {
             message: document.into(),
             topic_arn: topic.arn.to_string(),
+            confirmation_type: match queue.name.is_internal() {
+                true => kind.type_name().to_owned(),
+                false => String::new(),
+            },
             ..Notification::default()
         },
         attributes: Bytes::new(),
@@ -156,7 +158,7 @@ pub(super) async fn send_token(
         trace_header: String::new(),
         deduplication_hash: None,
         recipients: vec![Recipient {
-            queue: recipient,
+            queue,
             subscription: SubscriptionId::default(),
             is_raw: true,
         }],

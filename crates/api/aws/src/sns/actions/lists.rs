@@ -111,14 +111,16 @@ fn render(context: &Context<'_, impl Backend>, subscriptions: &[Subscription]) -
         .filter(|it| !records::has_expired(it, now));
     let members = active.map(|it| {
         let (topic, _) = it.arn.rsplit_once(':').unwrap_or_default();
-        let arn = if records::is_pending(it) {
+        let arn = if it.is_deactivated {
+            "Deleted"
+        } else if records::is_pending(it) {
             "PendingConfirmation"
         } else {
             &it.arn
         };
         vec![
             text("Owner", &it.owner),
-            text("Protocol", "sqs"),
+            text("Protocol", records::protocol_name(it.protocol())),
             text("Endpoint", &it.endpoint),
             text("SubscriptionArn", arn),
             text("TopicArn", topic),

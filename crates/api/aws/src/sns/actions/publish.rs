@@ -15,6 +15,7 @@ use crate::offload::Pacer;
 use crate::protocol::echo;
 use crate::sns::Context;
 use crate::sns::catalog::ParsedTopic;
+use crate::sns::delivery::DeliveryOutcome;
 use crate::sns::error::{SnsError, invalid};
 use crate::sns::validation::message::{MessageInput, ValidatedMessage};
 use crate::sns::xml::{ResultElements, list, text};
@@ -166,21 +167,35 @@ async fn publish(
     messages: Vec<ValidatedMessage>,
 ) -> Result<Vec<SentMessage>, SnsError> {
     let (mut publications, mut outcomes) = (Vec::new(), Vec::new());
-    let mut pacer = Pacer::start();
+    let (mut pacer, mut variants) = (Pacer::start(), Vec::new());
     for mut message in messages {
         pacer.pace().await;
-        outcomes.push((
-            message.publication.id,
-            context.add_recipients(&parsed_topic, &mut message).await?,
-        ));
+        let mut outcome = DeliveryOutcome::new(&message);
+        for mut variant in message.split_by_protocol() {
+            if parsed_topic
+                .subscribers
+                .iter()
+                .any(|it| variant.protocols.includes(it))
+            {
+                Box::pin(context.add_recipients(&parsed_topic, &mut variant, &mut outcome)).await?;
+                variants.push(variant.publication);
+            }
+        }
+        context
+            .add_recipients(&parsed_topic, &mut message, &mut outcome)
+            .await?;
+        outcomes.push((message.publication.id, outcome));
         publications.push(message.publication);
     }
+    // The texts for other protocols are part of the same atomic publish, but have no own results.
+    publications.append(&mut variants);
     let publish = parsed_topic.clone().map(|it| Publish {
         topic_id: it.topic.id(),
         deduplication_key: it.topic.record.value.deduplication_key,
         publications,
     });
-    let sent = context.service.publish(context.caller, publish).await?;
+    let mut sent = context.service.publish(context.caller, publish).await?;
+    sent.truncate(outcomes.len());
     for ((id, outcome), sent) in outcomes.iter().zip(&sent) {
         // Do not count duplicate messages in the metrics. We can recognize a duplicate because the
         // backend returns the original message's ID instead of the ID that we assigned.

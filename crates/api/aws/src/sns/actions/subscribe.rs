@@ -1,32 +1,24 @@
 use std::collections::BTreeMap;
 
 use serde::Deserialize;
+use squorum_functions::mask_password;
+use squorum_proto::push::{EndpointSecret, PushSubscription};
 use squorum_proto::topic::Subscription;
 use squorum_records::Change;
-use squorum_topics::{TopicArn, records};
-use squorum_types::QueueArn;
+use squorum_topics::notification::ConfirmationKind;
+use squorum_topics::{SubscriptionArn, delivery_queue, records};
+use squorum_types::service::Authorized;
 
+use super::endpoint::Endpoint;
 use super::subscriptions::check_filter_count;
 use super::topics::DELETE_BATCH_SIZE;
 use super::{ActionResult, confirmation};
 use crate::backend::Backend;
 use crate::sns::Context;
-use crate::sns::error::{SnsError, invalid};
+use crate::sns::error::{SnsError, internal, invalid};
 use crate::sns::topic::Topic;
 use crate::sns::validation::subscription_attributes;
 use crate::sns::xml::text;
-
-/// The protocols other than `sqs` that Amazon SNS supports.
-const OTHER_PROTOCOLS: [&str; 8] = [
-    "application",
-    "email",
-    "email-json",
-    "firehose",
-    "http",
-    "https",
-    "lambda",
-    "sms",
-];
 
 #[derive(Debug, Default, Deserialize)]
 #[serde(default, rename_all = "PascalCase")]
@@ -38,67 +30,91 @@ pub(super) struct Request {
 }
 
 pub(super) async fn run(context: &Context<'_, impl Backend>, request: Request) -> ActionResult {
-    if let Some(queue) = QueueArn::parse(&request.endpoint)
-        && queue.account != context.caller.account
-    {
-        // Check that the queue's KMS key is usable before creating the subscription. Otherwise, we
-        // could end up with a subscription whose confirmation message cannot be encrypted.
-        confirmation::recipient(context, context.topic_arn()?, &queue).await?;
-    }
-    let plan = || {
-        let topic = context.topic()?;
-        let queue = endpoint(&topic.arn, &request)?;
-        let (mut change, others) = without_expired(context, &topic)?;
-        let existing = others.iter().find(|it| it.endpoint == request.endpoint);
-        let mut subscription = requested_subscription(context, &topic, &request, existing)?;
-        if existing.is_some_and(|existing| !records::is_pending(existing)) {
-            return Ok((Change::default(), (subscription.arn, None)));
+    let endpoint = Endpoint::parse(&context.topic()?.arn, &request.protocol, &request.endpoint)?;
+    Box::pin(endpoint.check(context)).await?;
+    let planned = context
+        .service
+        .update(|| plan(context, &request, &endpoint));
+    let (topic, arn, token) = planned.await?;
+    let queue = match &endpoint {
+        Endpoint::Queue(_) if token.is_none() => None,
+        Endpoint::Queue(queue) => confirmation::recipient(context, &topic.arn, queue).await?,
+        Endpoint::Url(_) | Endpoint::Function(_) => {
+            let arn =
+                SubscriptionArn::parse(&arn).ok_or_else(|| internal("invalid subscription ARN"))?;
+            Some(Authorized::new(
+                Box::pin(delivery_queue::create(context.service, &arn)).await?,
+            ))
         }
-        if existing.is_none() && others.len() >= topic.subscriptions_max() {
-            return Err(SnsError::TooManySubscriptions);
-        }
-        check_filter_count(&subscription, &others)?;
-        // No confirmation is needed if the queue belongs to the caller's account.
-        let is_own = queue.account == context.caller.account;
-        (subscription.pending_until_ms, subscription.is_authenticated) = (0, is_own);
-        let token = (!is_own).then(|| confirmation::new_token(context, &mut subscription));
-        change = records::put_subscription(change, &topic.arn, &subscription);
-        Ok((
-            change,
-            (subscription.arn, token.map(|token| (topic, queue, token))),
-        ))
     };
-    let (mut arn, confirmation_to_send) = context.service.update(plan).await?;
-    if let Some((topic, queue, token)) = confirmation_to_send {
-        confirmation::send_token(context, &topic, &queue, token).await?;
-        if !request.return_subscription_arn {
-            arn = "pending confirmation".to_owned();
-        }
+    let is_arn_returned = token.is_none() || request.return_subscription_arn;
+    if let Some((queue, token)) = queue.zip(token) {
+        confirmation::send_token(context, &topic, queue, ConfirmationKind::Subscribe, token)
+            .await?;
     }
+    let arn = if is_arn_returned {
+        &arn
+    } else {
+        "pending confirmation"
+    };
     Ok(vec![text("SubscriptionArn", arn)])
 }
 
-fn endpoint(topic: &TopicArn, request: &Request) -> Result<QueueArn, SnsError> {
-    match (
-        request.protocol.as_str(),
-        QueueArn::parse(&request.endpoint),
-    ) {
-        ("sqs", None) => Err(invalid("SQS endpoint ARN")),
-        ("sqs", Some(queue)) if queue.name.is_fifo() && !topic.is_fifo() => Err(invalid(
-            "Invalid parameter: Endpoint Reason: FIFO SQS Queues can not be subscribed to standard \
-             SNS topics",
-        )),
-        ("sqs", Some(queue)) => Ok(queue),
-        (other, _) if topic.is_fifo() => {
-            Err(invalid(format_args!("Invalid protocol type: {other}")))
-        }
-        (other, _) if OTHER_PROTOCOLS.contains(&other) => Err(invalid(format_args!(
-            "Squorum does not support the protocol {other}; only sqs is supported"
-        ))),
-        (other, _) => Err(invalid(format_args!(
-            "Amazon SNS does not support this protocol string: {other}"
-        ))),
+/// The topic, the subscription's ARN, and the confirmation token if one must be sent.
+type Subscribed = (Topic, String, Option<String>);
+
+fn plan(
+    context: &Context<'_, impl Backend>,
+    request: &Request,
+    endpoint: &Endpoint,
+) -> Result<(Change, Subscribed), SnsError> {
+    let topic = context.topic()?;
+    if matches!(endpoint, Endpoint::Url(_)) && topic.has_large_messages() {
+        return Err(invalid(
+            "Protocol: a topic whose MaximumMessageSize exceeds 262144 cannot have HTTP subscriptions",
+        ));
     }
+    let (mut change, others) = without_expired(context, &topic)?;
+    let masked = mask_password(&request.endpoint);
+    let mut existing = None;
+    for other in others
+        .iter()
+        .filter(|it| it.endpoint == masked && !it.is_deactivated)
+    {
+        if records::endpoint_of(context.service, other)? == request.endpoint {
+            existing = Some(other);
+        }
+    }
+    let mut subscription = requested_subscription(context, &topic, request, endpoint, existing)?;
+    if existing.is_some_and(|existing| !records::is_pending(existing)) {
+        return Ok((Change::default(), (topic, subscription.arn, None)));
+    }
+    if existing.is_none() && others.len() >= topic.subscriptions_max() {
+        return Err(SnsError::TooManySubscriptions);
+    }
+    check_filter_count(&subscription, &others)?;
+    let (is_own, function_arn) = match endpoint {
+        Endpoint::Queue(queue) => (queue.account == context.caller.account, None),
+        Endpoint::Url(_) => (false, Some(String::new())),
+        Endpoint::Function(function) => (true, Some(function.to_string())),
+    };
+    // No confirmation is needed if the endpoint belongs to the caller's account.
+    (subscription.pending_until_ms, subscription.is_authenticated) = (0, is_own);
+    let token = (!is_own).then(|| confirmation::new_token(context, &mut subscription));
+    change = records::put_subscription(change, &topic.arn, &subscription);
+    let arn = subscription.arn;
+    if let Some(function_arn) = function_arn.filter(|_| existing.is_none()) {
+        let marker = PushSubscription {
+            arn: arn.clone(),
+            function_arn,
+        };
+        change = change.overwrite(&records::push_subscription(&arn), &marker);
+        if masked != request.endpoint {
+            let url = request.endpoint.clone();
+            change = change.overwrite(&records::endpoint_secret(&arn), &EndpointSecret { url });
+        }
+    }
+    Ok((change, (topic, arn, token)))
 }
 
 /// Cleans up subscriptions that expired before they were confirmed.
@@ -130,11 +146,13 @@ fn requested_subscription(
     context: &Context<'_, impl Backend>,
     topic: &Topic,
     request: &Request,
+    endpoint: &Endpoint,
     existing: Option<&Subscription>,
 ) -> Result<Subscription, SnsError> {
     let before = existing.cloned().unwrap_or_else(|| Subscription {
         arn: format!("{}:{}", topic.arn, context.new_id()),
-        endpoint: request.endpoint.clone(),
+        protocol: endpoint.protocol().into(),
+        endpoint: mask_password(&request.endpoint),
         owner: context.caller.account.to_string(),
         principal: context.caller.principal.clone(),
         ..Subscription::default()

@@ -3,12 +3,15 @@
 use serde::Deserialize;
 use squorum_proto::topic::Subscription;
 use squorum_records::Change;
-use squorum_topics::records;
+use squorum_topics::notification::ConfirmationKind;
+use squorum_topics::{DeliveryPolicy, delivery_queue, records};
+use squorum_types::service::Authorized;
 
-use super::ActionResult;
+use super::{ActionResult, confirmation};
 use crate::backend::Backend;
 use crate::sns::Context;
 use crate::sns::error::{SnsError, invalid};
+use crate::sns::topic::Topic;
 use crate::sns::validation::subscription_attributes;
 use crate::sns::xml::map;
 
@@ -23,13 +26,23 @@ pub(super) struct Request {
     attribute_value: String,
 }
 
+/// Returns the request's subscription, unless it has been deleted or cancelled.
+fn find_active(context: &Context<'_, impl Backend>) -> Result<(Topic, Subscription), SnsError> {
+    let found = context.find_subscription()?;
+    found.filter(|(_, it)| !it.is_deactivated).ok_or(NOT_FOUND)
+}
+
 pub(super) fn get(context: &Context<'_, impl Backend>) -> ActionResult {
-    let (topic, it) = context.find_subscription()?.ok_or(NOT_FOUND)?;
+    let (topic, it) = find_active(context)?;
     let scope = match it.filters_body {
         _ if it.filter_policy.is_empty() => "",
         true => "MessageBody",
         false => "MessageAttributes",
     };
+    let effective_policy = records::is_http(&it).then(|| {
+        DeliveryPolicy::effective(topic.attribute("DeliveryPolicy"), &it.delivery_policy).to_json()
+    });
+    let (protocol, endpoint) = (it.protocol(), records::endpoint_of(context.service, &it)?);
     let attributes = [
         ("PendingConfirmation", records::is_pending(&it).to_string()),
         (
@@ -41,12 +54,16 @@ pub(super) fn get(context: &Context<'_, impl Backend>) -> ActionResult {
         ("TopicArn", topic.record.value.arn),
         ("Owner", it.owner),
         ("SubscriptionPrincipal", it.principal),
-        ("Protocol", "sqs".to_owned()),
-        ("Endpoint", it.endpoint),
+        ("Protocol", records::protocol_name(protocol).to_owned()),
+        ("Endpoint", endpoint),
         ("FilterPolicy", it.filter_policy),
         ("FilterPolicyScope", scope.to_owned()),
         ("RedrivePolicy", it.redrive_policy),
         ("DeliveryPolicy", it.delivery_policy),
+        (
+            "EffectiveDeliveryPolicy",
+            effective_policy.unwrap_or_default(),
+        ),
     ];
     Ok(vec![map(
         "Attributes",
@@ -58,7 +75,7 @@ pub(super) fn get(context: &Context<'_, impl Backend>) -> ActionResult {
 
 pub(super) async fn set(context: &Context<'_, impl Backend>, request: Request) -> ActionResult {
     let plan = || {
-        let (topic, old) = context.find_subscription()?.ok_or(NOT_FOUND)?;
+        let (topic, old) = find_active(context)?;
         let attribute = (&request.attribute_name, &request.attribute_value);
         let level = context.service.feature_level();
         let new = subscription_attributes::with_attributes(old, &topic.arn, level, [attribute])?;
@@ -75,26 +92,45 @@ pub(super) async fn set(context: &Context<'_, impl Backend>, request: Request) -
 }
 
 pub(super) async fn unsubscribe(context: &Context<'_, impl Backend>) -> ActionResult {
-    let is_anonymous = context.call.requester().is_enforced() && !context.caller.is_signed();
+    let is_link = !context.caller.is_signed();
+    let is_anonymous = context.call.requester().is_enforced() && is_link;
     let plan = || {
         let change = match context.find_subscription()? {
             None => Change::default(),
-            Some((_, old)) if old.is_authenticated && is_anonymous => {
+            Some((_, old))
+                if old.is_authenticated
+                    && (is_anonymous || (is_link && records::is_http(&old))) =>
+            {
                 return Err(SnsError::Forbidden(
                     "This subscription may only be deleted by an authorized user.",
                 ));
             }
-            Some((_, old)) if records::is_pending(&old) => {
+            Some((_, old)) if old.is_deactivated && is_link => Change::default(),
+            Some((_, old)) if records::is_pending(&old) && !old.is_deactivated => {
                 return Err(invalid(
                     "SubscriptionArn Reason: Cannot unsubscribe a subscription that is pending \
                      confirmation",
                 ));
             }
+            // Anyone who has seen a notification can follow its link, so let the endpoint undo this.
+            Some((topic, mut old)) if is_link && records::is_http(&old) => {
+                old.tokens.clear();
+                old.is_deactivated = true;
+                let token = confirmation::new_token(context, &mut old);
+                let change = records::put_subscription(topic.change(), &topic.arn, &old);
+                return Ok((change, Some((topic, token))));
+            }
             Some((topic, old)) => records::remove_subscription(topic.change(), &topic.arn, &old),
         };
-        Ok((change, Vec::new()))
+        Ok((change, None))
     };
-    context.service.update(plan).await
+    let deactivated = context.service.update(plan).await?;
+    if let Some(((topic, token), arn)) = deactivated.zip(context.target.subscription_arn.as_ref()) {
+        let queue = Authorized::new(Box::pin(delivery_queue::create(context.service, arn)).await?);
+        let kind = ConfirmationKind::Unsubscribe(arn.id);
+        confirmation::send_token(context, &topic, queue, kind, token).await?;
+    }
+    Ok(Vec::new())
 }
 
 pub(super) fn check_filter_count(

@@ -164,6 +164,8 @@ pub(super) fn get(context: &Context<'_, impl Backend>) -> ActionResult {
     let topic = context.topic()?;
     let mut subscriptions = records::subscriptions_of(context.service, &topic.arn)?;
     subscriptions.retain(|it| !records::has_expired(it, context.service.now()));
+    let total = subscriptions.len();
+    subscriptions.retain(|it| !it.is_deactivated);
     let pending = subscriptions
         .iter()
         .filter(|it| records::is_pending(it))
@@ -185,7 +187,10 @@ pub(super) fn get(context: &Context<'_, impl Backend>) -> ActionResult {
             (subscriptions.len() - pending).to_string(),
         ),
         ("SubscriptionsPending", pending.to_string()),
-        ("SubscriptionsDeleted", "0".to_owned()),
+        (
+            "SubscriptionsDeleted",
+            (total - subscriptions.len()).to_string(),
+        ),
     ];
     let fifo = topic
         .arn
@@ -209,9 +214,13 @@ pub(super) async fn set(context: &Context<'_, impl Backend>, request: Request) -
             &request.attribute_name,
             &request.attribute_value,
         )?;
-        match records::subscriptions_of(context.service, &topic.arn)?.len()
-            <= topic.subscriptions_max()
-        {
+        let subscriptions = records::subscriptions_of(context.service, &topic.arn)?;
+        if topic.has_large_messages() && subscriptions.iter().any(records::is_http) {
+            return Err(invalid(
+                "MaximumMessageSize: must not exceed 262144 if the topic has HTTP subscriptions",
+            ));
+        }
+        match subscriptions.len() <= topic.subscriptions_max() {
             true => Ok(()),
             false => Err(invalid(
                 "MaximumMessageSize: the topic has more than 100 subscriptions",

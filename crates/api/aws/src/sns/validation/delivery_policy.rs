@@ -1,16 +1,30 @@
 //! Delivery policies for topics and subscriptions.
 //!
-//! These policies apply only to HTTP endpoints, which Squorum does not support. They are validated,
-//! stored and returned, but have no other effect.
+//! This module validates them. `squorum_topics::DeliveryPolicy` interprets them.
 
 use std::fmt::Display;
 
 use serde_json::{Value, json};
+use squorum_topics::{DeliveryPolicy, RetryPolicy};
 
 use crate::sns::error::{SnsError, invalid};
 
 const RETRIES: &str = "defaultHealthyRetryPolicy";
 const OVERRIDES: &str = "disableSubscriptionOverrides";
+const RETRY_SECONDS_MAX: u64 = 3_600;
+/// The content types that can be used only with raw message delivery.
+const RAW_CONTENT_TYPES: [&str; 10] = [
+    "application/atom+xml",
+    "application/octet-stream",
+    "application/soap+xml",
+    "application/x-www-form-urlencoded",
+    "application/xhtml+xml",
+    "application/xml",
+    "text/css",
+    "text/csv",
+    "text/html",
+    "text/xml",
+];
 
 /// Validates a topic's delivery policy and normalizes it. The normalized policy is what we store
 /// and return to clients.
@@ -84,7 +98,40 @@ fn check_retries(retries: &Value, location: &str) -> Result<(), SnsError> {
             "{location}.minDelayTarget must not exceed maxDelayTarget"
         ));
     }
+    let phases = [
+        "numNoDelayRetries",
+        "numMinDelayRetries",
+        "numMaxDelayRetries",
+    ];
+    let in_phases = phases.iter().filter_map(|name| retries[*name].as_u64());
+    if Some(in_phases.sum()) > retries["numRetries"].as_u64() {
+        return rejected(format_args!(
+            "{location}.numRetries must not be less than the sum of {}",
+            phases.join(", ")
+        ));
+    }
+    if RetryPolicy::from_json(retries).total_delay().as_secs() > RETRY_SECONDS_MAX {
+        return rejected(format_args!(
+            "{location}: Total policy retry time cannot be greater than {RETRY_SECONDS_MAX} seconds"
+        ));
+    }
     Ok(())
+}
+
+/// Checks the content type in the validated policy of an HTTP subscription.
+pub(super) fn check_content_type(policy: &str, is_raw: bool) -> Result<(), SnsError> {
+    let content_type = DeliveryPolicy::effective("", policy).content_type;
+    match content_type.split(';').next().unwrap_or_default() {
+        "application/json" | "text/plain" => Ok(()),
+        _ if !is_raw => rejected(
+            "requestPolicy: If RawMessageDelivery is disabled the Content-Type can only be set to \
+             application/json or text/plain.",
+        ),
+        other if RAW_CONTENT_TYPES.contains(&other) => Ok(()),
+        other => rejected(format_args!(
+            "requestPolicy: the Content-Type {other} is not supported"
+        )),
+    }
 }
 
 /// Returns the effective delivery policy, using defaults for any settings that the stored policy
@@ -167,6 +214,9 @@ fn check_integer(name: &str, value: &Value, location: &str) -> Result<(), SnsErr
 
 fn check_text(name: &str, text: &str, location: &str) -> Result<(), SnsError> {
     match (name, text.split(';').next().unwrap_or_default()) {
+        _ if text.contains(char::is_control) => rejected(format_args!(
+            "{location} must not contain control characters"
+        )),
         ("backoffFunction", "linear" | "arithmetic" | "geometric" | "exponential")
         | ("headerContentType", "application/json" | "text/plain") => Ok(()),
         // Only a topic's policy is restricted to the content types above. A subscription's policy

@@ -4,14 +4,15 @@ use std::collections::BTreeMap;
 
 use serde::Deserialize;
 use sha2::{Digest, Sha256};
-use squorum_proto::topic::Notification;
-use squorum_topics::Publication;
+use squorum_proto::topic::{Notification, Protocol};
 use squorum_topics::json::{self, Document, Node, Value};
+use squorum_topics::{Publication, records};
 use squorum_types::limits::MESSAGE_BYTES_MAX;
 use squorum_types::{DeduplicationHash, MessageId};
 
 use super::message_attributes::{self, AttributeInput};
 use crate::hex::hex;
+use crate::sns::catalog::Protocols;
 use crate::sns::error::{SnsError, invalid};
 use crate::sns::topic::Topic;
 use crate::sqs::{has_only_valid_characters, is_identifier};
@@ -39,6 +40,33 @@ pub(in crate::sns) struct ValidatedMessage {
     pub(in crate::sns) size_bytes: usize,
     /// Whether the body and attributes are valid for raw delivery to an SQS queue.
     pub(in crate::sns) is_valid_raw: bool,
+    has_valid_raw_attributes: bool,
+    /// The protocols whose subscribers receive this text.
+    pub(in crate::sns) protocols: Protocols,
+    /// The texts for the protocols that do not receive the same text as queues.
+    other_texts: Vec<(Protocol, String)>,
+}
+
+impl ValidatedMessage {
+    /// Splits off one message for each protocol that has its own text. All of the messages have the
+    /// same ID.
+    pub(in crate::sns) fn split_by_protocol(&mut self) -> Vec<ValidatedMessage> {
+        let mut variants = Vec::new();
+        for (protocol, text) in std::mem::take(&mut self.other_texts) {
+            self.protocols.remove(protocol);
+            let is_valid_raw = self.has_valid_raw_attributes && has_only_valid_characters(&text);
+            let mut publication = self.publication.clone();
+            publication.notification.message = text.into();
+            variants.push(ValidatedMessage {
+                publication,
+                is_valid_raw,
+                protocols: Protocols::only(protocol),
+                other_texts: Vec::new(),
+                ..*self
+            });
+        }
+        variants
+    }
 }
 
 impl MessageInput {
@@ -64,7 +92,8 @@ impl MessageInput {
         id: MessageId,
         trace_header: &str,
     ) -> Result<ValidatedMessage, SnsError> {
-        let for_queues = self.text_for_queues()?;
+        let mut other_texts = self.texts_by_protocol()?;
+        let for_queues = other_texts.pop().map(|(_, text)| text);
         if self.message.is_empty() {
             return Err(invalid("Empty message"));
         }
@@ -77,10 +106,16 @@ impl MessageInput {
         let attributes = message_attributes::check(self.message_attributes)?;
         let size_bytes = self.message.len() + attributes.size_bytes;
         let message = for_queues.unwrap_or(self.message);
-        let is_valid_raw = attributes.for_queues.is_some() && has_only_valid_characters(&message);
+        // Only queues can subscribe to a FIFO topic.
+        other_texts.retain(|(_, text)| *text != message && !topic.arn.is_fifo());
+        let has_valid_raw_attributes = attributes.for_queues.is_some();
+        let is_valid_raw = has_valid_raw_attributes && has_only_valid_characters(&message);
         Ok(ValidatedMessage {
             size_bytes,
             is_valid_raw,
+            has_valid_raw_attributes,
+            protocols: Protocols::ALL,
+            other_texts,
             publication: Publication {
                 id,
                 notification: Notification {
@@ -100,22 +135,34 @@ impl MessageInput {
         })
     }
 
-    /// Extracts the text to deliver to queues from a message that has a different text for each
-    /// protocol (`MessageStructure=json`). Returns `None` for an ordinary message.
-    fn text_for_queues(&self) -> Result<Option<String>, SnsError> {
+    /// Extracts the text for each protocol from a message with `MessageStructure=json`. The text for
+    /// queues comes last. The list is empty for an ordinary message.
+    fn texts_by_protocol(&self) -> Result<Vec<(Protocol, String)>, SnsError> {
         // Do not parse an oversized message, because the caller rejects it anyway.
         let is_too_long = self.message.len() > MESSAGE_BYTES_MAX;
         if self.message_structure.as_deref() != Some("json") || is_too_long {
-            return Ok(None);
+            return Ok(Vec::new());
         }
         let texts = Document::parse(self.message.as_str())
             .ok_or_else(|| invalid("Message Structure - JSON message body failed to parse"))?;
         let default = texts.root().get("default").and_then(scalar_text);
         let default = default
             .ok_or_else(|| invalid("Message Structure - No default entry in JSON message body"))?;
-        let own = texts.root().get("sqs");
-        let own = own.filter(|text| !matches!(text.value(), Value::Null));
-        Ok(Some(own.and_then(scalar_text).unwrap_or(default)))
+        let protocols = [
+            Protocol::Http,
+            Protocol::Https,
+            Protocol::Lambda,
+            Protocol::Sqs,
+        ];
+        let texts = protocols.map(|protocol| {
+            let own = texts.root().get(records::protocol_name(protocol));
+            let own = own.filter(|text| !matches!(text.value(), Value::Null));
+            (
+                protocol,
+                own.and_then(scalar_text).unwrap_or_else(|| default.clone()),
+            )
+        });
+        Ok(texts.into())
     }
 
     fn group_id(&self, topic: &Topic) -> Result<String, SnsError> {

@@ -1,7 +1,7 @@
 //! Validation of subscription attributes.
 
-use squorum_proto::topic::Subscription;
-use squorum_topics::{FilterPolicy, TopicArn};
+use squorum_proto::topic::{Protocol, Subscription};
+use squorum_topics::{FilterPolicy, TopicArn, records};
 use squorum_types::{Feature, QueueArn, QueueName};
 
 use super::{boolean, check_length, delivery_policy, json};
@@ -69,6 +69,7 @@ pub(in crate::sns) fn with_attributes<'a>(
             _ => return Err(SnsError::UnknownAttribute(echo(name))),
         }
     }
+    check_protocol(&subscription)?;
     let policy = FilterPolicy::parse_stored(&subscription.filter_policy).map_err(invalid)?;
     if !subscription.filters_body && policy.is_some_and(|policy| policy.is_nested()) {
         return Err(invalid(
@@ -76,6 +77,21 @@ pub(in crate::sns) fn with_attributes<'a>(
         ));
     }
     Ok(subscription)
+}
+
+/// Checks the attributes whose valid values depend on the protocol.
+fn check_protocol(subscription: &Subscription) -> Result<(), SnsError> {
+    if subscription.is_raw && subscription.protocol() == Protocol::Lambda {
+        return Err(invalid(
+            "Delivery protocol [lambda] does not support raw message delivery.",
+        ));
+    }
+    match records::is_http(subscription) {
+        true => {
+            delivery_policy::check_content_type(&subscription.delivery_policy, subscription.is_raw)
+        }
+        false => Ok(()),
+    }
 }
 
 /// Validates a redrive policy and returns the ARN of its dead-letter queue. Returns an empty string

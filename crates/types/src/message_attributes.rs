@@ -1,5 +1,5 @@
-//! The storage format of message attributes in the write-ahead log and the state store. All other
-//! modules treat the encoded bytes as opaque.
+//! Message attributes, and the format in which the write-ahead log and the state store hold them.
+//! The node treats the encoded bytes as opaque.
 //!
 //! ```text
 //! version      u8, currently 1
@@ -16,13 +16,35 @@
 
 use bytes::Bytes;
 
-use super::{Attribute, Value};
-
 const VERSION: u8 = 1;
 const KIND_TEXT: u8 = 1;
 const KIND_BINARY: u8 = 2;
 const HEAD_BYTES: usize = 1 + 16 + 1;
 const ATTRIBUTE_HEAD_BYTES: usize = 1 + 2 + 2 + 4;
+
+/// A validated message attribute. `Number` values are represented as text.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Attribute<'a> {
+    pub name: &'a str,
+    /// The data type, including any custom label, such as `Number.float`.
+    pub data_type: &'a str,
+    pub value: Value<'a>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Value<'a> {
+    Text(&'a str),
+    Binary(&'a [u8]),
+}
+
+impl<'a> Value<'a> {
+    pub fn bytes(self) -> &'a [u8] {
+        match self {
+            Value::Text(text) => text.as_bytes(),
+            Value::Binary(bytes) => bytes,
+        }
+    }
+}
 
 /// An error returned when stored message attributes cannot be decoded.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
@@ -34,13 +56,13 @@ pub enum CodecError {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Decoded<'a> {
-    pub(crate) digest: [u8; 16],
-    pub(crate) attributes: Vec<Attribute<'a>>,
+pub struct Decoded<'a> {
+    pub digest: [u8; 16],
+    pub attributes: Vec<Attribute<'a>>,
 }
 
 /// Encodes attributes for storage. `attributes` must be validated, sorted by name and non-empty.
-pub(super) fn encode(attributes: &[Attribute<'_>], digest: [u8; 16]) -> Bytes {
+pub fn encode(attributes: &[Attribute<'_>], digest: [u8; 16]) -> Bytes {
     let fields = |a: &Attribute<'_>| a.name.len() + a.data_type.len() + a.value.bytes().len();
     let length: usize = attributes
         .iter()
@@ -70,7 +92,7 @@ pub(super) fn encode(attributes: &[Attribute<'_>], digest: [u8; 16]) -> Bytes {
 }
 
 /// Decodes stored attributes. Returns `None` if the message has no attributes.
-pub(crate) fn decode(bytes: &[u8]) -> Result<Option<Decoded<'_>>, CodecError> {
+pub fn decode(bytes: &[u8]) -> Result<Option<Decoded<'_>>, CodecError> {
     let mut rest = Reader(bytes);
     match bytes.first() {
         None => return Ok(None),

@@ -1,0 +1,59 @@
+//! Names, describes and authorizes the functions that the node's settings define.
+
+use serde_json::{Value, json};
+use squorum_functions::FunctionArn;
+use squorum_pipeline::{AccessError, Call, Resource};
+use squorum_types::Caller;
+
+use super::LambdaError;
+use super::error::violation;
+use super::operation::Context;
+use super::route::Action;
+use crate::backend::Backend;
+
+const NAME_RULE: &str = r"satisfy regular expression pattern: (arn:(aws[a-zA-Z-]*)?:lambda:[a-z0-9-]+:)?(\d{12}:)?(function:)?([a-zA-Z0-9-_]+)(:(\$LATEST|[a-zA-Z0-9-_]+))?";
+
+pub(super) fn parse_name(name: &str, caller: &Caller) -> Result<FunctionArn, LambdaError> {
+    let arn = FunctionArn::resolve(name, &caller.region, &caller.account);
+    arn.ok_or_else(|| violation(name, "functionName", NAME_RULE))
+}
+
+pub(super) fn resource(function: &FunctionArn) -> Resource<'_> {
+    let (arn, account) = (function.to_string(), function.account.as_str());
+    Resource::new("AWS::Lambda::Function", arn, account, &function.region)
+}
+
+/// Checks that the caller may invoke a function.
+pub(crate) fn authorize_invoke(
+    call: &Call<'_, impl Backend>,
+    function: &FunctionArn,
+) -> Result<(), AccessError> {
+    call.authorize("lambda:InvokeFunction", &resource(function).into())
+}
+
+/// Implements `GetFunction` and `GetFunctionConfiguration`.
+pub(super) fn get(context: &Context<'_, impl Backend>) -> Result<Value, LambdaError> {
+    let arn = context
+        .target
+        .function
+        .as_ref()
+        .ok_or(AccessError::Internal)?;
+    let found = context.call.backend.push_settings().function(arn);
+    let (_, function) =
+        found.ok_or_else(|| LambdaError::NotFound(format!("Function not found: {arn}")))?;
+    let configuration = json!({
+        "FunctionName": arn.name(),
+        "FunctionArn": arn.to_string(),
+        "Timeout": function.timeout.as_secs(),
+        "Version": "$LATEST",
+        "State": "Active",
+        "LastUpdateStatus": "Successful",
+    });
+    Ok(match context.route.action {
+        Action::GetFunction => json!({
+            "Configuration": configuration,
+            "Concurrency": {"ReservedConcurrentExecutions": function.concurrency},
+        }),
+        _ => configuration,
+    })
+}

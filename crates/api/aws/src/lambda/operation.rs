@@ -1,0 +1,283 @@
+//! Connects the Lambda API to the request pipeline.
+
+use bytes::Bytes;
+use serde_json::{Map, Value};
+use squorum_functions::{FunctionArn, MappingArn, records};
+use squorum_pipeline::{AccessRequest, Call, Requirement, Resource};
+use squorum_proto::push::Mapping;
+use squorum_records::{ChangeError, Record};
+use squorum_types::Feature;
+use squorum_types::service::Authorized;
+
+use super::error::{JSON, invalid};
+use super::route::Action;
+use super::{LambdaError, Route, functions, mappings, render, tags};
+use crate::backend::Backend;
+use crate::protocol::{Response, echo, truncate};
+
+const KIND: &str = "AWS::Lambda::EventSourceMapping";
+/// Maximum size of a request body. The largest valid request has 10 filters and 50 tags.
+const BODY_BYTES_MAX: usize = 256 * 1024;
+
+pub(crate) struct Operation<'r> {
+    route: Route,
+    body: &'r Bytes,
+}
+
+/// The resources that a request refers to. A missing mapping is reported only after authorization.
+#[derive(Debug, Default)]
+pub(crate) struct Target {
+    arn: Option<MappingArn>,
+    mapping: Option<Record<Mapping>>,
+    /// The function that the request names.
+    pub(super) function: Option<FunctionArn>,
+}
+
+/// The request that an action handler serves.
+pub(super) struct Context<'a, S> {
+    pub(super) operation: &'a Operation<'a>,
+    pub(super) route: &'a Route,
+    pub(super) call: &'a Call<'a, S>,
+    pub(super) body: &'a Value,
+    pub(super) target: Authorized<Target>,
+}
+
+impl<'r> Operation<'r> {
+    pub(crate) fn new(route: Route, body: &'r Bytes) -> Self {
+        Operation { route, body }
+    }
+
+    fn access<'a, S: Backend>(
+        &self,
+        call: &'a Call<'_, S>,
+        body: &Value,
+        target: &'a Target,
+        mapping: Option<&'a Mapping>,
+    ) -> AccessRequest<'a> {
+        let (account, region) = (call.caller.account.as_str(), &call.caller.region);
+        let mut resource = match (&target.arn, &target.function, self.route.action) {
+            (Some(arn), ..) => {
+                Resource::new(KIND, echo(&arn.to_string()), arn.account.as_str(), region)
+            }
+            (_, Some(function), Action::GetFunction | Action::GetFunctionConfiguration) => {
+                functions::resource(function)
+            }
+            _ => Resource::new(KIND, "*".to_owned(), account, region),
+        };
+        if let Some(mapping) = mapping {
+            resource.tags = Some(Box::new(|| Ok(mapping.tags.clone().into_iter().collect())));
+        }
+        let mut access = AccessRequest::from(resource);
+        let function = mapping.map(|it| it.function_arn.clone());
+        if let Some(function) = function.or(target.function.as_ref().map(ToString::to_string)) {
+            access.keys.add("lambda:functionarn", &function);
+        }
+        let tags = body["Tags"]
+            .as_object()
+            .into_iter()
+            .flatten()
+            .take(tags::COUNT_MAX + 1);
+        let tags =
+            tags.map(|(key, value)| (truncate(key), truncate(value.as_str().unwrap_or_default())));
+        if self.route.action == Action::CreateMapping && tags.clone().next().is_some() {
+            access
+                .additional
+                .push(("lambda:TagResource", Requirement::Allowed));
+        }
+        access.keys.add_request_tags(tags);
+        access
+            .keys
+            .add_tag_keys(self.route.values("tagKeys").map(truncate));
+        access
+    }
+}
+
+impl<S: Backend> Context<'_, S> {
+    /// Returns the current state of the request's mapping.
+    pub(super) fn mapping(&self) -> Result<(&MappingArn, Record<Mapping>), LambdaError> {
+        let missing = || match self.route.action {
+            Action::ListTags | Action::TagResource | Action::UntagResource => {
+                format!(
+                    "Event source mapping not found: {}",
+                    echo(&self.route.resource)
+                )
+            }
+            _ => "The resource you requested does not exist.".to_owned(),
+        };
+        let arn = self
+            .target
+            .arn
+            .as_ref()
+            .ok_or_else(|| LambdaError::NotFound(missing()))?;
+        let record = self.call.backend.get::<Mapping>(&records::mapping(arn))?;
+        let record = record.ok_or_else(|| LambdaError::NotFound(missing()))?;
+        // A policy may test the mapping's tags and function, which have changed since it was evaluated.
+        if self
+            .target
+            .mapping
+            .as_ref()
+            .is_none_or(|it| it.revision != record.revision)
+        {
+            self.authorize(&record.value)?;
+        }
+        Ok((arn, record))
+    }
+
+    /// Checks that the caller would be allowed to perform the request's action on `mapping`.
+    pub(super) fn authorize(&self, mapping: &Mapping) -> Result<(), LambdaError> {
+        let access = self
+            .operation
+            .access(self.call, self.body, &self.target, Some(mapping));
+        let permission = format!("lambda:{}", self.route.action.declaration().name);
+        Ok(self.call.authorize(&permission, &access)?)
+    }
+}
+
+impl<S: Backend> squorum_pipeline::Operation<S> for Operation<'_> {
+    type Input = Value;
+    type Target = Target;
+    /// The response body, or `None` if the action has none.
+    type Output = Option<Value>;
+    type Error = LambdaError;
+    type Response = Response;
+
+    fn action(&self) -> squorum_pipeline::Action<'_> {
+        self.route.action.declaration()
+    }
+
+    fn decode(&mut self) -> Result<Value, LambdaError> {
+        let body = match self.body.trim_ascii() {
+            [] => Ok(Map::new()),
+            body if body.len() > BODY_BYTES_MAX => Err("the body is too large".to_owned()),
+            body => serde_json::from_slice(body).map_err(|error| echo(&error.to_string())),
+        };
+        let mut members = body.map_err(LambdaError::InvalidContent)?;
+        members.retain(|_, value| !value.is_null());
+        Ok(members.into())
+    }
+
+    fn parameters(&self, body: &Value) -> Option<Value> {
+        let mut parameters = body.clone();
+        let name = match self.route.action {
+            Action::ListTags | Action::TagResource | Action::UntagResource => "Resource",
+            Action::GetFunction | Action::GetFunctionConfiguration => "FunctionName",
+            _ => "UUID",
+        };
+        if !self.route.resource.is_empty() {
+            parameters[name] = self.route.resource.as_str().into();
+        }
+        for (name, _) in &self.route.query {
+            match name.as_str() {
+                "tagKeys" => parameters["TagKeys"] = self.route.values(name).collect(),
+                "EventSourceArn" | "FunctionName" => {
+                    parameters[name] = self.route.values(name).next().into()
+                }
+                _ => {}
+            }
+        }
+        Some(parameters)
+    }
+
+    async fn load(&self, call: &Call<'_, S>, body: &Value) -> Result<Target, LambdaError> {
+        call.backend.catch_up().await?;
+        let (route, caller) = (&self.route, &call.caller);
+        let mut target = Target::default();
+        match route.action {
+            Action::GetMapping | Action::UpdateMapping | Action::DeleteMapping => {
+                target.arn = Some(MappingArn {
+                    region: caller.region.clone(),
+                    account: caller.account.clone(),
+                    uuid: route.resource.clone(),
+                });
+            }
+            Action::ListTags | Action::TagResource | Action::UntagResource => {
+                let arn = MappingArn::parse(&route.resource).ok_or_else(|| {
+                    let text = &route.resource;
+                    invalid(format_args!(
+                        "Unsupported resource type for tagging or invalid arn: {text}"
+                    ))
+                });
+                target.arn = Some(arn?);
+            }
+            _ => {}
+        }
+        let name = match route.action {
+            Action::CreateMapping | Action::UpdateMapping => body["FunctionName"].as_str(),
+            Action::ListMappings => route.values("FunctionName").next(),
+            Action::GetFunction | Action::GetFunctionConfiguration => Some(route.resource.as_str()),
+            _ => None,
+        };
+        target.function = name
+            .map(|name| functions::parse_name(name, caller))
+            .transpose()?;
+        if let Some(arn) = &target.arn {
+            target.mapping = call.backend.get(&records::mapping(arn))?;
+        }
+        Ok(target)
+    }
+
+    fn describe<'a>(
+        &'a self,
+        call: &'a Call<'_, S>,
+        body: &'a Value,
+        target: &'a Target,
+    ) -> Result<AccessRequest<'a>, LambdaError> {
+        let mapping = target.mapping.as_ref().map(|record| &record.value);
+        Ok(self.access(call, body, target, mapping))
+    }
+
+    async fn execute(
+        &self,
+        call: &Call<'_, S>,
+        body: Value,
+        target: Authorized<Target>,
+    ) -> Result<Option<Value>, LambdaError> {
+        let (route, body) = (&self.route, &body);
+        let context = &Context {
+            operation: self,
+            route,
+            call,
+            body,
+            target,
+        };
+        match route.action {
+            Action::CreateMapping
+                if !Feature::PushDelivery.is_enabled_at(call.backend.feature_level()) =>
+            {
+                Err(ChangeError::FeatureNotEnabled.into())
+            }
+            Action::CreateMapping => mappings::create(context).await.map(Some),
+            Action::GetMapping => Ok(Some(render::settled(&context.mapping()?.1.value))),
+            Action::UpdateMapping => mappings::update(context).await.map(Some),
+            Action::DeleteMapping => mappings::delete(context).await.map(Some),
+            Action::ListMappings => mappings::list(context).map(Some),
+            Action::ListTags => tags::list(context).map(Some),
+            Action::TagResource | Action::UntagResource => {
+                tags::change(context).await.map(|()| None)
+            }
+            Action::GetFunction | Action::GetFunctionConfiguration => {
+                functions::get(context).map(Some)
+            }
+        }
+    }
+
+    fn response_elements(&self, output: &Option<Value>) -> Option<Value> {
+        output.clone()
+    }
+
+    fn encode(&self, _: &str, result: Result<Option<Value>, LambdaError>) -> Response {
+        let (status, body) = match (result, self.route.action) {
+            (Err(error), _) => return error.response(),
+            (Ok(None), _) => (204, String::new()),
+            (
+                Ok(Some(body)),
+                Action::CreateMapping | Action::UpdateMapping | Action::DeleteMapping,
+            ) => (202, body.to_string()),
+            (Ok(Some(body)), _) => (200, body.to_string()),
+        };
+        Response {
+            status,
+            ..Response::success(JSON, body.into())
+        }
+    }
+}

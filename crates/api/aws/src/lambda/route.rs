@@ -1,0 +1,112 @@
+//! Determines the action of a request from its method and path.
+
+use http::request::Parts;
+use percent_encoding::percent_decode_str;
+use squorum_pipeline::{Category, Permission, Signature};
+use squorum_sigv4::is_normal_path;
+
+use super::{LambdaError, SERVICE};
+use crate::protocol::Response;
+
+/// Maximum number of query parameters that are read. `UntagResource` has one for each tag.
+const PARAMETERS_MAX: usize = 128;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Action {
+    CreateMapping,
+    GetMapping,
+    UpdateMapping,
+    DeleteMapping,
+    ListMappings,
+    ListTags,
+    TagResource,
+    UntagResource,
+    GetFunction,
+    GetFunctionConfiguration,
+}
+
+#[derive(Debug)]
+pub(crate) struct Route {
+    pub(super) action: Action,
+    /// The decoded UUID, ARN or function name in the path, or an empty string if there is none.
+    pub(super) resource: String,
+    pub(super) query: Vec<(String, String)>,
+}
+
+/// Returns `true` if the path starts with the version of a Lambda API, such as `/2015-03-31/`. The
+/// path of a queue URL starts with an account ID instead.
+pub(crate) fn matches(head: &Parts) -> bool {
+    let path = head.uri.path().as_bytes();
+    matches!(
+        path,
+        [b'/', b'2', b'0', _, _, b'-', _, _, b'-', _, _, b'/', ..]
+    )
+}
+
+impl Route {
+    pub(crate) fn resolve(head: &Parts) -> Result<Route, Box<Response>> {
+        const VERSION: &str = "2015-03-31";
+        const MAPPINGS: &str = "event-source-mappings";
+        let path = head.uri.path();
+        let segments = Vec::from_iter(path.trim_matches('/').splitn(5, '/'));
+        let (action, resource) = match (head.method.as_str(), &segments[..]) {
+            _ if !is_normal_path(path) => return Err(Box::new(Response::unknown_operation())),
+            ("POST", [VERSION, MAPPINGS]) => (Action::CreateMapping, ""),
+            ("GET", [VERSION, MAPPINGS]) => (Action::ListMappings, ""),
+            ("GET", [VERSION, MAPPINGS, uuid]) => (Action::GetMapping, *uuid),
+            ("PUT", [VERSION, MAPPINGS, uuid]) => (Action::UpdateMapping, *uuid),
+            ("DELETE", [VERSION, MAPPINGS, uuid]) => (Action::DeleteMapping, *uuid),
+            ("GET", ["2017-03-31", "tags", arn]) => (Action::ListTags, *arn),
+            ("POST", ["2017-03-31", "tags", arn]) => (Action::TagResource, *arn),
+            ("DELETE", ["2017-03-31", "tags", arn]) => (Action::UntagResource, *arn),
+            ("GET", [VERSION, "functions", name]) => (Action::GetFunction, *name),
+            ("GET", [VERSION, "functions", name, "configuration"]) => {
+                (Action::GetFunctionConfiguration, *name)
+            }
+            _ => return Err(Box::new(LambdaError::Unsupported.response())),
+        };
+        let pairs = head.uri.query().unwrap_or_default().split('&');
+        let pairs = pairs.filter_map(|pair| pair.split_once('='));
+        let query = pairs.map(|(name, value)| (decode(name), decode(&value.replace('+', " "))));
+        Ok(Route {
+            action,
+            resource: decode(resource),
+            query: query.take(PARAMETERS_MAX).collect(),
+        })
+    }
+
+    /// Returns all values of a query parameter.
+    pub(super) fn values<'a>(&'a self, name: &'a str) -> impl Iterator<Item = &'a str> {
+        let found = self.query.iter().filter(move |(key, _)| key == name);
+        found.map(|(_, value)| value.as_str())
+    }
+}
+
+impl Action {
+    pub(super) fn declaration(self) -> squorum_pipeline::Action<'static> {
+        use Category::{Read, Write};
+        let (permission, category) = match self {
+            Action::CreateMapping => ("lambda:CreateEventSourceMapping", Write),
+            Action::GetMapping => ("lambda:GetEventSourceMapping", Read),
+            Action::UpdateMapping => ("lambda:UpdateEventSourceMapping", Write),
+            Action::DeleteMapping => ("lambda:DeleteEventSourceMapping", Write),
+            Action::ListMappings => ("lambda:ListEventSourceMappings", Read),
+            Action::ListTags => ("lambda:ListTags", Read),
+            Action::TagResource => ("lambda:TagResource", Write),
+            Action::UntagResource => ("lambda:UntagResource", Write),
+            Action::GetFunction => ("lambda:GetFunction", Read),
+            Action::GetFunctionConfiguration => ("lambda:GetFunctionConfiguration", Read),
+        };
+        squorum_pipeline::Action {
+            service: SERVICE,
+            name: &permission[SERVICE.len() + 1..],
+            permission: Permission::Policy(permission),
+            signature: Signature::Required,
+            category,
+        }
+    }
+}
+
+fn decode(text: &str) -> String {
+    percent_decode_str(text).decode_utf8_lossy().into_owned()
+}

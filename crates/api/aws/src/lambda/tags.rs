@@ -1,0 +1,69 @@
+//! The actions on the tags of a mapping.
+
+use std::collections::BTreeMap;
+
+use serde::Deserialize;
+use serde_json::{Value, json};
+use squorum_functions::records;
+use squorum_proto::push::Mapping;
+use squorum_types::limits::{TAG_KEY_CHARACTERS, TAG_VALUE_CHARACTERS};
+
+use super::LambdaError;
+use super::error::invalid;
+use super::operation::Context;
+use super::route::Action;
+use crate::backend::Backend;
+
+pub(super) const COUNT_MAX: usize = 50;
+
+pub(super) fn list(context: &Context<'_, impl Backend>) -> Result<Value, LambdaError> {
+    Ok(json!({"Tags": context.mapping()?.1.value.tags}))
+}
+
+/// Implements `TagResource` and `UntagResource`.
+pub(super) async fn change(context: &Context<'_, impl Backend>) -> Result<(), LambdaError> {
+    let plan = || {
+        let (arn, old) = context.mapping()?;
+        let mut new = old.value.clone();
+        match context.route.action {
+            Action::TagResource => add(&mut new, &context.body["Tags"])?,
+            _ => new
+                .tags
+                .retain(|key, _| context.route.values("tagKeys").all(|it| it != key)),
+        }
+        Ok((records::replace(arn, Some(&old), Some(&new)), ()))
+    };
+    context.call.backend.update(plan).await
+}
+
+/// Validates the `Tags` member of a request, and adds the tags to a mapping.
+pub(super) fn add(mapping: &mut Mapping, tags: &Value) -> Result<(), LambdaError> {
+    let tags = Option::<BTreeMap<String, String>>::deserialize(tags);
+    for (key, value) in tags
+        .map_err(|_| invalid("Tags must be a map of strings."))?
+        .unwrap_or_default()
+    {
+        if !TAG_KEY_CHARACTERS.contains(&key.chars().count())
+            || !TAG_VALUE_CHARACTERS.contains(&value.chars().count())
+        {
+            return Err(invalid(
+                "A tag key must have 1 to 128 characters, and a tag value at most 256.",
+            ));
+        }
+        // Policies compare tag keys without regard to case, so such keys would be ambiguous.
+        if mapping
+            .tags
+            .keys()
+            .any(|it| *it != key && it.to_lowercase() == key.to_lowercase())
+        {
+            return Err(invalid(
+                "A mapping cannot have tag keys that differ only in case.",
+            ));
+        }
+        mapping.tags.insert(key, value);
+        if mapping.tags.len() > COUNT_MAX {
+            return Err(invalid("Number of tags exceeds resource tag limit."));
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,104 @@
+//! Implements the traits through which `squorum-push` and the API front end reach this node in order
+//! to make outgoing calls.
+
+mod endpoints;
+mod reports;
+
+use std::net::SocketAddr;
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures::FutureExt;
+use futures::future::select_all;
+use squorum_functions::{Activity, Assignment, EndpointError, PushHost, PushService, PushSettings};
+use squorum_identities::Identities;
+use squorum_records::RecordError;
+use squorum_store::Store;
+use squorum_types::service::{QueueInfo, ServiceError};
+
+use crate::operations::Gateway;
+
+/// Maximum time between checks of the assignment. No notification is sent for some changes, such as
+/// the end of a network partition.
+const RECHECK_INTERVAL: Duration = Duration::from_secs(1);
+
+/// The settings and statistics of this node's outgoing calls.
+pub(crate) struct PushState {
+    settings: Arc<PushSettings>,
+    settings_digest: u64,
+    activity: Activity,
+}
+
+impl PushState {
+    pub(crate) fn new(settings: Arc<PushSettings>) -> PushState {
+        PushState {
+            settings_digest: settings.digest(),
+            settings,
+            activity: Activity::default(),
+        }
+    }
+}
+
+impl<S: Store> PushService for Gateway<S> {
+    fn push_settings(&self) -> &PushSettings {
+        &self.push.settings
+    }
+
+    async fn resolve_endpoint(
+        &self,
+        host: &str,
+        port: u16,
+    ) -> Result<Vec<SocketAddr>, EndpointError> {
+        self.checked_addresses(host, port).await
+    }
+}
+
+impl<S: Store> PushHost for Gateway<S> {
+    fn push_activity(&self) -> &Activity {
+        &self.push.activity
+    }
+
+    async fn next_assignment(&self, seen: &Assignment) -> Assignment {
+        let (meta, shards) = (&self.groups.meta, &self.groups.shards);
+        let leaderships = shards.iter().map(|shard| shard.group.watch_leadership());
+        let mut leaderships = Vec::from_iter(leaderships.chain([meta.group.watch_leadership()]));
+        loop {
+            let applied = meta.next_applied();
+            let assignment = self.assignment();
+            if assignment != *seen {
+                return assignment;
+            }
+            let changes = leaderships.iter_mut().map(|it| it.changed().boxed());
+            tokio::select! {
+                biased;
+                () = applied => {}
+                // The channel is closed when its group stops, which disables this branch.
+                (Ok(()), ..) = select_all(changes) => {}
+                () = tokio::time::sleep(RECHECK_INTERVAL) => {}
+            }
+        }
+    }
+
+    async fn wait_for_messages(&self, queue: &QueueInfo) -> Result<(), ServiceError> {
+        self.wait_until_deliverable(queue).await
+    }
+
+    async fn wait_for_recent_records(&self) -> Result<(), RecordError> {
+        self.records.access().await.map(drop)
+    }
+}
+
+impl<S: Store> Gateway<S> {
+    fn assignment(&self) -> Assignment {
+        let is_active = !self.cluster.view.is_cut_off();
+        let (meta, shards) = (&self.groups.meta, &self.groups.shards);
+        let leads = shards
+            .iter()
+            .map(|shard| shard.group.leadership().ready_to_serve);
+        Assignment {
+            metadata_version: meta.group.applied_index().unwrap_or_default(),
+            leads_metadata: is_active && meta.group.leadership().ready_to_serve,
+            leads_shard: leads.map(|leads| is_active && leads).collect(),
+        }
+    }
+}

@@ -1,0 +1,148 @@
+//! A function that is defined in the node's settings and is called over HTTP.
+
+use std::fmt;
+use std::sync::Arc;
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
+
+use bytes::Bytes;
+use http::header::{AUTHORIZATION, CONTENT_TYPE, USER_AGENT};
+use http::{HeaderValue, Request};
+use squorum_aws_client::NodeCredentials;
+use squorum_functions::{Format, FunctionSettings};
+use squorum_types::Region;
+use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+use tokio::time::{Instant, timeout_at};
+
+use super::response::interpret;
+use super::{Function, Invocation, Outcome, PAYLOAD_BYTES_MAX};
+use crate::client::{BodyLimit, HttpClient, Transport, TransportError, post_to};
+
+const AGENT: &str = concat!("Squorum/", env!("CARGO_PKG_VERSION"));
+/// Additional time for Lambda or an emulator to report the function's own timeout.
+const INVOKE_GRACE: Duration = Duration::from_secs(2);
+const CONNECT_TIMEOUT_MAX: Duration = Duration::from_secs(3);
+
+/// A configured function. Clones share its concurrency limit and its connections.
+#[derive(Clone)]
+pub(crate) struct RemoteFunction(Arc<Shared>);
+
+struct Shared {
+    settings: FunctionSettings,
+    slots: Arc<Semaphore>,
+    transport: Arc<dyn Transport>,
+    credentials: NodeCredentials,
+}
+
+impl RemoteFunction {
+    /// Creates a function that is called through `transport`, or over the network if that is `None`.
+    pub(crate) fn new(settings: FunctionSettings, transport: Option<Arc<dyn Transport>>) -> Self {
+        // The attempt to connect must time out before the call does. Otherwise an unreachable
+        // function would look like one that hangs, and its messages would become dead letters.
+        let connect_timeout = CONNECT_TIMEOUT_MAX.min(settings.timeout / 2);
+        let client = || HttpClient::for_function(connect_timeout, settings.concurrency as usize);
+        RemoteFunction(Arc::new(Shared {
+            slots: Arc::new(Semaphore::new(settings.concurrency as usize)),
+            transport: transport.unwrap_or_else(|| Arc::new(client())),
+            credentials: NodeCredentials::default(),
+            settings,
+        }))
+    }
+
+    pub(crate) fn settings(&self) -> &FunctionSettings {
+        &self.0.settings
+    }
+
+    async fn request(&self, invocation: Invocation) -> Result<Request<Bytes>, String> {
+        let settings = self.settings();
+        let mut request = post_to(&settings.url, invocation.payload)?;
+        let headers = request.headers_mut();
+        headers.insert(CONTENT_TYPE, HeaderValue::from_static("application/json"));
+        headers.insert(USER_AGENT, HeaderValue::from_static(AGENT));
+        headers.extend(invocation.headers);
+        if let Some((user, password)) = settings.url.credentials() {
+            let value = http_auth::basic::encode_credentials(&user, &password);
+            headers.extend(HeaderValue::try_from(value).map(|value| (AUTHORIZATION, value)));
+        }
+        match &settings.signing_region {
+            Some(region) => Box::pin(self.sign(request, region)).await,
+            None => Ok(request),
+        }
+    }
+
+    async fn sign(
+        &self,
+        request: Request<Bytes>,
+        region: &Region,
+    ) -> Result<Request<Bytes>, String> {
+        let found = self.0.credentials.get(region.as_str()).await;
+        let found = found.map_err(|error| format!("cannot load AWS credentials: {error}"))?;
+        let credentials = squorum_sigv4::Credentials {
+            access_key_id: found.access_key_id().to_owned(),
+            secret: found.secret_access_key().to_owned(),
+            token: found.session_token().map(str::to_owned),
+        };
+        let now = SystemTime::now().duration_since(UNIX_EPOCH);
+        let now_ms = now.unwrap_or_default().as_millis() as u64;
+        let (mut head, body) = request.into_parts();
+        squorum_sigv4::sign(
+            &mut head,
+            &body,
+            &credentials,
+            region.as_str(),
+            "lambda",
+            now_ms,
+        );
+        Ok(Request::from_parts(head, body))
+    }
+}
+
+impl Function for RemoteFunction {
+    type Slot = OwnedSemaphorePermit;
+
+    async fn reserve(&self) -> OwnedSemaphorePermit {
+        let slot = Arc::clone(&self.0.slots).acquire_owned().await;
+        slot.expect("the semaphore is never closed")
+    }
+
+    async fn invoke(&self, _: &mut OwnedSemaphorePermit, invocation: Invocation) -> Outcome {
+        let FunctionSettings {
+            format, timeout, ..
+        } = *self.settings();
+        let request = match self.request(invocation).await {
+            Ok(request) => request,
+            Err(reason) => return Outcome::unavailable(reason),
+        };
+        let grace = if format == Format::Invoke {
+            INVOKE_GRACE
+        } else {
+            Duration::ZERO
+        };
+        let limit = match format {
+            Format::Sqsd => BodyLimit::Ignore,
+            Format::Invoke | Format::Http => BodyLimit::Bytes(PAYLOAD_BYTES_MAX),
+        };
+        let response = self.0.transport.post(request, limit);
+        match timeout_at(Instant::now() + timeout + grace, response).await {
+            Ok(Ok(response)) => {
+                if response.status() == http::StatusCode::FORBIDDEN {
+                    self.0.credentials.expire();
+                }
+                interpret(format, response)
+            }
+            Ok(Err(error @ TransportError::NotConnected(_))) => {
+                Outcome::unavailable(error.to_string())
+            }
+            Ok(Err(error)) => Outcome::Failed(error.to_string()),
+            Err(_) => {
+                let seconds = timeout.as_secs();
+                Outcome::Failed(format!("the function timed out after {seconds} s"))
+            }
+        }
+    }
+}
+
+impl fmt::Debug for RemoteFunction {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.settings().fmt(f)
+    }
+}

@@ -1,0 +1,92 @@
+//! Reads the partial batch response of a function that has `ReportBatchItemFailures`.
+
+use std::collections::BTreeMap;
+
+use squorum_topics::json::{Document, Value};
+use squorum_types::MessageId;
+use thiserror::Error;
+
+/// A mistake in the response, which fails the whole batch.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
+pub(super) enum InvalidResponse {
+    #[error("the function's response is not valid JSON")]
+    NotJson,
+    #[error("batchItemFailures in the function's response is not a list")]
+    NotAList,
+    #[error("an itemIdentifier in the function's response is missing or is not in the batch")]
+    UnknownItem,
+}
+
+/// Returns, for each of the messages with the given IDs, whether the response reports it as failed.
+pub(super) fn read(
+    response: &[u8],
+    ids: impl IntoIterator<Item = MessageId>,
+) -> Result<Vec<bool>, InvalidResponse> {
+    let document = str::from_utf8(response).ok().and_then(Document::parse);
+    let document = document.ok_or(InvalidResponse::NotJson)?;
+    let ids = Vec::from_iter(ids);
+    let failures = document.root().get("batchItemFailures");
+    let items = match failures.map(|failures| failures.value()) {
+        None | Some(Value::Null) => return Ok(vec![false; ids.len()]),
+        Some(Value::Array(items)) => items,
+        Some(_) => return Err(InvalidResponse::NotAList),
+    };
+    let mut has_failed = BTreeMap::from_iter(ids.iter().map(|id| (id.to_string(), false)));
+    for item in items {
+        let Some(Value::String(id)) = item.get("itemIdentifier").map(|id| id.value()) else {
+            return Err(InvalidResponse::UnknownItem);
+        };
+        *has_failed
+            .get_mut(&*id)
+            .ok_or(InvalidResponse::UnknownItem)? = true;
+    }
+    Ok(ids.iter().map(|id| has_failed[&id.to_string()]).collect())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const IDS: [MessageId; 2] = [MessageId([1; 16]), MessageId([2; 16])];
+
+    #[test]
+    fn a_response_without_failures_means_that_every_message_succeeded() {
+        for response in [
+            "{}",
+            "null",
+            r#""ok""#,
+            r#"{"batchItemFailures":[]}"#,
+            r#"{"batchItemFailures":null}"#,
+            r#"{"BatchItemFailures":[{"itemIdentifier":"x"}]}"#,
+        ] {
+            assert_eq!(
+                read(response.as_bytes(), IDS),
+                Ok(vec![false; 2]),
+                "{response}"
+            );
+        }
+    }
+
+    #[test]
+    fn only_the_named_messages_fail() {
+        let item = format!(r#"{{"itemIdentifier":"{}"}}"#, IDS[1]);
+        let response = format!(r#"{{"batchItemFailures":[{item},{item}]}}"#);
+        assert_eq!(read(response.as_bytes(), IDS), Ok(vec![false, true]));
+    }
+
+    #[test]
+    fn a_malformed_response_fails_the_whole_batch() {
+        assert_eq!(read(b"OK", IDS), Err(InvalidResponse::NotJson));
+        for failures in [
+            "{}",
+            r#"["x"]"#,
+            r#"[{"foo":"x"}]"#,
+            r#"[{"itemIdentifier":""}]"#,
+            r#"[{"itemIdentifier":null}]"#,
+            r#"[{"itemIdentifier":"x"}]"#,
+        ] {
+            let response = format!(r#"{{"batchItemFailures":{failures}}}"#);
+            assert!(read(response.as_bytes(), IDS).is_err(), "{failures}");
+        }
+    }
+}

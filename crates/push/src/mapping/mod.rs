@@ -1,0 +1,209 @@
+//! Invokes a function with batches of messages from a queue.
+
+mod event;
+mod item_failures;
+mod sqsd;
+#[cfg(test)]
+mod tests;
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use squorum_functions::{CallResult, EventFilter};
+use squorum_types::QueueArn;
+use squorum_types::service::ReceivedMessage;
+use tokio::time::Instant;
+
+use self::event::{EventFormat, text_of};
+use crate::dispatch::{Feedback, Held, LEASE_MARGIN};
+use crate::{Batch, Budget, Consumer, Function, Invocation, Outcome, Plan, Recorder, Source, Turn};
+
+/// Minimum time before a failed message is delivered again, even if the queue's visibility timeout
+/// has already ended.
+const RETRY_DELAY_MIN: Duration = Duration::from_secs(1);
+/// The margin that Lambda adds if the queue's visibility timeout does not cover the window.
+const WINDOW_MARGIN: Duration = Duration::from_secs(30);
+
+/// The settings of a mapping, together with those of its queue and its function.
+#[derive(Debug)]
+pub struct MappingOptions {
+    pub queue: QueueArn,
+    /// The queue's visibility timeout, which determines when a failed message is delivered again.
+    pub visibility_timeout: Duration,
+    pub batch_size: usize,
+    pub window: Duration,
+    pub filter: EventFilter,
+    pub reports_item_failures: bool,
+    pub concurrency_max: u32,
+    pub function_timeout: Duration,
+    /// Whether to send each message in a request of its own, as `sqsd` does, instead of in an event.
+    pub is_sqsd: bool,
+}
+
+/// Passes the messages of a queue to a function in the way that Lambda does.
+#[derive(Debug)]
+pub struct MappingConsumer<F> {
+    function: F,
+    options: MappingOptions,
+    format: EventFormat,
+    plan: Plan,
+}
+
+/// The messages of one call, divided by their result.
+#[derive(Default)]
+struct Processed {
+    succeeded: Vec<Held>,
+    failed: Vec<Held>,
+}
+
+impl<F: Function> MappingConsumer<F> {
+    pub fn new(
+        function: F,
+        mut options: MappingOptions,
+        budget: Budget,
+        recorder: Recorder,
+    ) -> Self {
+        if options.is_sqsd {
+            (options.batch_size, options.window) = (1, Duration::ZERO);
+            options.reports_item_failures = false;
+        }
+        let needed = options.window + options.function_timeout;
+        if !options.window.is_zero() && needed > options.visibility_timeout {
+            options.visibility_timeout = needed + WINDOW_MARGIN;
+        }
+        MappingConsumer {
+            function,
+            format: EventFormat::new(&options.queue, !options.window.is_zero()),
+            plan: Plan {
+                batch_size: options.batch_size,
+                window: options.window,
+                timeout: options.function_timeout,
+                concurrency_max: options.concurrency_max,
+                budget,
+                recorder,
+            },
+            options,
+        }
+    }
+
+    /// Calls the function with the first of the waiting messages, and removes those messages from
+    /// `waiting`. Returns `None`, and removes nothing, if the function is unavailable.
+    async fn call(
+        &self,
+        slot: &mut F::Slot,
+        waiting: &mut Vec<Held>,
+        turn: &Turn,
+    ) -> Option<Processed> {
+        let (invocation, count) = match self.options.is_sqsd {
+            true => (
+                sqsd::request(&self.options.queue.name, &waiting[0].message),
+                1,
+            ),
+            false => {
+                let (event, count) = self.format.event(waiting.iter().map(|it| &it.message));
+                (Invocation::event(event), count)
+            }
+        };
+        let (recorder, started_at) = (&self.plan.recorder, Instant::now());
+        let has_failed = match self.function.invoke(slot, invocation).await {
+            Outcome::Unavailable {
+                reason,
+                retry_after,
+            } => {
+                recorder.call(CallResult::Throttle(&reason), started_at);
+                turn.report(Feedback::Unavailable { retry_after });
+                return None;
+            }
+            Outcome::Returned(response) if self.options.reports_item_failures => {
+                let ids = waiting[..count].iter().map(|it| it.message.id);
+                item_failures::read(&response, ids).map_err(|error| error.to_string())
+            }
+            Outcome::Returned(_) => Ok(vec![false; count]),
+            Outcome::Failed(reason) => Err(reason),
+        };
+        let (result, feedback) = match &has_failed {
+            Ok(_) => (CallResult::Success, Feedback::Success),
+            Err(reason) if self.options.reports_item_failures => {
+                (CallResult::Error(reason), Feedback::Neutral)
+            }
+            Err(reason) => (CallResult::Error(reason), Feedback::Error),
+        };
+        recorder.call(result, started_at);
+        turn.report(feedback);
+        let has_failed = has_failed.unwrap_or_else(|_| vec![true; count]);
+        let mut processed = Processed::default();
+        for (held, has_failed) in waiting.drain(..count).zip(has_failed) {
+            match has_failed {
+                true => processed.failed.push(held),
+                false => processed.succeeded.push(held),
+            }
+        }
+        recorder.count(|it| &it.delivered, processed.succeeded.len());
+        recorder.count(|it| &it.failed, processed.failed.len());
+        Some(processed)
+    }
+
+    /// Deletes the messages that succeeded. The others become visible when the queue's visibility
+    /// timeout has passed since they were received.
+    async fn settle(&self, batch: &Batch<impl Source>, processed: Processed) {
+        let remaining = |held: &Held| {
+            let timeout = self.options.visibility_timeout;
+            RETRY_DELAY_MIN.max(timeout.saturating_sub(held.received_at.elapsed()))
+        };
+        let succeeded = Vec::from_iter(processed.succeeded.iter().map(|it| &it.message));
+        // Delete first, so that a FIFO group does not start again with a message that succeeded.
+        batch.delete(succeeded).await;
+        batch.hide(&processed.failed, remaining).await;
+    }
+}
+
+impl<F: Function> Consumer for MappingConsumer<F> {
+    type Slot = F::Slot;
+
+    fn plan(&self) -> &Plan {
+        &self.plan
+    }
+
+    fn reserve(&self, _is_first: bool) -> impl Future<Output = F::Slot> + Send {
+        self.function.reserve()
+    }
+
+    fn accepts(&self, message: &ReceivedMessage) -> bool {
+        let filter = &self.options.filter;
+        filter.is_empty() || filter.accepts(&text_of(&message.body), &self.format.metadata(message))
+    }
+
+    /// Processes a batch. A batch that is too large for one event takes several calls in turn.
+    async fn consume<S: Source>(&self, mut slot: F::Slot, mut batch: Batch<S>, turn: Turn) {
+        let mut waiting = batch.take();
+        while let Some(mut processed) = self.call(&mut slot, &mut waiting, &turn).await {
+            if self.options.queue.name.is_fifo() {
+                skip_failed_groups(&mut waiting, &mut processed.failed);
+            }
+            // A failure must count as a receive, or the message would never become a dead letter.
+            if waiting.is_empty() || !processed.failed.is_empty() {
+                batch.confirm();
+            }
+            if waiting.is_empty() {
+                drop((slot, turn));
+                return self.settle(&batch, processed).await;
+            }
+            self.settle(&batch, processed).await;
+            if !batch
+                .hide(&waiting, |_| self.plan.timeout + LEASE_MARGIN)
+                .await
+            {
+                // The lease may have ended, and another consumer may have the messages by now.
+                break;
+            }
+        }
+        batch.restore(&waiting).await;
+    }
+}
+
+/// Moves the waiting messages whose group has a failed message to `failed`, so that they do not
+/// overtake it.
+fn skip_failed_groups(waiting: &mut Vec<Held>, failed: &mut Vec<Held>) {
+    let groups = BTreeSet::from_iter(failed.iter().map(|it| it.message.group_id.clone()));
+    failed.extend(waiting.extract_if(.., |it| groups.contains(&it.message.group_id)));
+}

@@ -1,0 +1,145 @@
+//! Lists the mappings and subscriptions for which this node is the runner.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use prost::Message;
+use squorum_functions::{Assignment, FunctionArn, PushHost};
+use squorum_proto::push::{Mapping, PushSubscription};
+use squorum_records::{Record, RecordKey};
+use squorum_topics::{SubscriptionArn, delivery_queue};
+use squorum_types::QueueArn;
+use squorum_types::service::{QueueInfo, ServiceError};
+
+use super::source::service_error;
+
+const PAGE_LENGTH: usize = 256;
+
+/// Everything on which a running job depends. The job is restarted if any of it changes.
+#[derive(Clone, Debug, PartialEq)]
+pub(super) struct Job {
+    pub(super) kind: JobKind,
+    /// The key and the revision of the record that defines the job.
+    pub(super) record: (RecordKey, u64),
+    pub(super) function: Option<FunctionArn>,
+    /// The queue to receive from, or `None` if it does not exist.
+    pub(super) queue: Option<Arc<QueueInfo>>,
+}
+
+#[derive(Clone, Debug, PartialEq)]
+pub(super) enum JobKind {
+    Mapping(Box<Mapping>),
+    Subscription(SubscriptionArn),
+}
+
+/// Returns this node's jobs, keyed by the UUID of the mapping or the ARN of the subscription.
+pub(super) async fn assigned(
+    host: &impl PushHost,
+    assignment: &Assignment,
+) -> Result<BTreeMap<String, Job>, ServiceError> {
+    let mut jobs = BTreeMap::new();
+    if !assignment.leads_shard.contains(&true) {
+        return Ok(jobs);
+    }
+    let mut mappings = Pages::new(squorum_functions::records::all_mappings(), mapping_key);
+    while let Some(page) = mappings.next(host).await? {
+        for Record { revision, value } in page {
+            let function = FunctionArn::parse(&value.function_arn);
+            let is_assigned =
+                |it: &FunctionArn| value.is_enabled && assignment.is_runner_of(it.name());
+            if let (Some(function), Some(queue)) = (
+                function.filter(is_assigned),
+                QueueArn::parse(&value.queue_arn),
+            ) {
+                let id = value.uuid.clone();
+                let job = Job {
+                    record: (mapping_key(&value), revision),
+                    function: Some(function),
+                    queue: find_queue(host, &queue).await?,
+                    kind: JobKind::Mapping(Box::new(value)),
+                };
+                jobs.insert(id, job);
+            }
+        }
+    }
+    let mut subscriptions = subscription_pages();
+    while let Some(page) = subscriptions.next(host).await? {
+        for Record { revision, value } in page {
+            let function = FunctionArn::parse(&value.function_arn);
+            let key = function
+                .as_ref()
+                .map_or(value.arn.as_str(), FunctionArn::name);
+            if let Some(arn) =
+                SubscriptionArn::parse(&value.arn).filter(|_| assignment.is_runner_of(key))
+            {
+                let job = Job {
+                    record: (subscription_key(&value), revision),
+                    function,
+                    queue: find_queue(host, &delivery_queue::arn(&arn)).await?,
+                    kind: JobKind::Subscription(arn),
+                };
+                // A delivery queue is missing only briefly, while it is being created or deleted.
+                jobs.extend(job.queue.is_some().then_some((value.arn, job)));
+            }
+        }
+    }
+    Ok(jobs)
+}
+
+/// Looks up a queue in the local replica.
+pub(super) async fn find_queue(
+    host: &impl PushHost,
+    arn: &QueueArn,
+) -> Result<Option<Arc<QueueInfo>>, ServiceError> {
+    match host.recipient(arn).await {
+        Err(ServiceError::QueueDoesNotExist) => Ok(None),
+        found => found.map(Some),
+    }
+}
+
+pub(super) fn subscription_pages() -> Pages<PushSubscription> {
+    Pages::new(
+        squorum_topics::records::push_subscription(""),
+        subscription_key,
+    )
+}
+
+fn subscription_key(subscription: &PushSubscription) -> RecordKey {
+    squorum_topics::records::push_subscription(&subscription.arn)
+}
+
+fn mapping_key(mapping: &Mapping) -> RecordKey {
+    use squorum_functions::records;
+    let arn = records::arn_of(mapping);
+    records::mapping(&arn.expect("a mapping is validated before it is stored"))
+}
+
+/// Reads all records with a key prefix, one page at a time.
+pub(super) struct Pages<T> {
+    prefix: RecordKey,
+    key_of: fn(&T) -> RecordKey,
+    after: Option<RecordKey>,
+}
+
+impl<T: Message + Default> Pages<T> {
+    fn new(prefix: RecordKey, key_of: fn(&T) -> RecordKey) -> Pages<T> {
+        Pages {
+            prefix,
+            key_of,
+            after: None,
+        }
+    }
+
+    pub(super) async fn next(
+        &mut self,
+        host: &impl PushHost,
+    ) -> Result<Option<Vec<Record<T>>>, ServiceError> {
+        if self.after.is_some() {
+            tokio::task::yield_now().await;
+        }
+        let page = host.list::<T>(&self.prefix, self.after.as_ref(), PAGE_LENGTH);
+        let page = page.map_err(service_error)?;
+        self.after = page.last().map(|last| (self.key_of)(&last.value));
+        Ok(self.after.is_some().then_some(page))
+    }
+}

@@ -1,0 +1,145 @@
+//! Runs the jobs that are assigned to this node.
+//!
+//! Each function, and each subscription to a URL, is hashed to a shard. The leader of that shard is
+//! its *runner*, so a Raft election moves the job when a node fails. A deposed runner stops
+//! receiving but finishes its calls, which means that two nodes can briefly run the same job. That
+//! is safe, because they are ordinary competing consumers.
+
+mod jobs;
+mod launcher;
+mod repair;
+mod source;
+
+use std::collections::BTreeMap;
+use std::fmt;
+use std::sync::Arc;
+use std::time::Duration;
+
+use squorum_functions::{Assignment, PushHost};
+use tokio::sync::watch;
+use tokio::task::JoinSet;
+use tokio::time::{Instant, sleep, timeout};
+
+use self::jobs::Job;
+use self::launcher::{IdleReason, Launcher};
+use crate::{DeadLetterPolicy, Transport};
+
+/// Maximum time to wait for the calls in progress at shutdown.
+const SHUTDOWN_GRACE: Duration = Duration::from_secs(10);
+/// Minimum time between two scans of the records.
+const SCAN_PAUSE_MIN: Duration = Duration::from_millis(20);
+/// The pause after a scan is this many times as long as the scan, which limits its share of the CPU.
+const SCAN_PAUSE_FACTOR: u32 = 10;
+const SCAN_PAUSE_MAX: Duration = Duration::from_secs(1);
+
+pub struct RunnerOptions {
+    /// Maximum number of concurrent requests for all HTTP subscriptions together.
+    pub http_requests_max: usize,
+    pub may_dead_letter: DeadLetterPolicy,
+    /// A replacement for the network, or `None` to make real requests.
+    pub transport: Option<Arc<dyn Transport>>,
+}
+
+impl RunnerOptions {
+    pub const HTTP_REQUESTS_MAX: usize = 512;
+}
+
+/// Delivers messages for the mappings and subscriptions that are assigned to a node.
+pub struct Runner<H> {
+    host: Arc<H>,
+    launcher: Launcher<H>,
+    /// The assigned jobs. Dropping a job's sender stops it.
+    jobs: BTreeMap<String, (Job, watch::Sender<bool>)>,
+    /// The tasks of the assigned jobs, and of stopped jobs that are finishing their calls.
+    tasks: JoinSet<()>,
+}
+
+impl<H: PushHost> Runner<H> {
+    pub fn new(host: Arc<H>, options: RunnerOptions) -> Runner<H> {
+        Runner {
+            launcher: Launcher::new(Arc::clone(&host), options),
+            host,
+            jobs: BTreeMap::new(),
+            tasks: JoinSet::new(),
+        }
+    }
+
+    /// Runs until `shutdown` completes, and then waits a limited time for the calls in progress.
+    /// The messages of any remaining calls are returned to their queues.
+    pub async fn run(mut self, shutdown: impl Future<Output = ()>) {
+        let host = Arc::clone(&self.host);
+        tokio::select! {
+            biased;
+            () = shutdown => {}
+            () = self.follow_assignments() => {}
+            () = repair::run(&*host) => {}
+        }
+        self.jobs.clear();
+        let finished = async { while self.tasks.join_next().await.is_some() {} };
+        if timeout(SHUTDOWN_GRACE, finished).await.is_err() {
+            tracing::warn!("stopping without waiting any longer for functions and HTTP endpoints");
+            self.tasks.shutdown().await;
+            // Give the node time to undo the receives of the abandoned calls.
+            sleep(SCAN_PAUSE_MAX).await;
+        }
+    }
+
+    async fn follow_assignments(&mut self) {
+        let mut seen = Assignment::default();
+        loop {
+            seen = self.host.next_assignment(&seen).await;
+            let started_at = Instant::now();
+            let is_complete = match jobs::assigned(&*self.host, &seen).await {
+                Ok(assigned) => self.reconcile(assigned),
+                Err(error) => {
+                    tracing::warn!(%error, "could not read the mappings and subscriptions");
+                    false
+                }
+            };
+            let mut pause = started_at.elapsed() * SCAN_PAUSE_FACTOR;
+            if !is_complete {
+                (seen, pause) = (Assignment::default(), SCAN_PAUSE_MAX);
+            }
+            sleep(pause.clamp(SCAN_PAUSE_MIN, SCAN_PAUSE_MAX)).await;
+        }
+    }
+
+    /// Stops the jobs that have changed or are no longer assigned, and starts the new ones. Returns
+    /// `false` if a job could not be started and should be tried again.
+    fn reconcile(&mut self, assigned: BTreeMap<String, Job>) -> bool {
+        while self.tasks.try_join_next().is_some() {}
+        let activity = self.host.push_activity();
+        activity.retain(|id| assigned.contains_key(id));
+        self.jobs
+            .retain(|id, (job, _)| assigned.get(id) == Some(job));
+        let mut is_complete = true;
+        for (id, job) in assigned {
+            if self.jobs.contains_key(&id) {
+                continue;
+            }
+            let (stop, stopped) = watch::channel(false);
+            match self.launcher.launch(&id, &job, stopped) {
+                Ok(task) => drop(self.tasks.spawn(task)),
+                Err(IdleReason::Unreadable(_)) => {
+                    is_complete = false;
+                    continue;
+                }
+                Err(reason) => tracing::info!(id, %reason, "a mapping or subscription is idle"),
+            }
+            self.jobs.insert(id, (job, stop));
+        }
+        is_complete
+    }
+}
+
+impl<H> fmt::Debug for Runner<H> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Runner").finish_non_exhaustive()
+    }
+}
+
+impl fmt::Debug for RunnerOptions {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("RunnerOptions").finish_non_exhaustive()
+    }
+}

@@ -1,0 +1,82 @@
+//! Receives from a queue through the local node.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use squorum_functions::PushHost;
+use squorum_records::{RecordError, RecordKey};
+use squorum_types::Caller;
+use squorum_types::service::{
+    Authorized, ChangeVisibilityEntry, Delivery, MessageError, QueueInfo, ReceiveRequest,
+    ServiceError,
+};
+use tokio::time::timeout;
+
+use crate::Source;
+
+/// Maximum time between receives. The node wakes us when a message arrives, so this matters only if
+/// its own replica of the queue has stalled.
+const WAIT_MAX: Duration = Duration::from_secs(300);
+
+pub(super) struct LocalSource<H> {
+    pub(super) host: Arc<H>,
+    pub(super) caller: Caller,
+    pub(super) queue: Authorized<Arc<QueueInfo>>,
+    /// The key and the revision of the record from which the job was started.
+    pub(super) record: (RecordKey, u64),
+}
+
+impl<H: PushHost> LocalSource<H> {
+    fn is_current(&self) -> Result<bool, RecordError> {
+        let (key, revision) = &self.record;
+        let found = self.host.read(key)?;
+        Ok(found.is_some_and(|(current, _)| current == *revision))
+    }
+}
+
+impl<H: PushHost> Source for LocalSource<H> {
+    async fn ready(&self) {
+        // If waiting fails, the receive that follows reports the error.
+        let _ = timeout(WAIT_MAX, self.host.wait_for_messages(&self.queue)).await;
+    }
+
+    /// Receives messages, unless the mapping has changed. The runner stops an outdated job only
+    /// after a short delay, but a client that has disabled a mapping expects no further calls.
+    async fn receive(&self, mut request: ReceiveRequest) -> Result<Delivery, ServiceError> {
+        self.host
+            .wait_for_recent_records()
+            .await
+            .map_err(service_error)?;
+        if !self.is_current().map_err(service_error)? {
+            return Ok(Delivery::empty());
+        }
+        request.wait_time_seconds = Some(0);
+        match self.host.receive(&self.caller, &self.queue, request).await {
+            Err(ServiceError::OverLimit | ServiceError::QueueDoesNotExist) => Ok(Delivery::empty()),
+            received => received,
+        }
+    }
+
+    async fn delete(
+        &self,
+        handles: Vec<String>,
+    ) -> Result<Vec<Result<(), MessageError>>, ServiceError> {
+        self.host.delete(&self.caller, &self.queue, handles).await
+    }
+
+    async fn change_visibility(
+        &self,
+        entries: Vec<ChangeVisibilityEntry>,
+    ) -> Result<Vec<Result<(), MessageError>>, ServiceError> {
+        self.host
+            .change_visibility(&self.caller, &self.queue, entries)
+            .await
+    }
+}
+
+pub(super) fn service_error(error: RecordError) -> ServiceError {
+    match error {
+        RecordError::Unavailable { reason } => ServiceError::Unavailable { reason },
+        RecordError::Internal { reason } => ServiceError::Internal { reason },
+    }
+}

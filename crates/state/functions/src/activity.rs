@@ -1,0 +1,189 @@
+//! Statistics about the calls that this node makes. The runner writes them, and the metrics, the
+//! status and the admin API read them.
+
+use std::collections::BTreeMap;
+use std::ops::Bound;
+use std::sync::Arc;
+use std::time::Duration;
+
+use parking_lot::Mutex;
+use squorum_proto::push::JobReport;
+use squorum_types::measure::{Counter, DurationHistogram};
+use squorum_types::{Timestamp, printable};
+
+/// Maximum number of topics that have their own metrics.
+const TOPICS_MAX: usize = 500;
+/// Maximum length of a recorded error, which may quote a function's response.
+const ERROR_CHARACTERS_MAX: usize = 300;
+/// A job is reported as failing once this many consecutive calls have failed.
+const FAILURES_REPORTED: u64 = 3;
+
+/// The function or topic that a set of metrics describes.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Subject {
+    /// All calls to the function with this configured name.
+    Function(String),
+    /// The calls for the subscriptions of the topic with this ARN.
+    Topic(String),
+    /// The calls for all topics that exceed the limit on individual metrics.
+    OtherTopics,
+}
+
+#[derive(Debug, Default)]
+pub struct CallMetrics {
+    /// The number of completed calls, including errors and throttles.
+    pub calls: Counter,
+    pub errors: Counter,
+    /// The number of calls that found the function throttled or unavailable.
+    pub throttles: Counter,
+    pub durations: DurationHistogram,
+    /// The number of messages that were processed successfully.
+    pub delivered: Counter,
+    /// The number of times that a message was processed unsuccessfully.
+    pub failed: Counter,
+    /// The number of messages that were deleted because they did not pass a mapping's filter.
+    pub filtered_out: Counter,
+    /// The numbers of undeliverable notifications that did and did not reach a dead-letter queue.
+    pub dead_letters: Counter,
+    pub dropped: Counter,
+}
+
+/// The result of one call. A failure carries its description.
+#[derive(Clone, Copy, Debug)]
+pub enum CallResult<'a> {
+    Success,
+    Error(&'a str),
+    Throttle(&'a str),
+}
+
+/// The statistics of all jobs on this node.
+#[derive(Debug, Default)]
+pub struct Activity {
+    jobs: Mutex<BTreeMap<String, JobActivity>>,
+    metrics: Mutex<BTreeMap<Subject, Arc<CallMetrics>>>,
+}
+
+/// The statistics of one job. Cheap to clone.
+#[derive(Clone, Debug, Default)]
+pub struct JobActivity {
+    report: Arc<Mutex<JobReport>>,
+    metrics: Vec<Arc<CallMetrics>>,
+}
+
+impl Activity {
+    /// Registers a job, or updates its description. A job that is already registered keeps its
+    /// counts and its last error.
+    pub fn register(&self, description: JobReport, subjects: Vec<Subject>) -> JobActivity {
+        let metrics = subjects.into_iter().map(|it| self.metrics_of(it)).collect();
+        let mut jobs = self.jobs.lock();
+        let job = jobs.entry(description.id.clone()).or_default();
+        job.metrics = metrics;
+        let mut report = job.report.lock();
+        report.id = description.id;
+        report.queue_arn = description.queue_arn;
+        report.queue = description.queue;
+        report.function = description.function;
+        report.idle_reason = description.idle_reason;
+        job.clone()
+    }
+
+    /// Unregisters the jobs for whose IDs `is_kept` returns `false`.
+    pub fn retain(&self, is_kept: impl Fn(&str) -> bool) {
+        self.jobs.lock().retain(|id, _| is_kept(id));
+    }
+
+    /// Returns the metrics of a subject, creating them if necessary.
+    pub fn metrics_of(&self, mut subject: Subject) -> Arc<CallMetrics> {
+        let mut metrics = self.metrics.lock();
+        if matches!(subject, Subject::Topic(_))
+            && !metrics.contains_key(&subject)
+            && metrics.range(Subject::Topic(String::new())..).count() >= TOPICS_MAX
+        {
+            subject = Subject::OtherTopics;
+        }
+        Arc::clone(metrics.entry(subject).or_default())
+    }
+
+    pub fn metrics(&self) -> BTreeMap<Subject, Arc<CallMetrics>> {
+        self.metrics.lock().clone()
+    }
+
+    /// Returns up to `count_max` jobs whose IDs start with `prefix` and sort after `after`.
+    pub fn jobs(&self, prefix: &str, after: &str, count_max: usize) -> Vec<JobReport> {
+        let start = match after < prefix {
+            true => Bound::Included(prefix),
+            false => Bound::Excluded(after),
+        };
+        let jobs = self.jobs.lock();
+        let found = jobs.range::<str, _>((start, Bound::Unbounded));
+        let found = found.take_while(|(id, _)| id.starts_with(prefix));
+        let reports = found.map(|(_, job)| job.report.lock().clone());
+        reports.take(count_max).collect()
+    }
+
+    /// Returns the first `count_max` jobs that are idle or failing, and the number of all such jobs.
+    pub fn problems(&self, count_max: usize) -> (Vec<JobReport>, u32) {
+        let (mut first, mut count) = (Vec::new(), 0);
+        for job in self.jobs.lock().values() {
+            let report = job.report.lock();
+            if has_problem(&report) {
+                count += 1;
+                first.extend((first.len() < count_max).then(|| report.clone()));
+            }
+        }
+        (first, count)
+    }
+}
+
+/// Returns `true` if a job is idle or its calls keep failing.
+pub fn has_problem(job: &JobReport) -> bool {
+    !job.idle_reason.is_empty() || job.consecutive_failures >= FAILURES_REPORTED
+}
+
+impl JobActivity {
+    /// Adds to one of the counters of the job's function and topic.
+    pub fn count(&self, counter: fn(&CallMetrics) -> &Counter, count: usize) {
+        for metrics in &self.metrics {
+            counter(metrics).add(count as u64);
+        }
+    }
+
+    /// Records a completed call, and returns the number of consecutive failures.
+    pub fn record_call(&self, result: CallResult<'_>, duration: Duration, now: Timestamp) -> u64 {
+        let is_error = u64::from(matches!(result, CallResult::Error(_)));
+        let is_throttle = u64::from(matches!(result, CallResult::Throttle(_)));
+        for metrics in &self.metrics {
+            metrics.calls.increment();
+            metrics.errors.add(is_error);
+            metrics.throttles.add(is_throttle);
+            metrics.durations.record(duration);
+        }
+        let mut report = self.report.lock();
+        report.calls += 1;
+        report.errors += is_error;
+        report.throttles += is_throttle;
+        drop(report);
+        match result {
+            CallResult::Error(error) | CallResult::Throttle(error) => {
+                self.record_failure(error, now)
+            }
+            CallResult::Success => {
+                let mut report = self.report.lock();
+                (report.consecutive_failures, report.failing_since_ms) = (0, 0);
+                0
+            }
+        }
+    }
+
+    /// Records a failure, and returns the number of consecutive failures.
+    pub fn record_failure(&self, error: &str, now: Timestamp) -> u64 {
+        let error: String = error.chars().take(ERROR_CHARACTERS_MAX).collect();
+        let mut report = self.report.lock();
+        if report.consecutive_failures == 0 {
+            report.failing_since_ms = now.0;
+        }
+        report.consecutive_failures += 1;
+        (report.last_error, report.last_error_at_ms) = (printable::line(&error).into(), now.0);
+        report.consecutive_failures
+    }
+}

@@ -1,0 +1,58 @@
+//! Storage of event source mappings as records in the metadata group. The record keys are part of
+//! the on-disk format and must never change.
+
+use squorum_proto::push::Mapping;
+use squorum_records::{Change, Record, RecordKey, RecordKind};
+use squorum_types::{AccountId, QueueArn};
+
+use crate::MappingArn;
+
+/// Returns the key of a `Mapping` record. An ARN with an empty UUID gives the key prefix of all
+/// mappings in the account and region.
+pub fn mapping(arn: &MappingArn) -> RecordKey {
+    RecordKey::new(RecordKind::Mapping, &[arn.to_string().as_bytes()])
+}
+
+/// Returns the key prefix of all mappings.
+pub fn all_mappings() -> RecordKey {
+    RecordKey::all_of(RecordKind::Mapping)
+}
+
+/// Returns the key of the index record that reserves the mapping's combination of queue and
+/// function. The record's value is the mapping's UUID.
+pub fn pair(mapping: &Mapping) -> RecordKey {
+    let name = [&*mapping.account, &mapping.queue_arn, &mapping.function_arn].join(" ");
+    RecordKey::new(RecordKind::MappingPair, &[name.as_bytes()])
+}
+
+/// Returns the ARN of a mapping, or `None` if the record is corrupt.
+pub fn arn_of(mapping: &Mapping) -> Option<MappingArn> {
+    Some(MappingArn {
+        region: QueueArn::parse(&mapping.queue_arn)?.region,
+        account: AccountId::parse(&mapping.account)?,
+        uuid: mapping.uuid.clone(),
+    })
+}
+
+/// Returns the change that replaces the mapping `old` with `new`. Pass `None` as `old` to create a
+/// mapping, and as `new` to delete one.
+///
+/// The change conflicts if the mapping was modified concurrently, or if another mapping already
+/// connects the same queue and function.
+pub fn replace(arn: &MappingArn, old: Option<&Record<Mapping>>, new: Option<&Mapping>) -> Change {
+    let key = mapping(arn);
+    let mut change = Change::default().expect(&key, old.map_or(0, |old| old.revision));
+    let (old_pair, new_pair) = (old.map(|old| pair(&old.value)), new.map(pair));
+    if old_pair != new_pair {
+        if let Some(pair) = old_pair {
+            change = change.remove(&pair);
+        }
+        if let Some(pair) = new_pair {
+            change = change.put(&pair, &Record::new(arn.uuid.clone()));
+        }
+    }
+    match new {
+        Some(new) => change.overwrite(&key, new),
+        None => change.remove(&key),
+    }
+}

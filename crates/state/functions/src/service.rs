@@ -1,0 +1,73 @@
+use std::net::SocketAddr;
+
+use squorum_records::{RecordError, Records};
+use squorum_topics::Topics;
+use squorum_types::service::{Messages, QueueInfo, Queues, ServiceError};
+use thiserror::Error;
+use twox_hash::XxHash3_64;
+
+use crate::{Activity, PushSettings};
+
+/// The operations that the API front end needs in order to validate mappings and subscriptions.
+pub trait PushService: Send + Sync + 'static {
+    fn push_settings(&self) -> &PushSettings;
+
+    /// Resolves the host of a subscription's URL, and applies the [address rules](crate::address)
+    /// to the result. A caller must connect to the returned addresses without resolving the name
+    /// again.
+    fn resolve_endpoint(
+        &self,
+        host: &str,
+        port: u16,
+    ) -> impl Future<Output = Result<Vec<SocketAddr>, EndpointError>> + Send;
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Error)]
+pub enum EndpointError {
+    #[error("cannot resolve the host name: {0}")]
+    Unresolvable(String),
+    #[error("{address} is {reason}")]
+    Forbidden {
+        address: SocketAddr,
+        reason: &'static str,
+    },
+}
+
+/// The operations that the runner of mappings and subscriptions needs from its node.
+pub trait PushHost: PushService + Messages + Queues + Topics + Records {
+    fn push_activity(&self) -> &Activity;
+
+    /// Waits until the assignment differs from `seen`, and returns the new one.
+    fn next_assignment(&self, seen: &Assignment) -> impl Future<Output = Assignment> + Send;
+
+    /// Waits until a receive from the queue would probably return messages. Waiting receives
+    /// nothing and costs no CPU time.
+    fn wait_for_messages(
+        &self,
+        queue: &QueueInfo,
+    ) -> impl Future<Output = Result<(), ServiceError>> + Send;
+
+    /// Waits until this node's records are as recent as they must be to authorize a request.
+    fn wait_for_recent_records(&self) -> impl Future<Output = Result<(), RecordError>> + Send;
+}
+
+/// The state of the cluster that determines which jobs a node runs.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Assignment {
+    /// A number that changes whenever a queue or a record changes.
+    pub metadata_version: u64,
+    /// Whether this node leads the metadata group.
+    pub leads_metadata: bool,
+    /// For each shard, whether this node leads it.
+    pub leads_shard: Vec<bool>,
+}
+
+impl Assignment {
+    /// Returns `true` if this node is the runner for `key`, which is the name of a function or the
+    /// ARN of a subscription. All nodes must choose the same shard, so the hash must never change.
+    pub fn is_runner_of(&self, key: &str) -> bool {
+        let hash = XxHash3_64::oneshot(key.as_bytes());
+        let shard = hash.checked_rem(self.leads_shard.len() as u64);
+        shard.is_some_and(|shard| self.leads_shard[shard as usize])
+    }
+}
