@@ -33,6 +33,12 @@ AREAS = {
         steps=[Step("install moto", ["scripts/install-peer-servers", "moto"])],
         runs=[["--numprocesses=4"]],
     ),
+    "functions": Area(
+        "event source mappings and Lambda runtimes",
+        crates=["function-runner", "functions", "push"],
+        tests=["functions", "runtimes"],
+        runs=[["--numprocesses=2"]],
+    ),
     "state": Area(
         "the queue and metadata state machines",
         crates=["meta", "queue"],

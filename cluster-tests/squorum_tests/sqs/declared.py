@@ -29,8 +29,9 @@ IAM_VALUES: dict[str, object] = {
 
 
 def declared_actions(service: str) -> set[str]:
-    """Returns the variants of the enum that the code generator writes."""
-    source = "sqs/generated/names.rs" if service == "sqs" else f"{service}/generated.rs"
+    """Returns the variants of the enum that lists the actions of a service."""
+    special = {"sqs": "sqs/generated/names.rs", "lambda": "lambda/route.rs"}
+    source = special.get(service, f"{service}/generated.rs")
     text = (ROOT / "crates/api/aws/src" / source).read_text()
     return set(re.findall(r"\w+", text.split("enum Action {")[1].split("}")[0]))
 
