@@ -181,6 +181,7 @@ ROUTES = {
     ("GET", "/queues/{account}/{name}/messages"): True,
     ("GET", "/topics"): True,
     ("GET", "/topics/{account}/{name}"): True,
+    ("GET", "/functions"): True,
     ("POST", "/nodes"): True,
     ("POST", "/upgrade"): True,
     ("GET", "/access"): False,

@@ -296,6 +296,7 @@ ADMIN = {
     ("GET", "/queues/{account}/{name}/messages"): "PeekMessages",
     ("GET", "/topics"): "GetStatus",
     ("GET", "/topics/{account}/{name}"): "GetStatus",
+    ("GET", "/functions"): "GetStatus",
     ("GET", "/policy/explain"): "ExplainPolicy",
     ("GET", "/keys"): "GetStatus",
     ("POST", "/keys"): "RotateKeys",
