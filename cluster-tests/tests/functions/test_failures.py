@@ -125,9 +125,10 @@ def test_retry_after_is_limited_to_30_seconds(connect, queue, function):
 
 
 def test_https_needs_a_trusted_certificate_for_the_right_name(connect, queue, take):
-    connect(source := queue(), take("https"))
+    trusted = connect(source := queue(), take("https"))
     source.send()
     wait_until_empty(source)
+    trusted.delete()
     for function in (take("wrong-name"), take("wrong-ca")):
         mapping = connect(source, function)
         source.send()

@@ -9,6 +9,7 @@ import pytest
 
 from squorum_tests.nodes.leaders import settled
 from squorum_tests.nodes.node import Node
+from squorum_tests.programs.background import wait_for
 from squorum_tests.programs.function import Function, write_configuration
 from squorum_tests.sqs import client
 from squorum_tests.sqs.access_keys import OTHER_ACCOUNTS, ROOT, AccessKey, root_of
@@ -157,6 +158,21 @@ def test_a_queue_policy_can_admit_another_account(node, api, queue, functions):
     with pytest.raises(theirs.exceptions.ClientError):
         theirs.tag_resource(Resource=ours.arn, Tags={"a": "b"})
     assert ours.tags() == {}
+
+
+def test_a_queue_owner_revokes_another_accounts_mapping_through_the_policy(node, queue):
+    source, account = queue(), OTHER_ACCOUNTS[0]
+    policy = document(allow(CONSUME, source.arn, Principal={"AWS": account}))
+    source.set(Policy=policy)
+    mapping = Mapping(lambda_at(node.endpoint, root_of(account)), source.arn, "billing")
+    source.set(Policy="")
+    wait_for(lambda: "push-idle" in node.admin_get("/status", 30)[1])
+    source.send()
+    assert source.counters() == (1, 0, 0)
+    with denied("sqs:"):
+        mapping.update(Enabled=True)
+    source.set(Policy=policy)
+    wait_until_empty(source)
 
 
 def test_every_call_is_audited(node, api, user, queue):

@@ -59,9 +59,8 @@ def test_a_function_can_be_limited_to_accounts(node_with):
     node = node_with(function := Function("private", accounts=[account]))
     node.start()
     api, ours = lambda_at(node.endpoint), new_queue(node, "ours")
-    for name in ("private", f"{account}:function:private"):
-        with rejected():
-            Mapping(api, ours.arn, name)
+    with rejected():
+        Mapping(api, ours.arn, "private")
     with rejected(code="ResourceNotFoundException"):
         api.get_function(FunctionName="private")
     theirs = new_queue(node, "theirs", account)

@@ -86,13 +86,18 @@ def test_paths_under_the_prefix_are_allowed(guarded, listener, path, requested):
     "path",
     [
         *("", "/", "/snsx", "/SNS", "/other/sns", "?/sns", "/sns/..", "/sns/../other"),
-        *("/sns/%2e%2E/other", "/sns/..%2fother", "/sns/..%5Cother", "/sns/..\\other"),
+        *("/sns/%2e%2E/other", "/sns/..%2fother", "/sns/..%5Cother"),
         "/sns/..;/other",
     ],
 )
 def test_paths_outside_the_prefix_are_rejected(guarded, listener, path):
     with not_allowed():
         subscribe(guarded, listener.url + path)
+
+
+def test_a_backslash_is_not_taken_for_a_slash(guarded, listener):
+    with refused("InvalidParameter"):
+        subscribe(guarded, listener.url + "/sns/..\\other")
 
 
 def test_scheme_host_and_port_must_be_equal(guarded, listener):

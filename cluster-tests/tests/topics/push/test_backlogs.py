@@ -82,7 +82,7 @@ def test_delivery_queues_are_invisible(limited_node, route):
     assert [queue["name"] for queue in json.loads(listed)["queues"]] == ["only"]
     for path, label in (("/metrics", "queue"), ("/metrics?names=cloudwatch", "queue_name")):
         text = limited_node.admin_get(path, 30)[1]
-        assert set(re.findall(f'[{{,]{label}="([^"]*)"', text)) <= {"only"}
+        assert set(re.findall(f'[{{,]{label}="([^"]*)"', text)) <= {"only", "(others)"}
 
 
 def test_the_backlog_is_deleted_with_its_subscription(limited_node, route):

@@ -31,6 +31,9 @@ const REQUESTS_MAX: usize = 16;
 /// Number of attempts to delete or return a message, and the pause between them.
 const ATTEMPTS_MAX: u32 = 4;
 const RETRY_PAUSE: Duration = Duration::from_millis(250);
+/// Time for which a receive may outlast the window. A remote receive that is cancelled while it is
+/// being answered cannot be undone.
+const FILL_GRACE: Duration = Duration::from_secs(1);
 /// The pause after an unexpectedly empty receive while a batch is being filled.
 const FILL_PAUSE: Duration = Duration::from_millis(20);
 
@@ -93,6 +96,10 @@ impl<S: Source> Batch<S> {
         }
     }
 
+    pub(crate) fn source(&self) -> &S {
+        &self.source
+    }
+
     pub(super) fn is_empty(&self) -> bool {
         self.messages.is_empty()
     }
@@ -113,7 +120,12 @@ impl<S: Source> Batch<S> {
         {
             // A receive can take seconds during a failover, and the lease of the messages that we
             // already have does not allow for that.
-            match timeout_at(deadline, self.receive(plan, Some(deadline), &accepts)).await {
+            match timeout_at(
+                deadline + FILL_GRACE,
+                self.receive(plan, Some(deadline), &accepts),
+            )
+            .await
+            {
                 Ok(Ok(0)) => sleep(FILL_PAUSE).await,
                 Ok(Ok(_)) => {}
                 Ok(Err(_)) | Err(_) => break,

@@ -7,8 +7,6 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
-/// The concurrency limit of a new job, as on AWS.
-const INITIAL_LIMIT: u32 = 5;
 /// Maximum number of concurrent receives for one job.
 const RECEIVES_MAX: u32 = 8;
 
@@ -42,6 +40,22 @@ pub(super) enum Yield {
     Failed,
 }
 
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Concurrency {
+    pub(crate) initial: u32,
+    pub(crate) max: u32,
+}
+
+impl Concurrency {
+    /// Returns limits that start at five concurrent calls, as Lambda's do.
+    pub(crate) fn rising_to(max: u32) -> Concurrency {
+        Concurrency {
+            initial: max.min(5),
+            max,
+        }
+    }
+}
+
 #[derive(Debug)]
 pub(super) struct Flow {
     /// The number of batches that are being received or processed, and its limits.
@@ -65,11 +79,11 @@ pub(super) struct Flow {
 impl Flow {
     /// `fills_gradually` indicates that the job has a batching window. Such a job receives one batch
     /// at a time, because several would compete for messages and none would fill up.
-    pub(super) fn new(limit_max: u32, fills_gradually: bool, now: Instant) -> Flow {
+    pub(super) fn new(concurrency: Concurrency, fills_gradually: bool, now: Instant) -> Flow {
         Flow {
             running: 0,
-            limit: INITIAL_LIMIT.min(limit_max),
-            limit_max,
+            limit: concurrency.initial,
+            limit_max: concurrency.max,
             receiving: 0,
             receive_limit: 1,
             receive_limit_max: if fills_gradually { 1 } else { RECEIVES_MAX },
@@ -79,6 +93,15 @@ impl Flow {
             call_at: now,
             paused_at: None,
         }
+    }
+
+    /// Starts over with the limits of `new`, but still counts the batches in progress.
+    pub(super) fn restart(&mut self, new: Flow) {
+        *self = Flow {
+            running: self.running,
+            receiving: self.receiving,
+            ..new
+        };
     }
 
     /// Returns the earliest time at which the next batch may start, or `None` if a limit has been
@@ -158,7 +181,7 @@ mod tests {
     #[test]
     fn the_limit_rises_with_successes_and_is_halved_by_errors() {
         let now = Instant::now();
-        let mut flow = Flow::new(8, false, now);
+        let mut flow = Flow::new(Concurrency::rising_to(8), false, now);
         let (success, error) = (Feedback::Success, Feedback::Error);
         let calls = [
             success,
@@ -181,7 +204,7 @@ mod tests {
     #[test]
     fn an_unavailable_function_is_probed_at_growing_intervals() {
         let mut now = Instant::now();
-        let mut flow = Flow::new(100, false, now);
+        let mut flow = Flow::new(Concurrency::rising_to(100), false, now);
         let pauses = [(); 11].map(|()| {
             flow.called(UNAVAILABLE, now, now);
             let before = std::mem::replace(&mut now, flow.next_start().unwrap());
@@ -203,7 +226,7 @@ mod tests {
     fn concurrent_failures_cause_a_single_pause() {
         let started_at = Instant::now();
         let now = started_at + Duration::from_millis(1);
-        let mut flow = Flow::new(100, false, started_at);
+        let mut flow = Flow::new(Concurrency::rising_to(100), false, started_at);
         (0..20).for_each(|_| flow.called(UNAVAILABLE, started_at, now));
         assert_eq!(flow.next_start(), Some(now + Duration::from_millis(100)));
     }
@@ -211,7 +234,7 @@ mod tests {
     #[test]
     fn receives_overlap_only_while_there_is_a_backlog() {
         let now = Instant::now();
-        let mut flow = Flow::new(100, false, now);
+        let mut flow = Flow::new(Concurrency::rising_to(100), false, now);
         flow.start();
         assert_eq!(flow.next_start(), None);
         flow.received(Yield::Full, now);

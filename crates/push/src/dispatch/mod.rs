@@ -18,7 +18,7 @@ use tokio::time::{Instant, sleep_until};
 
 pub(crate) use self::batch::Held;
 pub use self::batch::{Batch, Budget};
-pub(crate) use self::flow::Feedback;
+pub(crate) use self::flow::{Concurrency, Feedback};
 use self::flow::{Flow, Yield};
 pub use self::source::Source;
 use crate::Recorder;
@@ -34,7 +34,7 @@ pub struct Plan {
     pub(crate) window: Duration,
     /// The longest time that a call can take.
     pub(crate) timeout: Duration,
-    pub(crate) concurrency_max: u32,
+    pub(crate) concurrency: Concurrency,
     pub(crate) budget: Budget,
     pub(crate) recorder: Recorder,
 }
@@ -64,6 +64,21 @@ pub trait Consumer: Send + Sync + 'static {
     ) -> impl Future<Output = ()> + Send;
 }
 
+/// The flow control of a job. It is kept when the job restarts with new settings, so that the calls
+/// in progress still count against the concurrency limit.
+#[derive(Clone, Debug)]
+pub(crate) struct FlowControl(watch::Sender<Flow>);
+
+impl Default for FlowControl {
+    fn default() -> FlowControl {
+        FlowControl(watch::Sender::new(Flow::new(
+            Concurrency::rising_to(1),
+            false,
+            Instant::now(),
+        )))
+    }
+}
+
 /// Counts one batch against the job's concurrency limit until it is dropped.
 #[derive(Debug)]
 pub struct Turn {
@@ -90,17 +105,23 @@ impl Drop for Turn {
 ///
 /// Dropping the future abandons those calls and returns their messages to the queue.
 pub async fn dispatch<S: Source, C: Consumer>(source: S, consumer: C, stop: watch::Receiver<bool>) {
+    resume(source, consumer, FlowControl::default(), stop).await;
+}
+
+/// Like [`dispatch`], but takes over the flow control of an earlier run of the same job.
+pub(crate) async fn resume<S: Source, C: Consumer>(
+    source: S,
+    consumer: C,
+    FlowControl(flow): FlowControl,
+    stop: watch::Receiver<bool>,
+) {
     let (source, consumer) = (Arc::new(source), Arc::new(consumer));
     let plan = consumer.plan();
-    let fills_gradually = !plan.window.is_zero();
-    let flow = watch::Sender::new(Flow::new(
-        plan.concurrency_max,
-        fills_gradually,
-        Instant::now(),
-    ));
+    let new = Flow::new(plan.concurrency, !plan.window.is_zero(), Instant::now());
+    flow.send_modify(|flow| flow.restart(new));
     // A task outlives its turn while it deletes messages. It holds its share of the memory budget
     // until then, but we also limit the number of tasks in case the messages are tiny.
-    let tasks_max = 2 * plan.concurrency_max as usize + 16;
+    let tasks_max = 2 * plan.concurrency.max as usize + 16;
     let mut tasks = JoinSet::new();
     loop {
         while tasks.try_join_next().is_some() {}
@@ -170,7 +191,9 @@ async fn take_turn<S: Source, C: Consumer>(
     let mut batch = Batch::new(source, consumer.plan());
     let filled = tokio::select! {
         biased;
-        () = stopped(stop) => return,
+        () = stopped(stop) => {
+            return turn.flow.send_modify(|flow| flow.received(Yield::Partial, Instant::now()));
+        }
         filled = batch.fill(consumer.plan(), |message| consumer.accepts(message)) => filled,
     };
     let found = filled.unwrap_or_else(|error| {

@@ -1,3 +1,5 @@
+use std::time::Duration;
+
 use squorum_types::service::{
     ChangeVisibilityEntry, Delivery, MessageError, ReceiveRequest, ServiceError,
 };
@@ -14,6 +16,11 @@ pub trait Source: Send + Sync + 'static {
         &self,
         request: ReceiveRequest,
     ) -> impl Future<Output = Result<Delivery, ServiceError>> + Send;
+
+    /// Returns the queue's current visibility timeout, if the source can tell without a request.
+    fn visibility_timeout(&self) -> impl Future<Output = Option<Duration>> + Send {
+        std::future::ready(None)
+    }
 
     fn delete(
         &self,

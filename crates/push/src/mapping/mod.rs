@@ -15,7 +15,7 @@ use squorum_types::service::ReceivedMessage;
 use tokio::time::Instant;
 
 use self::event::{EventFormat, text_of};
-use crate::dispatch::{Feedback, Held, LEASE_MARGIN};
+use crate::dispatch::{Concurrency, Feedback, Held, LEASE_MARGIN};
 use crate::{Batch, Budget, Consumer, Function, Invocation, Outcome, Plan, Recorder, Source, Turn};
 
 /// Minimum time before a failed message is delivered again, even if the queue's visibility timeout
@@ -29,6 +29,7 @@ const WINDOW_MARGIN: Duration = Duration::from_secs(30);
 pub struct MappingOptions {
     pub queue: QueueArn,
     /// The queue's visibility timeout, which determines when a failed message is delivered again.
+    /// This value is used only if the source does not know the current one.
     pub visibility_timeout: Duration,
     pub batch_size: usize,
     pub window: Duration,
@@ -67,10 +68,6 @@ impl<F: Function> MappingConsumer<F> {
             (options.batch_size, options.window) = (1, Duration::ZERO);
             options.reports_item_failures = false;
         }
-        let needed = options.window + options.function_timeout;
-        if !options.window.is_zero() && needed > options.visibility_timeout {
-            options.visibility_timeout = needed + WINDOW_MARGIN;
-        }
         MappingConsumer {
             function,
             format: EventFormat::new(&options.queue, !options.window.is_zero()),
@@ -78,7 +75,7 @@ impl<F: Function> MappingConsumer<F> {
                 batch_size: options.batch_size,
                 window: options.window,
                 timeout: options.function_timeout,
-                concurrency_max: options.concurrency_max,
+                concurrency: Concurrency::rising_to(options.concurrency_max),
                 budget,
                 recorder,
             },
@@ -146,13 +143,20 @@ impl<F: Function> MappingConsumer<F> {
     /// Deletes the messages that succeeded. The others become visible when the queue's visibility
     /// timeout has passed since they were received.
     async fn settle(&self, batch: &Batch<impl Source>, processed: Processed) {
-        let remaining = |held: &Held| {
-            let timeout = self.options.visibility_timeout;
-            RETRY_DELAY_MIN.max(timeout.saturating_sub(held.received_at.elapsed()))
-        };
         let succeeded = Vec::from_iter(processed.succeeded.iter().map(|it| &it.message));
         // Delete first, so that a FIFO group does not start again with a message that succeeded.
         batch.delete(succeeded).await;
+        if processed.failed.is_empty() {
+            return;
+        }
+        let current = batch.source().visibility_timeout().await;
+        let mut timeout = current.unwrap_or(self.options.visibility_timeout);
+        let needed = self.plan.window + self.plan.timeout;
+        if !self.plan.window.is_zero() && needed > timeout {
+            timeout = needed + WINDOW_MARGIN;
+        }
+        let remaining =
+            |held: &Held| RETRY_DELAY_MIN.max(timeout.saturating_sub(held.received_at.elapsed()));
         batch.hide(&processed.failed, remaining).await;
     }
 }

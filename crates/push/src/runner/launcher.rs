@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use futures::FutureExt;
 use futures::future::BoxFuture;
+use squorum_functions::records::policy_digest;
 use squorum_functions::{
     EndpointUrl, EventFilter, Format, FunctionArn, PushHost, SERVICE_PRINCIPAL, Subject,
 };
@@ -21,9 +22,10 @@ use super::RunnerOptions;
 use super::jobs::{Job, JobKind};
 use super::source::LocalSource;
 use crate::client::{HttpClient, Resolver};
+use crate::dispatch::{FlowControl, resume};
 use crate::function::RemoteFunction;
 use crate::subscription::{CONCURRENCY_MAX, Endpoint, HttpDelivery, SubscriptionConsumer};
-use crate::{Budget, DeadLetterPolicy, MappingConsumer, MappingOptions, Recorder, dispatch};
+use crate::{Budget, DeadLetterPolicy, MappingConsumer, MappingOptions, Recorder};
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 
@@ -45,6 +47,10 @@ pub(super) enum IdleReason {
     NoFunction,
     #[error("the URL is not allowed; set --push-allow on every node")]
     NotAllowed,
+    #[error(
+        "the policy of the other account's queue has changed; update the mapping to authorize it again"
+    )]
+    PolicyChanged,
     #[error("the subscription has been deleted")]
     NoSubscription,
     #[error("the stored settings are invalid")]
@@ -99,9 +105,10 @@ impl<H: PushHost> Launcher<H> {
         &self,
         id: &str,
         job: &Job,
+        flow: FlowControl,
         stop: watch::Receiver<bool>,
     ) -> Result<Task, IdleReason> {
-        let task = self.task(job, self.register(id, job, None), stop);
+        let task = self.task(job, self.register(id, job, None), flow, stop);
         if let Err(reason) = &task {
             self.register(id, job, Some(reason));
         }
@@ -142,6 +149,7 @@ impl<H: PushHost> Launcher<H> {
         &self,
         job: &Job,
         recorder: Recorder,
+        flow: FlowControl,
         stop: watch::Receiver<bool>,
     ) -> Result<Task, IdleReason> {
         let queue = job.queue.as_ref().ok_or(IdleReason::NoQueue)?;
@@ -162,7 +170,7 @@ impl<H: PushHost> Launcher<H> {
                     queue.account.clone(),
                     queue.region.clone(),
                 );
-                Ok(dispatch(source(caller), consumer, stop).boxed())
+                Ok(resume(source(caller), consumer, flow, stop).boxed())
             }
             JobKind::Subscription(arn) => {
                 let (endpoint, budget) = self.endpoint(job, arn)?;
@@ -175,7 +183,13 @@ impl<H: PushHost> Launcher<H> {
                     budget,
                     recorder,
                 );
-                Ok(dispatch(source(delivery_queue::caller(&arn.topic)), consumer, stop).boxed())
+                Ok(resume(
+                    source(delivery_queue::caller(&arn.topic)),
+                    consumer,
+                    flow,
+                    stop,
+                )
+                .boxed())
             }
         }
     }
@@ -213,6 +227,9 @@ fn mapping_options(
     queue: &QueueInfo,
     function: &RemoteFunction,
 ) -> Result<MappingOptions, IdleReason> {
+    if ![0, policy_digest(queue)].contains(&mapping.queue_policy_digest) {
+        return Err(IdleReason::PolicyChanged);
+    }
     let settings = function.settings();
     let seconds = |seconds: u32| Duration::from_secs(seconds.into());
     Ok(MappingOptions {

@@ -22,6 +22,7 @@ use tokio::time::{Instant, sleep, timeout};
 
 use self::jobs::Job;
 use self::launcher::{IdleReason, Launcher};
+use crate::dispatch::FlowControl;
 use crate::{DeadLetterPolicy, Transport};
 
 /// Maximum time to wait for the calls in progress at shutdown.
@@ -48,10 +49,16 @@ impl RunnerOptions {
 pub struct Runner<H> {
     host: Arc<H>,
     launcher: Launcher<H>,
-    /// The assigned jobs. Dropping a job's sender stops it.
-    jobs: BTreeMap<String, (Job, watch::Sender<bool>)>,
+    jobs: BTreeMap<String, AssignedJob>,
     /// The tasks of the assigned jobs, and of stopped jobs that are finishing their calls.
     tasks: JoinSet<()>,
+}
+
+struct AssignedJob {
+    job: Job,
+    flow: FlowControl,
+    /// Dropping this sender stops the job.
+    _stop: watch::Sender<bool>,
 }
 
 impl<H: PushHost> Runner<H> {
@@ -110,15 +117,19 @@ impl<H: PushHost> Runner<H> {
         while self.tasks.try_join_next().is_some() {}
         let activity = self.host.push_activity();
         activity.retain(|id| assigned.contains_key(id));
-        self.jobs
-            .retain(|id, (job, _)| assigned.get(id) == Some(job));
+        self.jobs.retain(|id, _| assigned.contains_key(id));
         let mut is_complete = true;
         for (id, job) in assigned {
-            if self.jobs.contains_key(&id) {
+            if self.jobs.get(&id).is_some_and(|old| old.job == job) {
                 continue;
             }
+            let flow = self
+                .jobs
+                .remove(&id)
+                .map(|old| old.flow)
+                .unwrap_or_default();
             let (stop, stopped) = watch::channel(false);
-            match self.launcher.launch(&id, &job, stopped) {
+            match self.launcher.launch(&id, &job, flow.clone(), stopped) {
                 Ok(task) => drop(self.tasks.spawn(task)),
                 Err(IdleReason::Unreadable(_)) => {
                     is_complete = false;
@@ -126,7 +137,14 @@ impl<H: PushHost> Runner<H> {
                 }
                 Err(reason) => tracing::info!(id, %reason, "a mapping or subscription is idle"),
             }
-            self.jobs.insert(id, (job, stop));
+            self.jobs.insert(
+                id,
+                AssignedJob {
+                    job,
+                    flow,
+                    _stop: stop,
+                },
+            );
         }
         is_complete
     }

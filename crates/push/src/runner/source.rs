@@ -57,6 +57,13 @@ impl<H: PushHost> Source for LocalSource<H> {
         }
     }
 
+    async fn visibility_timeout(&self) -> Option<Duration> {
+        let queue = self.host.recipient(&self.queue.arn()).await.ok()?;
+        Some(Duration::from_secs(
+            queue.attributes.visibility_timeout_seconds.into(),
+        ))
+    }
+
     async fn delete(
         &self,
         handles: Vec<String>,

@@ -148,7 +148,8 @@ fn answer_challenge(
         password: &password,
         uri: request.uri().path_and_query()?.as_str(),
         method: request.method().as_str(),
-        body: Some(request.body()),
+        // Without a body, Digest uses `qop=auth`, which is the only form that all servers implement.
+        body: None,
     };
     client
         .build()

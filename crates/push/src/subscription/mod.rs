@@ -22,7 +22,7 @@ use tokio::time::{Instant, sleep_until};
 
 pub use self::dead_letter::DeadLetterPolicy;
 pub(crate) use self::http::{CONCURRENCY_MAX, HttpDelivery};
-use crate::dispatch::{Feedback, Held};
+use crate::dispatch::{Concurrency, Feedback, Held};
 use crate::function::RemoteFunction;
 use crate::{Batch, Budget, Consumer, Function, Invocation, Outcome, Plan, Recorder, Source, Turn};
 
@@ -83,9 +83,18 @@ impl<H: PushHost> SubscriptionConsumer<H> {
         budget: Budget,
         recorder: Recorder,
     ) -> Self {
-        let (timeout, concurrency_max) = match &endpoint {
-            Endpoint::Url(..) => (http::TIMEOUT, CONCURRENCY_MAX),
-            Endpoint::Function(it) => (it.settings().timeout, it.settings().concurrency),
+        let (timeout, concurrency) = match &endpoint {
+            Endpoint::Url(..) => (
+                http::TIMEOUT,
+                Concurrency {
+                    initial: CONCURRENCY_MAX,
+                    max: CONCURRENCY_MAX,
+                },
+            ),
+            Endpoint::Function(it) => (
+                it.settings().timeout,
+                Concurrency::rising_to(it.settings().concurrency),
+            ),
         };
         SubscriptionConsumer {
             host,
@@ -96,7 +105,7 @@ impl<H: PushHost> SubscriptionConsumer<H> {
                 batch_size: 1,
                 window: Duration::ZERO,
                 timeout,
-                concurrency_max,
+                concurrency,
                 budget,
                 recorder,
             },

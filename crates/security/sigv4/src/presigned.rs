@@ -27,7 +27,7 @@ const VERSION_2: [&str; 2] = ["AWSAccessKeyId", "Signature"];
 pub(crate) struct Presigned<'a> {
     /// The signature parameters, indexed by lowercase name.
     parameters: HashMap<Vec<u8>, Cow<'a, [u8]>>,
-    /// Whether any parameter name occurs more than once, ignoring case.
+    /// Whether any parameter other than `tagKeys` occurs more than once, ignoring case.
     pub(crate) has_duplicates: bool,
 }
 
@@ -42,7 +42,10 @@ impl<'a> Presigned<'a> {
         let mut seen = HashSet::new();
         for (name, value) in parameters(query) {
             let name = name.to_ascii_lowercase();
-            presigned.has_duplicates |= !seen.insert(seen.hasher().hash_one(&name));
+            // Lambda's `UntagResource` repeats `tagKeys`. Its values are a set, so their order does
+            // not matter.
+            presigned.has_duplicates |=
+                !seen.insert(seen.hasher().hash_one(&name)) && name != b"tagkeys";
             let mut known = FIELDS.iter().chain(&VERSION_2).chain([&EXPIRES, &TOKEN]);
             if known.any(|known| known.as_bytes().eq_ignore_ascii_case(&name)) {
                 presigned.parameters.insert(name, value);

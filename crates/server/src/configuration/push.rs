@@ -90,13 +90,12 @@ impl FunctionTable {
             let context = "sigv4-region must be the name of a region, for example eu-west-1";
             settings.signing_region = Some(Region::parse(region).context(context)?);
         }
-        let accounts = self
-            .accounts
-            .iter()
-            .map(|account| AccountId::parse(account));
-        let accounts = accounts.collect::<Option<_>>();
-        settings.accounts =
-            accounts.context("accounts must be a list of twelve-digit account IDs")?;
+        for account in &self.accounts {
+            let context = || format!("invalid account {account:?}: expected twelve digits");
+            settings
+                .accounts
+                .push(AccountId::parse(account).with_context(context)?);
+        }
         Ok(settings)
     }
 }

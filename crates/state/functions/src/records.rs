@@ -3,7 +3,9 @@
 
 use squorum_proto::push::Mapping;
 use squorum_records::{Change, Record, RecordKey, RecordKind};
+use squorum_types::service::QueueInfo;
 use squorum_types::{AccountId, QueueArn};
+use twox_hash::XxHash3_64;
 
 use crate::MappingArn;
 
@@ -32,6 +34,15 @@ pub fn arn_of(mapping: &Mapping) -> Option<MappingArn> {
         account: AccountId::parse(&mapping.account)?,
         uuid: mapping.uuid.clone(),
     })
+}
+
+/// Returns the value of `Mapping::queue_policy_digest` for a queue, which is never 0.
+///
+/// The owner of a queue cannot delete another account's mapping. Binding the mapping to the policy
+/// that allowed it lets the owner revoke the access by changing that policy.
+pub fn policy_digest(queue: &QueueInfo) -> u64 {
+    let policy = queue.attributes.policy.as_deref().unwrap_or_default();
+    XxHash3_64::oneshot(policy.as_bytes()).max(1)
 }
 
 /// Returns the change that replaces the mapping `old` with `new`. Pass `None` as `old` to create a

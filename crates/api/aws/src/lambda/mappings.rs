@@ -49,6 +49,7 @@ pub(super) async fn create(context: &Context<'_, impl Backend>) -> Result<Value,
     let function = authorized_function(context, function)?;
     let queue = authorized_queue(context, &queue).await?;
     settings::check(&mapping, &queue, function)?;
+    mapping.queue_policy_digest = policy_digest(context, &queue);
     if backend
         .scan(&own_prefix(context), None, MAPPINGS_MAX)?
         .len()
@@ -92,6 +93,7 @@ pub(super) async fn update(context: &Context<'_, impl Backend>) -> Result<Value,
         if let Some(queue) = &queue {
             let function = FunctionArn::parse(&new.function_arn).ok_or(AccessError::Internal)?;
             settings::check(&new, queue, authorized_function(context, &function)?)?;
+            new.queue_policy_digest = policy_digest(context, queue);
         }
         check_unique(backend, &new)?;
         new.modified_at_ms = backend.now().0;
@@ -136,6 +138,12 @@ pub(super) fn list(context: &Context<'_, impl Backend>) -> Result<Value, LambdaE
         value("EventSourceArn").is_none_or(|arn| arn == mapping.queue_arn)
             && function.as_ref().is_none_or(is_of_function)
     };
+    let is_uuid = |text: &str| {
+        text.len() == 36 && text.bytes().all(|it| it == b'-' || it.is_ascii_hexdigit())
+    };
+    if value("Marker").is_some_and(|marker| !is_uuid(marker)) {
+        return Err(invalid("The marker is invalid."));
+    }
     let key = |uuid: &str| records::mapping(&own_arn(context, uuid.to_owned()));
     let (mut found, mut after) = (Vec::new(), value("Marker").map(key));
     while found.len() <= count {
@@ -226,6 +234,14 @@ async fn authorized_queue(
              not exist.",
         )
     })
+}
+
+fn policy_digest(context: &Context<'_, impl Backend>, queue: &QueueInfo) -> u64 {
+    let call = context.call;
+    match call.requester().is_enforced() && queue.account != call.caller.account {
+        true => records::policy_digest(queue),
+        false => 0,
+    }
 }
 
 /// Checks that no other mapping connects the same queue and function.

@@ -9,13 +9,14 @@ use squorum_records::{ChangeError, Record};
 use squorum_types::Feature;
 use squorum_types::service::Authorized;
 
-use super::error::{JSON, invalid};
+use super::error::{JSON, invalid, violation};
 use super::route::Action;
 use super::{LambdaError, Route, functions, mappings, render, tags};
 use crate::backend::Backend;
 use crate::protocol::{Response, echo, truncate};
 
 const KIND: &str = "AWS::Lambda::EventSourceMapping";
+const ARN_RULE: &str = "satisfy regular expression pattern: arn:(aws[a-zA-Z-]*):lambda:.+";
 /// Maximum size of a request body. The largest valid request has 10 filters and 50 tags.
 const BODY_BYTES_MAX: usize = 256 * 1024;
 
@@ -79,7 +80,7 @@ impl<'r> Operation<'r> {
             .take(tags::COUNT_MAX + 1);
         let tags =
             tags.map(|(key, value)| (truncate(key), truncate(value.as_str().unwrap_or_default())));
-        if self.route.action == Action::CreateMapping && tags.clone().next().is_some() {
+        if self.route.action == Action::CreateEventSourceMapping && tags.clone().next().is_some() {
             access
                 .additional
                 .push(("lambda:TagResource", Requirement::Allowed));
@@ -183,7 +184,9 @@ impl<S: Backend> squorum_pipeline::Operation<S> for Operation<'_> {
         let (route, caller) = (&self.route, &call.caller);
         let mut target = Target::default();
         match route.action {
-            Action::GetMapping | Action::UpdateMapping | Action::DeleteMapping => {
+            Action::GetEventSourceMapping
+            | Action::UpdateEventSourceMapping
+            | Action::DeleteEventSourceMapping => {
                 target.arn = Some(MappingArn {
                     region: caller.region.clone(),
                     account: caller.account.clone(),
@@ -191,6 +194,9 @@ impl<S: Backend> squorum_pipeline::Operation<S> for Operation<'_> {
                 });
             }
             Action::ListTags | Action::TagResource | Action::UntagResource => {
+                if !route.resource.starts_with("arn:") {
+                    return Err(violation(&route.resource, "resource", ARN_RULE));
+                }
                 let arn = MappingArn::parse(&route.resource).ok_or_else(|| {
                     let text = &route.resource;
                     invalid(format_args!(
@@ -202,8 +208,10 @@ impl<S: Backend> squorum_pipeline::Operation<S> for Operation<'_> {
             _ => {}
         }
         let name = match route.action {
-            Action::CreateMapping | Action::UpdateMapping => body["FunctionName"].as_str(),
-            Action::ListMappings => route.values("FunctionName").next(),
+            Action::CreateEventSourceMapping | Action::UpdateEventSourceMapping => {
+                body["FunctionName"].as_str()
+            }
+            Action::ListEventSourceMappings => route.values("FunctionName").next(),
             Action::GetFunction | Action::GetFunctionConfiguration => Some(route.resource.as_str()),
             _ => None,
         };
@@ -241,16 +249,16 @@ impl<S: Backend> squorum_pipeline::Operation<S> for Operation<'_> {
             target,
         };
         match route.action {
-            Action::CreateMapping
+            Action::CreateEventSourceMapping
                 if !Feature::PushDelivery.is_enabled_at(call.backend.feature_level()) =>
             {
                 Err(ChangeError::FeatureNotEnabled.into())
             }
-            Action::CreateMapping => mappings::create(context).await.map(Some),
-            Action::GetMapping => Ok(Some(render::settled(&context.mapping()?.1.value))),
-            Action::UpdateMapping => mappings::update(context).await.map(Some),
-            Action::DeleteMapping => mappings::delete(context).await.map(Some),
-            Action::ListMappings => mappings::list(context).map(Some),
+            Action::CreateEventSourceMapping => mappings::create(context).await.map(Some),
+            Action::GetEventSourceMapping => Ok(Some(render::settled(&context.mapping()?.1.value))),
+            Action::UpdateEventSourceMapping => mappings::update(context).await.map(Some),
+            Action::DeleteEventSourceMapping => mappings::delete(context).await.map(Some),
+            Action::ListEventSourceMappings => mappings::list(context).map(Some),
             Action::ListTags => tags::list(context).map(Some),
             Action::TagResource | Action::UntagResource => {
                 tags::change(context).await.map(|()| None)
@@ -271,7 +279,9 @@ impl<S: Backend> squorum_pipeline::Operation<S> for Operation<'_> {
             (Ok(None), _) => (204, String::new()),
             (
                 Ok(Some(body)),
-                Action::CreateMapping | Action::UpdateMapping | Action::DeleteMapping,
+                Action::CreateEventSourceMapping
+                | Action::UpdateEventSourceMapping
+                | Action::DeleteEventSourceMapping,
             ) => (202, body.to_string()),
             (Ok(Some(body)), _) => (200, body.to_string()),
         };

@@ -13,11 +13,11 @@ const PARAMETERS_MAX: usize = 128;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Action {
-    CreateMapping,
-    GetMapping,
-    UpdateMapping,
-    DeleteMapping,
-    ListMappings,
+    CreateEventSourceMapping,
+    GetEventSourceMapping,
+    UpdateEventSourceMapping,
+    DeleteEventSourceMapping,
+    ListEventSourceMappings,
     ListTags,
     TagResource,
     UntagResource,
@@ -51,11 +51,11 @@ impl Route {
         let segments = Vec::from_iter(path.trim_matches('/').splitn(5, '/'));
         let (action, resource) = match (head.method.as_str(), &segments[..]) {
             _ if !is_normal_path(path) => return Err(Box::new(Response::unknown_operation())),
-            ("POST", [VERSION, MAPPINGS]) => (Action::CreateMapping, ""),
-            ("GET", [VERSION, MAPPINGS]) => (Action::ListMappings, ""),
-            ("GET", [VERSION, MAPPINGS, uuid]) => (Action::GetMapping, *uuid),
-            ("PUT", [VERSION, MAPPINGS, uuid]) => (Action::UpdateMapping, *uuid),
-            ("DELETE", [VERSION, MAPPINGS, uuid]) => (Action::DeleteMapping, *uuid),
+            ("POST", [VERSION, MAPPINGS]) => (Action::CreateEventSourceMapping, ""),
+            ("GET", [VERSION, MAPPINGS]) => (Action::ListEventSourceMappings, ""),
+            ("GET", [VERSION, MAPPINGS, uuid]) => (Action::GetEventSourceMapping, *uuid),
+            ("PUT", [VERSION, MAPPINGS, uuid]) => (Action::UpdateEventSourceMapping, *uuid),
+            ("DELETE", [VERSION, MAPPINGS, uuid]) => (Action::DeleteEventSourceMapping, *uuid),
             ("GET", ["2017-03-31", "tags", arn]) => (Action::ListTags, *arn),
             ("POST", ["2017-03-31", "tags", arn]) => (Action::TagResource, *arn),
             ("DELETE", ["2017-03-31", "tags", arn]) => (Action::UntagResource, *arn),
@@ -86,11 +86,11 @@ impl Action {
     pub(super) fn declaration(self) -> squorum_pipeline::Action<'static> {
         use Category::{Read, Write};
         let (permission, category) = match self {
-            Action::CreateMapping => ("lambda:CreateEventSourceMapping", Write),
-            Action::GetMapping => ("lambda:GetEventSourceMapping", Read),
-            Action::UpdateMapping => ("lambda:UpdateEventSourceMapping", Write),
-            Action::DeleteMapping => ("lambda:DeleteEventSourceMapping", Write),
-            Action::ListMappings => ("lambda:ListEventSourceMappings", Read),
+            Action::CreateEventSourceMapping => ("lambda:CreateEventSourceMapping", Write),
+            Action::GetEventSourceMapping => ("lambda:GetEventSourceMapping", Read),
+            Action::UpdateEventSourceMapping => ("lambda:UpdateEventSourceMapping", Write),
+            Action::DeleteEventSourceMapping => ("lambda:DeleteEventSourceMapping", Write),
+            Action::ListEventSourceMappings => ("lambda:ListEventSourceMappings", Read),
             Action::ListTags => ("lambda:ListTags", Read),
             Action::TagResource => ("lambda:TagResource", Write),
             Action::UntagResource => ("lambda:UntagResource", Write),

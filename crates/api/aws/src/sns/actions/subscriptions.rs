@@ -127,6 +127,9 @@ pub(super) async fn unsubscribe(context: &Context<'_, impl Backend>) -> ActionRe
     let deactivated = context.service.update(plan).await?;
     if let Some(((topic, token), arn)) = deactivated.zip(context.target.subscription_arn.as_ref()) {
         let queue = Authorized::new(Box::pin(delivery_queue::create(context.service, arn)).await?);
+        // If the purge fails, the runner discards each notification when it comes up for delivery.
+        let caller = delivery_queue::caller(&arn.topic);
+        let _ = Box::pin(context.service.purge_queue(&caller, &queue)).await;
         let kind = ConfirmationKind::Unsubscribe(arn.id);
         confirmation::send_token(context, &topic, queue, kind, token).await?;
     }
