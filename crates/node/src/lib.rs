@@ -63,8 +63,8 @@ pub use self::health::Health;
 pub use self::metrics::{AdmissionObservation, CommandCounts};
 pub use self::node::{Node, NodeParts, Removal};
 pub use self::observe::{
-    EncryptionObservation, GroupObservation, LogObservation, MemberCounts, MessageTotals,
-    NamedQueue, Observation, QueuesByName, ReplicaLag,
+    DeliveryCounts, EncryptionObservation, GroupObservation, LogObservation, MemberCounts,
+    MessageTotals, NamedQueue, Observation, PushObservation, QueuesByName, ReplicaLag,
 };
 pub use self::operations::{
     Gateway, PartitionPlacement, QueueMessages, QueueOverview, QueuesOverview,

@@ -4,6 +4,8 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::functions::Trigger;
+
 /// The body of `POST /access`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case", tag = "step")]
@@ -79,6 +81,10 @@ pub struct AccessReport {
     /// are dropped or sent to a dead-letter queue.
     #[serde(default)]
     pub denied_subscriptions: Vec<DeniedSubscription>,
+    /// The event source mappings and `lambda` subscriptions. Permissions are checked only when one
+    /// is created or changed, so they keep running after authentication is enabled.
+    #[serde(default)]
+    pub triggers: Vec<Trigger>,
     /// The IDs of the members that did not respond. Requests that these members handled are not
     /// included in `denials`.
     #[serde(flatten, with = "crate::renamed::unreachable_nodes")]

@@ -4,6 +4,7 @@
 //! describe the JSON representation, so they say "null" rather than `None`.
 
 pub mod access;
+pub mod functions;
 pub mod keys;
 mod location;
 pub mod messages;

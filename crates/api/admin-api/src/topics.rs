@@ -3,6 +3,8 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::functions::Delivery;
+
 /// The response to `GET /topics`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct TopicList {
@@ -31,7 +33,7 @@ pub struct TopicSummary {
 pub struct TopicDetails {
     /// The ARN of the topic.
     pub arn: String,
-    /// The topic's subscriptions, sorted by queue ARN.
+    /// The topic's subscriptions, sorted by endpoint.
     pub subscriptions: Vec<SubscriptionDetails>,
 }
 
@@ -40,7 +42,13 @@ pub struct TopicDetails {
 pub struct SubscriptionDetails {
     /// The ARN of the subscription.
     pub arn: String,
-    /// The ARN of the subscribed queue.
+    /// The protocol: `sqs`, `http`, `https` or `lambda`.
+    #[serde(default)]
+    pub protocol: String,
+    /// The ARN of the subscribed queue or function, or the URL. A password is shown as `****`.
+    #[serde(default)]
+    pub endpoint: String,
+    /// The same value as `endpoint`. Older versions send only this field.
     pub queue: String,
     /// The ARN of the subscription's dead-letter queue, if it has one.
     pub dead_letter_queue: Option<String>,
@@ -53,9 +61,11 @@ pub struct SubscriptionDetails {
     #[serde(flatten, with = "crate::renamed::problem")]
     #[schemars(!flatten, with = "Option<SubscriptionProblem>")]
     pub problem: Option<SubscriptionProblem>,
+    /// The progress of the deliveries to a URL or a function. Null for a subscribed queue.
+    pub delivery: Option<Delivery>,
 }
 
-/// A reason that messages cannot be delivered to a subscribed queue.
+/// A reason that messages cannot be delivered to a subscriber.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum SubscriptionProblem {
@@ -67,6 +77,10 @@ pub enum SubscriptionProblem {
     Forbidden,
     /// The queue's KMS key is unavailable, or access to it is denied.
     NoKey,
+    /// Calls to the URL or function keep failing. See `delivery.last_error`.
+    Failing,
+    /// The URL or function cannot be called. See `delivery.idle_reason`.
+    Idle,
 }
 
 impl SubscriptionProblem {
@@ -79,6 +93,8 @@ impl SubscriptionProblem {
                 "the queue's policy does not allow the topic to send messages"
             }
             SubscriptionProblem::NoKey => "the queue's KMS key is unavailable; see the node's log",
+            SubscriptionProblem::Failing => "calls to the endpoint are failing",
+            SubscriptionProblem::Idle => "the endpoint cannot be called",
         }
     }
 }

@@ -41,6 +41,7 @@ impl<S: Store> Node<S> {
             discards: *gateway.activity.metrics.discards.lock(),
             encryption: self.observe_encryption(),
             queues: inner.queues_by_name(),
+            push: gateway.observe_push(),
         }
     }
 

@@ -5,6 +5,7 @@
 
 mod collect;
 mod observation;
+mod push;
 mod queues;
 mod status;
 
@@ -12,3 +13,4 @@ pub use self::observation::{
     EncryptionObservation, GroupObservation, LogObservation, MemberCounts, MessageTotals,
     NamedQueue, Observation, QueuesByName, ReplicaLag,
 };
+pub use self::push::{DeliveryCounts, PushObservation};

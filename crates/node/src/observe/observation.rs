@@ -9,6 +9,7 @@ use squorum_queue::Discards;
 use squorum_types::NodeId;
 use squorum_types::measure::DurationCounts;
 
+use super::PushObservation;
 use crate::metrics::{AdmissionObservation, CommandCounts};
 use crate::operations::QueueMessages;
 use crate::traffic::QueueCounters;
@@ -34,6 +35,7 @@ pub struct Observation {
     pub discards: Discards,
     pub encryption: EncryptionObservation,
     pub queues: QueuesByName,
+    pub push: PushObservation,
 }
 
 #[derive(Clone, Debug, Default)]

@@ -7,6 +7,7 @@ mod certificates;
 mod client;
 mod connection_flags;
 pub mod credentials;
+mod function;
 mod health;
 mod keys;
 mod new_profile;
@@ -29,6 +30,7 @@ use std::process::ExitCode;
 use clap::Subcommand;
 
 pub use self::connection_flags::move_connection_flags;
+pub use self::function::FunctionListArguments;
 pub use self::output::{complain, say};
 
 #[derive(Debug, Subcommand)]

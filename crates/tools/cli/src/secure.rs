@@ -67,8 +67,8 @@ pub struct SecureArguments {
     #[arg(long, conflicts_with_all = ["check", "new_root_key"])]
     prepare: bool,
 
-    /// List the clients and subscriptions that authentication would block, and any policies that
-    /// allow public access
+    /// List the clients and subscriptions that authentication would block, any policies that allow
+    /// public access, and the queues and topics that invoke functions
     #[arg(long, conflicts_with = "new_root_key")]
     check: bool,
 
@@ -161,8 +161,10 @@ fn check(admin: &AdminClient, output: Output) -> Result<String, RequestError> {
         return json_pretty(&report).map_err(RequestError::other);
     }
     Ok(render(&report, |report| {
-        let mut text =
-            denied_requests(report) + &public_policies(report) + &denied_subscriptions(report);
+        let mut text = denied_requests(report)
+            + &public_policies(report)
+            + &denied_subscriptions(report)
+            + &triggers(report);
         if !report.unreachable_nodes.is_empty() {
             let nodes = NodeNames::fetch(admin).list(&report.unreachable_nodes);
             text += &format!(
@@ -261,5 +263,25 @@ fn denied_subscriptions(report: &AccessReport) -> String {
          Give each queue a policy that allows sns.amazonaws.com to call sqs:SendMessage when aws:SourceArn is the\n\
          topic's ARN. Also check that the policy has no Deny statement that is invalid or that matches the delivery.\n",
         table::text(&rows)
+    )
+}
+
+fn triggers(report: &AccessReport) -> String {
+    if report.triggers.is_empty() {
+        return String::new();
+    }
+    let mut rows = table::plain(&["QUEUE OR TOPIC", "FUNCTION", "ID"]);
+    for trigger in report.triggers.iter().take(ROWS_MAX) {
+        rows.add_row([&trigger.source, &trigger.function, &trigger.id]);
+    }
+    let mut text = table::text(&rows);
+    if let omitted @ 1.. = report.triggers.len().saturating_sub(ROWS_MAX) {
+        text += &format!(" ... and {omitted} more. Use `-o json` to list all of them.\n");
+    }
+    format!(
+        "\nThese event source mappings and subscriptions keep invoking functions while authentication is enabled:\n\
+         {text}\
+         Any that were created before authentication was enabled have never been authorized. Delete those that\n\
+         you do not recognize.\n"
     )
 }

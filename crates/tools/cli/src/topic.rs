@@ -1,12 +1,13 @@
-//! `squorum topic`: lists topics and explains why a subscribed queue receives no messages.
+//! `squorum topic`: lists topics and explains why a subscriber receives no messages.
 
 use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
-use squorum_admin_api::topics::{TopicDetails, TopicList};
+use squorum_admin_api::topics::{SubscriptionProblem, TopicDetails, TopicList};
 use squorum_types::{AccountId, Region};
 
 use crate::client::{AdminClient, RequestError, TIMEOUT, percent_encode};
+use crate::function::{last_error, oldest_age};
 use crate::output::{Output, OutputArguments, json_line, print_result, render};
 use crate::table;
 
@@ -115,23 +116,75 @@ fn show(
             // Queues in the topic's own account and region are shown by name instead of by ARN.
             let scope = format!(":{region}:{account}:");
             let shorten = |arn: &str| arn.rsplit(&scope).next().unwrap_or(arn).to_owned();
-            let mut table = table::plain(&[
-                "QUEUE",
-                "DELIVERY",
-                "FILTER SCOPE",
-                "DEAD-LETTER QUEUE",
-                "PROBLEM",
-            ]);
-            for subscription in &topic.subscriptions {
-                table.add_row([
-                    shorten(&subscription.queue).as_str(),
-                    if subscription.raw { "raw" } else { "enveloped" },
-                    subscription.filter_scope.as_deref().unwrap_or("-"),
-                    &shorten(subscription.dead_letter_queue.as_deref().unwrap_or("-")),
-                    subscription.problem.map_or("-", |problem| problem.text()),
-                ]);
-            }
-            table::text(&table)
+            let tables = [
+                queues_table(topic, &shorten),
+                endpoints_table(topic, &shorten),
+            ];
+            Vec::from_iter(tables.into_iter().flatten()).join("\n")
         })),
     }
+}
+
+/// Lists the subscribed queues, if there are any.
+fn queues_table(topic: &TopicDetails, shorten: &impl Fn(&str) -> String) -> Option<String> {
+    let mut table = table::plain(&[
+        "QUEUE",
+        "DELIVERY",
+        "FILTER SCOPE",
+        "DEAD-LETTER QUEUE",
+        "PROBLEM",
+    ]);
+    for subscription in topic
+        .subscriptions
+        .iter()
+        .filter(|it| it.delivery.is_none())
+    {
+        table.add_row([
+            shorten(&subscription.queue).as_str(),
+            if subscription.raw { "raw" } else { "enveloped" },
+            subscription.filter_scope.as_deref().unwrap_or("-"),
+            &shorten(subscription.dead_letter_queue.as_deref().unwrap_or("-")),
+            subscription.problem.map_or("-", |problem| problem.text()),
+        ]);
+    }
+    (!table.is_empty()).then(|| table::text(&table))
+}
+
+/// Lists the subscribed URLs and functions, if there are any.
+fn endpoints_table(topic: &TopicDetails, shorten: &impl Fn(&str) -> String) -> Option<String> {
+    let mut table = table::plain(&[
+        "PROTOCOL",
+        "ENDPOINT",
+        "DELIVERY",
+        "FILTER SCOPE",
+        "DEAD-LETTER QUEUE",
+        "STATE",
+        "BACKLOG",
+        "OLDEST",
+        "LAST ERROR",
+    ]);
+    for subscription in &topic.subscriptions {
+        let Some(delivery) = &subscription.delivery else {
+            continue;
+        };
+        table.add_row([
+            subscription.protocol.as_str(),
+            // A URL is never shortened, because it could contain text that looks like an ARN.
+            &match subscription.protocol.as_str() {
+                "lambda" => shorten(&subscription.endpoint),
+                _ => subscription.endpoint.clone(),
+            },
+            if subscription.raw { "raw" } else { "enveloped" },
+            subscription.filter_scope.as_deref().unwrap_or("-"),
+            &shorten(subscription.dead_letter_queue.as_deref().unwrap_or("-")),
+            match subscription.problem {
+                Some(SubscriptionProblem::Unconfirmed) => "unconfirmed",
+                _ => delivery.state.as_str(),
+            },
+            &delivery.backlog.to_string(),
+            &oldest_age(delivery),
+            last_error(delivery),
+        ]);
+    }
+    (!table.is_empty()).then(|| table::text(&table))
 }

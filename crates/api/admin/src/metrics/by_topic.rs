@@ -4,6 +4,7 @@
 use std::fmt;
 
 use squorum_aws::{TopicCounters, TopicCounts};
+use squorum_node::{DeliveryCounts, PushObservation};
 
 use super::by_queue::OTHERS;
 use super::encoder::MetricsEncoder;
@@ -24,7 +25,8 @@ const COUNTERS: [Counter; 6] = [
     ),
     (
         "squorum_topic_notifications_delivered",
-        "Number of notifications delivered to the topic's subscribed queues",
+        "Number of notifications delivered to the topic's subscribed queues, or added to the \
+         backlog of a subscribed URL or function",
         |counts| counts.delivered,
     ),
     (
@@ -40,13 +42,24 @@ const COUNTERS: [Counter; 6] = [
     ),
     (
         "squorum_topic_notifications_dropped",
-        "Number of notifications dropped because neither the subscribed queue nor a \
+        "Number of notifications dropped because neither the subscriber nor a \
          dead-letter queue accepted them",
         |counts| counts.dropped,
     ),
 ];
 
-pub(super) fn write(encoder: &mut MetricsEncoder<'_>, topics: &TopicCounters) -> fmt::Result {
+pub(super) fn write(
+    encoder: &mut MetricsEncoder<'_>,
+    topics: &TopicCounters,
+    push: Option<&PushObservation>,
+) -> fmt::Result {
+    let mut topics = topics.clone();
+    if let Some(push) = push {
+        for (arn, counts) in &push.topics {
+            add_failures(topics.named.entry(arn.clone()).or_default(), counts);
+        }
+        add_failures(&mut topics.rest, &push.other_topics);
+    }
     let labels =
         |account, region, topic| [("account", account), ("region", region), ("topic", topic)];
     for (name, help, count) in COUNTERS {
@@ -63,4 +76,10 @@ pub(super) fn write(encoder: &mut MetricsEncoder<'_>, topics: &TopicCounters) ->
         )?;
     }
     Ok(())
+}
+
+/// Adds the notifications that this node could not deliver to a URL or a function.
+fn add_failures(topic: &mut TopicCounts, push: &DeliveryCounts) {
+    topic.dead_letters += push.dead_letters;
+    topic.dropped += push.dropped;
 }

@@ -16,6 +16,7 @@ mod limits;
 mod log;
 mod lost_lines;
 mod process;
+mod push;
 mod queues;
 mod requests;
 
@@ -126,7 +127,11 @@ impl Collector for Scrape {
         }
         if let Some(requests) = &self.requests {
             requests::write(&mut encoder, requests)?;
-            by_topic::write(&mut encoder, &requests.topics)?;
+            let push = self.node.as_ref().map(|node| &node.push);
+            by_topic::write(&mut encoder, &requests.topics, push)?;
+        }
+        if let Some(node) = &self.node {
+            push::write(&mut encoder, &node.push)?;
         }
         Ok(())
     }

@@ -63,6 +63,14 @@ const SECTIONS: &[(&str, &str, &str)] = &[
         "When a message is published, each subscription gets its own copy, which is called \
          a notification. As with the queue metrics, only a limited number of topics have \
          their own series. All other topics are aggregated under `topic=\"(others)\"`."),
+    ("squorum_function_invocations_total", "Functions",
+        "One node, the runner, makes all calls to a function and reports its backlog. Sum these \
+         metrics over all nodes, but take the maximum of the age. They are exported only if a \
+         function is defined or in use."),
+    ("squorum_subscription_invocations_total", "Subscriptions to URLs and functions",
+        "These metrics cover the `http`, `https` and `lambda` subscriptions of each topic. A node \
+         exports them once it has been the runner of such a subscription. It keeps separate series \
+         for 500 topics, and aggregates the rest under `topic=\"(others)\"`."),
     ("aws_sqs_approximate_number_of_messages_visible_average", "CloudWatch names",
         "`GET /metrics?names=cloudwatch` returns the following metrics instead of the \
          standard ones. They use the same names as CloudWatch exporters, so that \
@@ -74,7 +82,15 @@ const SECTIONS: &[(&str, &str, &str)] = &[
 
 /// Labels that have a fixed set of values. For these labels, the page also lists the possible
 /// values.
-const ENUMERATED_LABELS: &[&str] = &["answer", "limit", "operation", "port", "reason", "state"];
+const ENUMERATED_LABELS: &[&str] = &[
+    "answer",
+    "limit",
+    "operation",
+    "port",
+    "reason",
+    "result",
+    "state",
+];
 
 fn complete_scrape() -> Scrape {
     use ResponseClass::{Abandoned, ClientError, Internal, Success, Throttled, Unavailable};

@@ -5,10 +5,11 @@ use std::time::Duration;
 
 use squorum_aws::ResponseClass;
 use squorum_node::{
-    AdmissionObservation, CommandCounts, EncryptionObservation, GroupObservation, LogObservation,
-    MemberCounts, MessageTotals, NamedQueue, QueueCounters, QueueCounts, QueueKey, QueueMessages,
-    QueuesByName, ReplicaLag, SnapshotCounts,
+    AdmissionObservation, CommandCounts, DeliveryCounts, EncryptionObservation, GroupObservation,
+    LogObservation, MemberCounts, MessageTotals, NamedQueue, PushObservation, QueueCounters,
+    QueueCounts, QueueKey, QueueMessages, QueuesByName, ReplicaLag, SnapshotCounts,
 };
+use squorum_topics::TopicArn;
 use squorum_types::measure::DurationHistogram;
 use squorum_types::{AccountId, NodeId, QueueName, Region};
 
@@ -67,6 +68,21 @@ fn observation() -> Observation {
             ..Default::default()
         },
         queues: queues(),
+        push: push(),
+    }
+}
+
+fn push() -> PushObservation {
+    let counts = DeliveryCounts {
+        failing_jobs: 1,
+        dropped: 4,
+        ..DeliveryCounts::default()
+    };
+    let topic = TopicArn::parse("arn:aws:sns:us-east-1:000000000000:events").unwrap();
+    PushObservation {
+        functions: [("resize".to_owned(), counts.clone())].into(),
+        topics: [(topic, counts)].into(),
+        other_topics: DeliveryCounts::default(),
     }
 }
 
@@ -243,6 +259,18 @@ fn metrics_have_the_expected_names_labels_and_values() {
         assert_eq!(series.get(name), Some(&value), "{name} in {series:#?}");
     }
     assert!(series["process_resident_memory_bytes"] > 0.0);
+}
+
+#[test]
+fn failed_push_deliveries_also_count_for_the_topic() {
+    let series = parse(&text(sample_scrape(), Format::OpenMetrics).unwrap());
+    let topic = r#"account="000000000000",region="us-east-1",topic="events""#;
+    for name in [
+        format!("squorum_topic_notifications_dropped_total{{{topic}}}"),
+        format!("squorum_subscription_messages_total{{{topic},result=\"dropped\"}}"),
+    ] {
+        assert_eq!(series.get(&name), Some(&4.0), "{name}");
+    }
 }
 
 #[test]

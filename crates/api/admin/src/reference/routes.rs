@@ -3,6 +3,7 @@
 use schemars::JsonSchema;
 use serde_json::Value;
 use squorum_admin_api::access::{AccessReport, AccessStep, RootKeys};
+use squorum_admin_api::functions::FunctionList;
 use squorum_admin_api::keys::{ClusterKeysRotated, KeyReport, KeyRotated, KeyRotation};
 use squorum_admin_api::messages::MessagesPage;
 use squorum_admin_api::policy::Explanation;
@@ -161,6 +162,11 @@ fn topics() -> Vec<RouteDoc> {
         route("GET /topics/{account}/{name}", "Returns a topic's subscriptions and their delivery problems.")
             .parameters(&[ACCOUNT, ("{name}", "The name of the topic."), REGION])
             .response::<TopicDetails>(),
+        route("GET /functions", "Lists functions with the mappings and subscriptions that invoke them.")
+            .details("The response covers the whole cluster, but the settings are those of the \
+                 responding node. Counts and errors are kept in the runner's memory, so they are \
+                 reset when another node takes over. `squorum function list` uses this route.")
+            .response::<FunctionList>(),
     ]
 }
 

@@ -22,7 +22,7 @@ use squorum_types::service::ServiceError;
 
 use super::request::JsonBody;
 use super::response::{json, rejection};
-use super::topic_access;
+use super::{functions, topic_access};
 use crate::state::AdminState;
 
 pub(crate) async fn change<S: Store>(
@@ -133,6 +133,10 @@ pub(crate) async fn report<S: Store>(State(state): State<AdminState<S>>) -> Resp
         Ok(topics) => topics,
         Err(error) => return rejection(StatusCode::SERVICE_UNAVAILABLE, &error.to_string()),
     };
+    let triggers = match functions::triggers(&**gateway).await {
+        Ok(triggers) => triggers,
+        Err(error) => return rejection(StatusCode::SERVICE_UNAVAILABLE, &error.to_string()),
+    };
     let (denials, unreachable) = gateway.denials().await;
     let denials = denials.into_iter().map(|denial| DeniedRequest {
         access_key_id: denial.access_key_id,
@@ -150,6 +154,7 @@ pub(crate) async fn report<S: Store>(State(state): State<AdminState<S>>) -> Resp
         conditional_policies: statements(&overview, Policy::conditionally_public_statements),
         public_topic_policies: topics.public_policies,
         denied_subscriptions: topics.denied_subscriptions,
+        triggers,
         unreachable_nodes: unreachable.iter().map(ToString::to_string).collect(),
     })
 }

@@ -2,6 +2,8 @@
 
 mod access;
 mod cluster_keys;
+mod deliveries;
+mod functions;
 mod health;
 mod keys;
 mod messages;
@@ -43,6 +45,7 @@ pub(crate) fn all<S: Store>() -> Vec<Route<S>> {
         Route::get("/queues/{account}/{name}/messages", Messages("squorum:PeekMessages"), messages::messages),
         Route::get("/topics", Cluster(GET_STATUS), topics::list),
         Route::get("/topics/{account}/{name}", Cluster(GET_STATUS), topics::show),
+        Route::get("/functions", Cluster(GET_STATUS), functions::list),
         Route::get("/policy/explain", Cluster("squorum:ExplainPolicy"), policy::explain),
         Route::get("/keys", Cluster(GET_STATUS), keys::show),
         Route::post::<KeyRotation, _>("/keys", Cluster("squorum:RotateKeys"), keys::rotate),

@@ -8,12 +8,13 @@ use axum::extract::{Query, State};
 use axum::http::StatusCode;
 use axum::response::Response;
 use serde::Deserialize;
+use squorum_admin_api::functions::{Delivery, DeliveryState};
 use squorum_admin_api::topics::{
     SubscriptionDetails, SubscriptionProblem, TopicDetails, TopicList, TopicSummary,
 };
 use squorum_aws::may_deliver;
 use squorum_identities::AccessState;
-use squorum_proto::topic::{Subscription, Topic};
+use squorum_proto::topic::{Protocol, Subscription, Topic};
 use squorum_records::Records;
 use squorum_store::Store;
 use squorum_topics::{TopicArn, Topics, records};
@@ -22,13 +23,14 @@ use squorum_types::service::ServiceError;
 use squorum_types::{AccountId, QueueArn, Region};
 
 use super::Target;
+use super::deliveries::Deliveries;
 use super::response::{json, rejection};
 use crate::state::{AdminState, Running};
 
 const PAGE_LENGTH: usize = 100;
 
 /// An error that prevents the node from serving the request. It is returned with status 503.
-type Unavailable = Box<dyn Error + Send + Sync>;
+pub(super) type Unavailable = Box<dyn Error + Send + Sync>;
 
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -74,7 +76,9 @@ pub(crate) async fn show<S: Store>(
     }
 }
 
-async fn synchronized_node<S: Store>(state: &AdminState<S>) -> Result<Running<S>, Unavailable> {
+pub(super) async fn synchronized_node<S: Store>(
+    state: &AdminState<S>,
+) -> Result<Running<S>, Unavailable> {
     let running = state.running().ok_or_else(|| state.startup_status())?;
     running.node.gateway().catch_up().await?;
     Ok(running)
@@ -90,9 +94,10 @@ async fn page<S: Store>(
         .node
         .gateway()
         .list::<Topic>(&all, after.as_ref(), PAGE_LENGTH)?;
+    let deliveries = deliveries(&running, "arn:").await?;
     let mut topics = Vec::new();
     for arn in found.iter().filter_map(|it| TopicArn::parse(&it.value.arn)) {
-        let subscriptions = subscriptions(&running, &arn).await?;
+        let subscriptions = subscriptions(&running, &arn, &deliveries).await?;
         topics.push(TopicSummary {
             arn: arn.to_string(),
             subscriptions: subscriptions.len(),
@@ -111,13 +116,31 @@ async fn topic<S: Store>(
 ) -> Result<Option<TopicDetails>, Unavailable> {
     let (running, arn) = (synchronized_node(state).await?, topic.to_string());
     let found = running.node.gateway().read(&records::topic(&arn))?;
-    let subscriptions = subscriptions(&running, topic).await?;
+    let deliveries = deliveries(&running, &format!("{arn}:")).await?;
+    let subscriptions = subscriptions(&running, topic, &deliveries).await?;
     Ok(found.map(|_| TopicDetails { arn, subscriptions }))
+}
+
+/// Collects the progress of the subscriptions whose ARNs start with `prefix`. The other members are
+/// not contacted if all of those subscriptions deliver to queues.
+async fn deliveries<S: Store>(
+    running: &Running<S>,
+    prefix: &str,
+) -> Result<Deliveries, Unavailable> {
+    let gateway = &**running.node.gateway();
+    if gateway
+        .scan(&records::push_subscription(prefix), None, 1)?
+        .is_empty()
+    {
+        return Ok(Deliveries::default());
+    }
+    Ok(Deliveries::collect(gateway, prefix).await)
 }
 
 async fn subscriptions<S: Store>(
     running: &Running<S>,
     topic: &TopicArn,
+    deliveries: &Deliveries,
 ) -> Result<Vec<SubscriptionDetails>, Unavailable> {
     let gateway = &**running.node.gateway();
     let mut subscriptions = records::subscriptions_of(gateway, topic)?;
@@ -130,8 +153,15 @@ async fn subscriptions<S: Store>(
         } else {
             "MessageAttributes"
         };
+        let delivery = match it.protocol() {
+            Protocol::Sqs => None,
+            _ => Some(deliveries.of_subscription(gateway, &it.arn).await?),
+        };
         details.push(SubscriptionDetails {
-            problem: problem(running, topic, &it).await?,
+            problem: problem(running, topic, &it, delivery.as_ref()).await?,
+            delivery,
+            protocol: records::protocol_name(it.protocol()).to_owned(),
+            endpoint: it.endpoint.clone(),
             arn: it.arn,
             queue: it.endpoint,
             dead_letter_queue: Some(it.dead_letter_queue).filter(|arn| !arn.is_empty()),
@@ -146,9 +176,17 @@ async fn problem<S: Store>(
     running: &Running<S>,
     topic: &TopicArn,
     subscription: &Subscription,
+    delivery: Option<&Delivery>,
 ) -> Result<Option<SubscriptionProblem>, Unavailable> {
     if records::is_pending(subscription) {
         return Ok(Some(SubscriptionProblem::Unconfirmed));
+    }
+    if let Some(delivery) = delivery {
+        return Ok(match delivery.state {
+            DeliveryState::Failing => Some(SubscriptionProblem::Failing),
+            DeliveryState::Idle => Some(SubscriptionProblem::Idle),
+            DeliveryState::Unassigned | DeliveryState::Running | DeliveryState::Disabled => None,
+        });
     }
     let gateway = &**running.node.gateway();
     let queue = QueueArn::parse(&subscription.endpoint)

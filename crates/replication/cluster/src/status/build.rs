@@ -5,11 +5,11 @@ use squorum_meta::{ClusterMembership, MemberState};
 use squorum_types::{GroupId, NodeId};
 
 use super::findings::findings;
-use super::topology;
 use super::{
     ClusterHealth, ClusterStatus, FeatureLevels, GroupStatus, MembershipStatus, NodeNames,
     NodeState, NodeStatus, ReplicaStatus, Severity, WaitingNode,
 };
+use super::{push, topology};
 use crate::view::majority;
 use crate::{ClusterRecord, GroupReport, JoiningNode, ObservedMember, Seed};
 
@@ -44,7 +44,7 @@ pub(super) struct ObservedGroup<'a> {
 
 pub fn cluster_status(input: &StatusInput<'_>) -> ClusterStatus {
     let mut status = operational_status(input);
-    for finding in topology::findings(input) {
+    for finding in topology::findings(input).chain(push::findings(input)) {
         status.add(finding);
     }
     status

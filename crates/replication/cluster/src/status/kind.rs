@@ -392,4 +392,44 @@ finding_kinds! {
             decrypted.",
         page: ("Encryption at rest", "secure/encryption-at-rest.md"),
     }
+    FunctionFailing {
+        code: "function-failing",
+        severities: [Info],
+        meaning: "At least three consecutive calls from a mapping or subscription to its function \
+            have failed, or have found the function unavailable. The finding remains until a call \
+            succeeds. It does not affect the health of the cluster.",
+        action: "Run `squorum function list` to see the last error and the backlog. Check that the \
+            function is running, and read its log.",
+        page: ("Troubleshooting", "operate/troubleshooting.md"),
+    }
+    SubscriptionFailing {
+        code: "subscription-failing",
+        severities: [Info],
+        meaning: "At least three consecutive deliveries to a subscribed URL have failed. When its \
+            retries are exhausted, a notification moves to the subscription's dead-letter queue, \
+            or is dropped if there is none. The finding remains until a delivery succeeds.",
+        action: "Run `squorum topic show NAME` to see the URL, the last error and the backlog. \
+            Repair the endpoint or delete the subscription.",
+        page: ("Troubleshooting", "operate/troubleshooting.md"),
+    }
+    PushIdle {
+        code: "push-idle",
+        severities: [Info],
+        meaning: "A mapping or subscription makes no calls, because its queue does not exist, its \
+            function is not defined, or its URL is no longer allowed. Its messages are kept until \
+            their retention period expires.",
+        action: "Create the queue, or restore `--function` or `--push-allow` on every node. If the \
+            mapping or subscription is no longer needed, delete it.",
+        page: ("Troubleshooting", "operate/troubleshooting.md"),
+    }
+    PushSettingsDiffer {
+        code: "push-settings-differ",
+        severities: [Info],
+        meaning: "The members do not all have the same functions and allowed URL prefixes. This is \
+            normal while you change these settings one node at a time. Otherwise, deliveries can \
+            stop or go to another URL when a different node takes them over.",
+        action: "Start every node with the same `--function` and `--push-allow` settings, and the \
+            same `[functions]` tables in its configuration file.",
+        page: ("Troubleshooting", "operate/troubleshooting.md"),
+    }
 }

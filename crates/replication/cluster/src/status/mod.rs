@@ -8,6 +8,7 @@ mod findings;
 mod json;
 mod kind;
 mod names;
+mod push;
 #[cfg(test)]
 mod reference;
 #[cfg(test)]

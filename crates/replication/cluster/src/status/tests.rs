@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use serde_json::json;
 use squorum_meta::{ClusterId, ClusterMembership, MemberState};
+use squorum_proto::push::{JobReport, PushReport};
 use squorum_types::{GroupId, GroupMembership, NodeId, Timestamp};
 
 use super::*;
@@ -680,4 +681,37 @@ fn a_member_that_never_responded_has_its_stored_name() {
     scenario.member(3).report = None;
     scenario.membership.members[2].name = "node3".to_owned();
     assert_eq!(scenario.status().nodes[2].name.as_deref(), Some("node3"));
+}
+
+#[test]
+fn failing_and_idle_jobs_are_reported_without_degrading_the_cluster() {
+    for (function, idle_reason, kind) in [
+        ("resize", "", FindingKind::FunctionFailing),
+        ("", "", FindingKind::SubscriptionFailing),
+        ("resize", "the queue does not exist", FindingKind::PushIdle),
+    ] {
+        let job = |number: u32| JobReport {
+            id: number.to_string(),
+            function: function.to_owned(),
+            idle_reason: idle_reason.to_owned(),
+            ..JobReport::default()
+        };
+        let mut scenario = Scenario::new();
+        scenario.change(2, |report| {
+            report.push.get_or_insert_default().problems = (0..8).map(job).collect();
+        });
+        assert_eq!(scenario.finding(ClusterHealth::Healthy).kind(), Some(kind));
+    }
+}
+
+#[test]
+fn push_settings_are_compared_only_between_nodes_that_report_them() {
+    let mut scenario = Scenario::new();
+    scenario.change(1, |report| {
+        report.push.get_or_insert_default().settings_digest = 7
+    });
+    assert_eq!(scenario.status().findings, []);
+    scenario.change(2, |report| report.push = Some(PushReport::default()));
+    let finding = scenario.finding(ClusterHealth::Healthy);
+    assert_eq!(finding.kind(), Some(FindingKind::PushSettingsDiffer));
 }

@@ -1,7 +1,7 @@
 //! Formats durations for display.
 
 /// Formats a duration with at most two units, such as `12m5s`.
-pub(super) fn duration(ms: u64) -> String {
+pub(crate) fn duration(ms: u64) -> String {
     let seconds = ms.div_ceil(1000);
     let (minutes, hours, days) = (seconds / 60, seconds / 3_600, seconds / 86_400);
     match seconds {

@@ -12,6 +12,7 @@ use std::process::ExitCode;
 use clap::{Args, Subcommand};
 use squorum_types::{AccountId, Region};
 
+pub(crate) use self::duration::duration;
 use self::list::ListArguments;
 use self::peek::PeekArguments;
 use crate::client::{AdminClient, RequestError, percent_encode};

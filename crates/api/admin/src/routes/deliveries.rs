@@ -1,0 +1,82 @@
+//! Combines the runners' reports with the local message counts, to describe the progress of mappings
+//! and of subscriptions whose endpoint is a URL or a function.
+
+use std::collections::BTreeMap;
+
+use squorum_admin_api::functions::{Delivery, DeliveryState};
+use squorum_functions::has_problem;
+use squorum_node::{Gateway, QueueMessages};
+use squorum_proto::push::JobReport;
+use squorum_store::Store;
+use squorum_topics::{SubscriptionArn, Topics, delivery_queue};
+use squorum_types::service::ServiceError;
+use squorum_types::{NodeId, QueueArn, QueueId};
+
+#[derive(Debug, Default)]
+pub(super) struct Deliveries {
+    /// Each job and its runner, keyed by the job's ID.
+    jobs: BTreeMap<String, (NodeId, JobReport)>,
+    messages: BTreeMap<QueueId, QueueMessages>,
+}
+
+impl Deliveries {
+    /// Asks every member for its jobs whose IDs start with `prefix`.
+    pub(super) async fn collect<S: Store>(gateway: &Gateway<S>, prefix: &str) -> Deliveries {
+        let jobs = gateway.jobs(prefix).await.into_iter();
+        Deliveries {
+            jobs: jobs.map(|job| (job.1.id.clone(), job)).collect(),
+            messages: gateway.backlogs(),
+        }
+    }
+
+    pub(super) async fn of_subscription(
+        &self,
+        topics: &impl Topics,
+        arn: &str,
+    ) -> Result<Delivery, ServiceError> {
+        let queue = SubscriptionArn::parse(arn).map(|arn| delivery_queue::arn(&arn));
+        self.of_job(topics, arn, queue).await
+    }
+
+    /// Describes the job with the given ID, which receives from `queue`. The backlog is reported
+    /// even if no node runs the job.
+    pub(super) async fn of_job(
+        &self,
+        topics: &impl Topics,
+        id: &str,
+        queue: Option<QueueArn>,
+    ) -> Result<Delivery, ServiceError> {
+        let queue = match queue {
+            Some(arn) => topics.recipient(&arn).await,
+            None => Err(ServiceError::QueueDoesNotExist),
+        };
+        let messages = match queue {
+            Err(ServiceError::QueueDoesNotExist) => None,
+            found => self.messages.get(&found?.id).copied(),
+        };
+        Ok(describe(self.jobs.get(id), messages.unwrap_or_default()))
+    }
+}
+
+fn describe(job: Option<&(NodeId, JobReport)>, messages: QueueMessages) -> Delivery {
+    let runner = job.map(|(node, _)| node.to_string());
+    let job = job.map(|(_, job)| job.clone()).unwrap_or_default();
+    let state = match runner {
+        None => DeliveryState::Unassigned,
+        Some(_) if !job.idle_reason.is_empty() => DeliveryState::Idle,
+        Some(_) if has_problem(&job) => DeliveryState::Failing,
+        Some(_) => DeliveryState::Running,
+    };
+    Delivery {
+        state,
+        runner,
+        backlog: messages.total(),
+        oldest_age_seconds: messages.oldest_age.map(|age| age.as_secs()),
+        calls: job.calls,
+        errors: job.errors,
+        throttles: job.throttles,
+        last_error_at_ms: (!job.last_error.is_empty()).then_some(job.last_error_at_ms),
+        last_error: Some(job.last_error).filter(|text| !text.is_empty()),
+        idle_reason: Some(job.idle_reason).filter(|text| !text.is_empty()),
+    }
+}

@@ -1,0 +1,142 @@
+//! The handler for `GET /functions`, which reports on functions and on the mappings and
+//! subscriptions that invoke them.
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+
+use axum::extract::State;
+use axum::http::StatusCode;
+use axum::response::Response;
+use squorum_admin_api::functions::{
+    DeliveryState, FunctionDefinition, FunctionDetails, FunctionList, Trigger, TriggerDetails,
+    TriggerKind,
+};
+use squorum_functions::{FunctionArn, FunctionSettings, PushService};
+use squorum_proto::push::{Mapping, PushSubscription};
+use squorum_records::Records;
+use squorum_store::Store;
+use squorum_topics::{SubscriptionArn, records};
+use squorum_types::QueueArn;
+
+use super::deliveries::Deliveries;
+use super::response::{json, rejection};
+use super::topics::{Unavailable, synchronized_node};
+use crate::state::AdminState;
+
+const PAGE_LENGTH: usize = 100;
+
+pub(crate) async fn list<S: Store>(State(state): State<AdminState<S>>) -> Response {
+    match functions(&state).await {
+        Ok(functions) => json(&FunctionList { functions }),
+        Err(error) => rejection(StatusCode::SERVICE_UNAVAILABLE, &error.to_string()),
+    }
+}
+
+async fn functions<S: Store>(state: &AdminState<S>) -> Result<Vec<FunctionDetails>, Unavailable> {
+    let running = synchronized_node(state).await?;
+    let gateway = &**running.node.gateway();
+    let (settings, deliveries) = (
+        gateway.push_settings(),
+        Deliveries::collect(gateway, "").await,
+    );
+    let names = settings.functions.keys();
+    let mut by_name = BTreeMap::from_iter(names.map(|name| (name.clone(), Vec::new())));
+    for trigger in triggers(gateway).await? {
+        let arn =
+            FunctionArn::parse(&trigger.function).ok_or("a stored function ARN is invalid")?;
+        let mut delivery = match trigger.kind {
+            TriggerKind::Mapping => {
+                let queue = QueueArn::parse(&trigger.source);
+                deliveries.of_job(gateway, &trigger.id, queue).await?
+            }
+            TriggerKind::Subscription => deliveries.of_subscription(gateway, &trigger.id).await?,
+        };
+        if !trigger.is_enabled {
+            (delivery.state, delivery.idle_reason) = (DeliveryState::Disabled, None);
+        }
+        let name = settings
+            .function(&arn)
+            .map_or(arn.qualified_name(), |(name, _)| name);
+        by_name
+            .entry(name.to_owned())
+            .or_default()
+            .push(TriggerDetails { trigger, delivery });
+    }
+    let rank = |it: &TriggerDetails| (it.delivery.state, Reverse(it.delivery.oldest_age_seconds));
+    let mut functions = Vec::from_iter(by_name.into_iter().map(|(name, mut triggers)| {
+        triggers.sort_by(|one, other| one.trigger.source.cmp(&other.trigger.source));
+        triggers.sort_by_key(rank);
+        FunctionDetails {
+            settings: settings.functions.get(&name).map(definition),
+            name,
+            triggers,
+        }
+    }));
+    functions.sort_by_key(|it| (it.triggers.is_empty(), it.triggers.first().map(rank)));
+    Ok(functions)
+}
+
+fn definition(settings: &FunctionSettings) -> FunctionDefinition {
+    FunctionDefinition {
+        url: settings.url.to_string(),
+        format: settings.format.as_str().to_owned(),
+        timeout_seconds: settings.timeout.as_secs(),
+        concurrency: settings.concurrency,
+    }
+}
+
+/// Returns all mappings, followed by all `lambda` subscriptions.
+pub(super) async fn triggers(store: &impl Records) -> Result<Vec<Trigger>, Unavailable> {
+    let mut triggers = mappings(store).await?;
+    triggers.extend(subscriptions(store).await?);
+    Ok(triggers)
+}
+
+async fn mappings(store: &impl Records) -> Result<Vec<Trigger>, Unavailable> {
+    use squorum_functions::records::{all_mappings, arn_of, mapping};
+    let (mut triggers, mut after) = (Vec::new(), None);
+    loop {
+        let page = store.list::<Mapping>(&all_mappings(), after.as_ref(), PAGE_LENGTH)?;
+        let Some(last) = page.last() else {
+            return Ok(triggers);
+        };
+        after = Some(mapping(
+            &arn_of(&last.value).ok_or("a stored mapping is invalid")?,
+        ));
+        triggers.extend(page.into_iter().map(|record| Trigger {
+            kind: TriggerKind::Mapping,
+            id: record.value.uuid,
+            source: record.value.queue_arn,
+            function: record.value.function_arn,
+            is_enabled: record.value.is_enabled,
+        }));
+        tokio::task::yield_now().await;
+    }
+}
+
+async fn subscriptions(store: &impl Records) -> Result<Vec<Trigger>, Unavailable> {
+    let (mut triggers, mut after, all) = (Vec::new(), None, records::push_subscription(""));
+    loop {
+        let page = store.list::<PushSubscription>(&all, after.as_ref(), PAGE_LENGTH)?;
+        let Some(last) = page.last() else {
+            return Ok(triggers);
+        };
+        after = Some(records::push_subscription(&last.value.arn));
+        for it in page.into_iter().map(|record| record.value) {
+            // The record outlives its subscription until the delivery queue has been deleted.
+            if it.function_arn.is_empty() || store.read(&records::subscription(&it.arn))?.is_none()
+            {
+                continue;
+            }
+            let arn = SubscriptionArn::parse(&it.arn).ok_or("a stored subscription is invalid")?;
+            triggers.push(Trigger {
+                kind: TriggerKind::Subscription,
+                id: it.arn,
+                source: arn.topic.to_string(),
+                function: it.function_arn,
+                is_enabled: true,
+            });
+        }
+        tokio::task::yield_now().await;
+    }
+}
