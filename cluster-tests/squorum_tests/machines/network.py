@@ -53,6 +53,11 @@ def enter(namespace: str) -> tuple[str, ...]:
     return ("nsenter", f"--net={NAMESPACES / namespace}", "--")
 
 
+def host_address(machine_address: str) -> str:
+    """Returns the address at which a machine reaches a server that runs in the test."""
+    return f"{machine_address.rpartition('.')[0]}.{HOST_OCTET}"
+
+
 class Network:
     """Machines 0, 1, … with one address each. A context manager: leaves nothing behind."""
 
