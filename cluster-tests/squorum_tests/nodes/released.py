@@ -19,6 +19,7 @@ INSTALLER = ROOT / "scripts/install-released"
 # The feature level that introduced each feature.
 AUTHENTICATION_LEVEL = 3
 TOPICS_LEVEL = 4
+PUSH_DELIVERY_LEVEL = 7
 
 
 @dataclass(frozen=True)

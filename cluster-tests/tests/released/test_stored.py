@@ -8,17 +8,21 @@ from squorum_tests.nodes.exposure import reported_secrets
 from squorum_tests.nodes.released import (
     AUTHENTICATION_LEVEL,
     FEATURE_LEVEL,
+    PUSH_DELIVERY_LEVEL,
     RELEASES,
     TOPICS_LEVEL,
 )
 from squorum_tests.nodes.securing import root_keys, run_secure, secure
 from squorum_tests.nodes.stored import bodies, check_messages, check_queues, queue, receive_exactly
 from squorum_tests.nodes.stored_cluster import stored_cluster
+from squorum_tests.programs.function import Function
 from squorum_tests.sqs import client, redrive
 from squorum_tests.sqs.access_keys import ANY
 from squorum_tests.sqs.client import ACCOUNT
-from squorum_tests.sqs.queue import Queue, code_of
+from squorum_tests.sqs.mapping import Mapping, lambda_at, rejected
+from squorum_tests.sqs.queue import Queue, code_of, refused
 from squorum_tests.sqs.topic import RAW, Topic, queue_at, sns_at
+from squorum_tests.sqs.web_subscriber import WebSubscriber, subscribe
 
 
 def each_release_with(*data_sets: str):
@@ -70,9 +74,9 @@ def test_release_reads_what_this_build_wrote(stored, release):
 @each_release_with("one", "three")
 def test_authentication_can_be_enabled(stored, release):
     if release.feature_level < AUTHENTICATION_LEVEL:
-        rejected = run_secure(stored, "--prepare")
-        assert rejected.returncode == 1
-        assert "squorum upgrade finish" in rejected.stderr
+        result = run_secure(stored, "--prepare")
+        assert result.returncode == 1
+        assert "squorum upgrade finish" in result.stderr
     stored.finish_upgrade()
     root = root_keys(secure(stored))[ACCOUNT]
     node = stored.nodes[-1]
@@ -92,6 +96,44 @@ def test_stored_queue_can_subscribe_to_a_topic(stored, release):
     topic.subscribe(orders, **RAW)
     topic.publish("from the topic", "new", "new")
     assert "from the topic" in orders.all_bodies()
+
+
+@each_release_with("one")
+def test_push_delivery_waits_for_the_upgrade(stored, release):
+    """The rejected requests store nothing, so the release can still open the data directory."""
+    if release.feature_level >= PUSH_DELIVERY_LEVEL:
+        pytest.skip("the release already has push delivery")
+    (node,) = stored.nodes
+    api, sns, source = lambda_at(node.endpoint), sns_at(node.endpoint), queue_at(node.endpoint, "q")
+    source.send("queued")
+    with Function("work") as function:
+        hook = function.endpoint.route("/hook")
+        node.arguments = settings = ("--function", f"work={function.url}", "--push-allow", hook.url)
+        stored.restart()
+        with rejected("…squorum upgrade finish"):
+            Mapping(api, source.arn, "work")
+        if release.feature_level >= TOPICS_LEVEL:
+            for endpoint in (hook.url, function.arn):
+                with refused("InvalidParameter", "…squorum upgrade finish…"):
+                    subscribe(Topic(sns, "t"), endpoint)
+
+        node.arguments = ()
+        stored.restart(release.binary())
+        assert queue_at(node.endpoint, "q").counters() == (1, 0, 0)
+        node.arguments = settings
+        stored.restart()
+        stored.finish_upgrade()
+        topic = Topic(sns, "t")
+        assert api.list_event_source_mappings()["EventSourceMappings"] == []
+        assert (topic.subscriptions(), function.endpoint.connections) == ([], 0)
+
+        Mapping(api, source.arn, "work")
+        assert function.wait_for_records(1)[0]["body"] == "queued"
+        subscriber = WebSubscriber(topic, hook).confirm()
+        subscribe(topic, function.arn)
+        topic.publish("published")
+        assert subscriber.messages(1) == ["published"]
+        assert function.wait_for_records(2)[1]["Sns"]["Message"] == "published"
 
 
 @pytest.mark.parametrize("stage", ["unfinished", "rolled-back", "finished"])
