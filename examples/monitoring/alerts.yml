@@ -65,7 +65,7 @@ groups:
           severity: warning
         annotations:
           summary: "Messages from topic {{ $labels.topic }} were dead-lettered"
-          description: "Delivery to a subscribed queue is failing. Run `squorum topic show {{ $labels.topic }}` to find the subscription and the cause."
+          description: "Delivery to a subscriber is failing. Run `squorum topic show {{ $labels.topic }}` to find the subscription and the cause."
 
       - alert: SquorumTopicDrops
         expr: |
@@ -85,7 +85,7 @@ groups:
           severity: warning
         annotations:
           summary: "Messages from topic {{ $labels.topic }} are being dropped"
-          description: "Neither a subscribed queue nor its dead-letter queue accepted the messages. Run `squorum topic show {{ $labels.topic }}` and check the node logs to find the subscription and the cause."
+          description: "Neither a subscriber nor its dead-letter queue accepted the messages. Run `squorum topic show {{ $labels.topic }}` and check the node logs to find the subscription and the cause."
 
       - alert: SquorumUnreadableMessages
         expr: max by (account, region, queue) (squorum_unreadable_messages) > 0
@@ -95,6 +95,52 @@ groups:
         annotations:
           summary: "Messages in {{ $labels.queue }} cannot be decrypted"
           description: "The messages stay in the queue until their key is available again or their retention period expires. Run `squorum status` to see the cause."
+
+  # Only the node that makes the calls reports on a mapping or subscription. The state "failing" lasts until a
+  # call succeeds, so the rules also require a backlog.
+  - name: squorum-push
+    rules:
+      - alert: SquorumFunctionFailing
+        expr: |
+          sum by (function) (squorum_function_triggers{state="failing"}) > 0
+          and
+          sum by (function) (squorum_function_backlog_messages) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Calls to the function {{ $labels.function }} are failing"
+          description: "The function is unavailable or keeps returning errors. Run `squorum function list` to see the last error."
+
+      - alert: SquorumFunctionIdle
+        expr: sum by (function) (squorum_function_triggers{state="idle"}) > 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "A mapping or subscription cannot call the function {{ $labels.function }}"
+          description: "The queue does not exist, or the function is not defined. Run `squorum function list` to see the cause."
+
+      - alert: SquorumSubscriptionFailing
+        expr: |
+          sum by (account, region, topic) (squorum_subscription_endpoints{state=~"failing|idle"}) > 0
+          and
+          sum by (account, region, topic) (squorum_subscription_backlog_messages) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "A subscriber of topic {{ $labels.topic }} is not receiving messages"
+          description: "Calls to a URL or function are failing or are no longer allowed. Run `squorum topic show {{ $labels.topic }}` to find the subscription and the cause."
+
+      - alert: SquorumSubscriptionWaits
+        expr: max by (account, region, topic) (squorum_subscription_oldest_message_age_seconds) > 900
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: "A message from topic {{ $labels.topic }} has been waiting for {{ $value | humanizeDuration }}"
+          description: "A subscribed URL or function is failing or too slow. Run `squorum topic show {{ $labels.topic }}` to see the backlog of each subscription."
 
   - name: squorum-nodes
     rules:

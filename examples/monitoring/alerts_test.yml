@@ -10,7 +10,7 @@ tests:
       - {series: 'up{job="squorum", instance="b"}', values: '1x2 0x12'}
       - {series: 'squorum_ready{job="squorum", instance="a"}', values: '1x4 stale'}
     promql_expr_test:
-      - expr: &firing count by (alertname, instance, queue, topic) (ALERTS{alertstate="firing"})
+      - expr: &firing count by (alertname, instance, queue, topic, function) (ALERTS{alertstate="firing"})
         eval_time: 2m
         exp_samples: []
       - expr: *firing
@@ -247,3 +247,49 @@ tests:
         eval_time: 9m
         exp_samples:
           - {labels: '{alertname="SquorumQueueWaits", queue="jobs"}', value: 1}
+
+  - name: functions
+    interval: 1m
+    input_series:
+      - {series: 'squorum_ready{job="squorum", instance="a"}', values: '1x60'}
+      # Another node takes over the failing function, which then recovers.
+      - {series: 'squorum_function_triggers{instance="a", function="resize", state="failing"}', values: '1x3 0x30'}
+      - {series: 'squorum_function_triggers{instance="b", function="resize", state="failing"}', values: '0x3 1x6 0x23'}
+      - {series: 'squorum_function_backlog_messages{instance="a", function="resize"}', values: '5x3 0x30'}
+      - {series: 'squorum_function_backlog_messages{instance="b", function="resize"}', values: '0x3 5x30'}
+      # The last calls failed, but nothing is waiting.
+      - {series: 'squorum_function_triggers{instance="a", function="quiet", state="failing"}', values: '1x30'}
+      - {series: 'squorum_function_backlog_messages{instance="a", function="quiet"}', values: '0x30'}
+      - {series: 'squorum_function_triggers{instance="a", function="removed", state="idle"}', values: '1x30'}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 4m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 6m
+        exp_samples:
+          - {labels: '{alertname="SquorumFunctionFailing", function="resize"}', value: 1}
+      - expr: *firing
+        eval_time: 16m
+        exp_samples:
+          - {labels: '{alertname="SquorumFunctionIdle", function="removed"}', value: 1}
+
+  - name: subscriptions to URLs
+    interval: 1m
+    input_series:
+      - {series: 'squorum_ready{job="squorum", instance="a"}', values: '1x60'}
+      - {series: 'squorum_subscription_endpoints{instance="a", topic="orders", state="failing"}', values: '1x9 0x20'}
+      - {series: 'squorum_subscription_backlog_messages{instance="a", topic="orders"}', values: '3x30'}
+      - {series: 'squorum_subscription_oldest_message_age_seconds{instance="a", topic="orders"}', values: '0+60x30'}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 4m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 6m
+        exp_samples:
+          - {labels: '{alertname="SquorumSubscriptionFailing", topic="orders"}', value: 1}
+      - expr: *firing
+        eval_time: 19m
+        exp_samples:
+          - {labels: '{alertname="SquorumSubscriptionWaits", topic="orders"}', value: 1}

@@ -18,11 +18,14 @@ import pytest
 from squorum_tests.machines import network
 from squorum_tests.nodes.cluster import peers_on_loopback
 from squorum_tests.nodes.node import binary, free_port
+from squorum_tests.programs.background import wait_for
 from squorum_tests.programs.documents import shown
 from squorum_tests.repository import ROOT
 from squorum_tests.sqs import client
 from squorum_tests.sqs.access_keys import ROOT as ROOT_KEY
 from squorum_tests.sqs.queue import Queue
+from squorum_tests.sqs.topic import Topic, sns_at
+from squorum_tests.sqs.web_subscriber import function_arn, subscribe
 
 EXAMPLE = ROOT / "examples/monitoring"
 INSTALLED = Path.home() / ".cache/squorum/promtool"
@@ -226,7 +229,11 @@ def test_the_example_is_well_formed_and_names_metrics_that_exist(make_node, prom
     own_node.environment["SQUORUM_CLUSTER_TLS_DIRECTORY"] = str(tmp_path / "tls/node")
     if "SQUORUM_TLS_KEY" not in own_node.environment:
         certify(own_node, tmp_path, days=90)
+    # The function is never called, but its subscription makes the node export more metrics.
+    own_node.environment["SQUORUM_FUNCTION"] = f"f=http://127.0.0.1:{free_port()}/"
     own_node.start()
+    subscribe(Topic(sns_at(own_node.endpoint), "events"), function_arn("f"))
+    wait_for(lambda: "squorum_subscription_" in own_node.admin_get("/metrics", 30)[1])
     promtool("check", "config", str(EXAMPLE / "prometheus.yml"))
     sqs = client.sqs(own_node.endpoint)
     url = sqs.create_queue(QueueName="jobs")["QueueUrl"]
