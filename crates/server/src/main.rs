@@ -13,6 +13,7 @@ mod directory_mode;
 mod entropy;
 mod failure;
 mod file_system;
+mod function_command;
 mod incarnation;
 mod links;
 mod master_keys;
@@ -37,6 +38,7 @@ use squorum_allocator as _;
 
 use crate::config_command::ConfigArguments;
 use crate::configuration::ServeArguments;
+use crate::function_command::FunctionArguments;
 
 /// A replicated message queue with the Amazon SQS and SNS APIs
 #[derive(Debug, Parser)]
@@ -59,6 +61,8 @@ enum Command {
     Serve(Box<ServeArguments>),
     #[command(flatten)]
     Ask(squorum_cli::Command),
+    /// List functions, or run a Lambda handler on a queue
+    Function(FunctionArguments),
     /// Validate or print settings without starting a node
     Config(ConfigArguments),
     Bench(squorum_bench::Arguments),
@@ -83,6 +87,7 @@ fn run() -> anyhow::Result<ExitCode> {
         Command::Serve(arguments) => serve::run(arguments.resolve()?, &unknown)?,
         Command::Config(arguments) => return Ok(config_command::run(arguments, &matches)),
         Command::Ask(command) => return Ok(command.run()),
+        Command::Function(arguments) => return Ok(arguments.run()),
         Command::Bench(arguments) => {
             return Ok(squorum_bench::run(bench_credentials::complete(arguments))?);
         }

@@ -13,26 +13,33 @@ use crate::Command;
 /// The connection flags, each of which takes one value.
 const FLAGS: [&str; 4] = ["--admin", "--ca", "--data-dir", "--endpoint-url"];
 
+/// The command whose own subcommands declare the flags, because they support different ones.
+const NESTED: &str = "function";
+
 /// Reorders the command line so that any connection flags come after the subcommand.
 ///
-/// The first argument must be the name of the binary. Subcommands that are implemented in other
-/// crates, such as `serve`, are left unchanged.
+/// The first argument must be the name of the binary. The `serve`, `config` and `bench` commands
+/// are left unchanged.
 pub fn move_connection_flags(
     root: &clap::Command,
     arguments: impl IntoIterator<Item = OsString>,
 ) -> Vec<OsString> {
     let mut arguments = Vec::from_iter(arguments);
-    let mut index = 1;
+    let (mut start, mut index) = (1, 1);
     while let Some(word) = arguments.get(index) {
         let word = word.to_string_lossy().into_owned();
         match word.split_once('=') {
             Some((flag, _)) if FLAGS.contains(&flag) => index += 1,
             None if FLAGS.contains(&word.as_str()) => index += 2,
+            _ if start == 1 && word == NESTED => {
+                arguments[start..=index].rotate_right(1);
+                (start, index) = (2, index + 1);
+            }
             _ => {
                 // Move the flags even if we don't recognize the subcommand. If the user misspelled
                 // it, we want clap to report the misspelling rather than an unexpected flag.
                 if Command::has_subcommand(&word) || root.find_subcommand(&word).is_none() {
-                    arguments[1..=index].rotate_right(1);
+                    arguments[start..=index].rotate_right(1);
                 }
                 break;
             }

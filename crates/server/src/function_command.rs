@@ -1,0 +1,31 @@
+//! The `squorum function` command. Its subcommands are implemented in separate crates.
+
+use std::process::ExitCode;
+
+use clap::{Args, Subcommand};
+
+#[derive(Debug, Args)]
+pub(crate) struct FunctionArguments {
+    #[command(subcommand)]
+    command: FunctionCommand,
+}
+
+#[derive(Debug, Subcommand)]
+enum FunctionCommand {
+    /// List the configured functions and their event source mappings
+    List(squorum_cli::FunctionListArguments),
+    /// Run a Lambda handler on the messages of a queue
+    ///
+    /// This starts COMMAND, serves Lambda's Runtime API to it on the loopback interface, and invokes
+    /// it with batches of messages. It needs no event source mapping and no settings on the nodes.
+    Run(squorum_function_runner::Arguments),
+}
+
+impl FunctionArguments {
+    pub(crate) fn run(&self) -> ExitCode {
+        match &self.command {
+            FunctionCommand::List(arguments) => arguments.run(),
+            FunctionCommand::Run(arguments) => squorum_function_runner::run(arguments),
+        }
+    }
+}

@@ -1,0 +1,115 @@
+//! The command line of `squorum function run`.
+
+use std::ffi::OsString;
+use std::path::PathBuf;
+
+use clap::{Args, value_parser};
+use squorum_aws_client::http_client::Address;
+use squorum_aws_client::{Profiles, variable};
+use squorum_cli::credentials::{ca_bundle, endpoint_address};
+use squorum_functions::{EventFilter, FunctionArn};
+use squorum_types::limits::BATCH_ENTRIES_MAX;
+
+use crate::Error;
+
+const DEFAULT_ENDPOINT: &str = "http://localhost:9324";
+const CONNECTION_HEADING: &str = "Connection options";
+
+#[derive(Debug, Args)]
+pub struct Arguments {
+    /// Name or URL of the queue to receive from
+    #[arg(long, value_name = "NAME")]
+    pub(crate) queue: String,
+
+    /// Number of runtime processes, each of which handles one batch at a time
+    #[arg(long, value_name = "COUNT", default_value_t = 1, value_parser = value_parser!(u32).range(1..=1_000))]
+    pub(crate) concurrency: u32,
+
+    /// Time after which an invocation fails and its process is killed
+    #[arg(long, value_name = "SECONDS", default_value_t = 30, value_parser = value_parser!(u64).range(1..=900))]
+    pub(crate) timeout: u64,
+
+    /// Maximum number of messages in an event. More than 10 requires --batching-window
+    #[arg(long, value_name = "COUNT", default_value_t = 10, value_parser = value_parser!(u16).range(1..=10_000))]
+    pub(crate) batch_size: u16,
+
+    /// Time to wait for more messages after the first one of a batch
+    #[arg(long, value_name = "SECONDS", default_value_t = 0, value_parser = value_parser!(u64).range(0..=300))]
+    pub(crate) batching_window: u64,
+
+    /// Lambda filter pattern. Can be repeated. Messages that match no pattern are deleted
+    #[arg(long, value_name = "JSON")]
+    filter: Vec<String>,
+
+    /// Retry only the messages that the handler lists in batchItemFailures
+    #[arg(long)]
+    pub(crate) report_batch_item_failures: bool,
+
+    /// Function name that the handler sees [default: the name of the queue]
+    #[arg(long, value_name = "NAME", value_parser = function_name)]
+    pub(crate) function_name: Option<String>,
+
+    /// SQS ports of the nodes, in order of preference [default: AWS_ENDPOINT_URL_SQS,
+    /// AWS_ENDPOINT_URL, the profile's endpoint_url, or http://localhost:9324]
+    #[arg(long, value_name = "URL,...", help_heading = CONNECTION_HEADING)]
+    endpoint_url: Vec<String>,
+
+    /// PEM file of the CA that signed the node's certificate [default: AWS_CA_BUNDLE, the profile's
+    /// ca_bundle, or the system's CAs]
+    #[arg(long, env = "SQUORUM_CA", value_name = "FILE", help_heading = CONNECTION_HEADING)]
+    ca: Option<PathBuf>,
+
+    /// Command that starts the Lambda runtime, such as `python -m awslambdaric app.handler`
+    #[arg(last = true, required = true, value_name = "COMMAND")]
+    pub(crate) command: Vec<OsString>,
+}
+
+impl Arguments {
+    /// Applies Lambda's rules for combining the settings of a mapping, and returns the filter.
+    pub(crate) fn check(&self) -> Result<EventFilter, Error> {
+        let is_large = usize::from(self.batch_size) > BATCH_ENTRIES_MAX;
+        let has_window = self.batching_window > 0;
+        let problem = if self.queue.ends_with(".fifo") && (is_large || has_window) {
+            "a FIFO queue allows a --batch-size of at most 10 and no --batching-window"
+        } else if is_large && !has_window {
+            "a --batch-size above 10 requires a --batching-window of at least 1 second"
+        } else {
+            return EventFilter::parse(&self.filter).map_err(|_| {
+                let example = r#"{"body":{"kind":["order"]}}"#;
+                Error::Usage(format!(
+                    "--filter must be a filter pattern such as {example}"
+                ))
+            });
+        };
+        Err(Error::Usage(problem.to_owned()))
+    }
+
+    pub(crate) fn endpoints(&self) -> Result<Vec<Address>, Error> {
+        let list = Some(self.endpoint_url.join(","))
+            .filter(|list| !list.is_empty())
+            .or_else(|| variable("AWS_ENDPOINT_URL_SQS"))
+            .or_else(|| variable("AWS_ENDPOINT_URL"))
+            .or_else(|| Some(Profiles::load().ok()?.get("endpoint_url")?.to_owned()));
+        let parse = |url: &str| {
+            let problem =
+                || format!("the endpoint `{url}` must be a URL such as {DEFAULT_ENDPOINT}");
+            endpoint_address(url.trim()).ok_or_else(|| Error::Usage(problem()))
+        };
+        list.as_deref()
+            .unwrap_or(DEFAULT_ENDPOINT)
+            .split(',')
+            .map(parse)
+            .collect()
+    }
+
+    pub(crate) fn ca_file(&self) -> Option<PathBuf> {
+        self.ca.clone().or_else(ca_bundle)
+    }
+}
+
+fn function_name(text: &str) -> Result<String, &'static str> {
+    match FunctionArn::is_valid_name(text) && !text.contains(':') {
+        true => Ok(text.to_owned()),
+        false => Err("must be 1 to 64 letters, digits, hyphens or underscores"),
+    }
+}

@@ -1,0 +1,83 @@
+//! The command that starts a runtime, and the environment that Lambda would give it.
+
+use std::env;
+use std::ffi::OsString;
+use std::net::SocketAddr;
+use std::process::Stdio;
+use std::time::Duration;
+
+use squorum_types::{QueueArn, Region};
+use tokio::process::Command;
+
+use crate::Arguments;
+
+const NAME_LENGTH_MAX: usize = 64;
+/// The memory size that handlers see, as in AWS's emulator. It is not enforced.
+const MEMORY_MEGABYTES: &str = "3008";
+
+pub(crate) struct Program {
+    words: Vec<OsString>,
+    region: Region,
+    pub(crate) name: String,
+    pub(super) arn: String,
+    pub(crate) timeout: Duration,
+}
+
+impl Program {
+    pub(crate) fn new(arguments: &Arguments, queue: &QueueArn) -> Program {
+        let name = arguments.function_name.clone().unwrap_or_else(|| {
+            let name = queue.name.as_str().trim_end_matches(".fifo");
+            name.chars().take(NAME_LENGTH_MAX).collect()
+        });
+        let QueueArn {
+            region, account, ..
+        } = queue;
+        Program {
+            words: arguments.command.clone(),
+            region: region.clone(),
+            arn: format!(
+                "arn:{}:lambda:{region}:{account}:function:{name}",
+                region.partition()
+            ),
+            name,
+            timeout: Duration::from_secs(arguments.timeout),
+        }
+    }
+
+    pub(super) fn executable(&self) -> String {
+        self.words[0].to_string_lossy().into_owned()
+    }
+
+    /// Returns a command that starts the runtime in a new process group.
+    pub(super) fn command(&self, api: SocketAddr) -> Command {
+        let mut command = Command::new(&self.words[0]);
+        command
+            .args(&self.words[1..])
+            .stdin(Stdio::null())
+            .process_group(0)
+            .env("AWS_LAMBDA_RUNTIME_API", api.to_string())
+            .env("AWS_LAMBDA_FUNCTION_NAME", &self.name)
+            // This variable would make the runtime ask for several events at once.
+            .env_remove("AWS_LAMBDA_MAX_CONCURRENCY");
+        let stream = format!("[$LATEST]{:032x}", rand::random::<u128>());
+        let defaults: [(&str, OsString); 8] = [
+            ("AWS_LAMBDA_FUNCTION_VERSION", "$LATEST".into()),
+            ("AWS_LAMBDA_FUNCTION_MEMORY_SIZE", MEMORY_MEGABYTES.into()),
+            ("AWS_LAMBDA_INITIALIZATION_TYPE", "on-demand".into()),
+            (
+                "AWS_LAMBDA_LOG_GROUP_NAME",
+                format!("/aws/lambda/{}", self.name).into(),
+            ),
+            ("AWS_LAMBDA_LOG_STREAM_NAME", stream.into()),
+            ("AWS_REGION", self.region.as_str().into()),
+            ("AWS_DEFAULT_REGION", self.region.as_str().into()),
+            (
+                "LAMBDA_TASK_ROOT",
+                env::current_dir().unwrap_or_default().into(),
+            ),
+        ];
+        let is_unset = |name: &str| env::var_os(name).is_none_or(|value| value.is_empty());
+        command.envs(defaults.into_iter().filter(|(name, _)| is_unset(name)));
+        command
+    }
+}

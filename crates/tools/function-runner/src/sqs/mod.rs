@@ -1,0 +1,272 @@
+//! Receives from a queue through the SQS API.
+
+mod client;
+mod message;
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures::{StreamExt, stream};
+use serde::Deserialize;
+use serde_json::{Value, json};
+use squorum_push::Source;
+use squorum_types::QueueArn;
+use squorum_types::service::{
+    ChangeVisibilityEntry, Delivery, MessageError, PendingReceive, ReceiveRequest, ServiceError,
+};
+use tokio::sync::mpsc::{UnboundedSender, unbounded_channel};
+use tokio::time::{Instant, sleep};
+
+pub(crate) use self::client::{CallError, Client};
+use self::message::Message;
+use crate::Error;
+
+/// Time for which we wait at startup for a node that can serve requests, and the pause between
+/// attempts.
+const STARTUP_TIMEOUT: Duration = Duration::from_secs(15);
+const STARTUP_PAUSE: Duration = Duration::from_millis(250);
+/// Maximum number of concurrent requests that return unprocessed messages.
+const RELEASES_MAX: usize = 16;
+const NO_SUCH_QUEUE: &str = "QueueDoesNotExist";
+
+type EntryResults = Result<Vec<Result<(), MessageError>>, ServiceError>;
+
+pub(crate) struct Queue {
+    client: Client,
+    url: String,
+    pub(crate) arn: QueueArn,
+    pub(crate) visibility_timeout: Duration,
+}
+
+impl Queue {
+    /// Looks up a queue by its name or URL.
+    pub(crate) async fn open(client: Client, name: &str) -> Result<Queue, Error> {
+        let deadline = Instant::now() + STARTUP_TIMEOUT;
+        let mut has_warned = false;
+        loop {
+            match describe(&client, name).await {
+                Ok((url, arn, visibility_timeout)) => {
+                    return Ok(Queue {
+                        client,
+                        url,
+                        arn,
+                        visibility_timeout,
+                    });
+                }
+                Err(CallError::Unavailable(error)) if Instant::now() < deadline => {
+                    if !std::mem::replace(&mut has_warned, true) {
+                        tracing::warn!(error, "waiting for a node");
+                    }
+                    sleep(STARTUP_PAUSE).await;
+                }
+                Err(CallError::Rejected { code, .. }) if code == NO_SUCH_QUEUE => {
+                    return Err(Error::NoSuchQueue(name.to_owned()));
+                }
+                Err(error) => return Err(Error::OpenQueue(name.to_owned(), error)),
+            }
+        }
+    }
+
+    /// Calls a batch action, and returns the result of each entry.
+    async fn call_batch(&self, action: &str, mut entries: Vec<Value>) -> EntryResults {
+        for (index, entry) in entries.iter_mut().enumerate() {
+            entry["Id"] = index.to_string().into();
+        }
+        let mut results = vec![Err(MessageError::Unavailable); entries.len()];
+        let input = json!({"QueueUrl": self.url, "Entries": entries});
+        let output: Value = self
+            .client
+            .call(action, &input)
+            .await
+            .map_err(service_error)?;
+        for list in ["Successful", "Failed"] {
+            for entry in output[list].as_array().into_iter().flatten() {
+                let index = entry["Id"].as_str().and_then(|id| id.parse::<usize>().ok());
+                if let Some(result) = index.and_then(|index| results.get_mut(index)) {
+                    *result = entry_result(entry);
+                }
+            }
+        }
+        Ok(results)
+    }
+
+    async fn change_visibility(&self, entries: Vec<ChangeVisibilityEntry>) -> EntryResults {
+        let entry = |it: ChangeVisibilityEntry| json!({"ReceiptHandle": it.handle, "VisibilityTimeout": it.visibility_timeout_seconds});
+        let entries = entries.into_iter().map(entry).collect();
+        self.call_batch("ChangeMessageVisibilityBatch", entries)
+            .await
+    }
+
+    /// Makes messages visible at once. If that fails, they become visible when their lease ends.
+    async fn release(self: Arc<Self>, handles: Vec<String>) {
+        let entry = |handle| ChangeVisibilityEntry {
+            handle,
+            visibility_timeout_seconds: 0,
+        };
+        if let Err(error) = self
+            .change_visibility(handles.into_iter().map(entry).collect())
+            .await
+        {
+            tracing::warn!(%error, "could not return unprocessed messages to the queue");
+        }
+    }
+}
+
+/// Returns the URL, the ARN and the visibility timeout of a queue.
+async fn describe(client: &Client, name: &str) -> Result<(String, QueueArn, Duration), CallError> {
+    let url = match name.contains("://") {
+        true => Value::from(name),
+        false => {
+            let input = json!({"QueueName": name});
+            client
+                .call::<Value>("GetQueueUrl", &input)
+                .await?
+                .get("QueueUrl")
+                .cloned()
+                .into()
+        }
+    };
+    let input = json!({"QueueUrl": url, "AttributeNames": ["QueueArn", "VisibilityTimeout"]});
+    let output: Value = client.call("GetQueueAttributes", &input).await?;
+    let attribute = |name: &str| output["Attributes"][name].as_str();
+    let read = || {
+        let arn = QueueArn::parse(attribute("QueueArn")?)?;
+        let seconds = attribute("VisibilityTimeout")?.parse().ok()?;
+        Some((url.as_str()?.to_owned(), arn, Duration::from_secs(seconds)))
+    };
+    read().ok_or_else(|| CallError::InvalidResponse("a queue attribute is missing".to_owned()))
+}
+
+pub(crate) struct QueueSource {
+    queue: Arc<Queue>,
+    releases: UnboundedSender<Vec<String>>,
+    fatal: UnboundedSender<Error>,
+}
+
+impl QueueSource {
+    /// Returns a source, and a future that returns unprocessed messages to the queue. The future
+    /// completes after the source and all of its deliveries have been dropped.
+    pub(crate) fn new(
+        queue: Arc<Queue>,
+        fatal: UnboundedSender<Error>,
+    ) -> (QueueSource, impl Future<Output = ()>) {
+        let (releases, mut pending) = unbounded_channel();
+        let source = QueueSource {
+            queue: Arc::clone(&queue),
+            releases,
+            fatal,
+        };
+        let pending = stream::poll_fn(move |context| pending.poll_recv(context));
+        let release = move |handles| Arc::clone(&queue).release(handles);
+        (source, pending.for_each_concurrent(RELEASES_MAX, release))
+    }
+}
+
+#[derive(Deserialize)]
+struct Received {
+    #[serde(rename = "Messages", default)]
+    messages: Vec<Message>,
+}
+
+impl Source for QueueSource {
+    async fn ready(&self) {}
+
+    async fn receive(&self, request: ReceiveRequest) -> Result<Delivery, ServiceError> {
+        let input = json!({
+            "QueueUrl": self.queue.url,
+            "MaxNumberOfMessages": request.messages_max,
+            "VisibilityTimeout": request.visibility_timeout_seconds,
+            "WaitTimeSeconds": request.wait_time_seconds,
+            "MessageSystemAttributeNames": ["All"],
+            "MessageAttributeNames": ["All"],
+        });
+        let received: Received = match self.queue.client.call("ReceiveMessage", &input).await {
+            Ok(received) => received,
+            Err(CallError::Rejected { code, .. }) if code == NO_SUCH_QUEUE => {
+                let _ = self
+                    .fatal
+                    .send(Error::NoSuchQueue(self.queue.arn.name.to_string()));
+                return Ok(Delivery::empty());
+            }
+            Err(error) => return Err(verbatim(&error)),
+        };
+        let messages: Option<Vec<_>> = received
+            .messages
+            .into_iter()
+            .map(Message::convert)
+            .collect();
+        let malformed = || {
+            verbatim(&CallError::InvalidResponse(
+                "a message is malformed".to_owned(),
+            ))
+        };
+        let messages = messages.ok_or_else(malformed)?;
+        if messages.is_empty() {
+            return Ok(Delivery::empty());
+        }
+        let lease = Lease {
+            handles: messages
+                .iter()
+                .map(|it| it.receipt_handle.clone())
+                .collect(),
+            releases: self.releases.clone(),
+        };
+        Ok(Delivery::new(messages, lease))
+    }
+
+    async fn delete(&self, handles: Vec<String>) -> EntryResults {
+        let entries = handles
+            .iter()
+            .map(|handle| json!({"ReceiptHandle": handle}))
+            .collect();
+        self.queue.call_batch("DeleteMessageBatch", entries).await
+    }
+
+    async fn change_visibility(&self, entries: Vec<ChangeVisibilityEntry>) -> EntryResults {
+        self.queue.change_visibility(entries).await
+    }
+}
+
+/// The messages of one receive. The SQS API cannot undo a receive, so undoing it makes the messages
+/// visible but does not restore their receive counts.
+struct Lease {
+    handles: Vec<String>,
+    releases: UnboundedSender<Vec<String>>,
+}
+
+impl PendingReceive for Lease {
+    fn confirm(self: Box<Self>) {}
+
+    fn undo(self: Box<Self>) {
+        let _ = self.releases.send(self.handles);
+    }
+}
+
+fn entry_result(entry: &Value) -> Result<(), MessageError> {
+    match entry["Code"].as_str() {
+        None => Ok(()),
+        Some(code) if code.contains("Throttl") => Err(MessageError::Throttled),
+        Some(_) if entry["SenderFault"] == false => Err(MessageError::Unavailable),
+        Some("ReceiptHandleIsInvalid") => Err(MessageError::ReceiptHandleInvalid),
+        Some(_) => Err(MessageError::ReceiptHandleExpired),
+    }
+}
+
+fn service_error(error: CallError) -> ServiceError {
+    match error {
+        CallError::Unavailable(_) => ServiceError::Unavailable {
+            reason: "no node can serve the request",
+        },
+        CallError::Rejected { code, .. } if code == NO_SUCH_QUEUE => {
+            ServiceError::QueueDoesNotExist
+        }
+        error => verbatim(&error),
+    }
+}
+
+/// Wraps an error in a variant that adds no text of its own when it is logged.
+fn verbatim(error: &CallError) -> ServiceError {
+    ServiceError::Unsupported {
+        reason: error.to_string(),
+    }
+}
