@@ -1,0 +1,140 @@
+"""Runs real Lambda runtimes with the handlers in clients/lambda.
+
+Every handler appends its event and context to the file that `CALLS_FILE` names, and then acts on
+the body of each message. The runtimes that only long tests need are installed on first use.
+"""
+
+import contextlib
+import fcntl
+import json
+import os
+import platform
+import shutil
+import signal
+import subprocess
+import sys
+import time
+from collections.abc import Callable
+from pathlib import Path
+from typing import Any
+
+from squorum_tests.nodes.node import binary
+from squorum_tests.programs import clients
+
+HANDLERS = clients.PROGRAMS / "lambda"
+SAM_CLI_VERSION = "1.170.0"
+# This is the last major version that supports Node.js 20.
+NODE_CLIENT_VERSION = "3.3.0"
+WAIT_SECONDS_MAX = 90.0
+INSTALL_SECONDS_MAX = 1500.0
+
+
+def python(handler: str = "handlers.by_body") -> list[str]:
+    return [sys.executable, "-m", "awslambdaric", handler]
+
+
+def node_js() -> list[str]:
+    """Installing the runtime interface client compiles libcurl, which needs CMake and autotools."""
+    package = f"aws-lambda-ric@{NODE_CLIENT_VERSION}"
+    directory = installed(package, ["npm", "install", "--prefix", ".", package])
+    return ["node", str(directory / "node_modules/aws-lambda-ric/bin/index.mjs"), "index.handler"]
+
+
+def emulator() -> str:
+    """Returns the path of the Runtime Interface Emulator, which is part of AWS's SAM CLI."""
+    pip = [sys.executable, "-m", "pip", "install", "--no-deps", "--no-compile", "--target", "."]
+    directory = installed(
+        f"aws-sam-cli-{SAM_CLI_VERSION}", [*pip, f"aws-sam-cli=={SAM_CLI_VERSION}"]
+    )
+    machine = platform.machine().replace("aarch64", "arm64")
+    return str(directory / f"samcli/local/rapid/aws-lambda-rie-{machine}")
+
+
+def installed(name: str, command: list[str]) -> Path:
+    """Runs the command in a new directory, unless it has succeeded there before."""
+    directory = clients.INSTALLED / "lambda" / name
+    directory.parent.mkdir(parents=True, exist_ok=True)
+    with (directory.parent / f"{name}.lock").open("w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        if not (directory / "complete").exists():
+            shutil.rmtree(directory, ignore_errors=True)
+            directory.mkdir()
+            subprocess.run(command, cwd=directory, check=True, timeout=INSTALL_SECONDS_MAX)
+            (directory / "complete").touch()
+    return directory
+
+
+def function_run(queue: str, command: list[str], *flags: str) -> list[str]:
+    program = str(binary("squorum", "SQUORUM_BINARY"))
+    return [program, "function", "run", "--queue", queue, *flags, "--", *command]
+
+
+def is_alive(pid: int) -> bool:
+    try:
+        return Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[0] != "Z"
+    except OSError:
+        return False
+
+
+class Host:
+    """A process that hosts a runtime: `squorum function run` or the emulator."""
+
+    def __init__(self, command: list[str], directory: Path, endpoint: str, **more: str) -> None:
+        directory.mkdir()
+        self._log_path, self._calls_path = directory / "log", directory / "calls"
+        self._calls_path.touch()
+        environment = clients.environment(endpoint, CALLS_FILE=str(self._calls_path), **more)
+        with self._log_path.open("wb") as log:
+            self.process = subprocess.Popen(
+                command,
+                cwd=HANDLERS,
+                env={**environment, "AWS_EC2_METADATA_DISABLED": "true"},
+                stdin=subprocess.DEVNULL,
+                stdout=log,
+                stderr=log,
+                start_new_session=True,
+            )
+
+    def __enter__(self) -> "Host":
+        return self
+
+    def __exit__(self, *_failure: object) -> None:
+        self.release()
+        self.process.terminate()
+        with contextlib.suppress(subprocess.TimeoutExpired):
+            self.process.wait(10)
+        with contextlib.suppress(ProcessLookupError):
+            os.killpg(self.process.pid, signal.SIGKILL)
+        self.process.wait()
+        print(self.log[-4000:])
+
+    @property
+    def log(self) -> str:
+        return self._log_path.read_text(errors="replace")
+
+    @property
+    def calls(self) -> list[dict[str, Any]]:
+        # The text after the last newline is empty, or it is still being written.
+        return [json.loads(line) for line in self._calls_path.read_text().split("\n")[:-1]]
+
+    @property
+    def records(self) -> list[dict[str, Any]]:
+        return [record for call in self.calls for record in call["event"]["Records"]]
+
+    @property
+    def bodies(self) -> list[str]:
+        return [record["body"] for record in self.records]
+
+    def release(self) -> None:
+        """Lets the handler finish the messages whose body is `wait`."""
+        self._calls_path.with_name("released").touch()
+
+    def wait_until(self, is_done: Callable[[], object]) -> None:
+        deadline = time.monotonic() + WAIT_SECONDS_MAX
+        while not is_done():
+            assert self.process.poll() is None, f"exited with {self.process.returncode}"
+            assert time.monotonic() < deadline, "the condition was not met in time"
+            time.sleep(0.05)
+
+    def exit_code(self) -> int:
+        return self.process.wait(WAIT_SECONDS_MAX)

@@ -1,0 +1,62 @@
+"""An event source mapping whose function runs in AWS's Runtime Interface Emulator."""
+
+import socket
+
+import pytest
+
+from squorum_tests.nodes.node import free_port
+from squorum_tests.programs.function import receive_count
+from squorum_tests.programs.lambda_runtimes import emulator, python
+from squorum_tests.sqs import client
+from squorum_tests.sqs.mapping import PARTIAL_RESPONSES, Mapping, lambda_at
+from squorum_tests.sqs.queue import Queue
+
+pytestmark = [pytest.mark.long("downloads the emulator"), pytest.mark.timeout(900)]
+
+
+@pytest.fixture
+def connect(make_node, host):
+    """Starts the emulator with a handler, and returns it with a queue that is mapped to it."""
+
+    def connect(handler: str, **settings):
+        port = free_port()
+        flags = ["--runtime-interface-emulator-address", f"127.0.0.1:{port}"]
+        flags += ["--runtime-api-address", f"127.0.0.1:{free_port()}"]
+        url = f"http://127.0.0.1:{port}/2015-03-31/functions/function/invocations"
+        node = make_node(arguments=("--function", f"resize={url}"))
+        node.start()
+        command = [emulator(), *flags, *python(handler)]
+        function = host(command, node.endpoint, AWS_LAMBDA_FUNCTION_TIMEOUT="3")
+        function.wait_until(lambda: is_listening(port))
+        sqs = client.sqs(node.endpoint)
+        source = Queue(sqs, sqs.create_queue(QueueName="photos")["QueueUrl"])
+        Mapping(lambda_at(node.endpoint), source.arn, "resize", **settings)
+        source.set(VisibilityTimeout=1)
+        return function, source
+
+    return connect
+
+
+def is_listening(port: int) -> bool:
+    with socket.socket() as probe:
+        return probe.connect_ex(("127.0.0.1", port)) == 0
+
+
+@pytest.mark.parametrize("body", ["raise", "exit", "hang", "large"])
+def test_a_failure_is_recognized_although_the_emulator_sends_no_error_header(connect, body):
+    function, source = connect("handlers.by_body")
+    source.send(body)
+    function.wait_until(lambda: len(function.calls) >= 2 and source.counters() == (0, 0, 0))
+    assert receive_count(function.records[0]) == 1
+    assert receive_count(function.records[-1]) > 1
+
+
+def test_a_backlog_with_partial_failures_does_not_crash_the_emulator(connect):
+    function, source = connect("with_powertools.handler", **PARTIAL_RESPONSES)
+    bodies = [str(number) for number in range(200)]
+    for first in range(0, len(bodies), 8):
+        batch = [*bodies[first : first + 8], "raise"]
+        source.send_batch([{"Id": body, "MessageBody": body} for body in batch])
+    function.wait_until(lambda: len(function.records) >= 250 and source.counters() == (0, 0, 0))
+    assert set(function.bodies) == {*bodies, "raise"}
+    assert len({call["pid"] for call in function.calls}) == 1

@@ -1,0 +1,206 @@
+"""`squorum function run` with AWS's unmodified Python runtime."""
+
+import base64
+import json
+import signal
+import sys
+
+import pytest
+
+from squorum_tests.programs.function import receive_count
+from squorum_tests.programs.lambda_runtimes import is_alive, python
+from squorum_tests.sqs.client import ACCOUNT, REGION
+from squorum_tests.sqs.queue import md5
+
+POWERTOOLS = python("with_powertools.handler")
+EMPTY = (0, 0, 0)
+
+
+def drain(runner, queue, records: int) -> None:
+    runner.wait_until(lambda: len(runner.records) >= records and queue.counters() == EMPTY)
+
+
+def test_the_handler_receives_an_event_and_a_context(run, queue):
+    source = queue()
+    attributes = {
+        "text": {"DataType": "String.label", "StringValue": "é"},
+        "bytes": {"DataType": "Binary", "BinaryValue": b"\0\xff"},
+    }
+    sent = source.send('é "quoted"\n', MessageAttributes=attributes)
+    runner = run(source.url, "--function-name", "resize", "--timeout", "200")
+    drain(runner, source, 1)
+    (call,), (record,) = runner.calls, runner.records
+    assert call["arn"] == f"arn:aws:lambda:{REGION}:{ACCOUNT}:function:resize"
+    assert call["name"] == "resize"
+    assert 100_000 < call["remaining_ms"] <= 200_000
+    assert call["trace"].startswith("Root=1-")
+    assert (record["messageId"], record["body"]) == (sent["MessageId"], 'é "quoted"\n')
+    assert record["md5OfBody"] == md5(record["body"])
+    assert record["md5OfMessageAttributes"] == sent["MD5OfMessageAttributes"]
+    assert (record["eventSourceARN"], receive_count(record)) == (source.arn, 1)
+    text, binary = (record["messageAttributes"][name] for name in attributes)
+    assert (text["dataType"], text["stringValue"]) == ("String.label", "é")
+    assert base64.b64decode(binary["binaryValue"]) == b"\0\xff"
+
+
+def test_powertools_retries_only_the_failed_record(run, queue):
+    source = queue(VisibilityTimeout=1)
+    for body in ("first", "raise", "last"):
+        source.send(body)
+    runner = run(source, "--report-batch-item-failures", command=POWERTOOLS)
+    drain(runner, source, 4)
+    assert sorted(runner.bodies) == ["first", "last", "raise", "raise"]
+
+
+def test_powertools_keeps_a_fifo_group_in_order(run, fifo):
+    source = fifo(VisibilityTimeout=1)
+    for body in ("first", "raise", "last"):
+        source.send(body, group="group", id=body)
+    runner = run(source, "--report-batch-item-failures", command=POWERTOOLS)
+    drain(runner, source, 5)
+    assert runner.bodies == ["first", "raise", "last", "raise", "last"]
+    assert runner.records[0]["attributes"]["MessageGroupId"] == "group"
+    processed = [line for line in runner.log.splitlines() if line.startswith("processed")]
+    assert processed == ["processed first", "processed raise", "processed last"]
+
+
+@pytest.mark.parametrize(
+    ("body", "logged"),
+    [
+        ("raise", "ValueError: the handler failed"),
+        ("exit", "the process ended with exit status: 3"),
+        ("large", "the response is larger than 6291456 bytes"),
+    ],
+)
+def test_a_failed_invocation_is_retried(run, queue, body, logged):
+    source = queue(VisibilityTimeout=1)
+    source.send(body)
+    runner = run(source)
+    drain(runner, source, 2)
+    assert [receive_count(record) for record in runner.records] == [1, 2]
+    assert logged in runner.log
+    if body == "raise":
+        assert len({call["pid"] for call in runner.calls}) == 1
+
+
+def test_a_timeout_kills_the_handler_and_its_children(run, queue):
+    source = queue(VisibilityTimeout=1)
+    source.send("hang")
+    runner = run(source, "--timeout", "2")
+    drain(runner, source, 2)
+    assert "the function timed out after 2 s" in runner.log
+    first = runner.calls[0]
+    runner.wait_until(lambda: not is_alive(first["pid"]) and not is_alive(first["child"]))
+
+
+def test_messages_are_received_only_for_a_waiting_process(run, queue):
+    source = queue()
+    for _ in range(8):
+        source.send("wait")
+    runner = run(source, "--concurrency", "3", "--batch-size", "1", "--timeout", "200")
+    runner.wait_until(lambda: len(runner.calls) == 3 and source.counters() == (5, 3, 0))
+    assert len({call["pid"] for call in runner.calls}) == 3
+    runner.release()
+    drain(runner, source, 8)
+    assert len({call["request_id"] for call in runner.calls}) == 8
+
+
+def test_a_window_fills_a_batch_and_a_filter_deletes_the_rest(run, queue):
+    source = queue()
+    for number in range(30):
+        source.send(json.dumps({"keep": number >= 5}))
+    flags = ("--batch-size", "25", "--batching-window", "60")
+    runner = run(source, *flags, "--filter", '{"body":{"keep":[true]}}')
+    # The queue does not guarantee order, so the full batch may leave filtered messages for later.
+    drain(runner, source, 25)
+    assert (len(runner.calls), runner.bodies) == (1, ['{"keep": true}'] * 25)
+
+
+def test_large_messages_are_split_into_several_events(run, fifo):
+    source = fifo()
+    for number in range(7):
+        source.send(str(number) * 1_000_000, group="group", id=str(number))
+    runner = run(source)
+    drain(runner, source, 7)
+    assert [body[0] for body in runner.bodies] == list("0123456")
+    assert len(runner.calls) > 1
+
+
+@pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGINT])
+def test_a_signal_lets_the_invocation_finish_and_leaves_no_process(run, queue, number):
+    source = queue()
+    source.send("wait")
+    runner = run(source, "--timeout", "200")
+    runner.wait_until(lambda: runner.calls)
+    runner.process.send_signal(number)
+    runner.wait_until(lambda: "finishing the running invocations" in runner.log)
+    source.send("later")
+    runner.release()
+    assert runner.exit_code() == 0
+    (call,) = runner.calls
+    assert not is_alive(call["pid"])
+    while is_alive(call["child"]):
+        pass
+    later = source.receive_one()
+    assert (later["Body"], later["Attributes"]["ApproximateReceiveCount"]) == ("later", "1")
+    assert source.counters() == (0, 1, 0)
+
+
+def test_a_second_signal_aborts_the_invocation_and_returns_its_message(run, queue):
+    source = queue()
+    source.send("hang")
+    runner = run(source, "--timeout", "900")
+    runner.wait_until(lambda: runner.calls)
+    runner.process.terminate()
+    runner.wait_until(lambda: "finishing the running invocations" in runner.log)
+    runner.process.terminate()
+    assert runner.exit_code() == 0
+    assert not is_alive(runner.calls[0]["pid"])
+    assert source.receive_one()["Body"] == "hang"
+
+
+@pytest.mark.parametrize(
+    ("command", "message"),
+    [
+        (["./missing"], "squorum: cannot start ./missing: No such file or directory"),
+        (["false"], "failed to initialize 5 times in a row: the process ended with exit status: 1"),
+        (python("missing.handler"), "5 times in a row: Runtime.ImportModuleError"),
+    ],
+    ids=["no-program", "exits", "no-module"],
+)
+def test_a_broken_command_exits_without_receiving(run, queue, command, message):
+    source = queue()
+    source.send()
+    runner = run(source, command=command)
+    assert runner.exit_code() == 1
+    assert message in runner.log.splitlines()[-1]
+    assert source.receive_one()["Attributes"]["ApproximateReceiveCount"] == "1"
+
+
+@pytest.mark.long("the deletion is noticed when the long poll ends")
+def test_a_deleted_queue_ends_the_command(run, queue):
+    source = queue()
+    source.send()
+    runner = run(source)
+    drain(runner, source, 1)
+    source.delete_queue()
+    assert runner.exit_code() == 1
+    assert runner.log.endswith(f"squorum: the queue {source.name} does not exist\n")
+
+
+@pytest.mark.parametrize(
+    ("name", "flags", "message"),
+    [
+        ("missing", [], "the queue missing does not exist"),
+        ("a", ["--batch-size", "11"], "requires a --batching-window"),
+        ("a.fifo", ["--batching-window", "1"], "a FIFO queue allows"),
+        ("a", ["--filter", "{}"], "--filter must be a filter pattern"),
+        ("a", ["--endpoint-url", "localhost"], "the endpoint `localhost` must be a URL"),
+        ("a", ["--function-name", "a b"], "must be 1 to 64 letters"),
+    ],
+)
+def test_invalid_arguments_are_reported_before_the_command_starts(run, name, flags, message):
+    runner = run(name, *flags, command=[sys.executable, "-c", "print('started')"])
+    assert runner.exit_code() != 0
+    assert message in runner.log
+    assert "started" not in runner.log

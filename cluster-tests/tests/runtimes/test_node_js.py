@@ -1,0 +1,27 @@
+"""`squorum function run` with AWS's unmodified runtime for Node.js."""
+
+import shutil
+
+import pytest
+
+from squorum_tests.programs.function import receive_count
+from squorum_tests.programs.lambda_runtimes import node_js
+
+TOOLS = ("npm", "cmake", "autoreconf", "libtoolize", "g++")
+
+
+@pytest.mark.long("compiles the runtime")
+@pytest.mark.timeout(1800)
+@pytest.mark.skipif(not all(map(shutil.which, TOOLS)), reason=f"needs {', '.join(TOOLS)}")
+def test_a_handler_fails_once_and_then_succeeds(run, queue):
+    command, source = node_js(), queue(VisibilityTimeout=1)
+    source.send("raise")
+    runner = run(source, "--function-name", "resize", "--timeout", "200", command=command)
+    runner.wait_until(lambda: len(runner.calls) == 2 and source.counters() == (0, 0, 0))
+    assert [receive_count(record) for record in runner.records] == [1, 2]
+    assert runner.calls[0]["arn"].endswith(":function:resize")
+    assert 100_000 < runner.calls[0]["remaining_ms"] <= 200_000
+    assert "the handler failed" in runner.log
+    assert "restarting the runtime" not in runner.log
+    runner.process.terminate()
+    assert runner.exit_code() == 0
