@@ -1,4 +1,4 @@
-"""Generates photos and resizes them with four worker processes that share a queue.
+"""Generates photos and resizes them with a Lambda handler that runs in four processes.
 
 To run it against a local Squorum node:
 
@@ -8,7 +8,7 @@ To run it against a local Squorum node:
 """
 
 import argparse
-import signal
+import os
 import subprocess
 import sys
 import tempfile
@@ -19,16 +19,14 @@ from pathlib import Path
 import boto3
 from PIL import Image, ImageDraw
 
-WORKER = Path(__file__).with_name("worker.py")
-WORKERS = 4
-# The timeout must be longer than it takes to resize a photo. If a worker crashes, its message
-# becomes visible to the other workers when the timeout expires.
+PROCESSES = 4
+# An invocation that takes longer than this fails, and its process is replaced.
+FUNCTION_TIMEOUT_SECONDS = 5
+# A message that has failed is delivered again this long after it was received.
 VISIBILITY_TIMEOUT_SECONDS = 10
 BATCH = 10
 SEND_ATTEMPTS = 5
 DEADLINE_SECONDS = 300
-# A worker is killed by SIGTERM if it has not installed its signal handler yet.
-CLEAN_EXIT_CODES = {0, -signal.SIGTERM}
 COUNTERS = (
     "ApproximateNumberOfMessages",
     "ApproximateNumberOfMessagesNotVisible",
@@ -67,56 +65,75 @@ def is_empty(sqs, queue_url: str) -> bool:
     return all(found[name] == "0" for name in COUNTERS)
 
 
-def wait(sqs, queue_url: str, photos: list[Path], workers: list[subprocess.Popen]) -> int:
-    """Waits for the workers to finish, and returns the number of resized photos."""
-    small = photos[0].parent / "small"
+def create_queue(sqs, name: str) -> str:
+    attributes = {"VisibilityTimeout": str(VISIBILITY_TIMEOUT_SECONDS)}
+    url = sqs.create_queue(QueueName=name, Attributes=attributes)["QueueUrl"]
+    print(f"queue {url}", flush=True)
+    return url
+
+
+def start_function(
+    arguments: argparse.Namespace, photos_url: str, thumbnails_url: str
+) -> subprocess.Popen:
+    """Starts the handler. On AWS, Lambda and an event source mapping would take this role."""
+    command = [
+        *(arguments.squorum, "function", "run", "--queue", photos_url),
+        *("--concurrency", str(PROCESSES), "--timeout", str(FUNCTION_TIMEOUT_SECONDS)),
+        *("--batch-size", "2", "--report-batch-item-failures"),
+        *(("--endpoint-url", arguments.nodes) if arguments.nodes else ()),
+        *("--", sys.executable, "-m", "awslambdaric", "handler.handler"),
+    ]
+    environment = {**os.environ, "THUMBNAILS_QUEUE_URL": thumbnails_url}
+    return subprocess.Popen(command, cwd=Path(__file__).parent, env=environment)
+
+
+def collect(sqs, photos_url: str, thumbnails_url: str, count: int, function) -> set[str]:
+    """Receives announcements until every photo is done. A set absorbs any duplicates."""
+    thumbnails: set[str] = set()
     deadline = time.monotonic() + DEADLINE_SECONDS
-    while True:
-        resized = sum((small / photo.name).exists() for photo in photos)
-        if resized == len(photos) and is_empty(sqs, queue_url):
-            return resized
-        if time.monotonic() > deadline or any(worker.poll() is not None for worker in workers):
-            return resized
-        time.sleep(0.5)
-
-
-def stop(workers: list[subprocess.Popen]) -> list[int]:
-    """Sends SIGTERM to the workers, waits for them to exit, and returns their exit codes."""
-    for worker in workers:
-        worker.terminate()
-    return [worker.wait() for worker in workers]
+    while len(thumbnails) < count or not is_empty(sqs, photos_url):
+        if time.monotonic() > deadline or function.poll() is not None:
+            break
+        response = sqs.receive_message(
+            QueueUrl=thumbnails_url, MaxNumberOfMessages=BATCH, WaitTimeSeconds=1
+        )
+        for message in response.get("Messages", []):
+            thumbnails.add(message["Body"])
+            sqs.delete_message(QueueUrl=thumbnails_url, ReceiptHandle=message["ReceiptHandle"])
+    return thumbnails
 
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("--photos", type=int, default=40)
     parser.add_argument("--directory", type=Path, help="output directory (default: temporary)")
-    parser.add_argument("--keep", action="store_true", help="do not delete the queue on exit")
+    parser.add_argument("--keep", action="store_true", help="do not delete the queues on exit")
+    parser.add_argument("--nodes", help="comma-separated node URLs (default: AWS_ENDPOINT_URL)")
+    parser.add_argument("--squorum", default="squorum", help="path of the squorum binary")
     arguments = parser.parse_args()
     directory = arguments.directory or Path(tempfile.mkdtemp(prefix="photos-"))
-    photos = generate_photos(directory, arguments.photos)
+    photos = generate_photos(directory.resolve(), arguments.photos)
 
     sqs = boto3.client("sqs")
-    # The example creates a new queue for each run. A real application would use a permanent queue.
-    queue_url = sqs.create_queue(
-        QueueName=f"photos-{uuid.uuid4().hex[:8]}",
-        Attributes={"VisibilityTimeout": str(VISIBILITY_TIMEOUT_SECONDS)},
-    )["QueueUrl"]
-    print(f"queue {queue_url}", flush=True)
-    command = [sys.executable, str(WORKER), queue_url]
-    workers = [subprocess.Popen(command) for _ in range(WORKERS)]
+    # The example creates new queues for each run. A real application would use permanent queues.
+    suffix = uuid.uuid4().hex[:8]
+    photos_url = create_queue(sqs, f"photos-{suffix}")
+    thumbnails_url = create_queue(sqs, f"thumbnails-{suffix}")
+    function = start_function(arguments, photos_url, thumbnails_url)
     try:
         for first in range(0, len(photos), BATCH):
-            send(sqs, queue_url, photos[first : first + BATCH])
+            send(sqs, photos_url, photos[first : first + BATCH])
         print(f"sent {len(photos)}", flush=True)
-        resized = wait(sqs, queue_url, photos, workers)
+        resized = len(collect(sqs, photos_url, thumbnails_url, len(photos), function))
     finally:
-        exit_codes = stop(workers)
-    empty = is_empty(sqs, queue_url)
+        function.terminate()
+        exit_code = function.wait()
+    empty = is_empty(sqs, photos_url)
     if not arguments.keep:
-        sqs.delete_queue(QueueUrl=queue_url)
+        for url in (photos_url, thumbnails_url):
+            sqs.delete_queue(QueueUrl=url)
     print(f"resized {resized} of {len(photos)}, see {directory / 'small'}")
-    return 0 if resized == len(photos) and empty and set(exit_codes) <= CLEAN_EXIT_CODES else 1
+    return 0 if resized == len(photos) and empty and exit_code == 0 else 1
 
 
 if __name__ == "__main__":
