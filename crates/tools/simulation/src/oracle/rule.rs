@@ -21,6 +21,8 @@ pub enum Rule {
     Hidden,
     /// Message counts reflect all acknowledged operations
     Miscounted,
+    /// A function that is only unavailable causes no dead letters, unless a fault affects its runner
+    Outage,
     /// Clients receive valid responses within the timeout
     Client,
     /// A local read on the leader sees every entry that was acknowledged before the read began

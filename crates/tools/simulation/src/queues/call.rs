@@ -13,6 +13,7 @@ use squorum_types::{AccountId, Caller, QueueName, Region};
 use tokio::sync::oneshot;
 
 use super::plan::{QueuePlan, arn_of};
+use super::push::{self, PushPlan, Route};
 use crate::endpoint::respond;
 use crate::machine::SimStore;
 
@@ -59,6 +60,12 @@ pub(super) enum Call {
     /// already running.
     StartMove {
         queue: QueueName,
+        respond: ReplySender<()>,
+    },
+    /// Creates the mapping or the subscription of a push route.
+    Connect {
+        plan: PushPlan,
+        route: Route,
         respond: ReplySender<()>,
     },
     /// Raises the cluster's feature level to the level of the new version.
@@ -177,6 +184,11 @@ pub(super) async fn serve(node: Node<SimStore>, call: Call) {
             })
             .await;
         }
+        Call::Connect {
+            plan,
+            route,
+            respond: to,
+        } => respond(to, push::connect(gateway, &plan, route)).await,
         Call::FinishUpgrade { respond: to } => {
             respond(to, async {
                 match node.finish_upgrade().await {

@@ -7,6 +7,7 @@ mod copies;
 mod members;
 mod node;
 mod plan;
+mod push;
 mod versions;
 
 use std::collections::VecDeque;
@@ -18,6 +19,7 @@ use squorum_types::{GroupId, Random};
 use self::call::Call;
 use self::copies::Copy;
 use self::plan::{DiskLoss, Plan};
+use self::push::{Progress, PushRecorder};
 use self::versions::Versions;
 use crate::Trace;
 use crate::endpoint::Endpoint;
@@ -51,6 +53,7 @@ struct Shared {
     versions: Versions,
     endpoints: [Endpoint<Call>; 3],
     recorder: Recorder,
+    push: PushRecorder,
     trace: Trace,
     /// Set once the queues have been created.
     is_ready: Arc<AtomicBool>,
@@ -72,6 +75,7 @@ pub fn run(seed: u64, trace: Trace) -> Report {
         versions: Versions::new(plan.starts_with_old_version, random.next_u64()),
         endpoints: Default::default(),
         recorder: Recorder::default(),
+        push: PushRecorder::default(),
         trace: trace.clone(),
         is_ready: Arc::default(),
         is_healed: Arc::default(),
@@ -95,8 +99,10 @@ pub fn run(seed: u64, trace: Trace) -> Report {
         ..plan.rules()
     };
     violations.extend(oracle::check(&history, &rules));
+    violations.extend(push::check(&shared.push.lock()));
     replicas.absorb_into(&trace, world.machines());
     let mut stats = stats(&history);
+    stats.extend(shared.push.lock().stats());
     stats.extend(replicas.stats());
     stats.extend(world.stats());
     stats.extend(shared.versions.stats());
@@ -271,6 +277,12 @@ fn next_phase(
                 return Ok(Phase::Comparing { since_ms: now_ms });
             }
             Ok(Phase::Draining(drain))
+        }
+        // The push workload can take longer to drain, and its clients have their own time limit.
+        Phase::Comparing { .. }
+            if shared.plan.push.is_some() && shared.push.lock().progress == Progress::Running =>
+        {
+            Ok(Phase::Comparing { since_ms: now_ms })
         }
         same => Ok(same),
     }

@@ -9,6 +9,7 @@ use squorum_node::{CheckpointOptions, Disk, DiskSpace, Node, NodeOptions, NodePa
 use squorum_types::{FEATURE_LEVEL, Feature, Random};
 use tokio::sync::watch;
 
+use super::push::{self, PushPlan};
 use super::{SHARDS, Shared, call};
 use crate::machine::{Machine, SimStore, write_log};
 use crate::world::{NODE_NAMES, SimDialer, address_of, listen};
@@ -32,6 +33,7 @@ impl Disk for LogDisk {
 pub(super) async fn run(machine: Machine, shared: Shared) -> turmoil::Result {
     let feature_level = shared.versions.start(machine.number());
     let node = start(&machine, &shared, feature_level).await?;
+    push::start_runner(&node, &shared, machine.number());
     let mut calls = shared.endpoints[machine.number()].open();
     while let Some(call) = calls.recv().await {
         tokio::spawn(call::serve(node.clone(), call));
@@ -58,6 +60,7 @@ async fn start(
         process.slow_syncs,
         writer_random,
     ));
+    let push = shared.plan.push.as_ref().map(PushPlan::settings);
     let options = NodeOptions {
         seeds: NODE_NAMES.map(address_of).into(),
         advertise: address_of(machine.name),
@@ -74,6 +77,7 @@ async fn start(
             interval: shared.plan.checkpoint_interval,
             log_bytes_kept: shared.plan.log_bytes_kept,
         },
+        push: Arc::new(push.unwrap_or_default()),
         ..NodeOptions::new(machine.node_id(), machine.scratch())
     };
     let on_fatal = {

@@ -8,6 +8,7 @@ use squorum_types::{
 };
 
 use super::copies::CopyPlan;
+use super::push::PushPlan;
 use crate::history::QueueNumber;
 use crate::oracle::OracleOptions;
 use crate::world::{self, NODE_NAMES, Planned};
@@ -44,6 +45,8 @@ pub(super) struct Plan {
     /// Maximum number of disk losses in the run.
     disk_losses: u64,
     has_copy: bool,
+    /// The event source mappings and the HTTP subscription, if the run has them.
+    pub(super) push: Option<PushPlan>,
 }
 
 /// A planned disk loss. It is postponed while another member is still recovering.
@@ -75,7 +78,7 @@ impl Plan {
                 queues.push(dead);
             }
         }
-        Plan {
+        let mut plan = Plan {
             queues,
             producers: 2 + random.below(3),
             consumers: 3 + random.below(4),
@@ -90,7 +93,13 @@ impl Plan {
             disk_losses: random.below(4).saturating_sub(1),
             starts_with_old_version: random.once_in(2),
             has_copy: random.once_in(2),
+            push: None,
+        };
+        // The previous version does not support push delivery.
+        if !plan.starts_with_old_version && !random.once_in(3) {
+            plan.push = Some(PushPlan::new(random));
         }
+        plan
     }
 
     pub(super) fn faults(&self, random: &mut Random, begin_ms: u64, end_ms: u64) -> Vec<Planned> {

@@ -8,6 +8,7 @@ mod mover;
 mod operator;
 mod producer;
 mod publisher;
+mod pusher;
 
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -24,8 +25,10 @@ use self::mover::Mover;
 use self::operator::Operator;
 use self::producer::Producer;
 use self::publisher::Publisher;
+use self::pusher::Pusher;
 use super::Shared;
 use super::call::{Call, ReplySender};
+use super::push::Route;
 use crate::endpoint::CallResult;
 use crate::environment::elapsed_ms;
 use crate::history::{Interval, QueueNumber};
@@ -65,6 +68,12 @@ pub(super) async fn run(shared: Shared, seed: u64) -> turmoil::Result {
         let sources = shared.plan.queues.iter().filter_map(|queue| queue.source);
         history.redrive_sources = sources.collect();
     });
+    let mut pushers = Vec::new();
+    if let Some(plan) = &shared.plan.push {
+        for route in Route::ALL {
+            pushers.push(Pusher::connect(base(route as u64), plan, route).await);
+        }
+    }
     shared.is_ready.store(true, Ordering::Relaxed);
     let (mut producers, mut others) = (JoinSet::new(), JoinSet::new());
     for number in 0..shared.plan.producers {
@@ -77,6 +86,9 @@ pub(super) async fn run(shared: Shared, seed: u64) -> turmoil::Result {
     others.spawn(Mover::new(base(2)).run());
     others.spawn(Operator::new(base(0)).run());
     producers.spawn(Publisher::new(base(1)).run());
+    if !pushers.is_empty() {
+        others.spawn(pusher::run(pushers));
+    }
     while let Some(ended) = producers.join_next().await {
         ended?;
     }

@@ -99,7 +99,7 @@ impl Publisher {
     }
 }
 
-fn publication(id: MessageId, tag: Tag, group: Option<&str>) -> Publication {
+pub(super) fn publication(id: MessageId, tag: Tag, group: Option<&str>) -> Publication {
     let deduplication_id = group.map(|_| tag.0.to_string());
     Publication {
         id,

@@ -1,0 +1,46 @@
+//! The workload for event source mappings and HTTP subscriptions.
+//!
+//! In some runs, every node has a [`Runner`] whose transport plays the functions and the HTTP
+//! endpoint. This workload has its own queues, history and oracle, because its consumers are inside
+//! the nodes, where the clients cannot observe their receives and deletes.
+
+mod history;
+mod oracle;
+mod plan;
+mod records;
+mod targets;
+
+use std::future::pending;
+use std::sync::Arc;
+
+use parking_lot::Mutex;
+use squorum_node::Node;
+use squorum_push::{Runner, RunnerOptions};
+use squorum_types::Random;
+
+pub(super) use self::history::{Acceptance, Progress, PushHistory, Submitted};
+pub(super) use self::oracle::check;
+pub(super) use self::plan::{PushPlan, Route};
+pub(super) use self::records::connect;
+use self::targets::Targets;
+use super::Shared;
+use crate::environment::elapsed_ms;
+use crate::machine::SimStore;
+
+pub(super) type PushRecorder = Arc<Mutex<PushHistory>>;
+
+/// Starts the node's runner if this run includes the workload. The runner dies with its process.
+pub(super) fn start_runner(node: &Node<SimStore>, shared: &Shared, number: usize) {
+    let Some(plan) = &shared.plan.push else {
+        return;
+    };
+    // Each process gets a different sequence of random numbers.
+    let random = Random::new(plan.seed ^ (elapsed_ms() << 2) ^ number as u64);
+    let targets = Targets::new(shared.clone(), plan.reports_item_failures, number, random);
+    let options = RunnerOptions {
+        http_requests_max: RunnerOptions::HTTP_REQUESTS_MAX,
+        may_dead_letter: Arc::new(|_, _| Ok(true)),
+        transport: Some(Arc::new(targets)),
+    };
+    tokio::spawn(Runner::new(Arc::clone(node.gateway()), options).run(pending()));
+}
