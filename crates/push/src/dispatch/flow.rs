@@ -107,8 +107,8 @@ impl Flow {
     /// Returns the earliest time at which the next batch may start, or `None` if a limit has been
     /// reached.
     pub(super) fn next_start(&self) -> Option<Instant> {
-        let has_room = self.running < self.limit && self.receiving < self.receive_limit;
-        has_room.then_some(self.receive_at.max(self.call_at))
+        let has_capacity = self.running < self.limit && self.receiving < self.receive_limit;
+        has_capacity.then_some(self.receive_at.max(self.call_at))
     }
 
     pub(super) fn is_idle(&self) -> bool {

@@ -30,7 +30,7 @@ pub(crate) const LEASE_MARGIN: Duration = Duration::from_secs(5);
 #[derive(Clone, Debug)]
 pub struct Plan {
     pub(crate) batch_size: usize,
-    /// How long to wait for more messages after the first.
+    /// Time to wait for more messages after the first.
     pub(crate) window: Duration,
     /// The longest time that a call can take.
     pub(crate) timeout: Duration,

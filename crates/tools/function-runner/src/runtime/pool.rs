@@ -57,7 +57,7 @@ impl Pool {
         let mut changes = self.0.subscribe();
         loop {
             let mut taken = None;
-            // Taking something never unblocks another task, so nobody is notified.
+            // Taking something never unblocks another task, so no task is notified.
             self.0.send_if_modified(|seats| {
                 taken = take(seats);
                 false
