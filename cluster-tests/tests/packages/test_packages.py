@@ -111,7 +111,7 @@ def test_settings_are_all_explained(tmp_path):
     examples = {"data-dir", "name", "seeds", "advertise", "public-url", "network"}
     examples |= {"proxy-protocol", "trusted-proxies", "audit-log", "root-credentials-file"}
     examples |= {"tls-certificate", "tls-key", "cluster-tls-directory"}
-    examples |= {"master-key-file", "kms-endpoint", "kms-key"}
+    examples |= {"master-key-file", "kms-endpoint", "kms-key", "function", "push-allow"}
     examples |= {
         "allowed-hosts",
         "allowed-regions",

@@ -9,6 +9,7 @@ use squorum_pipeline::Pipeline;
 use squorum_push::{DeadLetterPolicy, Runner, RunnerOptions};
 use squorum_types::service::ServiceError;
 
+use crate::configuration::Configuration;
 use crate::storage::StateStore;
 
 type Host = Gateway<StateStore>;
@@ -16,10 +17,10 @@ type Host = Gateway<StateStore>;
 pub(crate) fn runner(
     gateway: &Arc<Host>,
     pipeline: &Arc<Pipeline>,
-    http_requests_max: usize,
+    configuration: &Configuration,
 ) -> Runner<Host> {
     let options = RunnerOptions {
-        http_requests_max,
+        http_requests_max: configuration.open_files.push_requests,
         may_dead_letter: dead_letter_policy(Arc::clone(gateway), Arc::clone(pipeline)),
         transport: None,
     };

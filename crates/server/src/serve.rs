@@ -145,11 +145,7 @@ async fn serve(configuration: &Configuration, raft: &Runtime) -> anyhow::Result<
     if let Some(lost) = directory.replaced()? {
         raft.spawn(delete_quarantined(node.clone(), lost, directory));
     }
-    let runner = push::runner(
-        node.gateway(),
-        &pipeline,
-        configuration.open_files.push_requests,
-    );
+    let runner = push::runner(node.gateway(), &pipeline, configuration);
     running_sender.send_replace(Some(Running {
         node: node.clone(),
         server: server.handle(),
