@@ -170,9 +170,13 @@ def test_terraform_creates_a_queue(reader):
 
 
 def test_every_section_that_shows_output_is_run():
+    # These pages need functions or endpoints, so the tests in tests/documents and tests/runtimes
+    # run them.
+    tested_elsewhere = {"functions", "http-subscriptions", "run-lambda-handlers"}
     with_output = {
         (page.stem, heading)
         for page in ROOT.glob("docs/develop/*.md")
+        if page.stem not in tested_elsewhere
         for heading, text in sections(page.stem).items()
         if any(block.language == "text" for block in fenced(text))
     }
