@@ -127,6 +127,8 @@ def test_commands_use_existing_subcommands_and_flags():
     }
     assert lines
     for line in lines:
-        arguments = [binary("squorum", "SQUORUM_BINARY"), *shlex.split(line, comments=True)]
+        # Anything after `--` belongs to another program, and `--help` would be passed on to it.
+        own = line.partition(" -- ")[0]
+        arguments = [binary("squorum", "SQUORUM_BINARY"), *shlex.split(own, comments=True)]
         result = subprocess.run([*arguments, "--help"], capture_output=True, text=True, timeout=60)
         assert result.returncode == 0, f"squorum {line}: {result.stderr}"
