@@ -2,6 +2,7 @@
 
 import pytest
 
+from squorum_tests.programs.background import wait_for
 from squorum_tests.programs.function import ERROR, SUCCESS, failures, receive_count
 from squorum_tests.programs.web_endpoint import HALF_A_RESPONSE, Raw, Response, large_response
 from squorum_tests.sqs.bulk import wait_until_empty
@@ -145,8 +146,10 @@ def test_partial_responses_that_cover_the_whole_batch(check):
     )
 
 
-def test_a_partial_response_is_ignored_unless_the_mapping_asks_for_it(check):
+def test_a_partial_response_is_ignored_unless_the_mapping_asks_for_it(check, shared_nodes):
     check("http", success=[lambda records: failures(*records), Response(200, "not JSON")])
+    warning = "ReportBatchItemFailures is not enabled"
+    wait_for(lambda: any(warning in node.log_path.read_text() for node in shared_nodes))
 
 
 @pytest.mark.lambda_fact("2.7 9.4")

@@ -98,6 +98,7 @@ def test_config_show_lists_functions_without_passwords(tmp_path):
         ('[functions.resize]\nurl = "ftp://127.0.0.1/"', "http"),
         (f'[functions."a b"]\nurl = "{URL}"', "a b"),
         ('function = ["resize"]', "NAME=URL"),
+        (f'[function.resize]\nurl = "{URL}/"', "[functions.NAME]"),
     ],
     ids=lambda value: value.splitlines()[-1],
 )

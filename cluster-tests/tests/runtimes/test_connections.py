@@ -131,6 +131,6 @@ def test_connection_flags_may_precede_the_subcommands(node, host):
         flag = ("--endpoint-url", node.endpoint)
         runner = host([program, *words[:position], *flag, *words[position:]], unused)
         assert runner.exit_code() == 1
-        assert runner.log == "squorum: the queue missing does not exist\n"
+        assert runner.log == "squorum: the queue missing does not exist in the region us-east-1\n"
     admin = f"{encryption.scheme()}://{node.place.host}:{node.admin_port}"
     assert host([program, "--admin", admin, "function", "list"], unused).exit_code() == 0

@@ -185,13 +185,17 @@ def test_a_deleted_queue_ends_the_command(run, queue):
     drain(runner, source, 1)
     source.delete_queue()
     assert runner.exit_code() == 1
-    assert runner.log.endswith(f"squorum: the queue {source.name} does not exist\n")
+    assert runner.log.endswith(
+        f"squorum: the queue {source.name} does not exist in the region us-east-1\n"
+    )
 
 
 @pytest.mark.parametrize(
     ("name", "flags", "message"),
     [
         ("missing", [], "the queue missing does not exist"),
+        ("missing", ["--filter", '{"kind":["photo"]}'], 'the key "kind", which no record has'),
+        ("arn:aws:sqs:us-east-1:000000000000:orders", [], "not its ARN"),
         ("a", ["--batch-size", "11"], "requires a --batching-window"),
         ("a.fifo", ["--batching-window", "1"], "a FIFO queue allows"),
         ("a", ["--filter", "{}"], "--filter must be a filter pattern"),

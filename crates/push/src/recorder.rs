@@ -21,7 +21,8 @@ struct Shared {
     job: String,
     activity: JobActivity,
     now: Box<dyn Fn() -> Timestamp + Send + Sync>,
-    warned_at: Mutex<Option<Instant>>,
+    failure_logged_at: Mutex<Option<Instant>>,
+    mistake_logged_at: Mutex<Option<Instant>>,
 }
 
 impl Recorder {
@@ -35,7 +36,8 @@ impl Recorder {
             job,
             activity,
             now: Box::new(now),
-            warned_at: Mutex::default(),
+            failure_logged_at: Mutex::default(),
+            mistake_logged_at: Mutex::default(),
         }))
     }
 
@@ -52,6 +54,13 @@ impl Recorder {
         self.warn(error, self.0.activity.record_failure(error, (self.0.now)()));
     }
 
+    /// Logs a setting that probably loses messages, unless such a warning was logged recently.
+    pub(crate) fn warn_of_mistake(&self, mistake: &str) {
+        if is_due(&self.0.mistake_logged_at) {
+            tracing::warn!(job = self.0.job, "{mistake}");
+        }
+    }
+
     pub(crate) fn count(&self, counter: fn(&CallMetrics) -> &Counter, count: usize) {
         self.0.activity.count(counter, count);
     }
@@ -59,9 +68,7 @@ impl Recorder {
     /// Logs a failure, unless one was logged recently.
     fn warn(&self, error: &str, consecutive_failures: u64) {
         let job = &self.0.job;
-        let mut warned_at = self.0.warned_at.lock();
-        if warned_at.is_none_or(|at| at.elapsed() >= WARNING_INTERVAL) {
-            *warned_at = Some(Instant::now());
+        if is_due(&self.0.failure_logged_at) {
             tracing::warn!(
                 job,
                 error,
@@ -70,6 +77,16 @@ impl Recorder {
             );
         }
     }
+}
+
+/// Returns `true`, and starts a new interval, if the interval since the last warning has passed.
+fn is_due(logged_at: &Mutex<Option<Instant>>) -> bool {
+    let mut logged_at = logged_at.lock();
+    let is_due = logged_at.is_none_or(|at| at.elapsed() >= WARNING_INTERVAL);
+    if is_due {
+        *logged_at = Some(Instant::now());
+    }
+    is_due
 }
 
 impl fmt::Debug for Recorder {

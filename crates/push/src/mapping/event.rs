@@ -14,6 +14,31 @@ use crate::PAYLOAD_BYTES_MAX;
 
 const END: &[u8] = b"]}";
 
+/// The keys of a [`Record`] in JSON.
+const RECORD_KEYS: [&str; 10] = [
+    "messageId",
+    "receiptHandle",
+    "body",
+    "attributes",
+    "messageAttributes",
+    "md5OfMessageAttributes",
+    "md5OfBody",
+    "eventSource",
+    "eventSourceARN",
+    "awsRegion",
+];
+
+/// Returns a key that one of the filter patterns tests but that no record has. Such a pattern is
+/// almost always a mistake, and it causes every message to be deleted.
+pub fn unknown_filter_key(patterns: &[String]) -> Option<String> {
+    let mut keys = patterns.iter().flat_map(|pattern| {
+        let members = serde_json::from_str::<serde_json::Map<_, _>>(pattern);
+        members.unwrap_or_default().into_iter().map(|(key, _)| key)
+    });
+    let is_known = |key: &str| RECORD_KEYS.contains(&key.split('.').next().unwrap_or(key));
+    keys.find(|key| key != "$or" && !is_known(key))
+}
+
 /// The fields of a record that are the same for all messages of a mapping.
 #[derive(Debug)]
 pub(super) struct EventFormat {

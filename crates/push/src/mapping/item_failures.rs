@@ -6,6 +6,8 @@ use squorum_topics::json::{Document, Value};
 use squorum_types::MessageId;
 use thiserror::Error;
 
+const FAILURES: &str = "batchItemFailures";
+
 /// A mistake in the response, which fails the whole batch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
 pub(super) enum InvalidResponse {
@@ -25,7 +27,7 @@ pub(super) fn read(
     let document = str::from_utf8(response).ok().and_then(Document::parse);
     let document = document.ok_or(InvalidResponse::NotJson)?;
     let ids = Vec::from_iter(ids);
-    let failures = document.root().get("batchItemFailures");
+    let failures = document.root().get(FAILURES);
     let items = match failures.map(|failures| failures.value()) {
         None | Some(Value::Null) => return Ok(vec![false; ids.len()]),
         Some(Value::Array(items)) => items,
@@ -41,6 +43,19 @@ pub(super) fn read(
             .ok_or(InvalidResponse::UnknownItem)? = true;
     }
     Ok(ids.iter().map(|id| has_failed[&id.to_string()]).collect())
+}
+
+/// Returns `true` if a response lists at least one failed message.
+pub(super) fn has_any(response: &[u8]) -> bool {
+    let text = str::from_utf8(response)
+        .ok()
+        .filter(|it| it.contains(FAILURES));
+    text.and_then(Document::parse).is_some_and(|document| {
+        match document.root().get(FAILURES).map(|it| it.value()) {
+            Some(Value::Array(mut items)) => items.next().is_some(),
+            _ => false,
+        }
+    })
 }
 
 #[cfg(test)]

@@ -14,6 +14,7 @@ use squorum_types::QueueArn;
 use squorum_types::service::ReceivedMessage;
 use tokio::time::Instant;
 
+pub use self::event::unknown_filter_key;
 use self::event::{EventFormat, text_of};
 use crate::dispatch::{Concurrency, Feedback, Held, LEASE_MARGIN};
 use crate::{Batch, Budget, Consumer, Function, Invocation, Outcome, Plan, Recorder, Source, Turn};
@@ -23,6 +24,9 @@ use crate::{Batch, Budget, Consumer, Function, Invocation, Outcome, Plan, Record
 const RETRY_DELAY_MIN: Duration = Duration::from_secs(1);
 /// The margin that Lambda adds if the queue's visibility timeout does not cover the window.
 const WINDOW_MARGIN: Duration = Duration::from_secs(30);
+
+const IGNORED_FAILURES: &str = "the function reported batchItemFailures, but the messages were \
+    deleted because ReportBatchItemFailures is not enabled";
 
 /// The settings of a mapping, together with those of its queue and its function.
 #[derive(Debug)]
@@ -115,7 +119,12 @@ impl<F: Function> MappingConsumer<F> {
                 let ids = waiting[..count].iter().map(|it| it.message.id);
                 item_failures::read(&response, ids).map_err(|error| error.to_string())
             }
-            Outcome::Returned(_) => Ok(vec![false; count]),
+            Outcome::Returned(response) => {
+                if item_failures::has_any(&response) {
+                    recorder.warn_of_mistake(IGNORED_FAILURES);
+                }
+                Ok(vec![false; count])
+            }
             Outcome::Failed(reason) => Err(reason),
         };
         let (result, feedback) = match &has_failed {

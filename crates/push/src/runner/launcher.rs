@@ -25,7 +25,9 @@ use crate::client::{HttpClient, Resolver};
 use crate::dispatch::{FlowControl, resume};
 use crate::function::RemoteFunction;
 use crate::subscription::{CONCURRENCY_MAX, Endpoint, HttpDelivery, SubscriptionConsumer};
-use crate::{Budget, DeadLetterPolicy, MappingConsumer, MappingOptions, Recorder};
+use crate::{
+    Budget, DeadLetterPolicy, MappingConsumer, MappingOptions, Recorder, unknown_filter_key,
+};
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 
@@ -164,6 +166,12 @@ impl<H: PushHost> Launcher<H> {
             JobKind::Mapping(mapping) => {
                 let (function, budget) = self.function(job)?;
                 let options = mapping_options(mapping, queue, &function)?;
+                if let Some(key) = unknown_filter_key(&mapping.filter_patterns) {
+                    recorder.warn_of_mistake(&format!(
+                        "a filter tests the key {key:?}, which no record has; messages that match \
+                         no filter are deleted"
+                    ));
+                }
                 let consumer = MappingConsumer::new(function, options, budget, recorder);
                 let caller = Caller::service(
                     SERVICE_PRINCIPAL,

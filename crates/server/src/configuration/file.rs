@@ -19,6 +19,10 @@ fn parse<T: DeserializeOwned>(text: &str) -> anyhow::Result<T> {
             !value.to_string().contains(char::REPLACEMENT_CHARACTER),
             "the value of {key} is not valid UTF-8; save the file as UTF-8"
         );
+        anyhow::ensure!(
+            key != "function" || !value.is_table(),
+            "the table of a function must be named [functions.NAME], not [function.NAME]"
+        );
     }
     Ok(toml::from_str(text)?)
 }

@@ -67,6 +67,16 @@ pub struct Arguments {
 impl Arguments {
     /// Applies Lambda's rules for combining the settings of a mapping, and returns the filter.
     pub(crate) fn check(&self) -> Result<EventFilter, Error> {
+        if let Some(key) = squorum_push::unknown_filter_key(&self.filter) {
+            return Err(Error::Usage(format!(
+                "--filter tests the key {key:?}, which no record has; to test a member of the \
+                 message, nest it under \"body\""
+            )));
+        }
+        if self.queue.starts_with("arn:") {
+            let problem = "--queue must be the name or the URL of a queue, not its ARN";
+            return Err(Error::Usage(problem.to_owned()));
+        }
         let is_large = usize::from(self.batch_size) > BATCH_ENTRIES_MAX;
         let has_window = self.batching_window > 0;
         let problem = if self.queue.ends_with(".fifo") && (is_large || has_window) {

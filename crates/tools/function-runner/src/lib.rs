@@ -22,7 +22,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use squorum_functions::{EventFilter, JobActivity};
 use squorum_push::{Budget, MappingConsumer, MappingOptions, Recorder, dispatch};
-use squorum_types::{Timestamp, printable};
+use squorum_types::{Region, Timestamp, printable};
 use thiserror::Error;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::sync::{mpsc, watch};
@@ -43,8 +43,8 @@ enum Error {
     Usage(String),
     #[error("cannot load the CA certificates: {0}")]
     Certificate(Box<squorum_tls::CertificateError>),
-    #[error("the queue {0} does not exist")]
-    NoSuchQueue(String),
+    #[error("the queue {0} does not exist in the region {1}")]
+    NoSuchQueue(String, Region),
     #[error("cannot open the queue {0}: {1}")]
     OpenQueue(String, CallError),
     #[error("cannot start {0}: {1}")]

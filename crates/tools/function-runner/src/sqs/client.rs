@@ -20,6 +20,7 @@ use serde_json::Value;
 use squorum_aws_client::http_client::Address;
 use squorum_cli::credentials::Signer;
 use squorum_tls::{ClientConfig, client_config};
+use squorum_types::Region;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::{TcpStream, lookup_host};
 use tokio::task::spawn_blocking;
@@ -93,6 +94,14 @@ impl Client {
             failed_at: Mutex::default(),
             signer: tokio::sync::Mutex::default(),
         })
+    }
+
+    /// Returns the region for which requests are signed. Unsigned requests use the default region.
+    pub(super) async fn region(&self) -> Region {
+        match &*self.signer.lock().await {
+            Some((Some(signer), _)) => signer.region.clone(),
+            _ => Region::default(),
+        }
     }
 
     /// Calls an action, and tries every node before it gives up.

@@ -60,7 +60,7 @@ impl Queue {
                     sleep(STARTUP_PAUSE).await;
                 }
                 Err(CallError::Rejected { code, .. }) if code == NO_SUCH_QUEUE => {
-                    return Err(Error::NoSuchQueue(name.to_owned()));
+                    return Err(Error::NoSuchQueue(name.to_owned(), client.region().await));
                 }
                 Err(error) => return Err(Error::OpenQueue(name.to_owned(), error)),
             }
@@ -183,9 +183,10 @@ impl Source for QueueSource {
         let received: Received = match self.queue.client.call("ReceiveMessage", &input).await {
             Ok(received) => received,
             Err(CallError::Rejected { code, .. }) if code == NO_SUCH_QUEUE => {
+                let arn = &self.queue.arn;
                 let _ = self
                     .fatal
-                    .send(Error::NoSuchQueue(self.queue.arn.name.to_string()));
+                    .send(Error::NoSuchQueue(arn.name.to_string(), arn.region.clone()));
                 return Ok(Delivery::empty());
             }
             Err(error) => return Err(verbatim(&error)),
