@@ -159,14 +159,13 @@ def test_only_reported_messages_are_repeated(connect, queue, function, extra, re
         return failures(*[record for record in records if record["body"] in "bd"] * 2, *extra)
 
     function.answer(fail_two)
-    window = {"BatchSize": 4, "MaximumBatchingWindowInSeconds": 300}
-    mapping = connect(source := queue(), function, **window, **PARTIAL_RESPONSES)
     function.hold()
+    # The messages are already waiting, so that the first batch contains all of them.
+    source = queue()
     for body in "abcd":
         source.send(body)
+    connect(source, function, quick_retries=True, **PARTIAL_RESPONSES)
     function.wait_until_running(1)
-    mapping.update(MaximumBatchingWindowInSeconds=0)
-    source.set(VisibilityTimeout=1)
     function.release()
     wait_until_empty(source)
     assert "".join(sorted(function.bodies[4:])) == repeated
