@@ -8,6 +8,7 @@ use squorum_cluster::{
 };
 use squorum_consensus::Group;
 use squorum_encryption::MasterKeyRing;
+use squorum_functions::PushSettings;
 use squorum_log::LogId;
 use squorum_peer::PeerTls;
 use squorum_proto::cluster::{EncryptionReport, SpaceReport};
@@ -26,6 +27,7 @@ pub(super) struct Reports<S> {
     pub(super) incarnations: Incarnations,
     pub(super) master_keys: Option<Arc<MasterKeyRing>>,
     pub(super) peer_tls: Option<PeerTls>,
+    pub(super) push: Arc<PushSettings>,
 }
 
 impl<S: Store> ReportSource for Reports<S> {
@@ -107,7 +109,15 @@ impl<S: Store> ReportSource for Reports<S> {
     }
 
     fn push(&self) -> Option<PushReport> {
-        Some(self.started.get()?.push_report())
+        // Report the ports even while starting, because the admin port is already open.
+        Some(match self.started.get() {
+            Some(gateway) => gateway.push_report(),
+            None => PushReport {
+                settings_digest: self.push.digest(),
+                ports: self.push.own_ports.iter().map(|it| (*it).into()).collect(),
+                ..PushReport::default()
+            },
+        })
     }
 
     fn uses_peer_tls(&self) -> bool {

@@ -63,6 +63,7 @@ impl<S: Store> Starting<S> {
                 incarnations: incarnations.clone(),
                 master_keys: options.master_keys.clone(),
                 peer_tls: options.peer_tls.clone(),
+                push: Arc::clone(&options.push),
             }),
         };
         let gossip = Gossip::service(peers.clone(), reporter.clone(), incarnations.clone());
