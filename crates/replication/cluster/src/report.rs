@@ -53,8 +53,7 @@ pub struct NodeReport {
     /// The node's disk space state. `None` if the node cannot measure its data directory or runs an
     /// older version.
     pub space: Option<proto::SpaceReport>,
-    /// The state of the node's outgoing calls. `None` if the node is still starting or runs an
-    /// older version.
+    /// The state of the node's outgoing calls. `None` if the node runs an older version.
     pub push: Option<PushReport>,
 }
 
@@ -135,7 +134,7 @@ pub trait ReportSource: Send + Sync + 'static {
     /// Returns the node's disk space state, or `None` if the node does not measure its disk.
     fn space(&self) -> Option<proto::SpaceReport>;
 
-    /// Returns the state of the node's outgoing calls, or `None` if the node is still starting.
+    /// Returns the state of the node's outgoing calls, if it is known.
     fn push(&self) -> Option<PushReport>;
 }
 
