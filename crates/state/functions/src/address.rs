@@ -1,6 +1,6 @@
 //! Rules for the IP addresses that a subscription may call.
 //!
-//! `--push-allow` lists host names, and whoever controls a name can point it at any address. These
+//! `--push-allow` lists host names, and the owner of a name can point it at any address. These
 //! rules keep such a name from reaching a cloud provider's metadata service or the cluster itself.
 
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
