@@ -124,7 +124,6 @@ def test_errors_lower_the_concurrency_without_partial_responses(
 
 
 @pytest.mark.lambda_fact("7.9")
-@pytest.mark.xfail(reason="known defect: each mapping sends its own probe", strict=False)
 def test_a_throttled_function_gets_one_probe_for_all_its_mappings(connect, queue, function):
     sources = [queue(), queue()]
     function.answer(then=THROTTLED)
