@@ -19,6 +19,7 @@ SELECTION := --release --locked --workspace
 PYTHON := $(SQUORUM_VENV)/bin/python
 PYTHON_SOURCES := cluster-tests examples scripts scripts/follow-readme scripts/free-ports crates/api/aws/codegen
 RUST_CLIENT := cluster-tests/clients/rust/Cargo.toml
+RUST_HANDLER := cluster-tests/clients/lambda/rust/Cargo.toml
 PEER_LOAD_MANIFEST := scripts/bench-peers/peer-load/Cargo.toml
 # Extra arguments for the command that a target runs, such as `squorum serve` for `make run`.
 ARGS ?=
@@ -135,6 +136,7 @@ verify: lint clippy ## run `make lint` and `make clippy` without changing any fi
 lint: ## check formatting, Python lints and types, CI workflows, dependencies and licenses
 	cargo fmt --all --check
 	cargo fmt --manifest-path $(RUST_CLIENT) --check
+	cargo fmt --manifest-path $(RUST_HANDLER) --check
 	cargo fmt --manifest-path $(PEER_LOAD_MANIFEST) --check
 	@scripts/install-verify-tools
 	$(SQUORUM_VENV)/bin/ruff format --check $(PYTHON_SOURCES)
@@ -158,6 +160,7 @@ fix: ## format the code and apply automatic lint fixes
 	scripts/cargo clippy $(SELECTION) --all-targets --fix --allow-dirty --allow-staged
 	cargo fmt --all
 	cargo fmt --manifest-path $(RUST_CLIENT)
+	cargo fmt --manifest-path $(RUST_HANDLER)
 	cargo fmt --manifest-path $(PEER_LOAD_MANIFEST)
 	$(SQUORUM_VENV)/bin/ruff check --fix $(PYTHON_SOURCES)
 	$(SQUORUM_VENV)/bin/ruff format $(PYTHON_SOURCES)

@@ -40,6 +40,14 @@ def node_js() -> list[str]:
     return ["node", str(directory / "node_modules/aws-lambda-ric/bin/index.mjs"), "index.handler"]
 
 
+def rust() -> list[str]:
+    """Builds the handler. Cargo does nothing if the previous build is still current."""
+    target = clients.INSTALLED / "lambda" / "rust"
+    command = ["cargo", "build", "--locked", "--quiet", "--target-dir", str(target)]
+    subprocess.run(command, cwd=HANDLERS / "rust", check=True, timeout=INSTALL_SECONDS_MAX)
+    return [str(target / "debug/squorum-rust-handler")]
+
+
 def emulator() -> str:
     """Returns the path of the Runtime Interface Emulator, which is part of AWS's SAM CLI."""
     pip = [sys.executable, "-m", "pip", "install", "--no-deps", "--no-compile", "--target", "."]
