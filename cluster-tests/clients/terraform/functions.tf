@@ -39,6 +39,6 @@ resource "aws_lambda_event_source_mapping" "photos" {
 
 resource "aws_lambda_event_source_mapping" "paused" {
   event_source_arn = aws_sqs_queue.photos.arn
-  function_name    = "resize:NEXT"
+  function_name    = "arn:aws:lambda:us-east-1:000000000000:function:resize:NEXT"
   enabled          = false
 }
