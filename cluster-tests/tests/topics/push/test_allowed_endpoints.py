@@ -4,6 +4,7 @@ Every URL in these tests refers to a loopback listener or a node that the test h
 for other addresses are covered by unit tests.
 """
 
+import dataclasses
 import socket
 import time
 import urllib.request
@@ -13,7 +14,7 @@ import pytest
 from squorum_tests.machines import network
 from squorum_tests.machines.name_server import TTL_SECONDS, NameServer
 from squorum_tests.nodes.cluster import on_loopback
-from squorum_tests.nodes.node import Node
+from squorum_tests.nodes.node import Node, free_port
 from squorum_tests.programs.background import wait_for
 from squorum_tests.programs.web_endpoint import Response, WebEndpoint
 from squorum_tests.sqs import client
@@ -189,14 +190,17 @@ def test_a_name_must_resolve(make_node, web, route):
 @needs_root
 @pytest.mark.long("starts a name server and a node")
 def test_a_name_that_changes_its_address_never_reaches_a_member(make_node):
-    """The listener has the node's port on another address, until its name moves to the node's."""
-    node = make_node()
+    """After the subscription has been confirmed, its name and port come to refer to the node.
+
+    The node starts on another port, because its own port is rejected on every loopback address.
+    """
+    node, port = make_node(), free_port()
     query = "/?Action=CreateQueue&Version=2012-11-05&QueueName="
     with (
-        WebEndpoint("127.0.0.2", node.port) as first,
+        WebEndpoint("127.0.0.2", port) as first,
         ChangingNameServer(NAME, [first.host]) as names,
     ):
-        origin = f"http://{NAME}:{node.port}"
+        origin = f"http://{NAME}:{port}"
         node.arguments, node.under = ("--push-allow", origin), names.enter
         node.start()
         topic, dead = Topic(sns_at(node.endpoint), "t"), queue_at(node.endpoint, "dead")
@@ -207,9 +211,12 @@ def test_a_name_that_changes_its_address_never_reaches_a_member(make_node):
         topic.publish()
         hook.wait_for(1)
         names.point_to(node.place.host)
+        node.stop()
+        node.place = dataclasses.replace(node.place, port=port)
+        node.start()
         time.sleep(TTL_SECONDS + 1)
-        topic.publish()
-        dead_letter(dead)
+        Topic(sns_at(node.endpoint), "t").publish()
+        dead_letter(queue_at(node.endpoint, "dead"))
     # The same request from any other client does create a queue.
     headers = {"Content-Type": "text/plain; charset=UTF-8", "Host": f"{NAME}:{node.port}"}
     control = urllib.request.Request(
