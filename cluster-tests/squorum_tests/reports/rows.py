@@ -21,6 +21,7 @@ FAILOVER = highest("Maximum", "max")
 FIRST_NODE_BACK = highest("First node serving after", "first_node_back_seconds")
 SHARD_PAUSE = highest("Longest pause of a shard", "gap_seconds_of_each_shard")
 IDENTICAL_GROUPS = lowest("Raft groups with identical replicas", "groups_with_equal_digests")
+CALL_PAUSE = highest("Longest pause", "pause_seconds")
 LOST = total("Lost", "lost")
 QUEUE_TYPES = ("FIFO", "Standard")
 
@@ -244,6 +245,30 @@ SECTIONS = (
                 "cluster-deliver-at-messages-come-at-their-time-while-leaders-die",
             ),
         ),
+    ),
+    Section(
+        "Crash while a function is called",
+        """A standard queue and a FIFO queue are [mapped to a function](../develop/functions.md)
+        that fails one message in ten. The first variant kills ten nodes, usually the one that is
+        calling the function, and kills the function five times. The second restarts the calling
+        node with SIGTERM three times.
+
+        No message may be lost, and each message group must stay in order. A message that the
+        function has processed may be repeated only if a kill interrupted its call. After a node is
+        killed, the calls for each queue may pause for at most 3 seconds.""",
+        (
+            total("Messages per queue", "messages_per_queue"),
+            LOST,
+            total("Out of order", "out_of_order"),
+            total("Repeated after a kill", "repeated_after_interruption"),
+            total("Repeated otherwise", "repeated_without_cause"),
+            CALL_PAUSE,
+        ),
+        (
+            Row("Kills", "cluster-functions-kills-lose-nothing-and-keep-groups-in-order"),
+            Row("Restarts", "cluster-functions-graceful-restart-of-the-runner-repeats-nothing"),
+        ),
+        CALL_PAUSE,
     ),
     Section(
         "Follower far behind",

@@ -7,7 +7,7 @@ import itertools
 import random
 import signal
 import time
-from dataclasses import dataclass
+from dataclasses import dataclass, fields
 
 import pytest
 
@@ -20,7 +20,7 @@ from squorum_tests.size import LONG, seed, size
 from squorum_tests.sqs.bulk import in_parallel, wait_until_empty
 from squorum_tests.sqs.mapping import PARTIAL_RESPONSES, Mapping, lambda_at
 from squorum_tests.sqs.topic import queue_at
-from squorum_tests.workloads.flaky_function import Call, FlakyFunction, check
+from squorum_tests.workloads.flaky_function import Call, FlakyFunction, Verdict, check
 
 pytestmark = pytest.mark.timeout(1800)
 
@@ -58,14 +58,13 @@ class Outage:
 class Campaign:
     """A standard queue and a FIFO queue that are mapped to the same function."""
 
-    def __init__(self, cluster, function: FlakyFunction, stalls: Stalls, run_seed: int):
+    def __init__(self, cluster, function: FlakyFunction, stalls: Stalls, figures: Figures):
         self.cluster, self.function, self.stalls = cluster, function, stalls
-        self.random = random.Random(run_seed)
+        self.random = random.Random(figures.values["seed"])
         self.queues = [queue_at(cluster.endpoints[0], name) for name in CONCURRENCY]
         self.sent: list[str] = []
         self.outages: list[Outage] = []
-        self.figures = Figures()
-        self.figures.note(seed=run_seed)
+        self.figures = figures
 
     def send(self, group: str, count: int) -> None:
         """Sends the same messages to both queues."""
@@ -168,9 +167,12 @@ class Campaign:
         calls = self.function.calls
         verdicts = {it: check(it, self.sent, calls, self.is_interrupted) for it in CONCURRENCY}
         self.figures.note(messages_per_queue=len(self.sent), calls=len(calls))
-        for queue, verdict in verdicts.items():
-            counts = {k: len(v) if isinstance(v, list) else v for k, v in vars(verdict).items()}
-            self.figures.note(**{queue: counts})
+        for field in fields(Verdict):
+            values = {queue: getattr(it, field.name) for queue, it in verdicts.items()}
+            counts = {
+                queue: len(it) if isinstance(it, list) else it for queue, it in values.items()
+            }
+            self.figures.note(**{field.name: counts})
         for verdict in verdicts.values():
             assert not verdict.lost[:5]
             assert not verdict.out_of_order[:5]
@@ -178,8 +180,9 @@ class Campaign:
 
 
 @pytest.fixture
-def campaign(make_cluster, tmp_path):
+def campaign(make_cluster, tmp_path, figures):
     cluster, run_seed = make_cluster(), seed()
+    figures.note(seed=run_seed)
     function = FlakyFunction(
         "flaky",
         run_seed,
@@ -193,7 +196,7 @@ def campaign(make_cluster, tmp_path):
     with function, Stalls() as stalls:
         cluster.start()
         cluster.wait_until_well()
-        yield Campaign(cluster, function, stalls, run_seed)
+        yield Campaign(cluster, function, stalls, figures)
 
 
 def test_kills_lose_nothing_and_keep_groups_in_order(campaign):
@@ -207,7 +210,7 @@ def test_kills_lose_nothing_and_keep_groups_in_order(campaign):
             campaign.kill_function()
             campaign.wait_for_progress((kill + 0.5) / KILLS)
     deaths = sum(outage.node is None for outage in campaign.outages)
-    campaign.figures.note(node_kills=KILLS, function_deaths=deaths, pause_seconds=pauses)
+    campaign.figures.note(kills=KILLS, function_deaths=deaths, pause_seconds=pauses)
     campaign.drain_and_check()
     if LONG:
         assert max(pauses["runner"] + pauses["other"]) <= RESUME_SECONDS_MAX
