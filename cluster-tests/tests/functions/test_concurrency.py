@@ -4,7 +4,9 @@ import time
 
 import pytest
 
+from squorum_tests.programs.background import wait_for
 from squorum_tests.programs.function import ERROR, THROTTLED, receive_count
+from squorum_tests.programs.web_endpoint import Response
 from squorum_tests.sqs.bulk import wait_until_empty
 from squorum_tests.sqs.mapping import PARTIAL_RESPONSES
 
@@ -124,7 +126,7 @@ def test_errors_lower_the_concurrency_without_partial_responses(
 
 
 @pytest.mark.lambda_fact("7.9")
-def test_a_throttled_function_gets_one_probe_for_all_its_mappings(connect, queue, function):
+def test_each_mapping_probes_a_throttled_function_with_one_call(connect, queue, function):
     sources = [queue(), queue()]
     function.answer(then=THROTTLED)
     function.hold()
@@ -133,13 +135,27 @@ def test_a_throttled_function_gets_one_probe_for_all_its_mappings(connect, queue
         connect(source, function, BatchSize=1)
     function.wait_until_running(10)
     function.release()
-    # The first ten calls have been throttled by the time that the third probe arrives.
-    function.route.wait_for(13)
+    # The first ten calls have been throttled by the time that the fourth probe arrives.
+    function.route.wait_for(14)
     function.hold()
     function.answer()
-    assert running(function, 1) == 1
+    assert running(function, 2) == 2
+    assert [source.counters() for source in sources] == [(9, 1, 0)] * 2
     function.release()
     wait_until_empty(*sources)
+
+
+def test_a_throttled_mapping_does_not_delay_the_others(connect, queue, function):
+    throttled, healthy = queue(), queue()
+    function.answer(Response(429, "", {"Retry-After": "30"}))
+    connect(throttled, function)
+    connect(healthy, function)
+    throttled.send("throttled")
+    function.wait_for_records(1)
+    wait_for(lambda: throttled.counters() == (1, 0, 0))
+    healthy.send("healthy")
+    function.wait_for_records(2)
+    assert function.bodies[:2] == ["throttled", "healthy"]
 
 
 @pytest.mark.lambda_fact("7.11")

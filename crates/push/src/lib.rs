@@ -18,7 +18,6 @@
 //! `squorum function run` uses [`dispatch`] and [`MappingConsumer`] with its own [`Source`] and
 //! [`Function`]. See [ADR 22](../../../docs/internals/adr/0022-push-delivery.md) for the design.
 
-mod backoff;
 mod client;
 mod dispatch;
 mod function;

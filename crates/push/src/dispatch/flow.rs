@@ -1,18 +1,17 @@
 //! Flow control, which decides when a job may start its next batch.
 //!
 //! The concurrency limit rises by one after each successful call and is halved after a failure. If
-//! the function is unavailable, the job also pauses for a time that doubles with each attempt. This
-//! is in addition to the function's circuit breaker, which another job's success would close.
+//! the function is unavailable, the job also pauses for a time that doubles with each attempt.
 
 use std::time::Duration;
 
 use tokio::time::Instant;
 
-use crate::backoff::{Backoff, doubled};
-
 /// Maximum number of concurrent receives for one job.
 const RECEIVES_MAX: u32 = 8;
 
+/// The first and the longest pause after the function was unavailable.
+const UNAVAILABLE: (Duration, Duration) = (Duration::from_millis(100), Duration::from_secs(30));
 /// The first and the longest pause after a receive that failed.
 const FAILED_RECEIVE: (Duration, Duration) = (Duration::from_millis(50), Duration::from_secs(1));
 /// The first and the longest pause after a receive that unexpectedly found nothing, for example
@@ -70,7 +69,11 @@ pub(super) struct Flow {
     /// The number of consecutive receives that returned nothing, and the end of the pause for them.
     misses: u32,
     receive_at: Instant,
-    backoff: Backoff,
+    /// The number of consecutive pauses for an unavailable function, and the end of the last one.
+    pauses: u32,
+    call_at: Instant,
+    /// When the current pause began. Calls that started earlier do not extend it.
+    paused_at: Option<Instant>,
 }
 
 impl Flow {
@@ -86,7 +89,9 @@ impl Flow {
             receive_limit_max: if fills_gradually { 1 } else { RECEIVES_MAX },
             misses: 0,
             receive_at: now,
-            backoff: Backoff::new(now),
+            pauses: 0,
+            call_at: now,
+            paused_at: None,
         }
     }
 
@@ -103,7 +108,7 @@ impl Flow {
     /// reached.
     pub(super) fn next_start(&self) -> Option<Instant> {
         let has_capacity = self.running < self.limit && self.receiving < self.receive_limit;
-        has_capacity.then_some(self.receive_at.max(self.backoff.resumes_at()))
+        has_capacity.then_some(self.receive_at.max(self.call_at))
     }
 
     pub(super) fn is_idle(&self) -> bool {
@@ -142,20 +147,27 @@ impl Flow {
         self.limit = match feedback {
             Feedback::Success => (self.limit + 1).min(self.limit_max),
             Feedback::Neutral => self.limit,
-            Feedback::Unavailable { .. } if self.backoff.is_probing() => 1,
+            Feedback::Unavailable { .. } if self.pauses > 0 => 1,
             Feedback::Error | Feedback::Unavailable { .. } => (self.limit / 2).max(1),
         };
         match feedback {
+            Feedback::Unavailable { .. } if self.paused_at.is_some_and(|at| started_at <= at) => {}
             Feedback::Unavailable { retry_after } => {
-                self.backoff.pause(retry_after, started_at, now);
+                let requested = retry_after.unwrap_or_default().min(UNAVAILABLE.1);
+                self.call_at = now + doubled(UNAVAILABLE, self.pauses).max(requested);
+                (self.pauses, self.paused_at) = (self.pauses.saturating_add(1), Some(now));
             }
-            _ => self.backoff.reset(),
+            _ => self.pauses = 0,
         }
     }
 
     pub(super) fn finish(&mut self) {
         self.running -= 1;
     }
+}
+
+fn doubled((first, longest): (Duration, Duration), times: u32) -> Duration {
+    longest.min(first.saturating_mul(2_u32.saturating_pow(times)))
 }
 
 #[cfg(test)]

@@ -1,6 +1,5 @@
 //! The interface of a function, and its implementation for functions that are reached over HTTP.
 
-mod breaker;
 mod remote;
 mod response;
 
@@ -10,7 +9,7 @@ use bytes::Bytes;
 use http::HeaderMap;
 use squorum_functions::CallResult;
 
-pub(crate) use self::remote::{RemoteFunction, Reservation};
+pub(crate) use self::remote::RemoteFunction;
 
 /// Lambda's limit on the size of an event and of a response.
 pub const PAYLOAD_BYTES_MAX: usize = 6 * 1024 * 1024;

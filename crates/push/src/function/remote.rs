@@ -13,7 +13,6 @@ use squorum_types::Region;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::{Instant, timeout_at};
 
-use super::breaker::Breaker;
 use super::response::interpret;
 use super::{Function, Invocation, Outcome, PAYLOAD_BYTES_MAX};
 use crate::client::{BodyLimit, HttpClient, Transport, TransportError, post_to};
@@ -23,33 +22,15 @@ const AGENT: &str = concat!("Squorum/", env!("CARGO_PKG_VERSION"));
 const INVOKE_GRACE: Duration = Duration::from_secs(2);
 const CONNECT_TIMEOUT_MAX: Duration = Duration::from_secs(3);
 
-/// A configured function. Clones share its concurrency limit, circuit breaker and connections.
+/// A configured function. Clones share its concurrency limit and its connections.
 #[derive(Clone)]
 pub(crate) struct RemoteFunction(Arc<Shared>);
 
 struct Shared {
     settings: FunctionSettings,
     slots: Arc<Semaphore>,
-    breaker: Breaker,
     transport: Arc<dyn Transport>,
     credentials: NodeCredentials,
-}
-
-/// The right to make calls, one at a time.
-pub(crate) struct Reservation {
-    _slot: OwnedSemaphorePermit,
-    _probe: Option<OwnedSemaphorePermit>,
-    admitted_at: Instant,
-}
-
-impl Reservation {
-    pub(crate) fn new(slot: OwnedSemaphorePermit, probe: Option<OwnedSemaphorePermit>) -> Self {
-        Reservation {
-            _slot: slot,
-            _probe: probe,
-            admitted_at: Instant::now(),
-        }
-    }
 }
 
 impl RemoteFunction {
@@ -61,7 +42,6 @@ impl RemoteFunction {
         let client = || HttpClient::for_function(connect_timeout, settings.concurrency as usize);
         RemoteFunction(Arc::new(Shared {
             slots: Arc::new(Semaphore::new(settings.concurrency as usize)),
-            breaker: Breaker::new(),
             transport: transport.unwrap_or_else(|| Arc::new(client())),
             credentials: NodeCredentials::default(),
             settings,
@@ -114,8 +94,17 @@ impl RemoteFunction {
         );
         Ok(Request::from_parts(head, body))
     }
+}
 
-    async fn call(&self, invocation: Invocation) -> Outcome {
+impl Function for RemoteFunction {
+    type Slot = OwnedSemaphorePermit;
+
+    async fn reserve(&self) -> OwnedSemaphorePermit {
+        let slot = Arc::clone(&self.0.slots).acquire_owned().await;
+        slot.expect("the semaphore is never closed")
+    }
+
+    async fn invoke(&self, _: &mut OwnedSemaphorePermit, invocation: Invocation) -> Outcome {
         let FunctionSettings {
             format, timeout, ..
         } = *self.settings();
@@ -149,22 +138,6 @@ impl RemoteFunction {
                 Outcome::Failed(format!("the function timed out after {seconds} s"))
             }
         }
-    }
-}
-
-impl Function for RemoteFunction {
-    type Slot = Reservation;
-
-    async fn reserve(&self) -> Reservation {
-        let slot = Arc::clone(&self.0.slots).acquire_owned().await;
-        let slot = slot.expect("the semaphore is never closed");
-        Reservation::new(slot, self.0.breaker.admit().await)
-    }
-
-    async fn invoke(&self, reservation: &mut Reservation, invocation: Invocation) -> Outcome {
-        let outcome = self.call(invocation).await;
-        self.0.breaker.record(&outcome, reservation.admitted_at);
-        outcome
     }
 }
 

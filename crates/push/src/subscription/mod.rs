@@ -17,12 +17,13 @@ use squorum_proto::topic::{Notification, Subscription, Topic};
 use squorum_topics::{DeliveryPolicy, SubscriptionArn, notification, records};
 use squorum_types::MessageId;
 use squorum_types::service::ReceivedMessage;
+use tokio::sync::OwnedSemaphorePermit;
 use tokio::time::{Instant, sleep_until};
 
 pub use self::dead_letter::DeadLetterPolicy;
 pub(crate) use self::http::{CONCURRENCY_MAX, HttpDelivery};
 use crate::dispatch::{Concurrency, Feedback, Held};
-use crate::function::{RemoteFunction, Reservation};
+use crate::function::RemoteFunction;
 use crate::{Batch, Budget, Consumer, Function, Invocation, Outcome, Plan, Recorder, Source, Turn};
 
 /// Time before we try again if the cluster could not complete a step of the delivery.
@@ -173,7 +174,12 @@ impl<H: PushHost> SubscriptionConsumer<H> {
         ))
     }
 
-    async fn attempt(&self, pending: &Pending, mut slot: Reservation, turn: Turn) -> Attempt {
+    async fn attempt(
+        &self,
+        pending: &Pending,
+        mut slot: OwnedSemaphorePermit,
+        turn: Turn,
+    ) -> Attempt {
         let (recorder, started_at) = (&self.plan.recorder, Instant::now());
         let function = match &self.endpoint {
             Endpoint::Function(function) => function,
@@ -237,26 +243,31 @@ impl<H: PushHost> SubscriptionConsumer<H> {
 }
 
 impl<H: PushHost> Consumer for SubscriptionConsumer<H> {
-    type Slot = Reservation;
+    type Slot = OwnedSemaphorePermit;
 
     fn plan(&self) -> &Plan {
         &self.plan
     }
 
-    async fn reserve(&self, is_first: bool) -> Reservation {
+    async fn reserve(&self, is_first: bool) -> OwnedSemaphorePermit {
         let next_start = self.last_start.lock().map(|at| at + *self.interval.lock());
         if let Some(at) = next_start.filter(|at| *at > Instant::now()) {
             sleep_until(at).await;
         }
         let slot = match &self.endpoint {
-            Endpoint::Url(_, delivery) => Reservation::new(delivery.reserve(is_first).await, None),
+            Endpoint::Url(_, delivery) => delivery.reserve(is_first).await,
             Endpoint::Function(function) => function.reserve().await,
         };
         *self.last_start.lock() = Some(Instant::now());
         slot
     }
 
-    async fn consume<S: Source>(&self, slot: Reservation, mut batch: Batch<S>, turn: Turn) {
+    async fn consume<S: Source>(
+        &self,
+        slot: OwnedSemaphorePermit,
+        mut batch: Batch<S>,
+        turn: Turn,
+    ) {
         let (messages, recorder) = (batch.take(), &self.plan.recorder);
         let held = &messages[0];
         let pending = match self.prepare(&held.message).await {
