@@ -75,6 +75,10 @@ AREAS = {
         crates=["simulation"],
         steps=[SIMULATION, Step("planted bugs in the cluster", [*PLANTED_BUGS, "cluster"])],
     ),
+    "backup": Area(
+        "backup, restore and salvage",
+        crates=["backup"],
+    ),
     "security": Area(
         "authentication, authorization, TLS and encryption at rest",
         crates=[

@@ -1,0 +1,1 @@
+//! `squorum backup`.
