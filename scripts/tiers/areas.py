@@ -39,6 +39,10 @@ AREAS = {
         tests=["functions", "runtimes"],
         runs=[["--numprocesses=2"]],
     ),
+    "resources": Area(
+        "resources files, and the commands that apply and export them",
+        crates=["resources"],
+    ),
     "state": Area(
         "the queue and metadata state machines",
         crates=["meta", "queue"],

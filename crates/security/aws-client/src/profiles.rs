@@ -33,6 +33,11 @@ pub struct Profiles {
 impl Profiles {
     /// Reads the same files as the AWS CLI. A missing file is treated as empty.
     pub fn load() -> Result<Profiles, ProfilesError> {
+        Profiles::select(None)
+    }
+
+    /// Like [`load`](Self::load), but `name` takes precedence over `AWS_PROFILE`.
+    pub fn select(name: Option<&str>) -> Result<Profiles, ProfilesError> {
         let credentials = read("AWS_SHARED_CREDENTIALS_FILE", "~/.aws/credentials")?;
         let config = match read("AWS_CONFIG_FILE", "~/.aws/config") {
             // Ignore a config file that cannot be read. This can happen under `sudo -u`, where
@@ -40,7 +45,8 @@ impl Profiles {
             Err(ProfilesError::Read { .. }) => Vec::new(),
             config => config?,
         };
-        let selected = variable("AWS_PROFILE").or_else(|| variable("AWS_DEFAULT_PROFILE"));
+        let selected = name.map(str::to_owned).or_else(|| variable("AWS_PROFILE"));
+        let selected = selected.or_else(|| variable("AWS_DEFAULT_PROFILE"));
         let selected = selected.unwrap_or_else(|| DEFAULT_PROFILE.to_owned());
         let profiles = merge(credentials, config);
         if selected != DEFAULT_PROFILE && !profiles.contains_key(&selected) {

@@ -54,12 +54,23 @@ impl Signer {
     pub fn load(sts: &Address, ca: Option<&Path>) -> Result<Option<Signer>, CredentialsError> {
         let mut cached = CACHED.lock().unwrap_or_else(PoisonError::into_inner);
         if !cached.as_ref().is_some_and(Signer::is_fresh) {
-            *cached = block_on(Box::pin(resolve(sts, ca)))??;
+            *cached = block_on(Box::pin(resolve(None, sts, ca)))??;
         }
         Ok(cached.clone())
     }
 
-    fn is_fresh(&self) -> bool {
+    /// Like [`load`](Self::load), but without the cache. If `profile` is given, credentials in the
+    /// environment are ignored, as they are with the AWS CLI's `--profile`.
+    pub fn load_profile(
+        profile: Option<&str>,
+        sts: &Address,
+        ca: Option<&Path>,
+    ) -> Result<Option<Signer>, CredentialsError> {
+        block_on(Box::pin(resolve(profile, sts, ca)))?
+    }
+
+    /// Returns `false` if the credentials are about to expire.
+    pub fn is_fresh(&self) -> bool {
         let soon = SystemTime::now() + REFRESH_MARGIN;
         self.expires_at.is_none_or(|expiry| expiry > soon)
     }
@@ -72,10 +83,17 @@ impl Signer {
     }
 }
 
-async fn resolve(sts: &Address, ca: Option<&Path>) -> Result<Option<Signer>, CredentialsError> {
-    let profiles = Profiles::load();
+async fn resolve(
+    profile: Option<&str>,
+    sts: &Address,
+    ca: Option<&Path>,
+) -> Result<Option<Signer>, CredentialsError> {
+    let profiles = Profiles::select(profile);
     let region = resolve_region(profiles.as_ref().ok()).await;
-    let found = match environment_credentials().await {
+    let found = match environment_credentials()
+        .await
+        .filter(|_| profile.is_none())
+    {
         Some(found) => Some(found),
         None => {
             let transport = match ca.filter(|_| sts.is_encrypted) {

@@ -116,6 +116,20 @@ pub async fn exchange(
     }
 }
 
+/// Opens a connection that can carry several requests. A background task drives the connection until
+/// the returned sender is dropped.
+pub async fn open(
+    address: &Address,
+    tls: Option<Arc<ClientConfig>>,
+) -> Result<http1::SendRequest<Full<Bytes>>, ExchangeError> {
+    let stream = TokioIo::new(connect(address, tls).await?);
+    let (sender, connection) = http1::handshake(stream)
+        .await
+        .map_err(ExchangeError::ConnectionLost)?;
+    tokio::spawn(connection);
+    Ok(sender)
+}
+
 trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
 
 impl<T: AsyncRead + AsyncWrite + Send + Unpin> Stream for T {}

@@ -1,0 +1,82 @@
+//! Makes an endpoint match a set of definitions, without deleting anything.
+
+mod read;
+mod target;
+
+pub use self::target::Target;
+use crate::client::Client;
+use crate::model::Resources;
+use crate::plan::Change;
+use crate::remote::RequestFailed;
+use crate::scope::Scope;
+
+#[derive(Clone, Copy, Debug, Default)]
+pub struct ApplyOptions {
+    /// Report the changes without making them.
+    pub dry_run: bool,
+    /// Permit changes that make messages expire earlier.
+    pub allow_shorter_retention: bool,
+}
+
+#[derive(Debug)]
+pub struct Report {
+    /// The endpoint's account and region, unless it has no resource from which to learn them.
+    pub scope: Option<Scope>,
+    pub changes: Vec<Change>,
+    /// The number of declared resources that already matched.
+    pub unchanged: usize,
+}
+
+#[derive(Debug, thiserror::Error)]
+pub enum ApplyError {
+    #[error("{0}; nothing was changed")]
+    Read(#[from] RequestFailed),
+    #[error(
+        "shortening the retention period of {} deletes older messages; nothing was changed; add --yes to confirm",
+        .0.join(", ")
+    )]
+    ShortensRetention(Vec<String>),
+    /// The changes before the one that failed were made, and applying again continues after them.
+    #[error("cannot apply {} {}: {error}", .failed.kind, squorum_types::printable::line(&.failed.name))]
+    Stopped {
+        applied: Vec<Change>,
+        failed: Box<Change>,
+        error: RequestFailed,
+    },
+}
+
+/// Creates the resources that are missing and changes the settings that differ.
+pub async fn apply(
+    client: &Client,
+    resources: &Resources,
+    options: ApplyOptions,
+) -> Result<Report, ApplyError> {
+    let mut target = Box::pin(Target::read(client, resources, None)).await?;
+    let changes = target.changes();
+    if !options.dry_run {
+        let shortened = Vec::from_iter(
+            changes
+                .iter()
+                .filter(|it| it.shortens_retention())
+                .map(|it| it.name.clone()),
+        );
+        if !shortened.is_empty() && !options.allow_shorter_retention {
+            return Err(ApplyError::ShortensRetention(shortened));
+        }
+        for (count, change) in changes.iter().enumerate() {
+            if let Err(error) = Box::pin(target.make(change)).await {
+                let (applied, failed) = (changes[..count].to_vec(), Box::new(change.clone()));
+                return Err(ApplyError::Stopped {
+                    applied,
+                    failed,
+                    error,
+                });
+            }
+        }
+    }
+    Ok(Report {
+        unchanged: target.items.len() - changes.len(),
+        scope: target.scope,
+        changes,
+    })
+}

@@ -1,0 +1,129 @@
+//! Finds the counterparts of declared resources at an endpoint.
+
+use std::collections::BTreeMap;
+
+use super::Target;
+use crate::model::Kind;
+use crate::plan::Item;
+use crate::remote::{
+    Existing, RequestFailed, found, mappings, queues, read_all, subscriptions, topics,
+};
+use crate::scope::Scope;
+
+impl Target {
+    fn positions(&self, kind: Kind) -> Vec<usize> {
+        (0..self.items.len())
+            .filter(|index| self.items[*index].kind == kind)
+            .collect()
+    }
+
+    fn store(&mut self, positions: &[usize], found: Vec<Option<Existing>>) {
+        for (index, existing) in positions.iter().zip(found) {
+            self.learn_scope(existing.as_ref().map_or("", |it| &it.arn));
+            self.items[*index].existing = existing;
+        }
+    }
+
+    pub(super) fn learn_scope(&mut self, arn: &str) {
+        self.scope = self.scope.take().or_else(|| Scope::of_arn(arn));
+    }
+
+    pub(super) async fn read_queues(&mut self) -> Result<(), RequestFailed> {
+        let positions = self.positions(Kind::Queue);
+        let queues = positions.iter().map(|index| &self.items[*index]);
+        let reads = Vec::from_iter(
+            queues.map(|it| queues::find(&self.client, &it.name, it.declared.has("tags"))),
+        );
+        let found = read_all(reads).await?;
+        self.store(&positions, found);
+        Ok(())
+    }
+
+    pub(super) async fn read_topics(&mut self) -> Result<(), RequestFailed> {
+        let mut positions = self.positions(Kind::Topic);
+        if self.scope.is_none() && !positions.is_empty() {
+            let arns = topics::arns(&self.client).await?;
+            self.learn_scope(arns.values().next().map_or("", String::as_str));
+        }
+        let Some(scope) = self.scope.clone() else {
+            return Ok(());
+        };
+        let arns = Vec::from_iter(
+            positions
+                .iter()
+                .map(|index| scope.arn("sns", &self.items[*index].name)),
+        );
+        let read = |(index, arn): (&usize, _)| {
+            topics::read(&self.client, arn, Some(&self.items[*index].declared))
+        };
+        let reads = Vec::from_iter(
+            positions
+                .iter()
+                .zip(arns.iter().map(String::as_str))
+                .map(read),
+        );
+        let topics = read_all(reads).await?;
+        self.store(&positions, topics);
+        positions.retain(|index| self.items[*index].existing.is_some());
+        for topic in positions {
+            self.read_subscriptions(topic, &scope).await?;
+        }
+        Ok(())
+    }
+
+    /// Reads the subscriptions of a topic, which follow it in the list of items.
+    async fn read_subscriptions(
+        &mut self,
+        topic: usize,
+        scope: &Scope,
+    ) -> Result<(), RequestFailed> {
+        let count = self.items[topic + 1..]
+            .iter()
+            .take_while(|it| it.kind == Kind::Subscription)
+            .count();
+        if count == 0 {
+            return Ok(());
+        }
+        let arn = scope.arn("sns", &self.items[topic].name);
+        let mut listed = found(subscriptions::list(&self.client, &arn).await)?.unwrap_or_default();
+        listed.sort_by_key(|it| it.arn.is_none());
+        let (mut positions, mut reads) = (Vec::new(), Vec::new());
+        for index in topic + 1..=topic + count {
+            let desired = self.items[index].desired(scope);
+            if let Some(listed) = listed.iter().find(|it| it.matches(&desired)) {
+                positions.push(index);
+                reads.push(subscriptions::read(&self.client, listed));
+            }
+        }
+        let found = read_all(reads).await?;
+        self.store(&positions, found);
+        Ok(())
+    }
+
+    pub(super) async fn read_mappings(&mut self) -> Result<(), RequestFailed> {
+        let declared = self.positions(Kind::Mapping);
+        if declared.is_empty() {
+            return Ok(());
+        }
+        let listed = mappings::list(&self.client).await?;
+        self.learn_scope(listed.first().map_or("", |it| &it.arn));
+        let scope = self.scope.clone().unwrap_or_else(Scope::unknown);
+        let name = crate::model::mapping_name;
+        let mut listed = BTreeMap::from_iter(listed.into_iter().map(|it| (name(&it.settings), it)));
+        let (mut positions, mut reads) = (Vec::new(), Vec::new());
+        for index in declared {
+            let item: &Item = &self.items[index];
+            if let Some(mapping) = listed.remove(&name(&item.desired(&scope))) {
+                positions.push(index);
+                reads.push(mappings::read(
+                    &self.client,
+                    mapping,
+                    item.declared.has("tags"),
+                ));
+            }
+        }
+        let found = read_all(reads).await?;
+        self.store(&positions, found);
+        Ok(())
+    }
+}

@@ -1,0 +1,155 @@
+//! Carries out single changes at an endpoint.
+
+use crate::client::Client;
+use crate::model::{Kind, Resources, Settings};
+use crate::plan::{self, Change, Item};
+use crate::remote::{Existing, RequestFailed, mappings, queues, subscriptions, topics};
+use crate::scope::{Scope, is_scoped};
+
+const REDRIVE: [&str; 2] = ["dead-letter-queue", "max-receive-count"];
+
+/// The declared resources, together with what an endpoint had when it was read.
+#[derive(Debug)]
+pub struct Target {
+    pub(super) client: Client,
+    pub(super) scope: Option<Scope>,
+    pub(super) items: Vec<Item>,
+    /// The queues whose redrive policy waits for its dead-letter queue, which happens only in a cycle.
+    waiting: Vec<usize>,
+}
+
+impl Target {
+    /// Reads the declared resources from an endpoint. Without a `scope`, the account and the region
+    /// are taken from the first ARN that the endpoint returns.
+    pub async fn read(
+        client: &Client,
+        resources: &Resources,
+        scope: Option<Scope>,
+    ) -> Result<Target, RequestFailed> {
+        let mut target = Target {
+            client: client.clone(),
+            scope,
+            items: plan::items(resources),
+            waiting: Vec::new(),
+        };
+        Box::pin(target.read_queues()).await?;
+        Box::pin(target.read_topics()).await?;
+        Box::pin(target.read_mappings()).await?;
+        Ok(target)
+    }
+
+    /// Returns the changes that the endpoint needs, in the order in which they must be made.
+    pub fn changes(&self) -> Vec<Change> {
+        let scope = self.known_scope();
+        let items = self.items.iter().enumerate();
+        items
+            .filter_map(|(position, item)| item.change(position, &scope))
+            .collect()
+    }
+
+    /// Makes one of the [`changes`](Self::changes).
+    pub async fn make(&mut self, change: &Change) -> Result<(), RequestFailed> {
+        let index = change.item;
+        let mut keys = Vec::from_iter(change.differences.iter().map(|it| it.setting));
+        if self.items[index].existing.is_none() {
+            keys = Box::pin(self.create(index)).await?;
+        }
+        if self.lacks_dead_letter_queue(index) {
+            keys.retain(|key| !REDRIVE.contains(key));
+            self.waiting.push(index);
+        }
+        self.update(index, &keys).await?;
+        for queue in std::mem::take(&mut self.waiting) {
+            match self.lacks_dead_letter_queue(queue) {
+                true => self.waiting.push(queue),
+                false => self.update(queue, &REDRIVE).await?,
+            }
+        }
+        Ok(())
+    }
+
+    fn known_scope(&self) -> Scope {
+        self.scope.clone().unwrap_or_else(Scope::unknown)
+    }
+
+    /// Returns `true` if a queue's dead-letter queue comes later in the list and does not exist yet.
+    fn lacks_dead_letter_queue(&self, index: usize) -> bool {
+        let item = &self.items[index];
+        let target = item.declared.text("dead-letter-queue");
+        let is_missing =
+            |it: &Item| it.kind == Kind::Queue && it.name == target && it.existing.is_none();
+        item.kind == Kind::Queue && !target.is_empty() && self.items[index..].iter().any(is_missing)
+    }
+
+    /// Creates a resource, and returns the keys of the settings that must be set afterwards.
+    ///
+    /// One request sets everything if that is possible, so an interruption leaves nothing half done.
+    async fn create(&mut self, index: usize) -> Result<Vec<&'static str>, RequestFailed> {
+        let (item, scope, client) = (&self.items[index], self.known_scope(), &self.client);
+        let mut settings = item.desired(&scope);
+        let mut later = match item.kind {
+            Kind::Queue | Kind::Topic if self.scope.is_none() => scoped_keys(item.kind, &settings),
+            _ => Vec::new(),
+        };
+        if self.lacks_dead_letter_queue(index) {
+            later.extend(REDRIVE);
+        }
+        for key in &later {
+            settings.remove(key);
+        }
+        let mut created = Existing::default();
+        match item.kind {
+            Kind::Queue => {
+                created.id = queues::create(client, &item.name, &settings).await?;
+                if self.scope.is_none() {
+                    created.arn = queues::read(client, &item.name, &created.id, false)
+                        .await?
+                        .arn;
+                }
+            }
+            Kind::Topic => {
+                created.id = topics::create(client, &item.name, &settings).await?;
+                created.arn.clone_from(&created.id);
+            }
+            Kind::Subscription => {
+                let topic = scope.arn("sns", item.topics.first().map_or("", String::as_str));
+                subscriptions::create(client, &topic, &settings).await?;
+            }
+            Kind::Mapping => {
+                if self.scope.is_none() {
+                    settings.set("function", item.declared.text("function"));
+                }
+                mappings::create(client, &settings).await?;
+            }
+        }
+        self.learn_scope(&created.arn);
+        self.items[index].existing = Some(created);
+        Ok(later)
+    }
+
+    async fn update(&self, index: usize, keys: &[&str]) -> Result<(), RequestFailed> {
+        let (item, client) = (&self.items[index], &self.client);
+        let Some(existing) = item.existing.as_ref().filter(|_| !keys.is_empty()) else {
+            return Ok(());
+        };
+        let settings = item.desired(&self.known_scope());
+        match item.kind {
+            Kind::Queue => queues::update(client, &item.name, &existing.id, &settings, keys).await,
+            Kind::Topic => topics::update(client, &existing.id, &settings, keys).await,
+            Kind::Subscription => {
+                subscriptions::update(client, &existing.id, &settings, keys).await
+            }
+            Kind::Mapping => mappings::update(client, existing, &settings, keys).await,
+        }
+    }
+}
+
+/// Returns the keys that cannot be sent without knowing the account, and those that belong with them.
+fn scoped_keys(kind: Kind, settings: &Settings) -> Vec<&'static str> {
+    let present = settings
+        .fields(kind)
+        .filter(|(_, value)| !crate::model::is_empty(value));
+    let scoped = present
+        .filter(|(field, _)| is_scoped(&field.value) || field.attribute.starts_with("Redrive"));
+    scoped.map(|(field, _)| field.key).collect()
+}

@@ -1,0 +1,229 @@
+//! Reads the definitions at an endpoint into the model.
+
+use std::collections::BTreeSet;
+
+use serde_json::Value;
+use squorum_functions::mask_password;
+
+use crate::client::Client;
+use crate::model::{Kind, Resources, Settings, Topic, mapping_name, subscription_name};
+use crate::plan::topics_by_queue;
+use crate::policy;
+use crate::remote::{
+    Existing, RequestFailed, found, mappings, queues, read_all, subscriptions, topics,
+};
+use crate::scope::Scope;
+
+/// Selects what to export in addition to the queues.
+#[derive(Clone, Copy, Debug)]
+pub struct ExportOptions {
+    pub topics: bool,
+    pub mappings: bool,
+}
+
+impl Default for ExportOptions {
+    fn default() -> ExportOptions {
+        ExportOptions {
+            topics: true,
+            mappings: true,
+        }
+    }
+}
+
+#[derive(Debug, Default)]
+pub struct Export {
+    pub resources: Resources,
+    /// Descriptions of everything that was left out. They may contain text from the endpoint.
+    pub warnings: Vec<String>,
+}
+
+/// Reads the definitions in the client's account and region. An endpoint that lacks the SNS or
+/// Lambda API causes a warning.
+pub async fn export(client: &Client, options: ExportOptions) -> Result<Export, RequestFailed> {
+    let mut export = Export::default();
+    let urls = queues::queue_urls(client).await?;
+    let reads = Vec::from_iter(
+        urls.iter()
+            .map(|(name, url)| queues::read(client, name, url, true)),
+    );
+    for (name, queue) in urls.keys().zip(read_all(reads).await?) {
+        if let Some(queue) = queue {
+            export
+                .resources
+                .queues
+                .insert(name.clone(), portable(Kind::Queue, &queue.arn, &queue));
+        }
+    }
+    if options.topics {
+        for (name, arn) in export.unless_missing("SNS", "topics", topics::arns(client).await)? {
+            if let Some(topic) = found(Box::pin(export.read_topic(client, &name, &arn)).await)? {
+                export.resources.topics.insert(name, topic);
+            }
+        }
+    }
+    if options.mappings {
+        let listed = export.unless_missing(
+            "Lambda",
+            "event source mappings",
+            mappings::list(client).await,
+        )?;
+        let reads = Vec::from_iter(
+            listed
+                .into_iter()
+                .map(|it| mappings::read(client, it, true)),
+        );
+        for mapping in read_all(reads).await?.into_iter().flatten() {
+            let own_arn = if mapping.arn.is_empty() {
+                mapping.settings.text("function")
+            } else {
+                &mapping.arn
+            };
+            export
+                .resources
+                .mappings
+                .push(portable(Kind::Mapping, own_arn, &mapping));
+        }
+        export.resources.mappings.sort_by_cached_key(mapping_name);
+    }
+    export.remove_dangling_references();
+    export.remove_implied_statements();
+    Ok(export)
+}
+
+fn portable(kind: Kind, own_arn: &str, existing: &Existing) -> Settings {
+    Scope::of_arn(own_arn)
+        .unwrap_or_else(Scope::unknown)
+        .generalize(kind, &existing.settings)
+}
+
+impl Export {
+    fn unless_missing<T: Default>(
+        &mut self,
+        api: &str,
+        what: &str,
+        listed: Result<T, RequestFailed>,
+    ) -> Result<T, RequestFailed> {
+        match listed {
+            Err(failure) if failure.error.is_missing_api() => {
+                self.warnings.push(format!(
+                    "the endpoint does not serve the {api} API, so no {what} were exported"
+                ));
+                Ok(T::default())
+            }
+            listed => listed,
+        }
+    }
+
+    async fn read_topic(
+        &mut self,
+        client: &Client,
+        name: &str,
+        arn: &str,
+    ) -> Result<Topic, RequestFailed> {
+        let mut settings = portable(Kind::Topic, arn, &topics::read(client, arn, None).await?);
+        if policy::is_topic_default(settings.get("policy"), name) {
+            settings.remove("policy");
+        }
+        let mut listed = subscriptions::list(client, arn).await?;
+        listed.retain(|it| {
+            let subject = format!("subscription {name} -> {}", mask_password(&it.endpoint));
+            let (is_kept, problem) = match it.key() {
+                None => (
+                    false,
+                    format!(
+                        "was left out, because a resources file cannot express the protocol {}",
+                        it.protocol
+                    ),
+                ),
+                _ if it.endpoint.contains(":****@") => (
+                    false,
+                    "was left out, because the endpoint does not reveal its password".to_owned(),
+                ),
+                _ if it.arn.is_none() => (
+                    true,
+                    "is not confirmed, so its settings cannot be read".to_owned(),
+                ),
+                _ => return true,
+            };
+            self.warnings.push(format!("{subject} {problem}"));
+            is_kept
+        });
+        let reads = Vec::from_iter(listed.iter().map(|it| subscriptions::read(client, it)));
+        let read = read_all(reads).await?.into_iter().flatten();
+        let mut subscriptions =
+            Vec::from_iter(read.map(|it| portable(Kind::Subscription, arn, &it)));
+        subscriptions.sort_by_cached_key(|it| subscription_name(name, it));
+        Ok(Topic {
+            settings,
+            subscriptions,
+        })
+    }
+
+    /// Removes the references to queues that were deleted, because they could not be applied.
+    fn remove_dangling_references(&mut self) {
+        let Resources {
+            queues,
+            topics,
+            mappings,
+            ..
+        } = &mut self.resources;
+        let names = BTreeSet::from_iter(queues.keys().cloned());
+        let is_gone =
+            |name: &str| !name.is_empty() && !name.starts_with("arn:") && !names.contains(name);
+        let mut is_kept = |subject: String, settings: &mut Settings| {
+            let (queue, dead) = (settings.text("queue"), settings.text("dead-letter-queue"));
+            if is_gone(queue) {
+                self.warnings.push(format!(
+                    "{subject} was left out, because its queue does not exist"
+                ));
+                return false;
+            }
+            if is_gone(dead) {
+                self.warnings.push(format!("the redrive policy of {subject} was left out, because the queue {dead} does not exist"));
+                settings.remove("dead-letter-queue");
+                settings.remove("max-receive-count");
+            }
+            true
+        };
+        for (name, queue) in queues {
+            is_kept(format!("queue {name}"), queue);
+            // A permission may name a queue that does not exist, but only by its ARN.
+            if let Some(Value::Array(sources)) = queue.remove("redrive-source-queues") {
+                let names = sources.iter().filter_map(Value::as_str);
+                let arn = |name: &str| {
+                    if is_gone(name) {
+                        Scope::unknown().arn("sqs", name)
+                    } else {
+                        name.to_owned()
+                    }
+                };
+                queue.set("redrive-source-queues", Value::from_iter(names.map(arn)));
+            }
+        }
+        for (name, topic) in topics {
+            topic.subscriptions.retain_mut(|it| {
+                is_kept(format!("subscription {}", subscription_name(name, it)), it)
+            });
+        }
+        mappings.retain_mut(|it| is_kept(format!("mapping {}", mapping_name(it)), it));
+    }
+
+    /// Removes the permissions that applying the subscriptions adds again.
+    fn remove_implied_statements(&mut self) {
+        let scope = Scope::unknown();
+        for (name, topics) in topics_by_queue(&self.resources) {
+            let Some(queue) = self.resources.queues.get_mut(&name) else {
+                continue;
+            };
+            let policy = queue.remove("policy").unwrap_or_default();
+            let mut granted = policy::granted_topics(&policy);
+            for topic in topics {
+                granted.remove(&scope.arn("sns", &topic));
+            }
+            match policy::with_topics(&policy, &scope.arn("sqs", &name), &granted) {
+                Value::Null => {}
+                policy => queue.set("policy", policy),
+            }
+        }
+    }
+}

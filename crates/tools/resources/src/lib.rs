@@ -1,0 +1,32 @@
+//! Queues, topics, subscriptions and event source mappings as data.
+//!
+//! [`export`] reads the definitions at an endpoint into [`Resources`], and [`apply`] makes an
+//! endpoint match them. Both use only the public SQS, SNS and Lambda APIs, so the endpoint can be
+//! Squorum, Amazon SQS or an emulator.
+//!
+//! ```text
+//! export, apply    read an endpoint into the model, and carry out a plan
+//!    │
+//! plan, policy     compare the model with an endpoint, without I/O
+//!    │
+//! remote           converts between the model and the requests of the three APIs
+//!    │
+//! client           signs, sends and retries requests
+//! ```
+
+mod apply;
+pub mod client;
+mod export;
+pub mod model;
+mod plan;
+mod policy;
+mod remote;
+mod scope;
+
+pub use self::apply::{ApplyError, ApplyOptions, Report, Target, apply};
+pub use self::client::{CallError, Client, ClientOptions};
+pub use self::export::{Export, ExportOptions, export};
+pub use self::model::{Kind, Resources, Settings, Topic};
+pub use self::plan::{Action, Change, Difference};
+pub use self::remote::{RequestFailed, queue_urls};
+pub use self::scope::Scope;

@@ -1,0 +1,71 @@
+//! Reads and writes resources through the AWS APIs. All settings in this module hold real ARNs.
+
+mod attributes;
+pub(crate) mod mappings;
+pub(crate) mod queues;
+pub(crate) mod subscriptions;
+pub(crate) mod topics;
+
+use futures::future::try_join_all;
+
+pub use self::queues::queue_urls;
+use crate::client::CallError;
+use crate::model::Settings;
+
+/// Maximum number of pages in a list. Pages hold at least 100 items.
+const PAGES_MAX: usize = 10_000;
+const CONCURRENT_READS: usize = 8;
+
+/// A resource that exists at an endpoint.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Existing {
+    /// The queue URL, topic ARN, subscription ARN or mapping UUID by which requests refer to it.
+    pub(crate) id: String,
+    pub(crate) arn: String,
+    pub(crate) settings: Settings,
+}
+
+#[derive(Clone, Debug, thiserror::Error)]
+#[error("{request} failed: {error}")]
+pub struct RequestFailed {
+    /// The action, and the resource if the action has one.
+    pub request: String,
+    pub error: CallError,
+}
+
+fn failed(action: &str, resource: &str) -> impl FnOnce(CallError) -> RequestFailed + use<> {
+    let request = match resource {
+        "" => action.to_owned(),
+        _ => format!("{action} for {}", squorum_types::printable::line(resource)),
+    };
+    move |error| RequestFailed { request, error }
+}
+
+fn too_many_pages(action: &str) -> RequestFailed {
+    failed(action, "")(CallError::InvalidResponse(format!(
+        "the list has more than {PAGES_MAX} pages"
+    )))
+}
+
+/// Returns `None` for a resource that does not exist, which includes one that was just deleted.
+pub(crate) fn found<T>(result: Result<T, RequestFailed>) -> Result<Option<T>, RequestFailed> {
+    match result {
+        Err(failure) if failure.error.is_not_found() => Ok(None),
+        result => result.map(Some),
+    }
+}
+
+/// Runs reads a few at a time, and returns their results in order.
+pub(crate) async fn read_all<T>(
+    reads: Vec<impl Future<Output = Result<T, RequestFailed>>>,
+) -> Result<Vec<Option<T>>, RequestFailed> {
+    let (mut results, mut reads) = (Vec::new(), reads.into_iter());
+    while reads.len() > 0 {
+        let mut batch = Vec::new();
+        for read in reads.by_ref().take(CONCURRENT_READS) {
+            batch.push(async { found(read.await) });
+        }
+        results.extend(try_join_all(batch).await?);
+    }
+    Ok(results)
+}

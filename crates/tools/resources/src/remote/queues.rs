@@ -1,0 +1,136 @@
+//! The SQS requests.
+
+use std::collections::BTreeMap;
+
+use serde_json::{Value, json};
+
+use super::attributes::{self, Attributes};
+use super::{Existing, PAGES_MAX, RequestFailed, failed, too_many_pages};
+use crate::client::{CallError, Client};
+use crate::model::{Kind, Settings, is_fifo};
+use crate::policy::one_or_more;
+
+async fn call(
+    client: &Client,
+    action: &str,
+    name: &str,
+    input: Value,
+) -> Result<Value, RequestFailed> {
+    client
+        .sqs(action, &input)
+        .await
+        .map_err(failed(action, name))
+}
+
+/// Returns the URLs of all queues, indexed by name.
+pub async fn queue_urls(client: &Client) -> Result<BTreeMap<String, String>, RequestFailed> {
+    let (mut urls, mut input) = (BTreeMap::new(), json!({"MaxResults": 1_000}));
+    for _ in 0..PAGES_MAX {
+        let page = call(client, "ListQueues", "", input.clone()).await?;
+        for url in one_or_more(&page["QueueUrls"])
+            .iter()
+            .filter_map(Value::as_str)
+        {
+            urls.insert(
+                url.rsplit('/').next().unwrap_or(url).to_owned(),
+                url.to_owned(),
+            );
+        }
+        match page["NextToken"].as_str() {
+            None | Some("") => return Ok(urls),
+            Some(token) => input["NextToken"] = token.into(),
+        }
+    }
+    Err(too_many_pages("ListQueues"))
+}
+
+/// Reads a queue. Its tags are read only on request, because that needs a further permission.
+pub(crate) async fn find(
+    client: &Client,
+    name: &str,
+    with_tags: bool,
+) -> Result<Existing, RequestFailed> {
+    let found = call(client, "GetQueueUrl", name, json!({"QueueName": name})).await?;
+    read(client, name, &url_in(&found, "GetQueueUrl")?, with_tags).await
+}
+
+pub(crate) async fn read(
+    client: &Client,
+    name: &str,
+    url: &str,
+    with_tags: bool,
+) -> Result<Existing, RequestFailed> {
+    let input = json!({"QueueUrl": url, "AttributeNames": ["All"]});
+    let output = call(client, "GetQueueAttributes", name, input).await?;
+    let reported = output["Attributes"].as_object().into_iter().flatten();
+    let reported =
+        Attributes::from_iter(reported.map(|(key, it)| (key.clone(), attributes::text(it))));
+    let mut settings = attributes::to_settings(Kind::Queue, is_fifo(name), &reported);
+    if with_tags {
+        let output = call(client, "ListQueueTags", name, json!({"QueueUrl": url})).await?;
+        attributes::set_tags(&mut settings, &output["Tags"]);
+    }
+    let arn = reported.get("QueueArn").cloned().unwrap_or_default();
+    Ok(Existing {
+        id: url.to_owned(),
+        arn,
+        settings,
+    })
+}
+
+/// Creates a queue and returns its URL.
+pub(crate) async fn create(
+    client: &Client,
+    name: &str,
+    settings: &Settings,
+) -> Result<String, RequestFailed> {
+    let keys = attributes::initial_keys(Kind::Queue, settings);
+    let mut attributes = attributes::from_settings(Kind::Queue, settings, &keys);
+    if is_fifo(name) {
+        attributes.insert("FifoQueue".to_owned(), "true".to_owned());
+    }
+    let mut input = json!({"QueueName": name, "Attributes": attributes});
+    if keys.contains(&"tags") {
+        input["tags"] = settings.get("tags").clone();
+    }
+    url_in(
+        &call(client, "CreateQueue", name, input).await?,
+        "CreateQueue",
+    )
+}
+
+pub(crate) async fn update(
+    client: &Client,
+    name: &str,
+    url: &str,
+    settings: &Settings,
+    keys: &[&str],
+) -> Result<(), RequestFailed> {
+    let attributes = attributes::from_settings(Kind::Queue, settings, keys);
+    if !attributes.is_empty() {
+        let input = json!({"QueueUrl": url, "Attributes": attributes});
+        call(client, "SetQueueAttributes", name, input).await?;
+    }
+    if keys.contains(&"tags") {
+        call(
+            client,
+            "TagQueue",
+            name,
+            json!({"QueueUrl": url, "Tags": settings.get("tags")}),
+        )
+        .await?;
+    }
+    Ok(())
+}
+
+fn url_in(output: &Value, action: &str) -> Result<String, RequestFailed> {
+    let missing = || {
+        failed(action, "")(CallError::InvalidResponse(
+            "the queue URL is missing".to_owned(),
+        ))
+    };
+    output["QueueUrl"]
+        .as_str()
+        .map(str::to_owned)
+        .ok_or_else(missing)
+}

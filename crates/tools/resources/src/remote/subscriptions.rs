@@ -1,0 +1,126 @@
+//! The SNS requests for subscriptions.
+
+use squorum_functions::mask_password;
+
+use super::topics::Query;
+use super::{Existing, RequestFailed, attributes};
+use crate::client::Client;
+use crate::model::{Kind, Settings};
+
+/// A subscription as it appears in a topic's list.
+#[derive(Debug)]
+pub(crate) struct Listed {
+    /// `None` while the subscription waits for confirmation.
+    pub(crate) arn: Option<String>,
+    pub(crate) protocol: String,
+    pub(crate) endpoint: String,
+}
+
+impl Listed {
+    /// Returns the key that holds the endpoint, or `None` if a file cannot express the protocol.
+    pub(crate) fn key(&self) -> Option<&'static str> {
+        match self.protocol.as_str() {
+            "sqs" => Some("queue"),
+            "http" | "https" => Some("url"),
+            "lambda" => Some("function"),
+            _ => None,
+        }
+    }
+
+    pub(crate) fn matches(&self, declared: &Settings) -> bool {
+        self.key()
+            .is_some_and(|key| mask_password(declared.text(key)) == mask_password(&self.endpoint))
+    }
+}
+
+pub(crate) async fn list(client: &Client, topic_arn: &str) -> Result<Vec<Listed>, RequestFailed> {
+    let pages = Query::new("ListSubscriptionsByTopic", "TopicArn", topic_arn)
+        .pages(client)
+        .await?;
+    let members = pages.iter().flat_map(|page| page.items("Subscriptions"));
+    let members = members.filter(|it| it.text_of("SubscriptionArn") != "Deleted");
+    let listed = members.map(|it| Listed {
+        arn: Some(it.text_of("SubscriptionArn").to_owned()).filter(|arn| arn.starts_with("arn:")),
+        protocol: it.text_of("Protocol").to_owned(),
+        endpoint: it.text_of("Endpoint").to_owned(),
+    });
+    Ok(listed.collect())
+}
+
+/// Reads a subscription. If it waits for confirmation, only its endpoint is known and its ID is empty.
+pub(crate) async fn read(client: &Client, listed: &Listed) -> Result<Existing, RequestFailed> {
+    let mut existing = Existing::default();
+    if let Some(arn) = &listed.arn {
+        let reported = Query::new("GetSubscriptionAttributes", "SubscriptionArn", arn)
+            .attributes(client)
+            .await?;
+        existing.settings = attributes::to_settings(Kind::Subscription, false, &reported);
+        (existing.id, existing.arn) = (arn.clone(), arn.clone());
+    }
+    if !existing.settings.has("filter-policy") {
+        existing.settings.remove("filter-policy-scope");
+    }
+    if let Some(key) = listed.key() {
+        existing.settings.set(key, listed.endpoint.as_str());
+    }
+    Ok(existing)
+}
+
+pub(crate) async fn create(
+    client: &Client,
+    topic_arn: &str,
+    settings: &Settings,
+) -> Result<(), RequestFailed> {
+    let (protocol, endpoint) = match (settings.text("queue"), settings.text("url")) {
+        ("", "") => ("lambda", settings.text("function")),
+        ("", url) if url.starts_with("https:") => ("https", url),
+        ("", url) => ("http", url),
+        (queue, _) => ("sqs", queue),
+    };
+    let mut keys = attributes::initial_keys(Kind::Subscription, settings);
+    // AWS rejects this attribute for functions, even if it is false.
+    keys.retain(|key| *key != "raw" || *settings.get("raw") == true);
+    let attributes = attributes::from_settings(Kind::Subscription, settings, &keys);
+    let query = Query::new("Subscribe", "TopicArn", topic_arn)
+        .with("Protocol", protocol)
+        .with("Endpoint", endpoint);
+    query
+        .with_attributes(&attributes)
+        .send(client)
+        .await
+        .map(drop)
+}
+
+pub(crate) async fn update(
+    client: &Client,
+    arn: &str,
+    settings: &Settings,
+    keys: &[&str],
+) -> Result<(), RequestFailed> {
+    let mut changes = Vec::from_iter(attributes::from_settings(
+        Kind::Subscription,
+        settings,
+        keys,
+    ));
+    // Each request sets one attribute and must leave a valid subscription. A nested filter needs the
+    // body scope, and some content types need raw delivery.
+    changes.sort_by_key(|(_, value)| match value.as_str() {
+        "MessageBody" | "true" => 0,
+        "MessageAttributes" | "false" => 2,
+        _ => 1,
+    });
+    for (name, value) in changes {
+        let value = if value.is_empty() && name == "FilterPolicy" {
+            "{}"
+        } else {
+            &value
+        };
+        let query = Query::new("SetSubscriptionAttributes", "SubscriptionArn", arn);
+        query
+            .with("AttributeName", &name)
+            .with("AttributeValue", value)
+            .send(client)
+            .await?;
+    }
+    Ok(())
+}
