@@ -24,6 +24,7 @@ mod ballast;
 mod cluster_keys;
 mod disk_admission;
 mod disk_budget;
+mod elections;
 mod encryption;
 mod error;
 mod health;
@@ -43,8 +44,8 @@ mod workers;
 
 pub use squorum_cluster::{
     AvailabilityProbe, BootstrapError, ClusterHealth, ClusterStatus, Disk, DiskSpace,
-    FileSystemDisk, Finding, GroupStatus, MembershipStatus, NodeState, NodeStatus, ReplicaStatus,
-    Severity, Straggler, WaitingNode,
+    FileSystemDisk, Finding, FindingKind, GroupStatus, MembershipStatus, NodeState, NodeStatus,
+    ReplicaStatus, Severity, Straggler, WaitingNode,
 };
 pub use squorum_consensus::SnapshotCounts;
 pub use squorum_meta::QueueKey;

@@ -9,6 +9,9 @@ use squorum_queue::Discards;
 use squorum_types::GroupId;
 use squorum_types::measure::{Counter, DurationHistogram, Gauge};
 use tokio::sync::watch;
+use tokio::time::Instant;
+
+use crate::elections::RecentElections;
 
 /// The counters and histograms that all components of a node share.
 #[derive(Debug, Default)]
@@ -29,6 +32,7 @@ pub(crate) struct NodeMetrics {
     /// Counters for discarded messages. They are only incremented on the leader that proposed the
     /// entry, so that a message is not counted again by every replica.
     pub(crate) discards: Mutex<Discards>,
+    pub(crate) elections: Arc<RecentElections>,
     // This lock is only taken when a group starts and when metrics are collected.
     leader_changes: Mutex<BTreeMap<GroupId, Arc<Counter>>>,
 }
@@ -37,7 +41,13 @@ impl NodeMetrics {
     /// Spawns a task that counts the leader changes of `group` until the group shuts down.
     pub(crate) fn watch_leader<O: Send + 'static>(&self, group: &Group<O>) {
         let counter = Arc::clone(self.leader_changes.lock().entry(group.id()).or_default());
-        tokio::spawn(count_leader_changes(group.watch_leadership(), counter));
+        let (id, elections) = (group.id(), Arc::clone(&self.elections));
+        let on_term = move || elections.record(id, Instant::now());
+        tokio::spawn(count_leader_changes(
+            group.watch_leadership(),
+            counter,
+            on_term,
+        ));
     }
 
     pub(crate) fn leader_changes(&self, group: GroupId) -> u64 {
@@ -100,13 +110,22 @@ pub struct AdmissionObservation {
     pub polls_waiting: u64,
 }
 
-/// Increments `changes` whenever a different node becomes the leader.
+/// Increments `changes` whenever a different node becomes the leader, and calls `on_term` whenever a
+/// new term begins.
 ///
 /// The first election is counted as a change. The re-election of the previous leader is not.
-async fn count_leader_changes(mut leadership: watch::Receiver<Leadership>, changes: Arc<Counter>) {
-    let mut last = None;
+async fn count_leader_changes(
+    mut leadership: watch::Receiver<Leadership>,
+    changes: Arc<Counter>,
+    on_term: impl Fn(),
+) {
+    let (mut last, mut last_term) = (None, leadership.borrow().term);
     loop {
-        let leader = leadership.borrow_and_update().leader;
+        let Leadership { leader, term, .. } = *leadership.borrow_and_update();
+        if term > last_term {
+            on_term();
+            last_term = term;
+        }
         if leader.is_some() && leader != last {
             changes.increment();
             last = leader;
@@ -127,7 +146,11 @@ mod tests {
     async fn reelecting_the_same_leader_is_not_a_change() {
         let (sender, leadership) = watch::channel(Leadership::default());
         let changes = Arc::new(Counter::new());
-        let counting = tokio::spawn(count_leader_changes(leadership, Arc::clone(&changes)));
+        let counting = tokio::spawn(count_leader_changes(
+            leadership,
+            Arc::clone(&changes),
+            || (),
+        ));
         for leader in [Some(1), None, Some(1), Some(2), None, Some(1)] {
             let leader = leader.map(NodeId);
             sender.send_modify(|leadership| leadership.leader = leader);

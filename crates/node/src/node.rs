@@ -115,11 +115,11 @@ impl<S: Store> Node<S> {
             return Health::not_ready(reason);
         }
         if !has_usable_leader(&gateway.groups.meta.group) {
-            return Health::not_ready("the metadata group has no leader".to_owned());
+            return Health::no_leader("the metadata group");
         }
         let mut shards = gateway.groups.shards.iter();
         match shards.find(|shard| !has_usable_leader(&shard.group)) {
-            Some(shard) => Health::not_ready(format!("{} has no leader", shard.group.id())),
+            Some(shard) => Health::no_leader(shard.group.id()),
             None => Health::READY,
         }
     }

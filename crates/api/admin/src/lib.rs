@@ -14,6 +14,7 @@
 //! The request and response types are defined in `squorum-admin-api`.
 
 mod handler;
+mod handover;
 mod metrics;
 mod operation;
 mod owner;

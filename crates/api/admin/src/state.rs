@@ -9,10 +9,10 @@ use squorum_store::Store;
 use squorum_tls::ServedCertificate;
 use tokio::sync::watch;
 
-use crate::OwnerToken;
 use crate::metrics::{
     CertificateMetrics, LimitMetrics, LostLines, ProcessMetrics, Requests, Scrape,
 };
+use crate::{OwnerToken, handover};
 
 /// Handles to the components that exist only while the node is running.
 #[derive(Clone, Debug)]
@@ -50,11 +50,28 @@ impl<S: Store> AdminState<S> {
     pub fn health(&self) -> Health {
         match self.running() {
             Some(running) => running.node.health(),
-            None => Health {
-                ready: false,
-                reason: Some(self.startup_status()),
-            },
+            None => Health::not_ready(self.startup_status()),
         }
+    }
+
+    /// Like [`health`](Self::health), but waits briefly for a leadership transfer to complete.
+    pub async fn settled_health(&self) -> Health {
+        let check = || std::future::ready(self.health());
+        self.settled(check, |health| health.lacks_leader).await
+    }
+
+    /// Runs `check`, and repeats it for a short time while `lacks_leader` holds for the result. If
+    /// a group keeps losing its leader, the first result is returned, because waiting for the next
+    /// leader would hide the problem.
+    pub(crate) async fn settled<T, F: Future<Output = T>>(
+        &self,
+        check: impl Fn() -> F,
+        lacks_leader: impl Fn(&T) -> bool,
+    ) -> T {
+        let is_stable = |running: Running<S>| !running.node.has_frequent_elections();
+        let may_be_handover =
+            |result: &T| lacks_leader(result) && self.running().is_some_and(is_stable);
+        handover::outlast(check, may_be_handover).await
     }
 
     /// Returns a message that explains why the node has not finished starting yet.

@@ -28,6 +28,13 @@ impl<S: Store> Node<S> {
         status
     }
 
+    /// Returns `true` if a Raft group has recently held more elections than routine leadership
+    /// transfers can explain.
+    pub fn has_frequent_elections(&self) -> bool {
+        let elections = &self.inner.gateway.activity.metrics.elections;
+        elections.are_frequent(tokio::time::Instant::now())
+    }
+
     /// Returns the names of the cluster's members, for use in messages to the operator.
     pub fn member_names(&self) -> NodeNames {
         self.inner.members.names()

@@ -11,7 +11,7 @@ pub(super) async fn live() -> &'static str {
 }
 
 pub(super) async fn ready<S: Store>(State(state): State<AdminState<S>>) -> (StatusCode, String) {
-    let health = state.health();
+    let health = state.settled_health().await;
     if health.ready {
         return (StatusCode::OK, "ready\n".to_owned());
     }

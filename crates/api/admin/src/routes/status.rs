@@ -6,7 +6,7 @@ use axum::http::StatusCode;
 use axum::response::Response;
 use serde::Deserialize;
 use squorum_admin_api::{PartitionLocation, QueueLocation};
-use squorum_node::{ClusterStatus, PartitionPlacement, certificate_finding};
+use squorum_node::{ClusterStatus, FindingKind, PartitionPlacement, certificate_finding};
 use squorum_store::Store;
 use squorum_types::service::ServiceError;
 use squorum_types::{AccountId, QueueName, Region};
@@ -17,7 +17,10 @@ use crate::state::AdminState;
 /// Returns the cluster status. The HTTP status is 200 even if the cluster is unhealthy.
 pub(crate) async fn status<S: Store>(State(state): State<AdminState<S>>) -> Response {
     let mut status = match state.running() {
-        Some(running) => running.node.status(),
+        Some(running) => {
+            let check = || std::future::ready(running.node.status());
+            state.settled(check, awaits_election).await
+        }
         None => ClusterStatus::waiting(Some(state.startup_status())),
     };
     let certificate = state.certificate.as_ref();
@@ -26,6 +29,12 @@ pub(crate) async fn status<S: Store>(State(state): State<AdminState<S>>) -> Resp
     });
     expiry.into_iter().for_each(|finding| status.add(finding));
     json(&status)
+}
+
+/// Returns `true` if a group has no leader, but enough members are alive to elect one.
+fn awaits_election(status: &ClusterStatus) -> bool {
+    let has = |kind| status.findings.iter().any(|it| it.kind() == Some(kind));
+    has(FindingKind::NoLeader) && !has(FindingKind::NoQuorum)
 }
 
 /// The query parameters that identify a queue.
@@ -49,10 +58,11 @@ pub(crate) async fn queue<S: Store>(
     let Some(running) = state.running() else {
         return rejection(StatusCode::SERVICE_UNAVAILABLE, &state.startup_status());
     };
-    let places = running
-        .node
-        .gateway()
-        .locate_queue(account.clone(), region, name.clone());
+    let gateway = running.node.gateway();
+    let locate = || gateway.locate_queue(account.clone(), region.clone(), name.clone());
+    let places = state.settled(locate, |places| {
+        places.iter().flatten().any(|place| place.leader.is_none())
+    });
     match places.await {
         Ok(places) => json(&QueueLocation {
             name: name.as_str().to_owned(),
