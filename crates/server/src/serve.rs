@@ -118,7 +118,7 @@ async fn serve(configuration: &Configuration, raft: &Runtime) -> anyhow::Result<
     };
     let banner = Banner::new(admin_address, configuration);
     let banner_task = tokio::spawn(banner.when_ready(state.clone()));
-    let admin = tokio::spawn(admin.serve(state, stopped(admin_stop)));
+    let admin = tokio::spawn(admin.serve(state.clone(), stopped(admin_stop)));
 
     let entropy: Arc<dyn Entropy> = Arc::new(SystemEntropy);
     let directory = open_data_directory(configuration)?;
@@ -141,6 +141,7 @@ async fn serve(configuration: &Configuration, raft: &Runtime) -> anyhow::Result<
     let (limits, shared) = (configuration.sqs_port_limits(), Arc::clone(&pipeline));
     let server = Server::bind(ingress, limits, public_url, gateway, shared, entropy).await;
     let server = server.context("--listen")?;
+    let server = server.with_health_check(move || is_ready(state.clone()));
     let data_directory = directory.path().to_owned();
     if let Some(lost) = directory.replaced()? {
         raft.spawn(delete_quarantined(node.clone(), lost, directory));
@@ -169,6 +170,10 @@ async fn serve(configuration: &Configuration, raft: &Runtime) -> anyhow::Result<
     running_sender.send_replace(None);
     raft.spawn_blocking(move || drop((log, store))).await?;
     report_exit(expulsion.await.ok().flatten(), &data_directory)
+}
+
+async fn is_ready(state: AdminState<StateStore>) -> bool {
+    state.settled_health().await.ready
 }
 
 fn open_data_directory(configuration: &Configuration) -> anyhow::Result<DataDirectory> {

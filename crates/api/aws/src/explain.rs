@@ -72,7 +72,8 @@ impl ExplainedAction {
                     "TaskHandle": sqs::placeholder_task_handle(&arn),
                 });
                 let body = body.to_string().into();
-                let operation = sqs::Operation::new(action, Protocol::Json, &body, "");
+                let ignored = sqs::MissingQueue::default();
+                let operation = sqs::Operation::new(action, Protocol::Json, &body, "", &ignored);
                 let explained = pipeline.explain(backend, operation, simulation).await;
                 explained.map_err(|error| match error {
                     ApiError::QueueDoesNotExist | ApiError::ResourceDoesNotExist { .. } => {

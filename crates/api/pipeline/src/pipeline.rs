@@ -21,6 +21,8 @@ pub struct Options {
     /// Whether to accept an unsigned `Unsubscribe` request even if it does not include the token
     /// from an `UnsubscribeURL`.
     pub allows_unsigned_unsubscribe: bool,
+    /// Whether a request for a queue that does not exist creates the queue.
+    pub auto_creates_queues: bool,
     /// Maximum rate of requests for each access key.
     pub requests_per_second_max: Option<NonZeroU32>,
 }

@@ -389,6 +389,22 @@ pub(crate) struct ServeArguments {
     #[serde(default)]
     pub(super) immediate_recreate_and_purge: bool,
 
+    /// Create a queue when a request refers to one that does not exist
+    ///
+    /// This setting is intended for development and tests. The queue gets the default attributes,
+    /// and is a FIFO queue if its name ends in `.fifo`. The caller needs the `sqs:CreateQueue`
+    /// permission, and quotas apply. The setting affects only the requests that are sent to this
+    /// node.
+    #[arg(
+        long,
+        env = "SQUORUM_AUTO_CREATE_QUEUES",
+        default_value_t = false,
+        value_parser = BoolishValueParser::new()
+    )]
+    #[arg(help_heading = SPECIAL)]
+    #[serde(default)]
+    pub(super) auto_create_queues: bool,
+
     /// Start even if the write-ahead log has lost acknowledged data
     ///
     /// The node continues with whatever data is left. This flag cannot be combined with --seeds.
@@ -511,6 +527,7 @@ impl ServeArguments {
             connection_memory_mib: self.connection_memory_mib.or(file.connection_memory_mib),
             immediate_recreate_and_purge: self.immediate_recreate_and_purge
                 || file.immediate_recreate_and_purge,
+            auto_create_queues: self.auto_create_queues || file.auto_create_queues,
             accept_loss: self.accept_loss,
         }
     }

@@ -70,6 +70,7 @@ pub(crate) struct Configuration {
     pub(crate) snapshot_bytes_per_second: u64,
     pub(crate) limits: ClientLimits,
     pub(crate) immediate_recreate_and_purge: bool,
+    auto_create_queues: bool,
     pub(crate) accept_loss: bool,
     /// How many file descriptors each part of the node may use. This is derived from the open-file
     /// limit at startup.
@@ -82,6 +83,7 @@ impl Configuration {
         Ok(squorum_pipeline::Options {
             allowed_hosts: allowed_hosts.map_err(anyhow::Error::msg)?,
             allows_unsigned_unsubscribe: self.allow_unsigned_unsubscribe,
+            auto_creates_queues: self.auto_create_queues,
             requests_per_second_max: self.limits.requests_per_second_max,
         })
     }
@@ -163,6 +165,7 @@ impl ServeArguments {
             log_retention_bytes: bytes(given.log_retention_mib, 256),
             snapshot_bytes_per_second: bytes(given.snapshot_mib_per_second, 16),
             immediate_recreate_and_purge: given.immediate_recreate_and_purge,
+            auto_create_queues: given.auto_create_queues,
             accept_loss: given.accept_loss,
             open_files: OpenFiles::default(),
         })

@@ -121,6 +121,7 @@ impl Configuration {
                 "immediate-recreate-and-purge",
                 self.immediate_recreate_and_purge.to_string(),
             ),
+            ("auto-create-queues", self.auto_create_queues.to_string()),
             ("accept-loss", self.accept_loss.to_string()),
         ]
     }

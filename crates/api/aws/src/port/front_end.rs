@@ -5,6 +5,7 @@ use std::net::SocketAddr;
 use std::pin::pin;
 use std::sync::Arc;
 
+use bytes::Bytes;
 use http::HeaderValue;
 use squorum_pipeline::{
     AccessError, Action, Authentication, Call, Category, Permission, Pipeline, Port, Request,
@@ -19,7 +20,7 @@ use crate::hex::uuid;
 use crate::offload::Offload;
 use crate::protocol::{Protocol, Response, protocol_of};
 use crate::sns::Sns;
-use crate::sqs::ApiError;
+use crate::sqs::{ApiError, MissingQueue};
 use crate::{iam, lambda, sns, sqs, sts};
 
 /// Maximum length of a `Host` header that we will copy into queue URLs. This allows for the longest
@@ -86,6 +87,49 @@ impl<S: Backend> FrontEnd<S> {
         connection_info: ConnectionInfo,
         pending: Option<&mut PendingRequest>,
     ) -> Served<Response> {
+        let missing = MissingQueue::default();
+        let served = self.serve(request, connection_info, pending, &missing, None);
+        let served = served.await;
+        match missing.create_parameters() {
+            None => served,
+            Some(create) => Box::pin(self.create_and_retry(request, connection_info, create)).await,
+        }
+    }
+
+    /// Creates the missing queue of a request, and then handles the request again.
+    async fn create_and_retry(
+        &self,
+        request: Request<'_>,
+        connection_info: ConnectionInfo,
+        create: Bytes,
+    ) -> Served<Response> {
+        let ignored = MissingQueue::default();
+        let created = self.serve(request, connection_info, None, &ignored, Some(create));
+        let created = created.await;
+        // These two errors only make sense for `CreateQueue`. The retry either finds the queue that
+        // another client has just created, or reports that the deleted queue does not exist.
+        let is_final = |code: &str| {
+            !code.ends_with("QueueDeletedRecently") && !code.ends_with("QueueAlreadyExists")
+        };
+        match &created.response.error {
+            Some((code, _)) if is_final(code) => created,
+            _ => {
+                let retry = self.serve(request, connection_info, None, &ignored, None);
+                retry.await
+            }
+        }
+    }
+
+    /// Passes a request to the pipeline. If `create` is set, the pipeline authenticates the request
+    /// but performs `CreateQueue` with these parameters instead of the requested action.
+    async fn serve(
+        &self,
+        request: Request<'_>,
+        connection_info: ConnectionInfo,
+        pending: Option<&mut PendingRequest>,
+        missing: &MissingQueue,
+        create: Option<Bytes>,
+    ) -> Served<Response> {
         let reservation = match is_large(request) {
             true => Some(Box::pin(self.large_requests.reserve()).await),
             false => None,
@@ -97,6 +141,8 @@ impl<S: Backend> FrontEnd<S> {
             protocol: protocol_of(request.head),
             connection_info,
             pending,
+            missing,
+            create,
         };
         let mut serving = pin!(self.pipeline.serve(&*self.service, exchange, request));
         if let Some(Ok(reservation)) = reservation
@@ -112,7 +158,7 @@ impl<S: Backend> FrontEnd<S> {
     pub(crate) async fn respond_locally(
         &self,
         head: &http::request::Parts,
-        body: &bytes::Bytes,
+        body: &Bytes,
     ) -> Response {
         let local = SocketAddr::from(([127, 0, 0, 1], 9324));
         let request = Request {
@@ -167,6 +213,9 @@ struct Exchange<'a, S> {
     protocol: Protocol,
     connection_info: ConnectionInfo,
     pending: Option<&'a mut PendingRequest>,
+    missing: &'a MissingQueue,
+    /// The parameters of a `CreateQueue` call to perform instead of the requested action.
+    create: Option<Bytes>,
     /// Whether the request timed out while waiting for one of the threads that handle large
     /// requests.
     is_overloaded: bool,
@@ -209,7 +258,12 @@ impl<S: Backend> Port for Exchange<'_, S> {
 
     async fn route(self, mut call: Call<'_, S>) -> Served<Response> {
         let Request { head, body, id, .. } = self.request;
-        let route = match Route::resolve(self.protocol, head, body, id) {
+        let is_requested = self.create.is_none();
+        let route = match self.create {
+            Some(create) => Ok(Route::Sqs(sqs::Action::CreateQueue, create)),
+            None => Route::resolve(self.protocol, head, body, id),
+        };
+        let route = match route {
             Ok(route) => route,
             Err(response) => return call.respond(*response),
         };
@@ -222,8 +276,12 @@ impl<S: Backend> Port for Exchange<'_, S> {
             .base_url(self.request, self.connection_info.local);
         match route {
             Route::Sqs(action, body) => {
-                call.caller.attempt = sqs::attempt::from_request(action, head, &body, &call.caller);
-                let operation = sqs::Operation::new(action, self.protocol, &body, base_url);
+                if is_requested {
+                    call.caller.attempt =
+                        sqs::attempt::from_request(action, head, &body, &call.caller);
+                }
+                let operation =
+                    sqs::Operation::new(action, self.protocol, &body, base_url, self.missing);
                 call.run(operation).await
             }
             Route::Sns(action, parameters) => {

@@ -5,6 +5,7 @@
 //!    │
 //! front_end   passes the request to the pipeline
 //! route       determines the service and the action
+//! health      answers `GET /health`
 //! metrics     counts requests by action
 //! ```
 
@@ -12,6 +13,7 @@
 mod cost;
 mod date_header;
 mod front_end;
+mod health;
 #[cfg(test)]
 mod iam_tests;
 mod metrics;

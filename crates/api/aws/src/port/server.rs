@@ -19,6 +19,7 @@ use squorum_types::limits::{BATCH_BYTES_MAX, MESSAGE_BYTES_MAX};
 
 use super::date_header::DateHeader;
 use super::front_end::{ConnectionInfo, FrontEnd};
+use super::health::HealthCheck;
 use super::metrics::{ActionCounts, PendingRequest, RequestMetrics};
 use crate::protocol::{self, BODY_BYTES_MAX, protocol_of};
 use crate::sns::{Sns, TopicCounters};
@@ -50,7 +51,7 @@ pub const LIMITS: Limits = Limits {
 #[derive(Debug)]
 pub struct Server<S> {
     http: squorum_http::Server,
-    handler: Arc<SqsHandler<S>>,
+    handler: SqsHandler<S>,
 }
 
 /// A handle for reading a server's address and metrics. It can be used whether or not the server is
@@ -109,12 +110,23 @@ impl<S: Backend> Server<S> {
     ) -> Result<Server<S>, BindError> {
         Ok(Server {
             http: squorum_http::Server::bind(ingress, limits).await?,
-            handler: Arc::new(SqsHandler {
+            handler: SqsHandler {
                 front_end: FrontEnd::new(service, pipeline, entropy, public_url),
                 requests: Arc::new(RequestMetrics::new()),
                 date: DateHeader::default(),
-            }),
+                health: None,
+            },
         })
+    }
+
+    /// Serves `GET /health`, which succeeds if `is_ready` returns `true`.
+    #[must_use]
+    pub fn with_health_check<F>(mut self, is_ready: impl Fn() -> F + Send + Sync + 'static) -> Self
+    where
+        F: Future<Output = bool> + Send + 'static,
+    {
+        self.handler.health = Some(HealthCheck::new(is_ready));
+        self
     }
 
     pub fn handle(&self) -> ServerHandle {
@@ -128,7 +140,7 @@ impl<S: Backend> Server<S> {
     /// Serves requests until `shutdown` completes. See [`squorum_http::Server::run`] for details. A
     /// receive request that is interrupted by the shutdown does not consume any messages.
     pub async fn run(self, shutdown: impl Future<Output = ()>) {
-        self.http.run(self.handler, shutdown).await;
+        self.http.run(Arc::new(self.handler), shutdown).await;
     }
 }
 
@@ -137,6 +149,7 @@ struct SqsHandler<S> {
     front_end: FrontEnd<S>,
     requests: Arc<RequestMetrics>,
     date: DateHeader,
+    health: Option<HealthCheck>,
 }
 
 impl<S: Backend> Handler for SqsHandler<S> {
@@ -147,9 +160,17 @@ impl<S: Backend> Handler for SqsHandler<S> {
     ) -> Response<ResponseBody> {
         let request_id = self.front_end.request_id();
         let (head, body) = request.into_parts();
-        let mut pending = self.requests.begin(action_of(&head).ok());
-        let response = self.handle(&head, body, connection, &request_id, &mut pending);
-        let mut response = response.await;
+        // Health checks are not API requests, so they are not counted in the request metrics.
+        let health = self.health.as_ref().filter(|_| HealthCheck::matches(&head));
+        let mut pending = None;
+        let mut response = match health {
+            Some(health) => health.respond().await,
+            None => {
+                let pending = pending.insert(self.requests.begin(action_of(&head).ok()));
+                let response = self.handle(&head, body, connection, &request_id, pending);
+                response.await
+            }
+        };
         let body = loop {
             match body_of(&mut response, connection) {
                 Ok(body) => break body,
@@ -163,7 +184,9 @@ impl<S: Backend> Handler for SqsHandler<S> {
                 }
             }
         };
-        pending.complete(response.class);
+        if let Some(pending) = pending {
+            pending.complete(response.class);
+        }
         let date = self.date.at(self.front_end.now());
         http_response(response, body, request_id, date)
     }

@@ -15,6 +15,7 @@
 mod actions;
 pub(crate) mod attempt;
 mod authorize;
+mod auto_create;
 mod context;
 mod declarations;
 mod error;
@@ -29,6 +30,7 @@ mod target;
 mod validation;
 
 pub(crate) use self::actions::placeholder_task_handle;
+pub(crate) use self::auto_create::MissingQueue;
 pub(crate) use self::error::ApiError;
 pub(crate) use self::generated::Action;
 pub(crate) use self::message_attributes::{Attribute, Value};

@@ -5,6 +5,7 @@ use serde_json::Value;
 use squorum_pipeline::{AccessRequest, Call};
 use squorum_types::service::Authorized;
 
+use super::auto_create::MissingQueue;
 use super::context::Context;
 use super::error::ApiError;
 use super::generated::{Action, Request};
@@ -19,6 +20,7 @@ pub(crate) struct Operation<'r> {
     /// The request parameters as AWS JSON. The decoded request borrows from this buffer.
     body: &'r Bytes,
     base_url: &'r str,
+    missing: &'r MissingQueue,
 }
 
 impl<'r> Operation<'r> {
@@ -27,12 +29,14 @@ impl<'r> Operation<'r> {
         protocol: Protocol,
         body: &'r Bytes,
         base_url: &'r str,
+        missing: &'r MissingQueue,
     ) -> Self {
         Operation {
             action,
             protocol,
             body,
             base_url,
+            missing,
         }
     }
 }
@@ -58,7 +62,11 @@ impl<'r, S: Backend> squorum_pipeline::Operation<S> for Operation<'r> {
     }
 
     async fn load(&self, call: &Call<'_, S>, request: &Request<'r>) -> Result<Target, ApiError> {
-        Target::load(call, request).await
+        let target = Target::load(call, request).await;
+        if matches!(target, Err(ApiError::QueueDoesNotExist)) {
+            self.missing.record(call, self.action, request);
+        }
+        target
     }
 
     fn describe<'a>(

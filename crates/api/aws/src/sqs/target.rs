@@ -139,7 +139,7 @@ fn pairs<'a>(
 ///
 /// This function also validates a few parameters, because AWS reports errors in those parameters
 /// before it reports a missing queue.
-fn address<S>(
+pub(super) fn address<S>(
     call: &Call<'_, S>,
     request: &Request<'_>,
 ) -> Result<Option<(QueueAddress, ApiError)>, ApiError> {

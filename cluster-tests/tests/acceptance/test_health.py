@@ -1,0 +1,50 @@
+"""The health check on the SQS port."""
+
+import http.client
+
+from squorum_tests.nodes.cluster import on_loopback
+from squorum_tests.nodes.node import Node
+from squorum_tests.programs.background import wait_for
+from squorum_tests.sqs import access_keys, client
+from squorum_tests.sqs.queue import Queue
+
+
+def get(node: Node, target: str, method: str = "GET") -> tuple[int, str]:
+    connection = http.client.HTTPConnection(node.place.host, node.port, timeout=30)
+    try:
+        connection.request(method, target)
+        response = connection.getresponse()
+        return response.status, response.read().decode()
+    finally:
+        connection.close()
+
+
+def test_it_needs_no_signature(make_node):
+    node = make_node()
+    node.found_closed()
+    node.start()
+    assert get(node, "/health") == (200, "ready\n")
+    assert get(node, "/health?probe=1", "HEAD") == (200, "")
+    assert get(node, "/health?Action=ListQueueTags")[0] in (400, 403)
+
+
+def test_a_queue_named_health_keeps_its_urls(own_node):
+    sqs = client.sqs(own_node.endpoint)
+    url = sqs.create_queue(QueueName="health")["QueueUrl"]
+    sqs.send_message(QueueUrl=f"{own_node.endpoint}/health", MessageBody="first")
+    if not access_keys.is_secured:
+        status, text = get(own_node, "/health?Action=SendMessage&MessageBody=second")
+        assert (status, "<MessageId>" in text) == (200, True)
+    assert "first" in Queue(sqs, url).all_bodies(wait=0)
+    assert get(own_node, "/000000000000/health")[0] != 200
+
+
+def test_it_fails_without_a_majority(tmp_path):
+    cluster = on_loopback(tmp_path)
+    try:
+        cluster.start()
+        wait_for(lambda: get(cluster.nodes[0], "/health")[0] == 200)
+        cluster.kill(1, 2)
+        wait_for(lambda: get(cluster.nodes[0], "/health") == (503, "not ready\n"))
+    finally:
+        cluster.kill(0, 1, 2)
