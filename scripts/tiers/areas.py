@@ -43,6 +43,13 @@ AREAS = {
         "resources files, and the commands that apply and export them",
         crates=["resources"],
     ),
+    "migration": Area(
+        "migration from moto and from another cluster",
+        crates=["migrate"],
+        tests=["migration"],
+        steps=[Step("install moto", ["scripts/install-peer-servers", "moto"])],
+        runs=[["--numprocesses=2"]],
+    ),
     "state": Area(
         "the queue and metadata state machines",
         crates=["meta", "queue"],

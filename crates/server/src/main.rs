@@ -65,6 +65,12 @@ enum Command {
     Function(FunctionArguments),
     /// Validate or print settings without starting a node
     Config(ConfigArguments),
+    /// Copy the definitions and move the messages from one SQS endpoint to another
+    ///
+    /// Either endpoint can be Squorum, Amazon SQS or an emulator. Each message is deleted from the
+    /// source after the target has acknowledged it, and FIFO order is kept. You can interrupt the
+    /// command at any time and run it again. It exits with status 1 if it leaves messages behind.
+    Migrate(Box<squorum_migrate::MigrateArguments>),
     Bench(squorum_bench::Arguments),
 }
 
@@ -88,6 +94,7 @@ fn run() -> anyhow::Result<ExitCode> {
         Command::Config(arguments) => return Ok(config_command::run(arguments, &matches)),
         Command::Ask(command) => return Ok(command.run()),
         Command::Function(arguments) => return Ok(arguments.run()),
+        Command::Migrate(arguments) => return Ok(arguments.run()),
         Command::Bench(arguments) => {
             return Ok(squorum_bench::run(bench_credentials::complete(arguments))?);
         }

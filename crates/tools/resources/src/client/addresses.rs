@@ -10,7 +10,7 @@ use super::Address;
 const AWS_DOMAINS: [&str; 3] = ["amazonaws.com", "amazonaws.com.cn", "api.aws"];
 
 /// Returns the region and the domain of a host such as `sqs.eu-west-1.amazonaws.com`.
-pub(super) fn aws_region(sqs: &Address) -> Option<(Region, &str)> {
+pub fn aws_region(sqs: &Address) -> Option<(Region, &str)> {
     let (region, domain) = sqs.host.strip_prefix("sqs.")?.split_once('.')?;
     Some((Region::parse(region)?, domain)).filter(|_| AWS_DOMAINS.contains(&domain))
 }

@@ -51,6 +51,12 @@ impl CallError {
         matches!(status, 401 | 403) || words.iter().any(|word| code.contains(word))
     }
 
+    /// Returns `true` for status 500 without an AWS error in the body, which is how moto responds
+    /// to an action that it does not implement.
+    pub(crate) fn is_unhandled(&self) -> bool {
+        matches!(self, CallError::Unavailable(message) if message.starts_with("HTTP status 500"))
+    }
+
     /// Returns `true` if this response to a valid list request means that the endpoint lacks the API.
     pub(crate) fn is_missing_api(&self) -> bool {
         matches!(

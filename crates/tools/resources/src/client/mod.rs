@@ -20,6 +20,7 @@ pub use squorum_aws_client::http_client::Address;
 pub use squorum_cli::credentials::endpoint_address;
 use tokio::time::{Instant, sleep, timeout};
 
+pub use self::addresses::aws_region;
 pub use self::error::CallError;
 pub use self::network::ClientOptions;
 pub(crate) use self::xml::Element;

@@ -132,7 +132,9 @@ pub(crate) async fn read(
             .send(&client.retrying_for(std::time::Duration::ZERO))
             .await
         {
-            Err(failure) if failure.error.is_missing_api() => Element::default(),
+            Err(failure) if failure.error.is_missing_api() || failure.error.is_unhandled() => {
+                Element::default()
+            }
             Err(_) => query.send(client).await?,
             Ok(result) => result,
         };

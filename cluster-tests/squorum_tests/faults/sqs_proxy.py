@@ -1,0 +1,51 @@
+"""A proxy for SQS requests in the JSON protocol, through which a test can change or fail them."""
+
+import contextlib
+import http.client
+import json
+import threading
+from collections.abc import Callable, Iterator
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+
+Response = tuple[int, dict]
+Forward = Callable[[dict], Response]
+# Takes the action, its parameters and a function that passes parameters on to the endpoint.
+Hook = Callable[[str, dict, Forward], Response]
+FORWARDED = ("Authorization", "Content-Type", "X-Amz-Date", "X-Amz-Target")
+
+
+@contextlib.contextmanager
+def proxy(endpoint: str, hook: Hook) -> Iterator[str]:
+    """Yields the proxy's URL. The endpoint must not verify signatures."""
+
+    class Handler(BaseHTTPRequestHandler):
+        def do_POST(self) -> None:
+            body = self.rfile.read(int(self.headers["Content-Length"]))
+            action = self.headers.get("X-Amz-Target", "").removeprefix("AmazonSQS.")
+            unknown = (400, {"__type": "UnknownOperationException"})
+            status, output = hook(action, json.loads(body), self.forward) if action else unknown
+            encoded = json.dumps(output).encode()
+            with contextlib.suppress(ConnectionError):
+                self.send_response(status)
+                self.send_header("Content-Length", str(len(encoded)))
+                self.send_header("Connection", "close")
+                self.end_headers()
+                self.wfile.write(encoded)
+
+        def forward(self, parameters: dict) -> Response:
+            headers = {name: self.headers[name] for name in FORWARDED}
+            address = endpoint.removeprefix("http://")
+            with contextlib.closing(http.client.HTTPConnection(address, timeout=60)) as connection:
+                connection.request("POST", "/", json.dumps(parameters), headers)
+                response = connection.getresponse()
+                return response.status, json.loads(response.read() or "{}")
+
+        def log_message(self, format: str, *arguments: object) -> None:
+            pass
+
+    with ThreadingHTTPServer(("127.0.0.1", 0), Handler) as server:
+        threading.Thread(target=server.serve_forever, args=(0.05,), daemon=True).start()
+        try:
+            yield f"http://127.0.0.1:{server.server_port}"
+        finally:
+            server.shutdown()

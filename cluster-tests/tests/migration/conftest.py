@@ -1,0 +1,43 @@
+"""The two endpoints of a migration."""
+
+import pytest
+
+from squorum_tests.differential import peers
+from squorum_tests.sqs import client
+
+
+@pytest.fixture
+def start_node(make_node):
+    def start() -> str:
+        node = make_node(arguments=("--shards", "2"))
+        node.start()
+        return node.endpoint
+
+    return start
+
+
+@pytest.fixture
+def source(request, start_node, tmp_path):
+    """The source's URL. It is a Squorum node unless the test is parametrized with `moto`."""
+    if getattr(request, "param", "squorum") == "squorum":
+        yield start_node()
+        return
+    if not peers.is_installed("moto"):
+        pytest.skip("moto is installed only by `make test-long AREA=migration`")
+    with peers.running("moto", tmp_path) as endpoint:
+        yield endpoint
+
+
+@pytest.fixture
+def target(start_node):
+    return start_node()
+
+
+@pytest.fixture
+def old(source):
+    return client.sqs(source)
+
+
+@pytest.fixture
+def new(target):
+    return client.sqs(target)

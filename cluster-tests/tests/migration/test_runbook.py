@@ -1,0 +1,46 @@
+"""Runs every command of the migration runbook, with a local server in place of Amazon SQS."""
+
+import os
+import subprocess
+from pathlib import Path
+
+import pytest
+
+from squorum_tests.nodes.node import binary
+from squorum_tests.programs import migration
+from squorum_tests.programs.documents import blocks
+from squorum_tests.sqs import client
+
+PAGE = "docs/operate/migration.md"
+KEY = "aws_access_key_id = anything\naws_secret_access_key = anything\n"
+
+
+@pytest.mark.parametrize("source", ["squorum", "moto"], indirect=True)
+def test_the_commands_print_what_the_page_shows(source, target, tmp_path: Path):
+    old = client.sqs(source, region="eu-west-1")
+    migration.fill(migration.create(old, "jobs"), 120)
+    migration.fill(migration.create(old, "orders.fifo"), 30, groups=2)
+    (tmp_path / "squorum").symlink_to(binary("squorum", "SQUORUM_BINARY"))
+    (tmp_path / "credentials").touch(0o600)
+    (tmp_path / "credentials").write_text(f"[aws]\n{KEY}[squorum]\n{KEY}")
+    script = "".join(blocks(PAGE, "sh"))
+    script = script.replace(
+        "https://sqs.eu-west-1.amazonaws.com", f"{source} --from-region eu-west-1"
+    )
+    script = script.replace("https://squorum.example.com:9324", f"{target} --quiet-period 0")
+    assert "https:" not in script
+    done = subprocess.run(
+        ["bash", "-euc", script],
+        env=migration.environment(
+            PATH=f"{tmp_path}:{os.environ['PATH']}",
+            AWS_SHARED_CREDENTIALS_FILE=str(tmp_path / "credentials"),
+        ),
+        capture_output=True,
+        text=True,
+        timeout=migration.DEADLINE_SECONDS,
+    )
+    assert done.returncode == 0, done.stdout + done.stderr
+    printed = done.stdout.replace(target, "https://squorum.example.com:9324")
+    assert printed.split() == "".join(blocks(PAGE, "text")).split(), printed
+    orders = migration.find(client.sqs(target, region="eu-west-1"), "orders.fifo")
+    migration.assert_in_order(orders, 30, groups=2)

@@ -1,0 +1,151 @@
+//! The command line of `squorum migrate`.
+
+use std::path::PathBuf;
+use std::time::Duration;
+
+use clap::{Args, ValueEnum, value_parser};
+use squorum_resources::ClientOptions;
+use squorum_resources::client::{Address, endpoint_address};
+use squorum_types::Region;
+
+/// How long a request is retried, which allows for a failover or a restart of either endpoint.
+const RETRY_FOR: Duration = Duration::from_secs(30);
+const SOURCE: &str = "Source";
+const TARGET: &str = "Target";
+
+#[derive(Clone, Copy, Debug, ValueEnum)]
+pub(crate) enum Output {
+    Text,
+    Json,
+}
+
+#[derive(Debug, Args)]
+pub struct MigrateArguments {
+    /// Move only this queue, and copy no topics
+    ///
+    /// Repeat the flag to select several queues. The dead-letter queue of a selected queue is
+    /// created at the target, but its messages are moved only if it is selected as well.
+    #[arg(long = "queue", value_name = "NAME")]
+    pub(crate) queues: Vec<String>,
+
+    /// Show what would be copied and moved, without changing either endpoint
+    #[arg(long)]
+    pub(crate) dry_run: bool,
+
+    /// Copy the definitions, but do not move any messages
+    #[arg(long, conflicts_with = "messages_only")]
+    pub(crate) definitions_only: bool,
+
+    /// Move the messages into queues that already exist at the target
+    #[arg(long)]
+    pub(crate) messages_only: bool,
+
+    /// Do not copy topics and subscriptions
+    #[arg(long)]
+    pub(crate) no_topics: bool,
+
+    /// Also copy event source mappings, whose functions must be defined at the target
+    #[arg(long, conflicts_with_all = ["queues", "messages_only"])]
+    pub(crate) with_mappings: bool,
+
+    /// How long a source queue must have no messages before it counts as empty
+    ///
+    /// The counters of Amazon SQS can lag by a minute. You can use 0 if the source is Squorum or an
+    /// emulator and its producers have stopped.
+    #[arg(long, value_name = "SECONDS", default_value_t = 60)]
+    pub(crate) quiet_period: u32,
+
+    /// How long a message stays hidden at the source while it is being moved
+    ///
+    /// If the command is killed, the next run waits this long for the messages that it held. The
+    /// maximum is 240, so that they return within the deduplication interval of a FIFO queue.
+    #[arg(long, value_name = "SECONDS", default_value_t = 60)]
+    #[arg(value_parser = value_parser!(u32).range(1..=240))]
+    pub(crate) visibility_timeout: u32,
+
+    /// Stop moving messages after this time, even if the source is not empty
+    #[arg(long, value_name = "SECONDS", value_parser = value_parser!(u32).range(1..))]
+    pub(crate) timeout: Option<u32>,
+
+    /// Output format
+    #[arg(short, long, value_enum, value_name = "FORMAT", default_value = "text")]
+    pub(crate) output: Output,
+
+    /// URL of the SQS endpoint to move from, such as `https://sqs.eu-west-1.amazonaws.com`
+    #[arg(long, value_name = "URL", value_parser = address, help_heading = SOURCE)]
+    pub(crate) from: Address,
+
+    /// AWS profile for the source
+    ///
+    /// By default, credentials are found in the same way as by the AWS CLI.
+    #[arg(long, value_name = "NAME", help_heading = SOURCE)]
+    from_profile: Option<String>,
+
+    /// Region of the source queues
+    ///
+    /// The default is the region in an Amazon SQS URL, or else your configured region.
+    #[arg(long, value_name = "REGION", value_parser = region, help_heading = SOURCE)]
+    from_region: Option<Region>,
+
+    /// CA certificates for verifying the source, in PEM format
+    #[arg(long, value_name = "FILE", help_heading = SOURCE)]
+    from_ca: Option<PathBuf>,
+
+    /// URL of the SQS endpoint to move to
+    #[arg(long, value_name = "URL", value_parser = address, help_heading = TARGET)]
+    pub(crate) to: Address,
+
+    /// AWS profile for the target
+    ///
+    /// By default, credentials are found in the same way as by the AWS CLI.
+    #[arg(long, value_name = "NAME", help_heading = TARGET)]
+    to_profile: Option<String>,
+
+    /// Region of the target queues
+    ///
+    /// The default is the region in --to if that is an Amazon SQS URL. Otherwise, it is the region
+    /// that --from-region or --from specifies, or else your configured region.
+    #[arg(long, value_name = "REGION", value_parser = region, help_heading = TARGET)]
+    to_region: Option<Region>,
+
+    /// CA certificates for verifying the target, in PEM format
+    #[arg(long, value_name = "FILE", help_heading = TARGET)]
+    to_ca: Option<PathBuf>,
+}
+
+impl MigrateArguments {
+    pub(crate) fn source(&self) -> ClientOptions {
+        ClientOptions {
+            region: self.from_region.clone().or_else(|| aws_region(&self.from)),
+            profile: self.from_profile.clone(),
+            ca: self.from_ca.clone(),
+            retry_for: RETRY_FOR,
+            ..ClientOptions::new(self.from.clone())
+        }
+    }
+
+    /// Applications keep their region when they switch, so the target defaults to the source's.
+    pub(crate) fn target(&self) -> ClientOptions {
+        let region = self.to_region.clone().or_else(|| aws_region(&self.to));
+        ClientOptions {
+            region: region.or_else(|| self.source().region),
+            profile: self.to_profile.clone(),
+            ca: self.to_ca.clone(),
+            retry_for: RETRY_FOR,
+            ..ClientOptions::new(self.to.clone())
+        }
+    }
+}
+
+fn aws_region(address: &Address) -> Option<Region> {
+    squorum_resources::client::aws_region(address).map(|(region, _)| region)
+}
+
+fn address(url: &str) -> Result<Address, &'static str> {
+    endpoint_address(url)
+        .ok_or("expected an http or https URL without a path; use --queue to select a queue")
+}
+
+fn region(name: &str) -> Result<Region, &'static str> {
+    Region::parse(name).ok_or("expected a region such as eu-west-1")
+}

@@ -1,0 +1,62 @@
+//! Selects the definitions at the source and copies them to the target.
+
+use std::collections::BTreeSet;
+
+use squorum_resources::{
+    ApplyError, ApplyOptions, Change, Client, Export, ExportOptions, Resources, apply, export,
+};
+
+use crate::arguments::MigrateArguments;
+use crate::error::{MigrateError, Side};
+
+/// Reads the definitions that the arguments select, including the dead-letter queues that they need.
+pub(crate) async fn read(
+    source: &Client,
+    arguments: &MigrateArguments,
+) -> Result<Export, MigrateError> {
+    let options = ExportOptions {
+        topics: arguments.queues.is_empty() && !arguments.no_topics && !arguments.messages_only,
+        mappings: arguments.with_mappings,
+    };
+    let exported = Box::pin(export(source, options)).await;
+    let mut export = exported.map_err(|error| MigrateError::Read(Side::Source, error))?;
+    if arguments.queues.is_empty() {
+        return Ok(export);
+    }
+    let (queues, mut needed) = (&mut export.resources.queues, BTreeSet::new());
+    for name in &arguments.queues {
+        if !queues.contains_key(name) {
+            return Err(MigrateError::UnknownQueue(name.clone()));
+        }
+        let mut next = name.as_str();
+        while let Some(queue) = queues.get(next).filter(|_| needed.insert(next.to_owned())) {
+            next = queue.text("dead-letter-queue");
+        }
+    }
+    queues.retain(|name, _| needed.contains(name));
+    let unselected = needed
+        .iter()
+        .filter(|name| !arguments.queues.contains(name));
+    export.warnings.extend(unselected.map(|name| {
+        format!("the dead-letter queue {name} is not selected, so its messages stay at the source")
+    }));
+    Ok(export)
+}
+
+/// Makes the target match the definitions, and returns the changes.
+pub(crate) async fn copy(
+    target: &Client,
+    resources: &Resources,
+    dry_run: bool,
+) -> Result<Vec<Change>, MigrateError> {
+    let options = ApplyOptions {
+        dry_run,
+        allow_shorter_retention: false,
+    };
+    match Box::pin(apply(target, resources, options)).await {
+        Ok(report) => Ok(report.changes),
+        Err(ApplyError::ShortensRetention(queues)) => Err(MigrateError::ShortensRetention(queues)),
+        Err(ApplyError::Read(error)) => Err(MigrateError::Read(Side::Target, error)),
+        Err(error) => Err(MigrateError::Apply(Box::new(error))),
+    }
+}
