@@ -4,7 +4,8 @@ use std::error::Error;
 use std::path::Path;
 
 /// The files that define persisted and replicated formats.
-const FORMATS: [&str; 5] = [
+const FORMATS: [&str; 6] = [
+    "squorum/backup.proto",
     "squorum/queue.proto",
     "squorum/meta.proto",
     "squorum/identity.proto",
@@ -13,7 +14,8 @@ const FORMATS: [&str; 5] = [
 ];
 /// Messages that contain secrets. They do not derive `Debug`, so that a secret cannot be logged by
 /// accident.
-const SECRETS: [&str; 9] = [
+const SECRETS: [&str; 10] = [
+    ".squorum.backup.Row",
     ".squorum.identity.AccessKey",
     ".squorum.identity.Access",
     ".squorum.identity.AccountKey",
@@ -39,6 +41,7 @@ fn main() -> Result<(), Box<dyn Error>> {
     config().compile_fds(protox::compile(FORMATS, [&root])?)?;
     if std::env::var_os("CARGO_FEATURE_RPC").is_some() {
         let mut config = config();
+        config.extern_path(".squorum.backup", "crate::backup");
         config.extern_path(".squorum.queue", "crate::queue");
         config.extern_path(".squorum.meta", "crate::meta");
         config.extern_path(".squorum.identity", "crate::identity");

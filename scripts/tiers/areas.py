@@ -88,7 +88,7 @@ AREAS = {
     ),
     "backup": Area(
         "backup, restore and salvage",
-        crates=["backup"],
+        crates=["backup", "repository"],
     ),
     "security": Area(
         "authentication, authorization, TLS and encryption at rest",

@@ -8,7 +8,7 @@ use bytes::Bytes;
 use parking_lot::Mutex;
 use squorum_encryption::DigestKey;
 use squorum_identities::cluster_keys::{self, KeyPurpose, current_deduplication_key};
-use squorum_meta::Cluster;
+use squorum_meta::read;
 use squorum_proto::identity::KeyRing;
 use squorum_records::{ChangeError, Record, RecordError};
 use squorum_store::Store;
@@ -16,19 +16,16 @@ use squorum_types::service::ServiceError;
 use squorum_types::{ReceiptHandle, ReceiptHandleKey, Timestamp};
 
 use crate::error::{internal, unavailable};
-use crate::records::{RecordStore, service_error};
+use crate::records::{RecordStore, read_error, service_error};
 
 /// The keys that sign receipt handles and derive deduplication digests.
 pub(crate) struct ClusterKeys<S> {
     records: Arc<RecordStore<S>>,
-    /// The receipt-handle key that was generated when the cluster was bootstrapped. This key is
-    /// used until the cluster stores a key ring for receipt handles.
-    original_receipt_handle_key: ReceiptHandleKey,
     /// The cached receipt-handle keys. They are paired with the revision of the record store, so
     /// that we can tell when they need to be reloaded.
     receipt_handles: Mutex<Option<(u64, Arc<ReceiptHandleKeys>)>>,
-    /// The cached deduplication keys, indexed by key number. Entries are never evicted because the
-    /// keys are immutable and their key ring has a bounded size.
+    /// The cached deduplication keys, indexed by key number. Only a restore evicts them, because
+    /// the keys are immutable and their key ring has a bounded size.
     deduplication: Mutex<BTreeMap<u32, Arc<DigestKey>>>,
 }
 
@@ -68,13 +65,16 @@ impl ReceiptHandleKeys {
 }
 
 impl<S: Store> ClusterKeys<S> {
-    pub(crate) fn new(records: Arc<RecordStore<S>>, cluster: &Cluster) -> ClusterKeys<S> {
+    pub(crate) fn new(records: Arc<RecordStore<S>>) -> ClusterKeys<S> {
         ClusterKeys {
             records,
-            original_receipt_handle_key: ReceiptHandleKey(cluster.receipt_handle_key.0),
             receipt_handles: Mutex::default(),
             deduplication: Mutex::default(),
         }
+    }
+
+    pub(crate) fn forget_cached(&self) {
+        self.deduplication.lock().clear();
     }
 
     /// Loads the key ring for `purpose`.
@@ -84,8 +84,11 @@ impl<S: Store> ClusterKeys<S> {
     pub(crate) fn key_ring(&self, purpose: KeyPurpose) -> Result<Record<KeyRing>, RecordError> {
         let mut ring = cluster_keys::load(&*self.records, purpose)?;
         if purpose == KeyPurpose::ReceiptHandle && ring.value.keys.is_empty() {
-            let original = Bytes::copy_from_slice(&self.original_receipt_handle_key.0);
-            ring.value.keys = vec![cluster_keys::first_key(original, false)];
+            // Read the key from the store, because a restore replaces it.
+            let cluster = read::cluster(&self.records.store).map_err(read_error)?;
+            let original = cluster.map(|it| Bytes::copy_from_slice(&it.receipt_handle_key.0));
+            let original = original.map(|key| cluster_keys::first_key(key, false));
+            ring.value.keys.extend(original);
         }
         Ok(ring)
     }

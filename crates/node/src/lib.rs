@@ -20,6 +20,7 @@
 //! `squorum_queue` and `squorum_meta`. This crate provides the I/O and timers around them.
 
 mod administration;
+pub mod backup;
 mod ballast;
 mod cluster_keys;
 mod disk_admission;

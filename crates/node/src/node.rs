@@ -17,6 +17,7 @@ use tokio::task::JoinSet;
 
 use crate::health::Health;
 use crate::operations::Gateway;
+use crate::replicas::RestoreFence;
 use crate::workers::{SYNC_SLOW, transfer_all_leaderships};
 
 /// The external dependencies of a node: storage, network, clock and randomness.
@@ -110,6 +111,9 @@ impl<S: Store> Node<S> {
             let reason = rejection
                 .unwrap_or_else(|| "this node cannot reach a majority of the cluster".to_owned());
             return Health::not_ready(reason);
+        }
+        if gateway.groups.meta.fence.is_closed() {
+            return Health::not_ready(RestoreFence::REASON.to_owned());
         }
         if let Some(reason) = gateway.encryptor.master_key_problem() {
             return Health::not_ready(reason);

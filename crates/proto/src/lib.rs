@@ -67,6 +67,17 @@ pub mod push {
     include!(concat!(env!("OUT_DIR"), "/squorum.push.rs"));
 }
 
+/// The files of a backup.
+#[allow(
+    missing_debug_implementations,
+    unreachable_pub,
+    clippy::all,
+    clippy::too_many_lines
+)]
+pub mod backup {
+    include!(concat!(env!("OUT_DIR"), "/squorum.backup.rs"));
+}
+
 /// Raft RPCs between the members of a group.
 #[cfg(feature = "rpc")]
 #[allow(

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use crate::{identity, meta, push, topic};
+use crate::{backup, identity, meta, push, topic};
 
 macro_rules! hide {
     ($($message:ty, $name:literal;)*) => {$(
@@ -15,6 +15,7 @@ macro_rules! hide {
 }
 
 hide! {
+    backup::Row, "Row";
     identity::AccessKey, "AccessKey";
     identity::Access, "Access";
     identity::AccountKey, "AccountKey";

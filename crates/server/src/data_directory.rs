@@ -37,6 +37,13 @@ impl DataDirectory {
         Ok(DataDirectory { path })
     }
 
+    /// Refers to an existing directory without changing it.
+    pub(crate) fn existing(path: &Path) -> anyhow::Result<DataDirectory> {
+        let canonical = path.canonicalize();
+        let path = canonical.with_context(|| format!("cannot open {}", path.display()))?;
+        Ok(DataDirectory { path })
+    }
+
     pub(crate) fn path(&self) -> &Path {
         &self.path
     }

@@ -24,6 +24,7 @@ mod push;
 #[cfg(test)]
 mod reference;
 mod root_keys;
+mod salvage;
 mod sandbox;
 mod serve;
 mod shutdown;
@@ -61,6 +62,8 @@ enum Command {
     Serve(Box<ServeArguments>),
     #[command(flatten)]
     Ask(squorum_cli::Command),
+    /// Create, check and restore backups
+    Backup(Box<squorum_cli::backup::BackupArguments>),
     /// List functions, or run a Lambda handler on a queue
     Function(FunctionArguments),
     /// Validate or print settings without starting a node
@@ -93,6 +96,7 @@ fn run() -> anyhow::Result<ExitCode> {
         Command::Serve(arguments) => serve::run(arguments.resolve()?, &unknown)?,
         Command::Config(arguments) => return Ok(config_command::run(arguments, &matches)),
         Command::Ask(command) => return Ok(command.run()),
+        Command::Backup(arguments) => return Ok(arguments.run(salvage::read_survivors)),
         Command::Function(arguments) => return Ok(arguments.run()),
         Command::Migrate(arguments) => return Ok(arguments.run()),
         Command::Bench(arguments) => {

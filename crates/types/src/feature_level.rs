@@ -5,7 +5,7 @@
 //! reaches that level. See `FeatureLevel` in `squorum-meta` for how the cluster's level is raised.
 
 /// The highest feature level that this build supports. Level 1 is the first release.
-pub const FEATURE_LEVEL: u32 = 7;
+pub const FEATURE_LEVEL: u32 = 8;
 
 /// A behaviour that the cluster enables when it reaches a feature level.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -57,6 +57,8 @@ pub enum Feature {
     /// The metadata group stores event source mappings, and subscriptions with the protocols
     /// `http`, `https` and `lambda` together with their internal queues.
     PushDelivery,
+    /// The cluster can be restored from a backup, and records the time of its last backup.
+    Restore,
 }
 
 impl Feature {
@@ -82,6 +84,7 @@ impl Feature {
             | Feature::ClusterKeys
             | Feature::ExposureTracking => 6,
             Feature::PushDelivery => 7,
+            Feature::Restore => 8,
         }
     }
 

@@ -27,6 +27,7 @@ mod queue_tags;
 mod random;
 mod receipt_handle;
 mod redrive;
+mod restore;
 pub mod service;
 
 pub use attributes::{
@@ -47,3 +48,4 @@ pub use queue_tags::QueueTags;
 pub use random::Random;
 pub use receipt_handle::{ReceiptHandle, ReceiptHandleError, ReceiptHandleKey};
 pub use redrive::{QueueArn, RedriveAllowPolicy, RedriveError, RedrivePermission, RedrivePolicy};
+pub use restore::{restore_of_version, restored_version};

@@ -4,6 +4,7 @@
 //! describe the JSON representation, so they say "null" rather than `None`.
 
 pub mod access;
+pub mod backup;
 pub mod functions;
 pub mod keys;
 mod location;
@@ -12,6 +13,7 @@ mod nodes;
 pub mod policy;
 pub mod queues;
 mod renamed;
+pub mod restore;
 pub mod status;
 pub mod topics;
 mod upgrade;

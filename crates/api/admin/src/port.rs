@@ -22,7 +22,8 @@ const LIMITS: Limits = Limits {
     // can always get a connection.
     connections_per_address_max: None,
     eviction_grace: Duration::from_millis(100),
-    body_bytes_max: 1 << 20,
+    // The largest request is a chunk of a backup.
+    body_bytes_max: 4 << 20,
     discarded_bytes_max: 1 << 20,
     request_bytes_max: 16 << 20,
     response_bytes_max: 256 << 20,

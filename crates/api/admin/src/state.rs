@@ -102,6 +102,9 @@ impl<S: Store> AdminState<S> {
                 .and_then(|running| running.node.peer_tls())
                 .map(|encryption| CertificateMetrics::for_peers(encryption.identity())),
             node: running.as_ref().map(|running| running.node.observe()),
+            backup_age: running
+                .as_ref()
+                .and_then(|running| running.node.backup_age()),
             audit_lost_lines: running
                 .as_ref()
                 .map(|running| running.pipeline.audit().lost_lines()),

@@ -16,14 +16,14 @@ use squorum_cluster::ClusterView;
 use squorum_log::{Log, Space};
 use squorum_proto::cluster::SpaceReport;
 use squorum_store::Store;
-use squorum_types::QueueId;
 use squorum_types::service::ServiceError;
+use squorum_types::{NodeId, QueueId};
 use tokio::time::Instant;
 
 use self::allowance::{Allowance, MemberDisk};
 use self::queue_sizes::queue_sizes;
 use self::standby::{Standby, usable_after_catch_up};
-use crate::disk_budget::Budget;
+use crate::disk_budget::{Budget, SpaceLevel};
 use crate::proposals::ShardHandle;
 
 /// Time for which the result of a disk space check is cached.
@@ -117,6 +117,20 @@ impl<S: Store> DiskAdmission<S> {
         let usable_bytes = Budget::new(self.log.space()?, self.store.disk_needs()).usable_bytes;
         self.last.lock().own = Some((Instant::now(), usable_bytes));
         Some(usable_bytes)
+    }
+
+    /// Returns the live member with the least usable space, and that space in bytes.
+    pub(crate) fn fullest(&self) -> Option<(NodeId, u64)> {
+        let disks = self.members().into_iter().map(|(disk, _)| disk);
+        let fullest = disks.min_by_key(|disk| disk.usable_bytes)?;
+        Some((fullest.node, fullest.usable_bytes))
+    }
+
+    /// Returns `true` if this node has to free all the disk space that it can.
+    pub(crate) fn is_tight(&self) -> bool {
+        let budget = |space| Budget::new(space, self.store.disk_needs());
+        let level = self.log.space().map(|space| budget(space).level);
+        level > Some(SpaceLevel::Plenty)
     }
 
     /// Returns `true` if this node should compact its state store to help a member that is in

@@ -44,7 +44,8 @@ impl From<DecryptedKey> for UnwrappedKey {
 #[derive(Debug)]
 pub(crate) struct DataKeys {
     kms: Option<Arc<Kms>>,
-    cluster: ClusterId,
+    /// The ID that the KMS binds keys to. A restored cluster uses the ID of the original cluster.
+    cluster: Mutex<ClusterId>,
     cache: KeyCache<UnwrappedKey>,
     failures: Mutex<HashMap<String, (KmsError, Instant)>>,
     pub(crate) unreadable: Unreadable,
@@ -54,17 +55,26 @@ impl DataKeys {
     pub(super) fn new(kms: Option<Arc<Kms>>, cluster: ClusterId) -> DataKeys {
         DataKeys {
             kms,
-            cluster,
+            cluster: Mutex::new(cluster),
             cache: KeyCache::default(),
             failures: Mutex::default(),
             unreadable: Unreadable::default(),
         }
     }
 
+    pub(crate) fn kms_cluster_id(&self) -> String {
+        self.cluster.lock().to_string()
+    }
+
+    pub(super) fn set_kms_cluster_id(&self, cluster: ClusterId) {
+        *self.cluster.lock() = cluster;
+        self.failures.lock().clear();
+    }
+
     /// Asks the KMS for a new data key. Returns the key together with its name, which is stored
     /// with each message that the key encrypts.
     pub(super) async fn generate(&self, key_id: &str) -> Result<(String, UnwrappedKey), KmsError> {
-        let cluster = self.cluster.to_string();
+        let cluster = self.kms_cluster_id();
         let generated = self.kms()?.generate(key_id, &cluster).await?;
         let name = format!("{PREFIX}{}", STANDARD.encode(&generated.wrapped));
         let key = UnwrappedKey::from(generated.plaintext);
@@ -105,7 +115,7 @@ impl DataKeys {
         let decrypt = || async {
             let wrapped = name.strip_prefix(PREFIX).unwrap_or_default();
             let wrapped = STANDARD.decode(wrapped).unwrap_or_default();
-            let cluster = self.cluster.to_string();
+            let cluster = self.kms_cluster_id();
             Ok(self.kms()?.decrypt(&wrapped, &cluster).await?.into())
         };
         let result = self.cache.get(name, age_max, decrypt).await;

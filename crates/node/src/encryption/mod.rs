@@ -47,6 +47,8 @@ pub(crate) struct Encryptor<S> {
     queue_keys: QueueKeys,
     pub(crate) data_keys: Arc<DataKeys>,
     pub(crate) kms_state: Mutex<KmsState>,
+    /// Held while master keys are being fetched from the KMS and added to the key ring.
+    pub(crate) kms_round: tokio::sync::Mutex<()>,
     /// Caches the name of the cluster's master key, if it has one. The name is paired with the
     /// revision of the record store, so that we can tell when it needs to be reloaded.
     current_master_key: Mutex<Option<(u64, Option<Arc<str>>)>>,
@@ -68,7 +70,21 @@ impl<S> Encryptor<S> {
             queue_keys: QueueKeys::default(),
             data_keys: Arc::new(DataKeys::new(kms, cluster)),
             kms_state: Mutex::default(),
+            kms_round: tokio::sync::Mutex::default(),
             current_master_key: Mutex::default(),
+        }
+    }
+
+    /// Forgets every key that came from the cluster's records, because a restore has replaced them.
+    /// The backup's keys have the same IDs, so the old keys would hide them.
+    pub(crate) async fn forget_keys(&self, kms_cluster_id: ClusterId) {
+        let _round = self.kms_round.lock().await;
+        self.data_keys.set_kms_cluster_id(kms_cluster_id);
+        *self.account_keys.lock() = AccountKeyCache::default();
+        self.queue_keys.clear();
+        *self.kms_state.lock() = KmsState::default();
+        if let Some(ring) = &self.records.master_key_ring {
+            ring.forget_added();
         }
     }
 

@@ -39,6 +39,13 @@ pub(super) struct QueueKeys {
     unknown: Mutex<BTreeMap<QueueId, String>>,
 }
 
+impl QueueKeys {
+    pub(super) fn clear(&self) {
+        self.by_key_id.clear();
+        self.legacy.clear();
+    }
+}
+
 impl<S: Store> Encryptor<S> {
     /// Returns the ID of the KMS key that `queue` is configured to use. Returns `None` if the queue
     /// uses the account key or if this node has no KMS.

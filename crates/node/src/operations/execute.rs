@@ -8,10 +8,10 @@ use squorum_proto::queue::command::Operation;
 use squorum_proto::queue::outcome::Kind;
 use squorum_proto::queue::{EntryResult, RejectionReason};
 use squorum_store::Store;
-use squorum_types::PartitionId;
 use squorum_types::service::{MessageError, QueueInfo, ServiceError};
+use squorum_types::{PartitionId, restore_of_version};
 
-use crate::error::internal;
+use crate::error::{internal, unavailable};
 use crate::operations::Gateway;
 use crate::proposals::{CommandResult, OperationError, RequestOptions, ShardHandle, unexpected};
 
@@ -73,7 +73,13 @@ impl<S: Store> Gateway<S> {
                 self.groups.meta.queue(queue.id)?
             }
         };
-        found.ok_or(ServiceError::QueueDoesNotExist)
+        // After a restore, the same ID may belong to a different queue.
+        let restore_of = |queue: &QueueInfo| restore_of_version(queue.version);
+        match found {
+            Some(found) if restore_of(&found) == restore_of(queue) => Ok(found),
+            Some(_) => Err(unavailable("a restore has replaced the queue")),
+            None => Err(ServiceError::QueueDoesNotExist),
+        }
     }
 
     pub(crate) fn shard_of(&self, partition: PartitionId) -> Result<&ShardHandle, ServiceError> {

@@ -13,6 +13,7 @@ use tokio::sync::watch;
 use super::limits::Limits;
 use super::push::PushState;
 use super::receive::ReadinessTrust;
+use crate::backup::HeldSnapshots;
 use crate::cluster_keys::ClusterKeys;
 use crate::disk_admission::DiskAdmission;
 use crate::encryption::Encryptor;
@@ -38,6 +39,7 @@ pub struct Gateway<S> {
     pub(crate) dispatch: Dispatch,
     pub(crate) activity: Activity,
     pub(crate) push: PushState,
+    pub(crate) snapshots: Arc<HeldSnapshots>,
     pub(crate) entropy: Arc<dyn Entropy>,
 }
 

@@ -172,6 +172,56 @@ impl<S: Store> GatewayRpc for LeaderService<S> {
         Ok(Response::new(ReadJobsResponse { jobs }))
     }
 
+    async fn pause_groups(
+        &self,
+        request: Request<proto::PauseGroupsRequest>,
+    ) -> Result<Response<proto::PauseGroupsResponse>, Status> {
+        let gateway = self.gateway()?;
+        Ok(Response::new(
+            gateway.pause_groups(request.into_inner()).await,
+        ))
+    }
+
+    async fn resume_groups(
+        &self,
+        request: Request<proto::ResumeGroupsRequest>,
+    ) -> Result<Response<proto::ResumeGroupsResponse>, Status> {
+        let gateway = self.gateway()?;
+        Ok(Response::new(
+            gateway.resume_groups(request.into_inner()).await,
+        ))
+    }
+
+    async fn list_chunks(
+        &self,
+        request: Request<proto::ChunksRequest>,
+    ) -> Result<Response<proto::ListChunksResponse>, Status> {
+        let snapshots = &self.gateway()?.snapshots;
+        Ok(Response::new(
+            snapshots.list_chunks(request.into_inner()).await,
+        ))
+    }
+
+    async fn read_chunk(
+        &self,
+        request: Request<proto::ChunksRequest>,
+    ) -> Result<Response<proto::ReadChunkResponse>, Status> {
+        let snapshots = &self.gateway()?.snapshots;
+        Ok(Response::new(
+            snapshots.read_chunk(request.into_inner()).await,
+        ))
+    }
+
+    async fn release_snapshot(
+        &self,
+        request: Request<proto::ReleaseSnapshotRequest>,
+    ) -> Result<Response<proto::ReleaseSnapshotResponse>, Status> {
+        self.gateway()?
+            .snapshots
+            .release(&request.get_ref().snapshot);
+        Ok(Response::new(proto::ReleaseSnapshotResponse {}))
+    }
+
     async fn read_refusals(
         &self,
         _request: Request<ReadRefusalsRequest>,

@@ -14,6 +14,10 @@ use squorum_types::{AccountId, AttributeChanges, Caller, Permission, QueueName, 
 use super::Gateway;
 
 impl<S: Store> Queues for Gateway<S> {
+    fn is_being_restored(&self) -> bool {
+        self.groups.meta.fence.is_closed()
+    }
+
     async fn create_queue(
         &self,
         caller: &Caller,

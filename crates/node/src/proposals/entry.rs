@@ -25,6 +25,7 @@ pub(super) fn encode(batches: &[Batch], stamp: Stamp, first_stamp: bool) -> Entr
         now_ms: stamp.now.0,
         first_stamp,
         wall_ahead_ms: stamp.wall_ahead_ms,
+        clock_restore: stamp.clock_restore,
         batches: Vec::new(),
     };
     let heads = batches.iter().map(batch_head).collect::<Vec<_>>();
@@ -89,6 +90,7 @@ mod tests {
         let command = |number, operation| Command {
             number,
             operation: Some(operation),
+            restore_number: 0,
         };
         SessionBatch {
             session,
@@ -113,6 +115,7 @@ mod tests {
         let stamp = Stamp {
             now: Timestamp(77),
             wall_ahead_ms: -3_600_000,
+            clock_restore: 0,
         };
         let buffer = encode(&submitted.collect::<Vec<_>>(), stamp, true);
         let expected = Entry {
@@ -120,6 +123,7 @@ mod tests {
             first_stamp: true,
             wall_ahead_ms: -3_600_000,
             batches,
+            clock_restore: 0,
         };
         assert_eq!(Entry::decode(&buffer[..]).unwrap(), expected);
         assert_eq!(buffer.len(), expected.encoded_len());

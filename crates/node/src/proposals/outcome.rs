@@ -8,6 +8,7 @@ use thiserror::Error;
 
 use super::request::OpenReceive;
 use crate::error::{internal, unavailable};
+use crate::replicas::RestoreFence;
 
 /// The outcome of a command, together with any messages that it returned.
 #[derive(Debug)]
@@ -63,6 +64,7 @@ impl From<OperationError> for ServiceError {
             RejectionReason::QueueDropped => ServiceError::QueueDoesNotExist,
             RejectionReason::OverLimit => ServiceError::OverLimit,
             RejectionReason::AttemptNotRetryable => ServiceError::AttemptNotRetryable,
+            RejectionReason::Restoring => unavailable(RestoreFence::REASON),
             RejectionReason::Session => unavailable("the outcome of the request is unknown"),
             RejectionReason::Malformed | RejectionReason::Unspecified => {
                 internal("the shard rejected the operation as malformed")

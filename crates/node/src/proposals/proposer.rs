@@ -25,6 +25,7 @@ use super::batch::{Batch, CommandResponse, SubmitError, SubmittedBatch};
 use super::entry_builder::{AdmittedBatch, EntryBuilder, is_large};
 use super::linger::Linger;
 use super::outcome::CommandResult;
+use super::pause::{InFlight, ProposalGate};
 use crate::metrics::NodeMetrics;
 use crate::replicas::{Arrivals, Outcomes, ReadinessIndex};
 
@@ -52,6 +53,7 @@ const ARRIVAL_TIMEOUT: Duration = Duration::from_millis(100);
 pub(crate) struct ProposerHandle {
     submissions: mpsc::Sender<Submission>,
     arrivals: Arrivals,
+    pub(crate) gate: ProposalGate,
 }
 
 #[derive(Debug)]
@@ -97,6 +99,7 @@ pub(crate) struct Proposer {
     readiness: ReadinessIndex,
     log_clock: LogClock,
     metrics: Arc<NodeMetrics>,
+    gate: ProposalGate,
     submissions: mpsc::Receiver<Submission>,
     /// Large batches that did not fit in the entry being built.
     bulk: VecDeque<Submission>,
@@ -108,6 +111,7 @@ pub(crate) struct Proposer {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 struct TermTime {
     term: u64,
+    clock_restore: u32,
     at: Timestamp,
 }
 
@@ -115,7 +119,8 @@ impl TermTime {
     /// Returns `true` if the log clock may jump straight to `next`, ignoring the usual limit on how
     /// far one entry can advance it.
     fn may_jump_to(self, next: TermTime) -> bool {
-        self.term != next.term || next.at.ms_since(self.at) >= IDLE_MS
+        (self.term, self.clock_restore) != (next.term, next.clock_restore)
+            || next.at.ms_since(self.at) >= IDLE_MS
     }
 }
 
@@ -124,6 +129,7 @@ struct PendingEntry {
     admitted: Vec<AdmittedBatch>,
     at: TermTime,
     proposed_at: Instant,
+    _in_flight: InFlight,
 }
 
 impl Proposer {
@@ -135,7 +141,9 @@ impl Proposer {
         metrics: Arc<NodeMetrics>,
     ) -> (Proposer, ProposerHandle) {
         let (sender, submissions) = mpsc::channel(BATCHES_MAX);
+        let gate = ProposalGate::default();
         let proposer = Proposer {
+            gate: gate.clone(),
             group,
             readiness,
             log_clock,
@@ -150,6 +158,7 @@ impl Proposer {
             ProposerHandle {
                 submissions,
                 arrivals,
+                gate,
             },
         )
     }
@@ -162,8 +171,9 @@ impl Proposer {
         let mut pending = FuturesUnordered::new();
         let mut builder = EntryBuilder::default();
         let mut linger = Linger::for_proposer();
+        let (gate, mut is_paused) = (self.gate.clone(), false);
         loop {
-            let waits = pending.is_empty() && !builder.is_empty();
+            let waits = pending.is_empty() && !builder.is_empty() && !is_paused;
             tokio::select! {
                 biased;
                 Some((entry, result)) = pending.next() => {
@@ -177,6 +187,7 @@ impl Proposer {
                     self.enqueue(submission, &mut builder);
                 }
                 () = linger.expired(), if waits => {}
+                () = gate.pause_ended(), if is_paused => is_paused = false,
                 () = stopped(&mut shutdown) => return,
             }
             while self.can_add_batch(&builder)
@@ -189,7 +200,11 @@ impl Proposer {
                 continue;
             }
             while builder.should_propose(pending.len()) {
-                pending.push(self.propose(std::mem::take(&mut builder)));
+                let Some(in_flight) = gate.try_enter() else {
+                    is_paused = true;
+                    break;
+                };
+                pending.push(self.propose(std::mem::take(&mut builder), in_flight));
                 while builder.can_add_batch()
                     && let Some(submission) = self.bulk.pop_front()
                 {
@@ -217,10 +232,12 @@ impl Proposer {
     fn propose(
         &self,
         builder: EntryBuilder,
+        in_flight: InFlight,
     ) -> impl Future<Output = (PendingEntry, Result<Outcomes, ProposeError>)> + Send + use<> {
         let stamp = self.log_clock.stamp();
         let at = TermTime {
             term: self.group.leadership().term,
+            clock_restore: stamp.clock_restore,
             at: stamp.now,
         };
         let (entry, admitted) = builder.encode(stamp, self.last.may_jump_to(at));
@@ -228,6 +245,7 @@ impl Proposer {
             admitted,
             at,
             proposed_at: Instant::now(),
+            _in_flight: in_flight,
         };
         self.metrics.entries_proposed.increment();
         let outcomes = self.group.propose(entry);

@@ -17,6 +17,8 @@ use super::outcome::{CommandResult, OperationError};
 #[derive(Debug)]
 pub(crate) struct Request {
     pub(crate) operation: Operation,
+    /// See [`RestoreFence`](crate::replicas::RestoreFence).
+    pub(crate) restore_number: u32,
     pub(crate) reply: oneshot::Sender<Reply>,
     pub(crate) terms: RequestOptions,
 }

@@ -84,7 +84,11 @@ impl ShardHandle {
             metrics: Arc::clone(&parts.metrics),
         };
         let mut start_session = || {
-            let (run, session) = GatewaySession::new(route.clone(), Arc::clone(&parts.entropy));
+            let (run, session) = GatewaySession::new(
+                route.clone(),
+                Arc::clone(&parts.entropy),
+                parts.fence.clone(),
+            );
             tasks.spawn(run.run(shutdown.clone()));
             session
         };

@@ -79,6 +79,15 @@ impl Ledger {
         }
     }
 
+    /// Forgets which account each partition belongs to, so that it is looked up again.
+    pub(super) fn forget_owners(&mut self) {
+        self.accounts.clear();
+        for (partition, entry) in &mut self.partitions {
+            entry.owner = None;
+            self.unassigned.insert(*partition);
+        }
+    }
+
     fn remove(&mut self, partition: PartitionId) {
         self.unassigned.remove(&partition);
         if let Some(entry) = self.partitions.remove(&partition)

@@ -73,6 +73,10 @@ impl StoredBytes {
         })
     }
 
+    pub(crate) fn forget_owners(&self) {
+        self.ledger.lock().forget_owners();
+    }
+
     /// Returns `true` if the account has reached its storage quota.
     pub(crate) fn is_full(&self, account: &AccountId) -> bool {
         self.ledger.lock().bytes_of(account) >= self.bytes_max

@@ -19,7 +19,7 @@ use squorum_types::service::ServiceError;
 use squorum_types::{Entropy, Feature, GroupId, Timestamp};
 use tokio::time::{Instant, sleep};
 
-pub(crate) use self::rows::{encrypt_row, encrypted_by, is_secret};
+pub(crate) use self::rows::{encrypt_row, is_secret};
 use crate::error::{failed_read, unexpected_outcome};
 use crate::proposals::MetaHandle;
 

@@ -1,8 +1,4 @@
 //! Encryption of records that contain secrets.
-//!
-//! An encrypted value starts with a zero byte, which cannot start a valid Protocol Buffers message.
-//! That byte is followed by the length of the master key's name, the name itself, and the
-//! ciphertext. This layout is part of the on-disk format and must not change.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -10,13 +6,14 @@ use std::sync::Arc;
 use bytes::Bytes;
 use squorum_encryption::MasterKeys;
 use squorum_meta::read;
-use squorum_records::{RecordError, RecordKey, RecordKind};
+use squorum_records::{
+    RecordError, RecordKey, RecordKind, encrypted_by, join_encrypted, split_encrypted,
+};
 use squorum_store::Store;
 use squorum_types::Entropy;
 
 use super::{RecordStore, read_error};
 
-const ENCRYPTED: u8 = 0;
 /// Number of records to read at a time when counting secrets.
 const PAGE_ROWS: usize = 256;
 
@@ -26,19 +23,6 @@ pub(crate) fn is_secret(key: &[u8]) -> bool {
     RecordKind::SECRET
         .iter()
         .any(|secret| kind == Some(*secret as u8))
-}
-
-/// Returns the name of the master key that encrypted `value`, or `None` if the value is plaintext.
-pub(crate) fn encrypted_by(value: &[u8]) -> Option<&str> {
-    parts(value).map(|(name, _)| name)
-}
-
-fn parts(value: &[u8]) -> Option<(&str, &[u8])> {
-    let [ENCRYPTED, length, rest @ ..] = value else {
-        return None;
-    };
-    let (name, encrypted) = rest.split_at_checked(usize::from(*length))?;
-    Some((std::str::from_utf8(name).ok()?, encrypted))
 }
 
 /// Looks up the master key with the given name in `keys`, and uses it to encrypt a record's value.
@@ -54,10 +38,7 @@ pub(crate) fn encrypt_row(
     let encrypted = keys
         .encrypt(master_key, nonce, key, value)
         .ok_or(MISSING_KEY)?;
-    let length = u8::try_from(master_key.len()).map_err(|_| MISSING_KEY)?;
-    Ok([&[ENCRYPTED, length], master_key.as_bytes(), &encrypted]
-        .concat()
-        .into())
+    join_encrypted(master_key, &encrypted).ok_or(MISSING_KEY)
 }
 
 impl<S: Store> RecordStore<S> {
@@ -106,7 +87,7 @@ impl<S: Store> RecordStore<S> {
 
     /// Decrypts a record's value. A plaintext value is returned unchanged.
     pub(crate) fn decrypt_row(&self, key: &[u8], value: Bytes) -> Result<Bytes, RecordError> {
-        let Some((name, encrypted)) = parts(&value) else {
+        let Some((name, encrypted)) = split_encrypted(&value) else {
             return Ok(value);
         };
         let keys = self.master_keys().ok_or(MISSING_KEY)?;

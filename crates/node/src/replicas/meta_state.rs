@@ -7,13 +7,14 @@ use prost::Message;
 use squorum_cluster::{LogClock, MembershipSender, Stamp};
 use squorum_consensus::ReplicatedState;
 use squorum_meta::{
-    ClusterMembership, Meta, MetaApplyResult, MetaError, Outcome, QueueChange, read,
+    ClusterMembership, Meta, MetaApplyResult, MetaError, Outcome, QueueChange, RestoreState, read,
 };
 use squorum_proto::meta::Entry;
 use squorum_store::{Overlay, Store, StoreError};
 use squorum_types::Feature;
 use tokio::sync::{Notify, watch};
 
+use super::RestoreFence;
 use super::directory::Directory;
 use super::identities::IdentityCache;
 use super::recent_outcomes::RecentOutcomes;
@@ -44,6 +45,8 @@ pub(crate) struct MetaState {
     new_membership: Option<ClusterMembership>,
     /// The new identity revision, if identities have changed since the last commit.
     new_identities: Option<u64>,
+    fence: RestoreFence,
+    new_restore: Option<RestoreState>,
 }
 
 /// Notifiers that wake the workers responsible for metadata tasks. Cheap to clone.
@@ -63,10 +66,13 @@ impl MetaState {
         recent: RecentOutcomes,
         membership: MembershipSender,
         log_clock: LogClock,
+        fence: RestoreFence,
     ) -> Result<MetaState, MetaError> {
         let meta = Meta::open(store)?;
         membership.publish(read::membership(store)?);
         identities.invalidate(read::record_revision(store)?);
+        fence.publish(&RestoreState::read(store)?);
+        fence.adopt(fence.last_finished().number);
         Ok(MetaState {
             feature_level: watch::Sender::new(feature_level(&meta)),
             meta,
@@ -82,6 +88,8 @@ impl MetaState {
             moves_changed: false,
             new_membership: None,
             new_identities: None,
+            fence,
+            new_restore: None,
         })
     }
 
@@ -94,6 +102,7 @@ impl MetaState {
         let stamp = Stamp {
             now: self.meta.clock(),
             wall_ahead_ms: self.meta.wall_ahead_ms(),
+            clock_restore: 0,
         };
         self.log_clock
             .applied(stamp, Feature::MonotonicLogClock.is_enabled_at(level));
@@ -128,6 +137,7 @@ impl<S: Store> ReplicatedState<S> for MetaState {
             moves_changed,
             members_changed,
             records_changed,
+            restore_changed,
             ..
         } = self.meta.apply(txn, &entry).map_err(to_store_error)?;
         self.changed.extend(changed_queues);
@@ -138,6 +148,9 @@ impl<S: Store> ReplicatedState<S> for MetaState {
         }
         if records_changed {
             self.new_identities = Some(read::record_revision(txn)?);
+        }
+        if restore_changed {
+            self.new_restore = Some(RestoreState::read(txn)?);
         }
         let outcome = outcomes.pop().filter(|_| outcomes.is_empty());
         let outcome = outcome.ok_or_else(|| {
@@ -166,6 +179,10 @@ impl<S: Store> ReplicatedState<S> for MetaState {
         if let Some(revision) = self.new_identities.take() {
             self.identities.invalidate(revision);
         }
+        if let Some(restore) = self.new_restore.take() {
+            self.directory.clear();
+            self.fence.publish(&restore);
+        }
         self.publish_feature_level();
         self.recent.publish(self.applied.drain(..));
     }
@@ -176,6 +193,7 @@ impl<S: Store> ReplicatedState<S> for MetaState {
         self.membership.publish(read::membership(store)?);
         self.directory.clear();
         self.identities.invalidate(read::record_revision(store)?);
+        self.fence.publish(&RestoreState::read(store)?);
         self.recent.clear();
         self.notifiers.work.notify_one();
         self.notifiers.moves.notify_one();

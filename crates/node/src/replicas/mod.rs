@@ -17,6 +17,7 @@ mod meta_state;
 mod parts;
 mod readiness;
 mod recent_outcomes;
+mod restore_fence;
 mod shard_state;
 mod stored_level;
 
@@ -28,5 +29,6 @@ pub(crate) use self::meta_state::{AppliedCommand, MetaState, TaskNotifiers};
 pub(crate) use self::parts::GroupParts;
 pub(crate) use self::readiness::{ReadinessIndex, ReadinessTotals, ReceivePermit};
 pub(crate) use self::recent_outcomes::RecentOutcomes;
+pub(crate) use self::restore_fence::RestoreFence;
 pub(crate) use self::shard_state::{Outcomes, ShardState};
 pub(crate) use self::stored_level::StoredLevel;

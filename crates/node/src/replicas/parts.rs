@@ -13,6 +13,7 @@ use squorum_types::{Entropy, GroupId, NodeId};
 
 use crate::metrics::NodeMetrics;
 use crate::quotas::AccountQuotas;
+use crate::replicas::RestoreFence;
 
 #[derive(Clone)]
 pub(crate) struct GroupParts<S> {
@@ -29,6 +30,7 @@ pub(crate) struct GroupParts<S> {
     pub(crate) transport: Arc<RaftTransport>,
     pub(crate) view: ClusterView,
     pub(crate) membership: MembershipSender,
+    pub(crate) fence: RestoreFence,
     pub(crate) metrics: Arc<NodeMetrics>,
     pub(crate) quotas: Arc<AccountQuotas>,
 }

@@ -11,7 +11,7 @@ use squorum_queue::{
     CommandOutcome, Discards, Limits, PartitionStatus, Shard, ShardApplyResult,
     read_scheduled_message_statuses, read_statuses,
 };
-use squorum_store::{Overlay, Store, StoreError};
+use squorum_store::{Overlay, Store, StoreError, View};
 use squorum_types::{Feature, PartitionId, ShardId};
 use tokio::sync::watch;
 
@@ -43,6 +43,9 @@ pub(crate) struct ShardState {
     /// The partition status changes that result from entries that have been applied but not yet
     /// committed to the state store.
     statuses: Vec<(PartitionId, Option<PartitionStatus>)>,
+    /// The statuses that `statuses` applies to, if a restore has replaced all partitions since the
+    /// last commit.
+    replaced: Option<Vec<(PartitionId, PartitionStatus)>>,
 }
 
 impl ShardState {
@@ -70,6 +73,7 @@ impl ShardState {
             metrics,
             meter: None,
             statuses: Vec::new(),
+            replaced: None,
         })
     }
 
@@ -101,6 +105,7 @@ impl ShardState {
         let stamp = Stamp {
             now: self.shard.clock(),
             wall_ahead_ms: self.shard.wall_ahead_ms(),
+            clock_restore: self.shard.clock_restore(),
         };
         self.log_clock.applied(
             stamp,
@@ -123,9 +128,20 @@ fn publish_stored<S: Store>(
     shard: &Shard,
     readiness: &ReadinessIndex,
 ) -> Result<(), StoreError> {
-    let statuses = read_statuses(store, id)?;
+    let statuses = stored_statuses(store, id, shard)?;
     readiness.replace(statuses, shard.has_background_work());
     Ok(())
+}
+
+fn stored_statuses<V: View>(
+    view: &V,
+    id: ShardId,
+    shard: &Shard,
+) -> Result<Vec<(PartitionId, PartitionStatus)>, StoreError> {
+    match shard.is_incomplete() {
+        true => Ok(Vec::new()),
+        false => read_statuses(view, id),
+    }
 }
 
 impl<S: Store> ReplicatedState<S> for ShardState {
@@ -148,9 +164,13 @@ impl<S: Store> ReplicatedState<S> for ShardState {
             outcomes,
             statuses,
             discards,
+            is_replaced,
             ..
         } = self.shard.apply(txn, &entry, wants_outcome)?;
-        if self.shard.wall_ahead_ms() != wall_ahead_ms {
+        if is_replaced {
+            self.statuses.clear();
+            self.replaced = Some(stored_statuses(txn, self.id, &self.shard)?);
+        } else if self.shard.wall_ahead_ms() != wall_ahead_ms && !self.shard.is_incomplete() {
             // The offset between the log clock and the wall clock has changed. Scheduled messages
             // follow the wall clock, so we have to recompute when they are due.
             let waiting = read_scheduled_message_statuses(txn, self.id)?;
@@ -177,6 +197,11 @@ impl<S: Store> ReplicatedState<S> for ShardState {
     fn committed(&mut self, index: u64) {
         let digest = self.shard.digest();
         self.digests.committed(DigestAt { index, digest });
+        if let Some(statuses) = self.replaced.take() {
+            // Update the log clock first, so that the new timers are not compared with the old one.
+            self.publish_state();
+            self.readiness.replace(statuses, false);
+        }
         let statuses = std::mem::take(&mut self.statuses);
         self.readiness
             .update(statuses, self.shard.has_background_work());

@@ -7,6 +7,7 @@ use squorum_meta::Cluster;
 use squorum_store::Store;
 
 use super::groups::Groups;
+use crate::backup::HeldSnapshots;
 use crate::cluster_keys::ClusterKeys;
 use crate::disk_admission::DiskAdmission;
 use crate::encryption::Encryptor;
@@ -33,6 +34,7 @@ pub(super) fn new_gateway<S: Store>(
         entropy: Arc::clone(&parts.entropy),
         master_key_ring: options.master_keys.clone(),
     });
+    let kms_cluster_id = parts.fence.last_finished().kms_cluster_id;
     Gateway {
         cluster: ClusterContext {
             id: cluster.id,
@@ -42,8 +44,12 @@ pub(super) fn new_gateway<S: Store>(
             view: parts.view.clone(),
             leaders: groups.leaders,
         },
-        encryptor: Encryptor::new(Arc::clone(&records), options.kms.clone(), cluster.id),
-        cluster_keys: Arc::new(ClusterKeys::new(Arc::clone(&records), cluster)),
+        encryptor: Encryptor::new(
+            Arc::clone(&records),
+            options.kms.clone(),
+            kms_cluster_id.unwrap_or(cluster.id),
+        ),
+        cluster_keys: Arc::new(ClusterKeys::new(Arc::clone(&records))),
         records,
         disks: Arc::new(DiskAdmission::new(
             parts.store.clone(),
@@ -66,6 +72,7 @@ pub(super) fn new_gateway<S: Store>(
             denials: Arc::default(),
         },
         push: PushState::new(Arc::clone(&options.push)),
+        snapshots: Arc::new(HeldSnapshots::new(options.apply_on)),
         entropy: Arc::clone(&parts.entropy),
     }
 }

@@ -34,7 +34,7 @@ use crate::operations::{StartingMeta, WeakGateway};
 use crate::options::NodeOptions;
 use crate::proposals::LeaderClient;
 use crate::quotas::AccountQuotas;
-use crate::replicas::GroupParts;
+use crate::replicas::{GroupParts, RestoreFence};
 use crate::workers::bootstrap_shard_levels;
 
 impl<S: Store> Node<S> {
@@ -124,6 +124,7 @@ impl<S: Store> Starting<S> {
             transport: Arc::clone(&self.transport),
             view: joined.view.clone(),
             membership: joined.membership.clone(),
+            fence: RestoreFence::default(),
             metrics: Arc::default(),
             quotas: Arc::new(AccountQuotas::new(options.quotas.clone())),
         }

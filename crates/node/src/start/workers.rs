@@ -13,7 +13,7 @@ use crate::replicas::GroupParts;
 use crate::workers::{
     Checkpointer, Confirmer, Controller, KeyRewrapper, KeyUseRecorder, KmsKeyManager,
     LevelUpgrader, MembershipWorker, Mover, NodeLeaderships, OutboxRelay, PrincipalSweeper,
-    TlsEnforcer, Watchdog,
+    RestoreFollower, TlsEnforcer, Watchdog,
 };
 
 /// Spawns the background workers after the Raft groups have started.
@@ -64,6 +64,8 @@ impl<S: Store> Workers<'_, S> {
             work: self.gateway.groups.work.clone(),
         };
         tasks.spawn(controller.run(shutdown.clone()));
+        let gateway = self.started.clone();
+        tasks.spawn(RestoreFollower { gateway }.run(shutdown.clone()));
         self.spawn_security_workers(shutdown, tasks);
         self.spawn_transfer_workers(shutdown, tasks);
         let checkpointer = Checkpointer {

@@ -171,11 +171,17 @@ impl Traffic {
         self.counters.lock().read(&queues, now)
     }
 
+    /// Forgets which queue each ID belongs to.
+    pub(crate) fn forget_queues(&self) {
+        let mut queues = self.queues.write();
+        evict(&mut queues, &mut self.counters.lock(), usize::MAX);
+    }
+
     fn register(&self, queue: &QueueInfo) -> Arc<Mutex<QueueActivity>> {
         let mut queues = self.queues.write();
         let mut counters = self.counters.lock();
         if queues.len() >= QUEUES_MAX && !queues.contains_key(&queue.id) {
-            evict(&mut queues, &mut counters);
+            evict(&mut queues, &mut counters, QUEUES_MAX / 4);
         }
         let activity = queues.entry(queue.id).or_insert_with(|| {
             let key = QueueKey::from_info(queue);
@@ -186,12 +192,12 @@ impl Traffic {
     }
 }
 
-/// Evicts the least recently used quarter of the queues.
-fn evict(queues: &mut Queues, counters: &mut Counters) {
+/// Evicts the `count` least recently used queues.
+fn evict(queues: &mut Queues, counters: &mut Counters, count: usize) {
     let used = queues.iter();
     let mut used: Vec<_> = used.map(|(id, it)| (it.lock().used_at, *id)).collect();
     used.sort_unstable();
-    for (_, id) in used.into_iter().take(QUEUES_MAX / 4) {
+    for (_, id) in used.into_iter().take(count) {
         if let Some(activity) = queues.remove(&id) {
             let activity = activity.lock();
             counters.retain_counts(&activity.key, activity.counts);

@@ -44,6 +44,7 @@ impl<S: Store> Controller<S> {
         {
             return std::future::pending().await;
         }
+        self.meta.fence.opened().await;
         let more = match self.meta.work(None, ITEMS_MAX) {
             Ok(items) => self.finish(items).await,
             Err(error) => {

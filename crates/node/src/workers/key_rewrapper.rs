@@ -6,14 +6,14 @@ use squorum_identities::exposure::with_master_key;
 use squorum_meta::command::{ChangeRecords, RECORDS_PER_CHANGE_MAX, RecordsOutcome};
 use squorum_meta::{Command, Outcome, read};
 use squorum_proto::identity::EncryptionRecord;
-use squorum_records::{Change, RecordError, RecordKey, RecordKind, Records};
+use squorum_records::{Change, RecordError, RecordKey, RecordKind, Records, encrypted_by};
 use squorum_store::Store;
 use squorum_types::NodeId;
 use tokio::sync::watch;
 use tokio::time::sleep;
 
 use crate::cluster_keys::ClusterKeys;
-use crate::records::{RecordStore, encrypted_by};
+use crate::records::RecordStore;
 
 const INTERVAL: Duration = Duration::from_secs(1);
 /// Maximum number of rows to read at a time.
@@ -37,9 +37,16 @@ pub(crate) struct KeyRewrapper<S> {
 impl<S: Store> KeyRewrapper<S> {
     pub(crate) async fn run(self, mut shutdown: watch::Receiver<bool>) {
         let (mut done, mut needed) = (String::new(), Vec::new());
+        let mut restore_number = 0;
         loop {
             let round = async {
                 sleep(INTERVAL).await;
+                let number = self.records.meta.fence.opened().await;
+                if std::mem::replace(&mut restore_number, number) != number {
+                    // A restore has replaced the records.
+                    done.clear();
+                    needed.clear();
+                }
                 if let Err(error) = self.protect_needed_keys(&mut needed) {
                     tracing::debug!(%error, "could not determine which master keys are in use");
                 }

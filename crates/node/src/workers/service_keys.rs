@@ -46,16 +46,11 @@ fn is_due(checked_at: Option<Instant>) -> bool {
 impl<S: Store> KmsKeyManager<S> {
     pub(crate) async fn run(self, mut shutdown: watch::Receiver<bool>) {
         let maintain = async {
-            let mut schedule = Schedule::default();
             loop {
-                let pause = match self.gateway.get() {
-                    Some(gateway) => {
-                        round(&gateway, &mut schedule).await;
-                        INTERVAL
-                    }
-                    None => STARTUP_INTERVAL,
-                };
-                sleep(pause).await;
+                match self.gateway.get() {
+                    Some(gateway) => maintain_until_restore(&gateway).await,
+                    None => sleep(STARTUP_INTERVAL).await,
+                }
             }
         };
         tokio::select! {
@@ -65,13 +60,31 @@ impl<S: Store> KmsKeyManager<S> {
     }
 }
 
+async fn maintain_until_restore<S: Store>(gateway: &Gateway<S>) {
+    let fence = &gateway.groups.meta.fence;
+    let number = fence.opened().await;
+    let maintain = async {
+        let mut schedule = Schedule::default();
+        loop {
+            round(gateway, &mut schedule).await;
+            sleep(INTERVAL).await;
+        }
+    };
+    tokio::select! {
+        biased;
+        () = fence.started_after(number) => {}
+        () = maintain => {}
+    }
+}
+
 async fn round<S: Store>(gateway: &Gateway<S>, schedule: &mut Schedule) {
     if let Some((service, ring)) = gateway.encryptor.kms_and_ring() {
+        let _round = gateway.encryptor.kms_round.lock().await;
         let keys = MasterKeys {
             gateway,
             service,
             ring,
-            cluster: gateway.cluster.id.to_string(),
+            cluster: gateway.encryptor.data_keys.kms_cluster_id(),
         };
         let failure = keys.maintain(schedule).await.err();
         let stored = &mut gateway.encryptor.kms_state.lock().failure;

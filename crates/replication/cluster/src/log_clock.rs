@@ -42,6 +42,8 @@ pub struct Stamp {
     /// How far the wall clock is ahead of `now`. This is always 0 if the cluster's feature level is
     /// too low for log entries to store the offset.
     pub wall_ahead_ms: i64,
+    /// The number of the last restore that replaced the log clock with that of a backup, or 0.
+    pub clock_restore: u32,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -55,6 +57,7 @@ struct State {
     wall_ahead_ms: i64,
     /// The wall clock offset stored in the last applied entry.
     logged_ahead_ms: i64,
+    clock_restore: u32,
     /// Whether the current feature level allows log entries to store the wall clock offset.
     logs_wall: bool,
     /// Whether the clock is tracking time with the local monotonic clock. While this is `false`,
@@ -95,6 +98,7 @@ impl LogClock {
         Stamp {
             now: state.now(),
             wall_ahead_ms: state.ahead_to_log(),
+            clock_restore: state.clock_restore,
         }
     }
 
@@ -212,6 +216,14 @@ impl State {
 
     fn applied(self, stamp: Stamp, steady_ms: u64) -> State {
         let mut next = self.elapsed(steady_ms);
+        if stamp.clock_restore != self.clock_restore {
+            // A restore has replaced the clock, which is the only way for it to move backward.
+            next = State {
+                steady_ms: next.steady_ms,
+                clock_restore: stamp.clock_restore,
+                ..State::default()
+            };
+        }
         if stamp.wall_ahead_ms != self.logged_ahead_ms {
             next.logged_ahead_ms = stamp.wall_ahead_ms;
             next.wall_ahead_ms = stamp.wall_ahead_ms;
@@ -249,6 +261,7 @@ mod tests {
             let stamp = Stamp {
                 now: Timestamp(START_MS),
                 wall_ahead_ms,
+                clock_restore: 0,
             };
             Scenario {
                 state: State::default().applied(stamp, 0),
@@ -324,6 +337,7 @@ mod tests {
         let stamp = Stamp {
             now: Timestamp(START_MS + 10_000 + HOUR_MS.unsigned_abs()),
             wall_ahead_ms: 0,
+            clock_restore: 0,
         };
         scenario.state = scenario.state.applied(stamp, scenario.passed_ms);
         scenario.run(10, 0);
@@ -342,6 +356,7 @@ mod tests {
         let stamp = Stamp {
             now: Timestamp(START_MS + 500),
             wall_ahead_ms: HOUR_MS,
+            clock_restore: 0,
         };
         scenario.state = scenario.state.applied(stamp, scenario.passed_ms);
         scenario.run(1, HOUR_MS);

@@ -38,6 +38,7 @@ mod runtime;
 mod sleep_watch;
 mod snapshot;
 mod state_machine;
+mod stored;
 #[cfg(feature = "testing")]
 pub mod testing;
 mod transport;
@@ -57,4 +58,5 @@ pub use self::rows::{FIRST_STATE_BYTE, group_key_range};
 pub use self::sleep_watch::SleepWatch;
 pub use self::snapshot::SnapshotError;
 pub use self::state_machine::ReplicatedState;
+pub use self::stored::{applied_in, proposal_of};
 pub use self::transport::{RaftService, RaftTransport, SnapshotCounts};

@@ -16,7 +16,7 @@ use aws_config::{BehaviorVersion, ConfigLoader};
 pub use self::ini::{IniError, Section, parse_ini};
 pub use self::node_credentials::NodeCredentials;
 pub use self::profiles::{Profiles, ProfilesError, expand_home, variable};
-pub use self::transport::Transport;
+pub use self::transport::{Transport, TransportError};
 pub use self::user_credentials::{
     ProfileCredentialsError, environment_credentials, process_credentials, profile_credentials,
     user_region,

@@ -4,7 +4,7 @@ use std::error::Error;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
-use crate::http_client::{Address, exchange};
+use crate::http_client::{Address, ExchangeError, exchange};
 use aws_smithy_runtime_api::client::http::{
     HttpClient, HttpConnector, HttpConnectorFuture, HttpConnectorSettings, SharedHttpConnector,
 };
@@ -13,6 +13,7 @@ use aws_smithy_runtime_api::client::result::ConnectorError;
 use aws_smithy_runtime_api::client::runtime_components::RuntimeComponents;
 use aws_smithy_types::body::SdkBody;
 use bytes::Bytes;
+use http::Response;
 use http::header::HOST;
 use http::{HeaderValue, Request};
 use squorum_tls::{CertificateError, ClientConfig, client_config};
@@ -59,22 +60,49 @@ impl Transport {
     }
 
     async fn send(&self, request: HttpRequest) -> Result<HttpResponse, ConnectorError> {
-        let (address, request) = split(request).map_err(ConnectorError::user)?;
-        let address = self.destination.clone().unwrap_or(address);
-        let tls = address.is_encrypted.then(|| self.tls()).transpose();
-        let tls = tls.map_err(|error| ConnectorError::user(error.into()))?;
-        let response = exchange(&address, tls, request, RESPONSE_BYTES_MAX).await;
-        let response = response.map_err(|error| ConnectorError::io(error.to_string().into()))?;
+        let request = buffered(request).map_err(ConnectorError::user)?;
+        let response = self.request(request, RESPONSE_BYTES_MAX).await;
+        let response = response.map_err(|error| match error {
+            TransportError::Invalid(error) => ConnectorError::user(error),
+            TransportError::Exchange(error) => ConnectorError::io(error.to_string().into()),
+        })?;
         HttpResponse::try_from(response.map(SdkBody::from))
             .map_err(|error| ConnectorError::other(error.into(), None))
     }
+
+    /// Sends a request that has an absolute URI. The caller must apply a timeout.
+    pub async fn request(
+        &self,
+        request: Request<Bytes>,
+        response_bytes_max: usize,
+    ) -> Result<Response<Bytes>, TransportError> {
+        let (address, request) = split(request).map_err(TransportError::Invalid)?;
+        let address = self.destination.clone().unwrap_or(address);
+        let tls = address.is_encrypted.then(|| self.tls()).transpose();
+        let tls = tls.map_err(|error| TransportError::Invalid(error.into()))?;
+        Ok(exchange(&address, tls, request, response_bytes_max).await?)
+    }
+}
+
+#[derive(Debug, thiserror::Error)]
+pub enum TransportError {
+    /// The request was not sent, because its URI or the CA certificates are invalid.
+    #[error("{0}")]
+    Invalid(BoxError),
+    #[error(transparent)]
+    Exchange(#[from] ExchangeError),
+}
+
+fn buffered(request: HttpRequest) -> Result<Request<Bytes>, BoxError> {
+    let (head, body) = request.try_into_http1x()?.into_parts();
+    let body = body.bytes().ok_or("streaming bodies are not supported")?;
+    Ok(Request::from_parts(head, Bytes::copy_from_slice(body)))
 }
 
 /// Extracts the server's address from a request's absolute URI, and rewrites the URI to contain
 /// only the path and query.
-fn split(request: HttpRequest) -> Result<(Address, Request<Bytes>), BoxError> {
-    let (mut head, body) = request.try_into_http1x()?.into_parts();
-    let body = body.bytes().ok_or("streaming bodies are not supported")?;
+fn split(request: Request<Bytes>) -> Result<(Address, Request<Bytes>), BoxError> {
+    let (mut head, body) = request.into_parts();
     let scheme = head.uri.scheme_str().unwrap_or_default();
     let authority = head.uri.authority().ok_or("the URL has no host")?;
     let default_port = |is_encrypted| if is_encrypted { 443 } else { 80 };
@@ -91,7 +119,6 @@ fn split(request: HttpRequest) -> Result<(Address, Request<Bytes>), BoxError> {
         .or_insert(HeaderValue::from_str(&host)?);
     let target = head.uri.path_and_query();
     head.uri = target.map_or("/", |target| target.as_str()).parse()?;
-    let body = Bytes::copy_from_slice(body);
     Ok((address, Request::from_parts(head, body)))
 }
 

@@ -65,6 +65,15 @@ impl MasterKeyRing {
         self.keys.read().has_id(id)
     }
 
+    /// Removes every key that was [added](Self::add), and keeps those from the key file.
+    pub fn forget_added(&self) {
+        let mut added = self.added.lock();
+        let mut keys = self.keys.write();
+        let is_added = |id: &str| added.iter().any(|(added, _)| added == id);
+        *keys = Arc::new(keys.without(is_added));
+        added.clear();
+    }
+
     /// Adds a key and makes it the newest one, which is used for encryption. Does nothing if a key
     /// with this ID already exists.
     pub fn add(&self, id: &str, key: &Key) {

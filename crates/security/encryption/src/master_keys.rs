@@ -110,6 +110,12 @@ impl MasterKeys {
         keys
     }
 
+    /// Returns a copy of this set without the keys whose IDs match `is_removed`.
+    pub(crate) fn without(&self, is_removed: impl Fn(&str) -> bool) -> MasterKeys {
+        let kept = self.0.iter().filter(|key| !is_removed(&key.id));
+        MasterKeys(kept.cloned().collect())
+    }
+
     pub fn names(&self) -> impl Iterator<Item = &str> {
         self.0.iter().map(|key| key.name.as_str())
     }

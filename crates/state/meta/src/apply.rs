@@ -6,6 +6,7 @@ use squorum_store::View;
 use crate::calls::Origin;
 use crate::command::{self, Command};
 use crate::context::Context;
+use crate::restore_state::RestoreState;
 use crate::{MetaError, MetaRejection, Outcome};
 
 pub(crate) fn apply<V: View>(
@@ -23,6 +24,11 @@ pub(crate) fn apply<V: View>(
         }
         (Ok(_), None) => Ok(Outcome::Rejected(MetaRejection::NotBootstrapped)),
         (Ok((command, origin)), Some(cluster)) => {
+            let restore = RestoreState::read(&context.txn)?;
+            let is_current = !restore.is_in_progress() && restore.number == proposed.restore_number;
+            if !is_current && command.depends_on_definitions() {
+                return Ok(Outcome::Rejected(MetaRejection::Restoring));
+            }
             let run =
                 |context: &mut Context<'_, V>, command| command::run(context, &cluster, command);
             origin.apply(context, command, run)

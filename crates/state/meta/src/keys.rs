@@ -4,7 +4,8 @@
 //! table's sort key. This layout is part of the on-disk format and must never change.
 //!
 //! Table 0 belongs to the consensus layer. Tables 17-31 are reserved for nodes and placement, 32-47
-//! for topics and subscriptions, 48-63 for users and policies, and 65-71 for tags.
+//! for topics and subscriptions, 48-63 for users and policies, and 65-71 for tags. Tables 72 and
+//! 73 belong to restores.
 
 use std::ops::Range;
 
@@ -50,6 +51,26 @@ const RECORDS: u8 = 48;
 const RECORD_REVISION: u8 = 49;
 /// Maps a queue ID to a `TagsRow`.
 const TAGS: u8 = 64;
+/// Contains a single `RestoreRow`.
+const RESTORE: u8 = 72;
+/// Holds the rows of a backup until its restore finishes. The key is the row's table and sort key.
+const STAGED: u8 = 73;
+
+/// The tables that a restore replaces with those of the backup.
+pub(crate) const DEFINITION_TABLES: [u8; 8] = [
+    QUEUES,
+    NAMES,
+    WORK,
+    DEAD_LETTER_SOURCES,
+    MOVE_TASKS,
+    ACTIVE_MOVES,
+    RECORDS,
+    TAGS,
+];
+/// The single-row tables from which a restore takes only some fields.
+pub(crate) const MERGED_TABLES: [u8; 4] = [STATE, CLUSTER, RECORD_REVISION, RESTORE];
+/// The tables that a restore empties, because they refer to the replaced queues.
+pub(crate) const DISCARDED_TABLES: [u8; 2] = [DELETED_NAMES, DELETED_TIMES];
 
 /// Separator between variable-length strings in a key. This byte cannot occur in an account ID, a
 /// region or a queue name.
@@ -72,6 +93,32 @@ fn key(table: u8, parts: &[&[u8]]) -> Vec<u8> {
 
 pub(crate) fn state() -> Vec<u8> {
     key(STATE, &[])
+}
+
+pub(crate) fn table(table: u8) -> Range<Vec<u8>> {
+    key(table, &[])..key(table + 1, &[])
+}
+
+pub(crate) fn restore() -> Vec<u8> {
+    key(RESTORE, &[])
+}
+
+pub(crate) fn all_staged() -> Range<Vec<u8>> {
+    table(STAGED)
+}
+
+/// Returns the key under which a backup row is staged. `row` starts with the table ID.
+pub(crate) fn staged(row: &[u8]) -> Vec<u8> {
+    key(STAGED, &[row])
+}
+
+/// Converts the key of a staged row to the key that the row has once it is restored.
+pub(crate) fn unstaged(staged: &[u8]) -> Vec<u8> {
+    [&staged[..4], &staged[5..]].concat()
+}
+
+pub(crate) fn table_of(row: &[u8]) -> Option<u8> {
+    row.get(4).copied()
 }
 
 pub(crate) fn digest() -> Vec<u8> {

@@ -17,6 +17,7 @@
 //! The [`plan`] module contains pure functions that make placement decisions.
 
 mod apply;
+pub mod backup;
 mod calls;
 mod cluster;
 pub mod command;
@@ -35,6 +36,7 @@ mod policy;
 mod queue_record;
 pub mod read;
 mod request_id;
+mod restore_state;
 mod rows;
 mod work;
 
@@ -49,5 +51,6 @@ pub use membership::{ACTIVE_MAX, ClusterMembership, Member, MemberState};
 pub use outcome::{MetaApplyResult, MetaRejection, Outcome, QueueChange};
 pub use queue_record::{QueueKey, QueueRecord};
 pub use request_id::RequestId;
+pub use restore_state::RestoreState;
 pub use squorum_types::FEATURE_LEVEL;
 pub use work::{WorkItem, WorkKind};

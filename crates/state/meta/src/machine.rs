@@ -17,6 +17,7 @@ use squorum_proto::meta as proto;
 use squorum_store::{Overlay, Txn, View, chain_digest};
 use squorum_types::{Feature, Timestamp, log_clock_after};
 
+use crate::backup::Repair;
 use crate::context::{Context, State};
 use crate::{
     Cluster, FEATURE_LEVEL, MetaApplyResult, MetaError, apply, calls, deleted_names, keys, rows,
@@ -92,20 +93,38 @@ impl Meta {
         if cluster.is_some_and(|cluster| cluster.feature_level.has(Feature::MonotonicLogClock)) {
             state.wall_ahead_ms = entry.wall_ahead_ms;
         }
-        // Collect this entry's writes in a separate overlay, so that we can compute their digest
-        // and discard them if the entry fails.
+        self.transact(txn, state, |context| {
+            for command in &entry.commands {
+                let outcome = apply::apply(context, command)?;
+                context.applied.outcomes.push(outcome);
+            }
+            deleted_names::sweep(context)?;
+            Ok(calls::sweep(context)?)
+        })
+    }
+
+    /// Applies a repair directly, without a log entry. This must never be used on a replica.
+    pub fn repair<T: Txn>(&mut self, txn: &mut T, repair: &Repair) -> Result<(), MetaError> {
+        let repaired = self.transact(txn, self.state, |context| repair.apply(context));
+        repaired.map(drop)
+    }
+
+    /// Runs `change`, starting from `state`, and saves the result unless it fails.
+    fn transact<T: Txn>(
+        &mut self,
+        txn: &mut T,
+        state: State,
+        change: impl FnOnce(&mut Context<'_, T>) -> Result<(), MetaError>,
+    ) -> Result<MetaApplyResult, MetaError> {
+        // Collect the writes in a separate overlay, so that we can compute their digest and
+        // discard them if the change fails.
         let mut context = Context {
             txn: Overlay::new(&*txn),
             state,
             cluster: self.cluster.clone(),
             applied: MetaApplyResult::default(),
         };
-        for command in &entry.commands {
-            let outcome = apply::apply(&mut context, command)?;
-            context.applied.outcomes.push(outcome);
-        }
-        deleted_names::sweep(&mut context)?;
-        calls::sweep(&mut context)?;
+        change(&mut context)?;
         let after = self.finish(&mut context);
         let Context {
             txn: writes,
@@ -162,6 +181,11 @@ impl Meta {
     /// the same log index.
     pub fn digest(&self) -> u64 {
         self.digest
+    }
+
+    /// Returns the ID that the next new queue will receive.
+    pub fn next_queue_id(&self) -> u64 {
+        self.state.next_queue_id
     }
 
     /// Returns the cluster's configuration, or `None` if the cluster has not been bootstrapped.

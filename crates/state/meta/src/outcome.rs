@@ -5,6 +5,7 @@ use crate::command::{
     PermissionOutcome, PurgeOutcome, RaiseFeatureLevelOutcome, RecordsOutcome, RemoveRejection,
     SetAttributesOutcome, StartMoveOutcome, TagsOutcome, WorkDoneOutcome,
 };
+use crate::restore_state::RestoreState;
 use crate::{QueueKey, WorkKind};
 
 /// The result of applying one log entry.
@@ -29,6 +30,8 @@ pub struct MetaApplyResult {
     pub ended_work: Vec<(QueueId, WorkKind, u64)>,
     /// Whether the cluster was bootstrapped, or its settings or feature level changed.
     pub cluster_changed: bool,
+    /// Whether a restore made progress. If it has finished, every queue has been replaced.
+    pub restore_changed: bool,
     /// Whether some expired rows remain, because one entry may only delete a limited number of
     /// them. The caller can continue the cleanup by proposing a `Tick` command.
     pub background_work: bool,
@@ -61,6 +64,7 @@ pub enum Outcome {
     Permission(PermissionOutcome),
     Tags(TagsOutcome),
     Records(RecordsOutcome),
+    Restore(RestoreState),
 }
 
 /// An error in the proposal itself. The rejected command has no effect.
@@ -74,4 +78,7 @@ pub enum MetaRejection {
     FifoOnly { attribute: &'static str },
     #[error("a later retry of this request has already been rejected")]
     LateAttempt,
+    /// A restore is in progress, or has finished since the command was built.
+    #[error("the cluster is being restored from a backup")]
+    Restoring,
 }

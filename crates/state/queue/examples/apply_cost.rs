@@ -144,6 +144,7 @@ impl Bench {
             proto::Command {
                 number: self.number,
                 operation: Some(operation),
+                restore_number: 0,
             }
         });
         let batch = proto::SessionBatch {
@@ -158,6 +159,7 @@ impl Bench {
             first_stamp: false,
             wall_ahead_ms: 0,
             batches: vec![batch],
+            clock_restore: 0,
         };
         let start = Instant::now();
         let mut overlay = Overlay::new(&self.store);

@@ -9,6 +9,7 @@ use squorum_types::{Feature, PartitionId, Timestamp, log_clock_after};
 use crate::commands::{self, rejected};
 use crate::discards::Discards;
 use crate::partition::PartitionStatus;
+use crate::restore::RestoreState;
 use crate::rows;
 use crate::session::CommandStatus;
 use crate::shard::{CommandResult, Shard};
@@ -30,6 +31,9 @@ pub struct ShardApplyResult {
     /// shards.
     pub pending_transfers: u64,
     pub discards: Discards,
+    /// Whether a restore has removed or replaced all partitions. If so, every status that earlier
+    /// entries reported is out of date.
+    pub is_replaced: bool,
 }
 
 #[derive(Debug)]
@@ -63,12 +67,21 @@ impl Shard {
     ) -> Result<ShardApplyResult, StoreError> {
         txn.take_entry_digest();
         self.partitions.begin_entry();
-        self.moved_bytes = 0;
+        (self.moved_bytes, self.is_replaced) = (0, false);
         self.advance_clock(entry);
         let mut outcomes = Vec::new();
         for batch in &entry.batches {
             self.apply_batch(txn, batch, wants_bodies, &mut outcomes)?;
         }
+        self.finish_entry(txn, outcomes)
+    }
+
+    /// Writes the changes that have so far only been made in memory.
+    pub(crate) fn finish_entry<V: View>(
+        &mut self,
+        txn: &mut Overlay<'_, V>,
+        outcomes: Vec<CommandOutcome>,
+    ) -> Result<ShardApplyResult, StoreError> {
         self.sessions.save(txn, self.clock(), &self.limits);
         let now = EntryTime::from_row(&self.row);
         let statuses = self
@@ -84,10 +97,16 @@ impl Shard {
             background_work: self.has_background_work(),
             pending_transfers: self.pending_transfers(),
             discards: std::mem::take(&mut self.discards),
+            is_replaced: self.is_replaced,
         })
     }
 
     fn advance_clock(&mut self, entry: &Entry) {
+        // A leader can assign a timestamp before it has applied a restore. That timestamp is ahead
+        // of the restored clock by the age of the backup.
+        if entry.clock_restore != self.row.clock_restore() {
+            return;
+        }
         let stamp = Timestamp(entry.now_ms);
         self.row.clock_ms = log_clock_after(self.clock(), stamp, entry.first_stamp).0;
         if Feature::MonotonicLogClock.is_enabled_at(self.feature_level()) {

@@ -12,7 +12,7 @@ use crate::rows::{self, corrupt};
 
 /// The partition generations whose rows still have to be deleted after a purge or drop. Each
 /// generation is removed from the set once its rows are gone, so the set stays small.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(crate) struct Garbage {
     generations: BTreeSet<(PartitionId, u32)>,
 }
@@ -91,7 +91,8 @@ impl Garbage {
     }
 }
 
-fn keys_of<V: View>(
+/// Returns the first `count` keys from `start` (inclusive) to `end` (exclusive).
+pub(crate) fn keys_of<V: View>(
     view: &V,
     start: &[u8],
     end: &[u8],

@@ -51,6 +51,11 @@ impl Inbox {
         self.row.next_number += 1;
     }
 
+    /// Gives up on the transfers whose numbers are less than `number`.
+    pub(crate) fn skip_to(&mut self, number: u64) {
+        self.row.next_number = self.row.next_number.max(number);
+    }
+
     /// Returns the numbers of the transfers that this shard rejected. A number stays in the list
     /// until the source shard confirms that it has handled the rejection.
     pub(crate) fn gone(&self) -> &[u64] {

@@ -160,6 +160,11 @@ impl ShardKeys {
         Key::from(self.group.to_be_bytes()).with([table as u8])
     }
 
+    /// Returns the full key of a backup row, whose key starts with the table number.
+    pub(crate) fn of_backup_row(&self, key: &[u8]) -> Key {
+        Key::from(self.group.to_be_bytes()).with(key)
+    }
+
     pub(crate) fn shard(&self) -> Key {
         self.start(Table::Shard)
     }
@@ -286,6 +291,11 @@ impl GenerationKeys {
     /// Returns the key range of the messages in the ordinary lane, starting at `seq`.
     pub(crate) fn messages_from(&self, seq: u64) -> Range<Key> {
         self.message(ORDINARY_LANE, seq)..self.message(ORDINARY_LANE, u64::MAX)
+    }
+
+    /// Returns the key range of the messages in `lane` whose sequence numbers are in `seqs`.
+    pub(crate) fn messages_in(&self, lane: u32, seqs: Range<u64>) -> Range<Key> {
+        self.message(lane, seqs.start)..self.message(lane, seqs.end)
     }
 
     pub(crate) fn tenant(&self, tenant: u32) -> Key {

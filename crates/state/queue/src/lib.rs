@@ -25,9 +25,11 @@
 //! - `outbox` and `inbox` handle transfers to and from other shards.
 //! - `publications` deduplicates messages published to FIFO topics.
 //! - `peek` reads messages without receiving them.
+//! - `backup` selects and checks the rows of a backup, and `restore` loads them.
 //! - `keys` defines the key layout.
 
 mod apply;
+pub mod backup;
 mod commands;
 mod discards;
 mod envelopes;
@@ -42,6 +44,7 @@ mod partitions;
 mod peek;
 mod publications;
 mod queues;
+mod restore;
 mod rows;
 mod session;
 mod sessions;

@@ -15,13 +15,14 @@ use std::ops::Range;
 
 use bytes::Bytes;
 use squorum_proto::queue::{
-    FanOutBatch, OutboxHeadRow, OutboxRow, Partition, Transfer, TransferredMessage,
+    FanOutBatch, OutboxHeadRow, OutboxRow, Partition, ShardRow, Transfer, TransferredMessage,
 };
 use squorum_store::{Cursor, StoreError, Txn, View};
-use squorum_types::{PartitionId, ShardId};
+use squorum_types::{PartitionId, ShardId, Timestamp};
 
 use crate::keys::{ShardKeys, Table};
 use crate::rows::{self, corrupt};
+use crate::step::EntryTime;
 
 /// Limits the work that one transfer request causes on the target shard.
 ///
@@ -47,6 +48,14 @@ impl Outbox {
             heads: read_heads(view, shard)?,
             moved: BTreeSet::new(),
         })
+    }
+
+    pub(crate) fn empty(shard: ShardKeys) -> Outbox {
+        Outbox {
+            shard,
+            heads: BTreeMap::new(),
+            moved: BTreeSet::new(),
+        }
     }
 
     /// Returns the total number of pending messages and fan-out batches for all target shards.
@@ -85,7 +94,7 @@ impl Outbox {
         let row = OutboxRow {
             target: Some(target.into()),
             message: Some(message),
-            fan_out_batch: None,
+            ..OutboxRow::default()
         };
         let number = self.take_number(shard, &row);
         rows::put(txn, self.shard.outbox(shard, number), &row);
@@ -148,6 +157,21 @@ impl Outbox {
         Ok(taken)
     }
 
+    /// Makes `number` the next transfer number for `shard`, which must have no pending transfers.
+    pub(crate) fn skip_to(&mut self, shard: ShardId, number: u64) {
+        let head = OutboxHeadRow {
+            first_number: number,
+            next_number: number,
+            fan_out_batches: 0,
+        };
+        let before = self.heads.insert(shard, head);
+        assert!(
+            before.is_none_or(|before| length(&before) == 0),
+            "pending transfers must not be skipped"
+        );
+        self.moved.insert(shard);
+    }
+
     /// Saves the range of pending transfer numbers for each target shard that the current entry
     /// affected. We keep the row even if the range is empty, so that transfer numbers are never
     /// reused.
@@ -197,11 +221,17 @@ pub fn read_outbox<V: View>(
             break;
         };
         bytes_read += row.len();
+        let mut row: OutboxRow = rows::decode(row)?;
+        if row.has_log_times {
+            let shard: Option<ShardRow> = rows::get(view, &keys.shard())?;
+            use_wall_times(&mut row, EntryTime::from_row(&shard.unwrap_or_default()));
+        }
         let OutboxRow {
             target,
             message,
             fan_out_batch,
-        } = rows::decode(row)?;
+            ..
+        } = row;
         if let Some(fan_out_batch) = &fan_out_batch {
             copied += fan_out_batch.envelope.len() * fan_out_batch.recipients.len();
         }
@@ -225,7 +255,24 @@ pub fn targets_of(transfer: &Transfer) -> impl Iterator<Item = &Partition> {
     transfer.target.iter().chain(recipients)
 }
 
-fn read_heads<V: View>(
+/// Converts the times of a transfer that was restored from a backup to wall-clock times.
+pub(crate) fn use_wall_times(row: &mut OutboxRow, now: EntryTime) {
+    if std::mem::take(&mut row.has_log_times) {
+        convert_times(row, |at| now.to_wall_clock(at));
+    }
+}
+
+/// Applies `convert` to every time that is set in a transfer.
+pub(crate) fn convert_times(row: &mut OutboxRow, convert: impl Fn(Timestamp) -> Timestamp) {
+    if let Some(message) = &mut row.message {
+        let times = [&mut message.sent_at_ms, &mut message.first_received_at_ms];
+        for at_ms in times.into_iter().filter(|at_ms| **at_ms > 0) {
+            *at_ms = convert(Timestamp(*at_ms)).0;
+        }
+    }
+}
+
+pub(crate) fn read_heads<V: View>(
     view: &V,
     keys: ShardKeys,
 ) -> Result<BTreeMap<ShardId, OutboxHeadRow>, StoreError> {

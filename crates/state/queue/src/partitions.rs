@@ -145,6 +145,13 @@ impl Partitions {
         }
     }
 
+    /// Returns `true` if a message has been added to a cached partition, even if the current entry
+    /// has not saved the partition yet.
+    pub(crate) fn has_cached_sends(&self) -> bool {
+        let mut cached = self.cached.values();
+        cached.any(|cached| cached.partition.row.next_seq > 1)
+    }
+
     /// Returns a partition's current row, including unsaved changes.
     fn row<V: View>(&self, view: &V, id: PartitionId) -> Result<PartitionRow, StoreError> {
         match self.cached.get(&id) {

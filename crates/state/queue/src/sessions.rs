@@ -94,6 +94,14 @@ impl Sessions {
         self.active.insert(batch.session);
     }
 
+    /// Marks every session as active at `now`. This is needed when the log clock moves backward.
+    pub(crate) fn touch_all(&mut self, now: Timestamp) {
+        for (id, session) in &mut self.by_id {
+            session.touch(now);
+            self.active.insert(*id);
+        }
+    }
+
     /// Saves the sessions used by the current entry and removes expired sessions.
     pub(crate) fn save<T: Txn>(&mut self, txn: &mut T, now: Timestamp, limits: &Limits) {
         let active = std::mem::take(&mut self.active);

@@ -10,6 +10,7 @@ use crate::outbox::Outbox;
 use crate::partition::Partition;
 use crate::partitions::Partitions;
 use crate::queues::{LiveQueue, Queues};
+use crate::restore::RestoreState;
 use crate::rows::{self, corrupt};
 use crate::session::Session;
 use crate::sessions::Sessions;
@@ -53,6 +54,8 @@ pub struct Shard {
     pub(crate) moved_bytes: usize,
     /// Counts of the messages discarded by the current entry.
     pub(crate) discards: Discards,
+    /// Whether the current entry has removed or replaced all partitions as part of a restore.
+    pub(crate) is_replaced: bool,
 }
 
 impl Shard {
@@ -72,7 +75,7 @@ impl Shard {
             )));
         }
         check_level(row.feature_level)?;
-        Ok(Shard {
+        let mut shard = Shard {
             id,
             keys,
             limits,
@@ -80,11 +83,44 @@ impl Shard {
             sessions: Sessions::load(view, keys)?,
             queues: Queues::default(),
             partitions: Partitions::new(keys),
-            garbage: Garbage::open(view, keys)?,
-            outbox: Outbox::open(view, keys)?,
+            garbage: Garbage::default(),
+            outbox: Outbox::empty(keys),
             moved_bytes: 0,
             discards: Discards::default(),
-        })
+            is_replaced: false,
+        };
+        if !shard.is_incomplete() {
+            shard.reload_rows(view)?;
+        }
+        Ok(shard)
+    }
+
+    /// Discards everything that is cached about queues, partitions and transfers.
+    pub(crate) fn forget_rows(&mut self) {
+        self.queues = Queues::default();
+        self.partitions = Partitions::new(self.keys);
+        self.garbage = Garbage::default();
+        self.outbox = Outbox::empty(self.keys);
+        self.is_replaced = true;
+    }
+
+    /// Replaces the cached queues, partitions and transfers with those in `view`.
+    pub(crate) fn reload_rows<V: View>(&mut self, view: &V) -> Result<(), StoreError> {
+        self.forget_rows();
+        self.garbage = Garbage::open(view, self.keys)?;
+        self.outbox = Outbox::open(view, self.keys)?;
+        Ok(())
+    }
+
+    /// Returns `true` if a restore has started to delete the shard's rows and has not finished. The
+    /// stored queues and partitions are incomplete during that time.
+    pub fn is_incomplete(&self) -> bool {
+        self.row.is_incomplete()
+    }
+
+    /// Returns the number of the last restore that replaced the log clock, or 0 if there was none.
+    pub fn clock_restore(&self) -> u32 {
+        self.row.clock_restore()
     }
 
     /// Returns the shard's log clock, which advances only when an entry is applied.
@@ -164,6 +200,7 @@ impl Shard {
             settings: queue.settings(),
             dead_letters: queue.dead_letters(),
             limits: &self.limits,
+            restore: self.row.restore.as_ref(),
             next_delivery_number: &mut self.row.next_delivery_number,
             outbox: &mut self.outbox,
             moved_bytes: &mut self.moved_bytes,

@@ -106,7 +106,7 @@ fn partition_of(keys: ShardKeys, key: &[u8]) -> Result<PartitionId, StoreError> 
 }
 
 /// Extracts the partition and generation from the key of a message.
-fn generation_of(keys: ShardKeys, key: &[u8]) -> Result<Generation, StoreError> {
+pub(crate) fn generation_of(keys: ShardKeys, key: &[u8]) -> Result<Generation, StoreError> {
     let prefix = key.get(..GenerationKeys::PREFIX_BYTES);
     let number = prefix.and_then(<[u8]>::last_chunk);
     Ok(Generation {

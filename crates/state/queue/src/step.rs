@@ -1,4 +1,4 @@
-use squorum_proto::queue::{DeadLetters, QueueSettings, ShardRow};
+use squorum_proto::queue::{DeadLetters, QueueSettings, RestoreRow, ShardRow};
 use squorum_types::Timestamp;
 
 use crate::outbox::Outbox;
@@ -53,6 +53,8 @@ pub(crate) struct Step<'a, T> {
     /// The queue's dead-letter settings, if dead-lettering is enabled.
     pub(crate) dead_letters: Option<&'a DeadLetters>,
     pub(crate) limits: &'a Limits,
+    /// The shard's restore state, or `None` if it has never been restored from a backup.
+    pub(crate) restore: Option<&'a RestoreRow>,
     /// The next delivery number to allocate on this shard.
     pub(crate) next_delivery_number: &'a mut u64,
     pub(crate) outbox: &'a mut Outbox,
@@ -98,6 +100,18 @@ impl<T> Step<'_, T> {
     /// is a limit because moving a message means writing its body again.
     pub(crate) fn has_move_budget(&self) -> bool {
         *self.moved_bytes < self.limits.moved_bytes_max
+    }
+
+    /// Returns the lowest sequence number that a new message can have.
+    pub(crate) fn seq_floor(&self) -> u64 {
+        self.restore.map_or(0, |restore| restore.seq_floor)
+    }
+
+    /// Returns `true` if a delivery number was issued by the cluster that this one was restored
+    /// from, after the backup had been taken.
+    pub(crate) fn is_foreign(&self, delivery_number: u64) -> bool {
+        let mut ranges = self.restore.iter().flat_map(|it| &it.foreign_deliveries);
+        ranges.any(|range| (range.first..=range.last).contains(&delivery_number))
     }
 
     /// Returns `true` if the retention period of a message sent at `sent_at` has expired.

@@ -35,6 +35,7 @@ pub enum RecordKind {
     /// The `squorum-topics` crate builds the keys for this kind and the next.
     PushSubscription = 20,
     EndpointSecret = 21,
+    LastBackup = 22,
 }
 
 impl RecordKind {
@@ -105,6 +106,10 @@ impl RecordKey {
 
     pub fn service_keys() -> RecordKey {
         RecordKey::new(RecordKind::ServiceKeys, &[])
+    }
+
+    pub fn last_backup() -> RecordKey {
+        RecordKey::new(RecordKind::LastBackup, &[])
     }
 
     pub fn peer_encryption() -> RecordKey {

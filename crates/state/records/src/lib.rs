@@ -9,10 +9,12 @@
 //! [ADR 16]: ../../../../docs/internals/adr/0016-identities-are-records.md
 
 mod change;
+mod encrypted;
 mod key;
 mod store;
 pub mod testing;
 
 pub use self::change::{Change, Record, Redacted};
+pub use self::encrypted::{encrypted_by, join_encrypted, split_encrypted};
 pub use self::key::{RecordKey, RecordKind};
 pub use self::store::{ChangeError, RecordError, Records};

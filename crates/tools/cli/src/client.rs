@@ -103,7 +103,7 @@ impl AdminClient {
         path: &str,
         timeout: Duration,
     ) -> Result<NodeResponse, RequestError> {
-        self.send(Method::GET, path, Bytes::new(), timeout)
+        self.send(Method::GET, path, None, timeout)
     }
 
     /// Sends a POST request with a JSON body and parses the JSON response.
@@ -114,7 +114,18 @@ impl AdminClient {
         timeout: Duration,
     ) -> Result<T, RequestError> {
         let body = serde_json::to_vec(body).map_err(RequestError::other)?;
-        self.parse(&self.send(Method::POST, path, body.into(), timeout)?)
+        self.post_bytes(path, "application/json", body.into(), timeout)
+    }
+
+    /// Sends a POST request with a body of any type and parses the JSON response.
+    pub(crate) fn post_bytes<T: DeserializeOwned>(
+        &self,
+        path: &str,
+        content_type: &str,
+        body: Bytes,
+        timeout: Duration,
+    ) -> Result<T, RequestError> {
+        self.parse(&self.send(Method::POST, path, Some((content_type, body)), timeout)?)
     }
 
     /// Parses the body of a successful response, or converts any other response into an error.
@@ -122,14 +133,23 @@ impl AdminClient {
         &self,
         response: &NodeResponse,
     ) -> Result<T, RequestError> {
-        let invalid = |reason| RequestError::InvalidResponse(self.address().clone(), reason);
+        let body = self.successful(response.clone())?;
+        serde_json::from_slice(&body).map_err(|error| {
+            RequestError::InvalidResponse(self.address().clone(), error.to_string())
+        })
+    }
+
+    /// Returns the body of a successful response, or converts any other response into an error.
+    pub(crate) fn successful(&self, response: NodeResponse) -> Result<Bytes, RequestError> {
         if response.status == 200 {
-            return serde_json::from_slice(&response.body)
-                .map_err(|error| invalid(error.to_string()));
+            return Ok(response.body);
         }
         let (status, message) = (response.status, response.text().trim().to_owned());
         Err(match message.is_empty() {
-            true => invalid(format!("HTTP status {status}")),
+            true => RequestError::InvalidResponse(
+                self.address().clone(),
+                format!("HTTP status {status}"),
+            ),
             false => RequestError::Rejected { status, message },
         })
     }
@@ -138,7 +158,7 @@ impl AdminClient {
         &self,
         method: Method,
         path: &str,
-        body: Bytes,
+        content: Option<(&str, Bytes)>,
         timeout: Duration,
     ) -> Result<NodeResponse, RequestError> {
         let address = self.address();
@@ -146,9 +166,11 @@ impl AdminClient {
             .method(method)
             .uri(path)
             .header(HOST, address.authority());
-        if !body.is_empty() {
-            request = request.header(CONTENT_TYPE, "application/json");
+        let (content_type, body) = content.unzip();
+        if let Some(content_type) = content_type {
+            request = request.header(CONTENT_TYPE, content_type);
         }
+        let body = body.unwrap_or_default();
         let mut request = request.body(body).map_err(|error| {
             RequestError::Other(format!("cannot build the request to {address}: {error}"))
         })?;

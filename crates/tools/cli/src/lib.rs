@@ -3,6 +3,7 @@
 //! Most commands call a node's admin API. `squorum user` calls the IAM API on the SQS port instead. The
 //! `serve`, `config` and `bench` commands are implemented in other crates.
 
+pub mod backup;
 mod certificates;
 mod client;
 mod connection_flags;

@@ -44,7 +44,7 @@ impl TlsArguments {
 }
 
 /// A complete HTTP response from a node.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct NodeResponse {
     pub status: u16,
     pub body: Bytes,

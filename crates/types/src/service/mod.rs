@@ -47,6 +47,12 @@ impl<S: Queues + Messages + MoveTasks> QueueService for S {}
 
 /// Operations that manage queues and their attributes, tags and permissions.
 pub trait Queues: Send + Sync + 'static {
+    /// Returns `true` while the cluster is being restored from a backup. Clients must not be served
+    /// during that time, because they would see the definitions that are about to be replaced.
+    fn is_being_restored(&self) -> bool {
+        false
+    }
+
     /// Creates a queue. If a queue with the same name exists and all the specified attributes
     /// match, returns the existing queue.
     fn create_queue(

@@ -4,6 +4,7 @@
 //! and the kernel, so hot paths only need to increment atomic counters.
 
 mod access;
+mod backup;
 mod by_queue;
 mod by_topic;
 mod certificate;
@@ -21,6 +22,7 @@ mod queues;
 mod requests;
 
 use std::fmt;
+use std::time::Duration;
 
 use prometheus_client::collector::Collector;
 use prometheus_client::encoding::{DescriptorEncoder, text};
@@ -52,6 +54,8 @@ pub struct Scrape {
     pub certificate: Option<CertificateMetrics>,
     pub cluster_certificate: Option<CertificateMetrics>,
     pub audit_lost_lines: Option<u64>,
+    /// The age of the last successful backup, or `None` if there has been none.
+    pub backup_age: Option<Duration>,
     pub rejections: Option<RejectionCounts>,
     pub limits: Option<LimitMetrics>,
 }
@@ -108,6 +112,9 @@ impl Collector for Scrape {
         }
         if let Some(certificate) = &self.cluster_certificate {
             certificate::write_cluster(&mut encoder, certificate)?;
+        }
+        if let Some(age) = self.backup_age {
+            backup::write(&mut encoder, age)?;
         }
         if let Some(lines) = self.audit_lost_lines {
             lost_lines::write_audit(&mut encoder, lines)?;

@@ -135,6 +135,7 @@ fn complete_scrape() -> Scrape {
             denials: counts(["policy", "owner_only", "tls_required", "browser"]),
         }),
         limits: Some(limits),
+        backup_age: Some(std::time::Duration::from_secs(60)),
     }
 }
 

@@ -141,6 +141,7 @@ pub(super) fn sample_scrape() -> Scrape {
         process: ProcessMetrics::read(),
         node: Some(observation()),
         requests: Some(requests()),
+        backup_age: Some(std::time::Duration::from_secs(60)),
     }
 }
 

@@ -3,11 +3,15 @@
 use schemars::JsonSchema;
 use serde_json::Value;
 use squorum_admin_api::access::{AccessReport, AccessStep, RootKeys};
+use squorum_admin_api::backup::{BackupBegun, BackupEnded, BackupStep, ChunkList};
 use squorum_admin_api::functions::FunctionList;
 use squorum_admin_api::keys::{ClusterKeysRotated, KeyReport, KeyRotated, KeyRotation};
 use squorum_admin_api::messages::MessagesPage;
 use squorum_admin_api::policy::Explanation;
 use squorum_admin_api::queues::{QueueList, QueueSummary};
+use squorum_admin_api::restore::{
+    GroupProgress, RestoreFinished, RestoreNumber, RestoreStatus, RestoreStep,
+};
 use squorum_admin_api::topics::{TopicDetails, TopicList};
 use squorum_admin_api::{NodeChange, NodeChanged, QueueLocation, UpgradeStep, Upgraded};
 
@@ -68,6 +72,8 @@ pub(super) fn all() -> Vec<RouteDoc> {
         topics(),
         security(),
         administration(),
+        backups(),
+        access(),
     ];
     groups.into_iter().flatten().collect()
 }
@@ -220,6 +226,66 @@ fn administration() -> Vec<RouteDoc> {
                  new feature level.")
             .request::<UpgradeStep>()
             .response::<Upgraded>(),
+    ]
+}
+
+const PLACE: &[Parameter] = &[
+    ("snapshot", "The ID that `POST /backup` returned. Required."),
+    (
+        "node",
+        "The ID of the node that holds the group's rows. Required.",
+    ),
+    (
+        "group",
+        "0 for the metadata group, or the shard number plus 1. Required.",
+    ),
+    (
+        "start",
+        "The key at which to start, in hexadecimal. Defaults to the group's first row.",
+    ),
+];
+
+#[rustfmt::skip]
+fn backups() -> Vec<RouteDoc> {
+    vec![
+        route("POST /backup", "Begins or ends a backup.")
+            .details("`squorum backup create` uses this route and the next two. A snapshot is \
+                      released if it is not read for two minutes. Status 503 means that the \
+                      request can be repeated.")
+            .request::<BackupStep>()
+            .response::<BackupBegun>()
+            .response::<BackupEnded>(),
+        route("GET /backup/chunks", "Lists the chunks of one Raft group in a snapshot.")
+            .parameters(PLACE)
+            .response::<ChunkList>(),
+        route("GET /backup/chunk", "Returns one chunk of a snapshot.")
+            .details("The response has the content type `application/octet-stream`.")
+            .parameters(PLACE),
+        route("GET /restore", "Reports whether a restore is in progress.")
+            .details("`squorum backup restore` uses this route and the next two.")
+            .response::<RestoreStatus>(),
+        route("POST /restore", "Performs one step of a restore.")
+            .details("Every step can be repeated. Status 409 means that the cluster cannot accept \
+                      the backup, and status 503 that the request may succeed later.")
+            .request::<RestoreStep>()
+            .response::<RestoreNumber>()
+            .response::<GroupProgress>()
+            .response::<RestoreFinished>(),
+        route("POST /restore/chunk", "Loads one chunk of a backup.")
+            .details("The body is the chunk, with the content type `application/octet-stream`. A \
+                      chunk is ignored unless it is the group's next one.")
+            .parameters(&[
+                ("restore", "The number that the `begin` step returned. Required."),
+                ("group", "0 for the metadata group, or the shard number plus 1. Required."),
+                ("index", "The position of the chunk in its group, starting at 0. Required."),
+            ])
+            .response::<GroupProgress>(),
+    ]
+}
+
+#[rustfmt::skip]
+fn access() -> Vec<RouteDoc> {
+    vec![
         route("GET /access", "Reports the clients, policies and subscriptions that authentication would affect.")
             .response::<AccessReport>(),
         route("POST /access", "Creates root access keys or enables authentication.")

@@ -1,6 +1,7 @@
 //! The route table. Each submodule implements a group of related handlers.
 
 mod access;
+mod backup;
 mod cluster_keys;
 mod deliveries;
 mod functions;
@@ -13,6 +14,7 @@ mod policy;
 mod queues;
 mod request;
 mod response;
+mod restore;
 mod route;
 mod status;
 mod topic_access;
@@ -23,11 +25,15 @@ use squorum_store::Store;
 
 pub(crate) use self::route::{Route, Rule, Target};
 use squorum_admin_api::access::AccessStep;
+use squorum_admin_api::backup::BackupStep;
 use squorum_admin_api::keys::KeyRotation;
+use squorum_admin_api::restore::RestoreStep;
 use squorum_admin_api::{NodeChange, UpgradeStep};
 
 pub(crate) const GET_STATUS: &str = "squorum:GetStatus";
 pub(crate) const CHANGE_MEMBERS: &str = "squorum:ChangeMembers";
+const BACKUP: &str = "squorum:Backup";
+const RESTORE: &str = "squorum:Restore";
 
 /// Returns every route. Each route must have an access rule, so that none is left unprotected by
 /// accident.
@@ -51,6 +57,12 @@ pub(crate) fn all<S: Store>() -> Vec<Route<S>> {
         Route::post::<KeyRotation, _>("/keys", Cluster("squorum:RotateKeys"), keys::rotate),
         Route::post::<NodeChange, _>("/nodes", Cluster(CHANGE_MEMBERS), nodes::change),
         Route::post::<UpgradeStep, _>("/upgrade", Cluster(CHANGE_MEMBERS), upgrade::upgrade),
+        Route::post::<BackupStep, _>("/backup", Cluster(BACKUP), backup::step),
+        Route::get("/backup/chunks", Cluster(BACKUP), backup::list_chunks),
+        Route::get("/backup/chunk", Cluster(BACKUP), backup::read_chunk),
+        Route::get("/restore", Cluster(RESTORE), restore::status),
+        Route::post::<RestoreStep, _>("/restore", Cluster(RESTORE), restore::step),
+        Route::post::<(), _>("/restore/chunk", Cluster(RESTORE), restore::load_chunk),
         Route::get("/access", Owner, access::report),
         Route::post::<AccessStep, _>("/access", Owner, access::change),
     ]

@@ -23,7 +23,7 @@ impl<S: Send + Sync, T: DeserializeOwned> FromRequest<S> for JsonBody<T> {
     type Rejection = Response;
 
     async fn from_request(request: Request, state: &S) -> Result<Self, Response> {
-        let is_json = is_json(request.headers());
+        let is_json = has_content_type(request.headers(), JSON);
         let body = Bytes::from_request(request, state).await;
         let body = body.map_err(IntoResponse::into_response)?;
         if !is_json {
@@ -44,9 +44,9 @@ impl<S: Send + Sync, T: DeserializeOwned> FromRequest<S> for JsonBody<T> {
     }
 }
 
-/// Returns `true` if the `Content-Type` header is `application/json`.
-fn is_json(headers: &HeaderMap) -> bool {
+/// Returns `true` if the `Content-Type` header is `expected`.
+pub(super) fn has_content_type(headers: &HeaderMap, expected: &str) -> bool {
     let content_type = headers.get(header::CONTENT_TYPE);
     let essence = content_type.and_then(|value| value.to_str().ok()?.split(';').next());
-    essence.is_some_and(|essence| essence.trim() == JSON)
+    essence.is_some_and(|essence| essence.trim() == expected)
 }

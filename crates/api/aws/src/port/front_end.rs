@@ -238,10 +238,10 @@ impl<S: Backend> Port for Exchange<'_, S> {
         }
     }
 
-    async fn authentication(&self, _: &S) -> Result<Authentication, AccessError> {
+    async fn authentication(&self, backend: &S) -> Result<Authentication, AccessError> {
         match self.protocol {
             _ if self.connection_info.lacks_tls => Err(AccessError::PlainHttp),
-            _ if self.is_overloaded => Err(AccessError::Unavailable),
+            _ if self.is_overloaded || backend.is_being_restored() => Err(AccessError::Unavailable),
             _ if lambda::matches(self.request.head) => {
                 Ok(Authentication::Signature(&[lambda::SERVICE]))
             }

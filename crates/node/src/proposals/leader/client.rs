@@ -23,7 +23,7 @@ use crate::proposals::PROPOSAL_TIMEOUT;
 use crate::proposals::batch::{Batch, SubmitError, SubmittedBatch};
 use crate::traffic::{self, QueueTraffic};
 
-type Client = GatewayClient<Connection>;
+pub(crate) type Client = GatewayClient<Connection>;
 
 /// Checks at compile time that the largest possible response to a batch fits in one RPC message.
 ///
@@ -194,7 +194,21 @@ impl LeaderClient {
     where
         F: Future<Output = Result<Response<T>, Status>>,
     {
-        let connection = self.peers.connection(leader, Lane::Request);
+        self.send_on(Lane::Request, leader, deadline, rpc).await
+    }
+
+    /// Like [`send_rpc`](Self::send_rpc), but uses the given connection to the node.
+    pub(crate) async fn send_on<T, F>(
+        &self,
+        lane: Lane,
+        leader: NodeId,
+        deadline: Instant,
+        rpc: impl FnOnce(Client) -> F,
+    ) -> Result<T, SubmitError>
+    where
+        F: Future<Output = Result<Response<T>, Status>>,
+    {
+        let connection = self.peers.connection(leader, lane);
         // This fails if we do not have the leader's address yet. Return a retryable error, because
         // the address will arrive through gossip.
         let connection = connection.map_err(|_| SubmitError::NotLeader { leader: None })?;

@@ -9,5 +9,5 @@ mod client;
 pub(crate) mod convert;
 pub(crate) mod peek;
 
-pub(crate) use self::client::LeaderClient;
+pub(crate) use self::client::{Client, LeaderClient};
 pub(crate) use self::peek::PeekQuery;

@@ -17,12 +17,8 @@ impl<S: Store> MetaHandle<S> {
         caller: &Caller,
         command: &Command,
     ) -> Result<Outcome, ServiceError> {
-        let call = self.new_call();
-        let command = match self.tracked_attempt(caller) {
-            Some(attempt) => command.encode_with_attempt(call, attempt),
-            None => command.encode_with_call(call),
-        };
-        match self.propose_repeatedly(&command).await? {
+        let attempt = self.tracked_attempt(caller);
+        match self.propose_repeatedly(command, attempt).await? {
             Outcome::Rejected(rejection @ MetaRejection::LateAttempt) => {
                 Err(ServiceError::Unsupported {
                     reason: rejection.to_string(),

@@ -12,26 +12,30 @@ use prost::Message;
 use squorum_cluster::{ClusterView, LogClock};
 use squorum_consensus::Group;
 use squorum_meta::{
-    CALL_RETENTION_MS, Cluster, Command, Outcome, QueueKey, RequestId, WorkItem, WorkKind, read,
+    CALL_RETENTION_MS, Cluster, Command, MetaRejection, Outcome, QueueKey, RequestId, WorkItem,
+    WorkKind, read,
 };
 use squorum_proto::meta::Entry;
 use squorum_proto::queue::command::Operation;
 use squorum_store::Store;
 use squorum_types::service::{ListQueues, MoveTask, Page, QueueInfo, QueueList, ServiceError};
-use squorum_types::{AccountId, Entropy, GroupId, NodeId, QueueId, QueueTags, Region, Timestamp};
+use squorum_types::{
+    AccountId, Attempt, Entropy, GroupId, NodeId, QueueId, QueueTags, Region, Timestamp,
+};
 use tokio::sync::watch;
 use tokio::time::Instant;
 
 use self::confirmed::Confirmations;
 use self::region_mismatches::RegionMismatchLog;
 use super::PROPOSAL_TIMEOUT;
+use super::ProposalGate;
 use super::batch::SubmitError;
 use super::proposer::submit_error;
 use crate::error::{NodeError, failed_read, unavailable};
 use crate::proposals::LeaderClient;
 use crate::replicas::{
-    AppliedCommand, Directory, GroupParts, IdentityCache, MetaState, RecentOutcomes, StoredLevel,
-    TaskNotifiers,
+    AppliedCommand, Directory, GroupParts, IdentityCache, MetaState, RecentOutcomes, RestoreFence,
+    StoredLevel, TaskNotifiers,
 };
 use crate::routing;
 
@@ -51,6 +55,8 @@ pub(crate) struct MetaHandle<S> {
     pub(crate) feature_level: watch::Receiver<u32>,
     pub(crate) stored_level: StoredLevel,
     pub(crate) identities: IdentityCache,
+    pub(crate) fence: RestoreFence,
+    pub(crate) gate: ProposalGate,
     confirmed: Confirmations,
     store: S,
     directory: Directory,
@@ -78,6 +84,7 @@ impl<S: Store> MetaHandle<S> {
             recent.clone(),
             parts.membership.clone(),
             log_clock.clone(),
+            parts.fence.clone(),
         )?;
         let feature_level = state.watch_feature_level();
         // No entries have been applied since startup, so the current feature level is the one that
@@ -89,6 +96,8 @@ impl<S: Store> MetaHandle<S> {
             feature_level,
             stored_level,
             identities,
+            fence: parts.fence.clone(),
+            gate: ProposalGate::default(),
             confirmed: Confirmations::default(),
             store: parts.store.clone(),
             directory,
@@ -108,8 +117,7 @@ impl<S: Store> MetaHandle<S> {
     /// returns the original outcome for duplicates. When this method succeeds, the local replica
     /// has applied the command.
     pub(crate) async fn propose(&self, command: &Command) -> Result<Outcome, ServiceError> {
-        self.propose_repeatedly(&command.encode_with_call(self.new_call()))
-            .await
+        self.propose_repeatedly(command, None).await
     }
 
     fn new_call(&self) -> RequestId {
@@ -120,11 +128,23 @@ impl<S: Store> MetaHandle<S> {
 
     async fn propose_repeatedly(
         &self,
-        command: &squorum_proto::meta::Command,
+        command: &Command,
+        attempt: Option<Attempt>,
     ) -> Result<Outcome, ServiceError> {
-        let deadline = Instant::now() + PROPOSAL_TIMEOUT;
+        let mut encoded = match attempt {
+            Some(attempt) => command.encode_with_attempt(self.new_call(), attempt),
+            None => command.encode_with_call(self.new_call()),
+        };
+        if command.depends_on_definitions() {
+            encoded.restore_number = self.fence.number()?;
+        }
+        let (encoded, deadline) = (Box::new(encoded), Instant::now() + PROPOSAL_TIMEOUT);
         // Box the future so that this rare path does not increase the size of every request future.
-        Box::pin(self.retry_until(deadline, || self.propose_once(command, deadline))).await
+        let proposed = self.retry_until(deadline, || self.propose_once(&encoded, deadline));
+        match Box::pin(proposed).await? {
+            Outcome::Rejected(MetaRejection::Restoring) => Err(unavailable(RestoreFence::REASON)),
+            outcome => Ok(outcome),
+        }
     }
 
     async fn propose_once(
@@ -151,6 +171,7 @@ impl<S: Store> MetaHandle<S> {
         command: squorum_proto::meta::Command,
     ) -> Result<AppliedCommand, SubmitError> {
         self.log_clock.wait_until_known().await;
+        let _in_flight = self.gate.enter().await;
         let stamp = self.log_clock.stamp();
         let entry = Entry {
             now_ms: stamp.now.0,
@@ -358,6 +379,12 @@ impl<S: Store> MetaHandle<S> {
     /// Returns a future that completes when the local replica applies a command after this call.
     pub(crate) fn next_applied(&self) -> impl Future<Output = ()> + Send + '_ {
         self.recent.changed()
+    }
+
+    /// Makes the controller and the mover look for work.
+    pub(crate) fn wake_workers(&self) {
+        self.notifiers.work.notify_one();
+        self.notifiers.moves.notify_one();
     }
 
     /// Waits until a move task may have been added, removed or changed.

@@ -139,6 +139,7 @@ impl Fixture {
         let commands = commands.into_iter().map(|(number, operation)| Command {
             number,
             operation: Some(operation),
+            restore_number: 0,
         });
         let batch = SessionBatch {
             session: self.numbers.session,
@@ -151,6 +152,7 @@ impl Fixture {
             first_stamp: true,
             wall_ahead_ms: 0,
             batches: vec![batch],
+            clock_restore: 0,
         };
         if lost {
             return Vec::new();

@@ -12,6 +12,7 @@ mod request_queues;
 mod responses;
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use futures::StreamExt;
 use futures::stream::FuturesUnordered;
@@ -33,6 +34,7 @@ use super::numbers::SequenceNumbers;
 use super::request::{PendingRelease, Reply, Request, RequestOptions};
 use super::route::Route;
 use crate::error::unavailable;
+use crate::replicas::RestoreFence;
 
 /// Maximum number of batches of large messages that may be in flight. Two are enough to keep both
 /// the network and the leader's disk busy.
@@ -41,12 +43,15 @@ use crate::error::unavailable;
 /// one, so it is more efficient to collect requests until the previous batch has completed.
 const BULK_IN_FLIGHT_MAX: usize = 2;
 const ORDINARY_IN_FLIGHT_MAX: usize = 1;
+/// Delay before an operation fails during a restore. It keeps workers from retrying in a busy loop.
+const RESTORING_PAUSE: Duration = Duration::from_millis(200);
 
 /// A handle for submitting operations to one shard. Cheap to clone.
 #[derive(Clone, Debug)]
 pub(crate) struct SessionHandle {
     requests: PerClass<mpsc::Sender<Request>>,
     notifier: Arc<QueueNotifier>,
+    fence: RestoreFence,
 }
 
 impl SessionHandle {
@@ -60,10 +65,19 @@ impl SessionHandle {
     }
 
     pub(crate) async fn propose_with(&self, operation: Operation, terms: RequestOptions) -> Reply {
+        let restore_number = match (self.fence.number(), &operation) {
+            (Ok(number), _) => number,
+            (Err(_), Operation::Restore(_) | Operation::RaiseFeatureLevel(_)) => 0,
+            (Err(error), _) => {
+                Box::pin(tokio::time::sleep(RESTORING_PAUSE)).await;
+                return Err(error.into());
+            }
+        };
         let (reply, response) = oneshot::channel();
         let queue = self.requests.for_operation(&operation);
         let request = Request {
             operation,
+            restore_number,
             reply,
             terms,
         };
@@ -80,6 +94,7 @@ impl SessionHandle {
 pub(crate) struct GatewaySession {
     route: Route,
     entropy: Arc<dyn Entropy>,
+    fence: RestoreFence,
     requests: PerClass<mpsc::Receiver<Request>>,
     linger: Linger,
     notifier: Arc<QueueNotifier>,
@@ -94,13 +109,18 @@ pub(crate) struct GatewaySession {
 }
 
 impl GatewaySession {
-    pub(crate) fn new(route: Route, entropy: Arc<dyn Entropy>) -> (GatewaySession, SessionHandle) {
+    pub(crate) fn new(
+        route: Route,
+        entropy: Arc<dyn Entropy>,
+        fence: RestoreFence,
+    ) -> (GatewaySession, SessionHandle) {
         let (senders, requests) = request_queues();
         let (release_sender, releases) = mpsc::unbounded_channel();
         let numbers = Arc::new(Mutex::new(SequenceNumbers::new(session_id(&*entropy))));
         let session = GatewaySession {
             route,
             entropy,
+            fence: fence.clone(),
             requests,
             linger: Linger::for_session(),
             notifier: Arc::default(),
@@ -111,7 +131,14 @@ impl GatewaySession {
             is_open: false,
         };
         let (requests, notifier) = (senders, Arc::clone(&session.notifier));
-        (session, SessionHandle { requests, notifier })
+        (
+            session,
+            SessionHandle {
+                requests,
+                notifier,
+                fence,
+            },
+        )
     }
 
     pub(crate) async fn run(mut self, mut shutdown: watch::Receiver<bool>) {

@@ -99,10 +99,10 @@ impl GatewaySession {
     }
 
     fn open_session(&self) -> NumberedCommand {
-        self.numbered(Operation::OpenSession(OpenSession {}))
+        self.numbered(Operation::OpenSession(OpenSession {}), 0)
     }
 
-    fn numbered(&self, operation: Operation) -> NumberedCommand {
+    fn numbered(&self, operation: Operation, restore_number: u32) -> NumberedCommand {
         let number = OpenNumber {
             number: self.numbers.lock().open(),
             numbers: Arc::clone(&self.numbers),
@@ -110,6 +110,7 @@ impl GatewaySession {
         let is_receive = matches!(operation, Operation::Receive(_));
         let command = Command {
             number: number.number,
+            restore_number,
             operation: Some(operation),
         };
         NumberedCommand {
@@ -126,7 +127,7 @@ impl GatewaySession {
         NumberedCommand {
             reply: Some(request.reply),
             terms: request.terms,
-            ..self.numbered(request.operation)
+            ..self.numbered(request.operation, request.restore_number)
         }
     }
 
@@ -137,7 +138,7 @@ impl GatewaySession {
             return None;
         }
         self.route.metrics().releases.increment();
-        let numbered = self.numbered(release.operation());
+        let numbered = self.numbered(release.operation(), self.fence.last_finished().number);
         Some(NumberedCommand {
             _released: Some(release),
             ..numbered
@@ -151,10 +152,13 @@ impl GatewaySession {
         deadline: Instant,
     ) -> NumberedBatch {
         let mut renumbered = self.opening_commands();
-        renumbered.extend(commands.into_iter().map(|command| NumberedCommand {
-            reply: command.reply,
-            terms: command.terms,
-            ..self.numbered(operation_of(&command.command))
+        renumbered.extend(commands.into_iter().map(|command| {
+            let (operation, restore_number) = decode(&command.command);
+            NumberedCommand {
+                reply: command.reply,
+                terms: command.terms,
+                ..self.numbered(operation, restore_number)
+            }
         }));
         NumberedBatch {
             class,
@@ -166,10 +170,11 @@ impl GatewaySession {
     }
 }
 
-fn operation_of(command: &Bytes) -> Operation {
-    let command = Command::decode(command.clone());
-    let operation = command.ok().and_then(|command| command.operation);
-    operation.expect("a command encoded by this node should decode")
+/// Returns the operation and the restore number of an encoded command.
+fn decode(command: &Bytes) -> (Operation, u32) {
+    let command = Command::decode(command.clone()).ok();
+    let parts = command.and_then(|command| Some((command.operation?, command.restore_number)));
+    parts.expect("a command encoded by this node should decode")
 }
 
 /// Generates a random session ID. The ID is never 0, which means "no session".

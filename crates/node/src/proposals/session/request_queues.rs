@@ -4,6 +4,7 @@
 //! of that data to be written, and consumers would fall behind producers. Each queue therefore
 //! forms its own batches.
 
+use prost::Message;
 use squorum_proto::queue::command::Operation;
 use tokio::sync::mpsc::{self, Receiver, Sender};
 
@@ -33,6 +34,7 @@ impl RequestClass {
                     .map(|fan_out_batch| fan_out_batch.envelope.len())
                     .sum()
             }
+            Operation::Restore(restore) => restore.encoded_len(),
             _ => 0,
         };
         match bytes {

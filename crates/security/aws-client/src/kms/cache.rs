@@ -76,6 +76,10 @@ impl<K: Clone> KeyCache<K> {
         self.0.lock().insert(name, key);
     }
 
+    pub fn clear(&self) {
+        self.0.lock().keys.clear();
+    }
+
     pub fn remove(&self, name: &str) {
         self.0.lock().keys.remove(name);
     }

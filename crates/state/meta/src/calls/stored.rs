@@ -38,9 +38,9 @@ pub(super) fn encode(outcome: &Outcome) -> Option<StoredOutcome> {
         Outcome::Records(RecordsOutcome::Changed { revision }) => {
             StoredOutcome::RecordsChanged(*revision)
         }
-        // There is no need to store the outcome of `Bootstrap` or `WorkDone`, because both commands
-        // are already idempotent. Each one names the specific cluster or work item that it applies
-        // to, so repeating it changes nothing.
+        // There is no need to store the outcome of `Bootstrap`, `Restore` or `WorkDone`, because
+        // these commands are already idempotent. Each one names the specific cluster, restore or
+        // work item that it applies to, so repeating it changes nothing.
         Outcome::Rejected(_)
         | Outcome::RaiseFeatureLevel(_)
         | Outcome::CreateQueue(_)
@@ -55,6 +55,7 @@ pub(super) fn encode(outcome: &Outcome) -> Option<StoredOutcome> {
         | Outcome::Tags(_)
         | Outcome::Records(_)
         | Outcome::Bootstrap(_)
+        | Outcome::Restore(_)
         | Outcome::WorkDone(_) => return None,
     })
 }

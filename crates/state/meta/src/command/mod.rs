@@ -17,6 +17,7 @@ mod purge;
 mod raise_feature_level;
 pub(crate) mod redrive;
 mod remove_node;
+mod restore;
 mod set_attributes;
 mod tags;
 mod work_done;
@@ -39,6 +40,7 @@ pub use raise_feature_level::RaiseFeatureLevelOutcome;
 pub use remove_node::RemoveRejection;
 #[cfg(test)]
 pub(crate) use remove_node::remove_member;
+pub use restore::{RESTORED_BYTES_MAX, Restore};
 pub use set_attributes::{SetAttributes, SetAttributesOutcome};
 pub use tags::{TagQueue, TagsOutcome, UntagQueue};
 pub use work_done::{WorkDone, WorkDoneOutcome};
@@ -77,6 +79,7 @@ pub enum Command {
     TagQueue(Box<TagQueue>),
     UntagQueue(Box<UntagQueue>),
     ChangeRecords(Box<ChangeRecords>),
+    Restore(Restore),
 }
 
 impl From<&Command> for proto::Command {
@@ -111,6 +114,7 @@ impl From<&Command> for proto::Command {
             Command::TagQueue(tag) => Operation::TagQueue(tag.as_ref().into()),
             Command::UntagQueue(untag) => Operation::UntagQueue(untag.as_ref().into()),
             Command::ChangeRecords(change) => Operation::ChangeRecords(change.as_ref().into()),
+            Command::Restore(restore) => Operation::Restore(restore.into()),
         };
         proto::Command {
             operation: Some(operation),
@@ -137,6 +141,21 @@ impl Command {
             attempt: Some(attempt::encode(attempt)),
             ..self.encode_with_call(call)
         }
+    }
+
+    /// Returns `true` if the command depends on queues or records, which a restore replaces.
+    pub fn depends_on_definitions(&self) -> bool {
+        !matches!(
+            self,
+            Command::Tick
+                | Command::Bootstrap(_)
+                | Command::RaiseFeatureLevel(_)
+                | Command::AdmitNode(_)
+                | Command::RemoveNode(_)
+                | Command::AdvanceMember(_)
+                | Command::NameMembers(_)
+                | Command::Restore(_)
+        )
     }
 
     /// Decodes a command.
@@ -190,6 +209,7 @@ impl Command {
             Operation::TagQueue(tag) => {
                 TagQueue::decode(tag).map(|tag| Command::TagQueue(Box::new(tag)))
             }
+            Operation::Restore(restore) => Restore::decode(restore).map(Command::Restore),
             Operation::UntagQueue(untag) => Ok(Command::UntagQueue(Box::new(untag.into()))),
             Operation::ChangeRecords(change) => {
                 ChangeRecords::decode(change).map(|change| Command::ChangeRecords(Box::new(change)))
@@ -241,6 +261,7 @@ pub(crate) fn run<V: View>(
         Command::TagQueue(tag) => Outcome::Tags(tag.apply(context)?),
         Command::UntagQueue(untag) => Outcome::Tags(untag.apply(context)?),
         Command::ChangeRecords(change) => Outcome::Records(change.apply(context, cluster)?),
+        Command::Restore(restore) => restore.apply(context, cluster)?,
     };
     Ok(outcome)
 }

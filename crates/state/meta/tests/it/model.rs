@@ -116,6 +116,7 @@ impl From<&Outcome> for ModelOutcome {
     fn from(outcome: &Outcome) -> Self {
         match outcome {
             Outcome::Done => ModelOutcome::Done,
+            Outcome::Restore(_) => unreachable!("restores are not generated"),
             Outcome::Rejected(rejection) => ModelOutcome::Rejected(*rejection),
             Outcome::Bootstrap(BootstrapOutcome::Bootstrapped(cluster)) => {
                 ModelOutcome::Bootstrapped(
@@ -353,6 +354,7 @@ impl Model {
             Command::AdmitNode(admit) => self.members.admit(admit),
             Command::RemoveNode(node) => self.members.remove(*node),
             Command::AdvanceMember(advance) => self.members.advance(advance.node, advance.from),
+            Command::Restore(_) => unreachable!("not generated; see the tests of `squorum-backup`"),
             Command::NameMembers(_) => unreachable!("not generated; see `member_names`"),
             Command::AddPermission(add) => self.add_permission(add),
             Command::RemovePermission(remove) => self.remove_permission(remove),

@@ -28,7 +28,7 @@ fn change_one<T: Txn>(
     change: &VisibilityChange,
 ) -> Result<EntryResult, StoreError> {
     let reference = change.delivery.unwrap_or_default();
-    let Some(delivery) = partition.delivery_row(step.txn, reference.seq)? else {
+    let Some(delivery) = partition.referenced_delivery(step, &reference)? else {
         return Ok(EntryResult::NotAvailable);
     };
     let in_flight = delivery.deadline_ms > step.now.0;

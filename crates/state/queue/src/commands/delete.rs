@@ -14,7 +14,7 @@ pub(super) fn run<T: Txn>(
     partition.advance(step)?;
     let mut results = Vec::with_capacity(delete.deliveries.len());
     for reference in &delete.deliveries {
-        let Some(delivery) = partition.delivery_row(step.txn, reference.seq)? else {
+        let Some(delivery) = partition.referenced_delivery(step, reference)? else {
             // The message has no delivery row. Either it has already been removed, or it was
             // received only once and that receive was undone.
             let held = step.settings.fifo && partition.exists(step.txn, reference.seq)?;

@@ -28,6 +28,7 @@ use squorum_types::{Feature, PartitionId};
 
 use crate::partition::Partition;
 use crate::queues::LiveQueue;
+use crate::restore::{self, RestoreState};
 use crate::shard::{CommandResult, Shard};
 use crate::step::Step;
 
@@ -44,15 +45,34 @@ pub(crate) fn run<T: Txn>(
 ) -> Result<CommandResult, StoreError> {
     match &command.operation {
         Some(Operation::OpenSession(_)) => Ok(done().into()),
+        Some(Operation::RaiseFeatureLevel(raise)) => {
+            raise_feature_level::run(shard, raise).map(CommandResult::from)
+        }
+        Some(Operation::Restore(step)) if Feature::Restore.is_enabled_at(shard.feature_level()) => {
+            restore::run(shard, txn, step).map(CommandResult::from)
+        }
+        _ if !shard.row.accepts(command.restore_number) => {
+            Ok(rejected(RejectionReason::Restoring).into())
+        }
+        _ => run_on_queues(shard, txn, session, command, wants_bodies),
+    }
+}
+
+/// Executes a command that reads or changes queues.
+pub(crate) fn run_on_queues<T: Txn>(
+    shard: &mut Shard,
+    txn: &mut T,
+    session: u64,
+    command: &Command,
+    wants_bodies: bool,
+) -> Result<CommandResult, StoreError> {
+    match &command.operation {
         Some(Operation::Tick(tick)) => tick::run(shard, txn, tick).map(CommandResult::from),
         Some(Operation::Configure(configure)) => {
             configure::run(shard, txn, configure).map(CommandResult::from)
         }
         Some(Operation::Drop(drop)) => drop_queue::run(shard, txn, drop).map(CommandResult::from),
         Some(Operation::Purge(purge)) => purge::run(shard, txn, purge).map(CommandResult::from),
-        Some(Operation::RaiseFeatureLevel(raise)) => {
-            raise_feature_level::run(shard, raise).map(CommandResult::from)
-        }
         Some(Operation::Send(send)) => {
             let (name, version) = (&send.partition, send.version);
             with_partition(shard, txn, name, version, false, |partition, step| {
@@ -105,7 +125,13 @@ pub(crate) fn run<T: Txn>(
         Some(Operation::Publish(publish)) => {
             publish::run(shard, txn, publish).map(CommandResult::from)
         }
-        Some(Operation::Defer(_)) | None => Ok(rejected(RejectionReason::Malformed).into()),
+        Some(
+            Operation::OpenSession(_)
+            | Operation::RaiseFeatureLevel(_)
+            | Operation::Restore(_)
+            | Operation::Defer(_),
+        )
+        | None => Ok(rejected(RejectionReason::Malformed).into()),
     }
 }
 

@@ -11,6 +11,7 @@ use squorum_types::{Feature, PartitionId, QueueId, ShardId};
 use super::accept_transfers::deliver;
 use super::rejected;
 use crate::publications;
+use crate::restore::RestoreState;
 use crate::shard::Shard;
 
 /// Delivers published messages to the subscribed queues, either directly or through the outbox. The
@@ -36,8 +37,9 @@ pub(super) fn run<T: Txn>(
     for publication in &publish.publications {
         let mut sent = SentMessage::default();
         if !publication.deduplication_hash.is_empty() {
-            sent = publications::deduplicate(txn, keys, now, publication)?;
-            publications::expire(txn, keys, now, shard.limits.step_budget)?;
+            let floor = shard.row.seq_floor();
+            sent = publications::deduplicate(txn, keys, now, floor, publication)?;
+            publications::expire(txn, keys, now, floor, shard.limits.step_budget)?;
         }
         shard.discards.duplicate += u64::from(!sent.duplicate_of.is_empty());
         if sent.duplicate_of.is_empty() {

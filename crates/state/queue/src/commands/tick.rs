@@ -4,6 +4,7 @@ use squorum_types::PartitionId;
 
 use super::{done, rejected};
 use crate::publications;
+use crate::restore::RestoreState;
 use crate::shard::Shard;
 
 /// Maximum number of partitions that a single `Tick` command may list.
@@ -33,6 +34,12 @@ pub(super) fn run<T: Txn>(
     }
     let budget = shard.limits.step_budget;
     shard.garbage.sweep(txn, shard.keys, budget)?;
-    publications::expire(txn, shard.keys, shard.clock(), budget)?;
+    publications::expire(
+        txn,
+        shard.keys,
+        shard.clock(),
+        shard.row.seq_floor(),
+        budget,
+    )?;
     Ok(done())
 }

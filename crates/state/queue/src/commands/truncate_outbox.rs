@@ -3,7 +3,9 @@ use squorum_store::{StoreError, Txn};
 use squorum_types::{PartitionId, QueueId, ShardId};
 
 use super::{TRANSFERS_MAX, done, rejected};
+use crate::outbox::use_wall_times;
 use crate::shard::Shard;
+use crate::step::EntryTime;
 
 /// Removes transfers from the outbox after the target shard has acknowledged them. If the target
 /// rejected a message, the message is put back into the partition that it came from.
@@ -18,7 +20,8 @@ pub(super) fn run<T: Txn>(
     let taken = shard
         .outbox
         .take(txn, target, truncate.below, TRANSFERS_MAX)?;
-    for (number, row) in taken {
+    for (number, mut row) in taken {
+        use_wall_times(&mut row, EntryTime::from_row(&shard.row));
         let arrived = !truncate.gone.contains(&number);
         settle(shard, txn, &row, arrived)?;
     }

@@ -89,15 +89,18 @@ impl Partition {
     /// that are already stored. However, a message that is already below the watermark is never
     /// delayed again.
     fn mature<T: Txn>(&mut self, step: &mut Step<'_, T>) -> Result<(), StoreError> {
+        let mut misses = 0;
         for _ in 0..step.limits.step_budget {
             let seq = self.row.mature_seq;
             if seq >= self.row.next_seq {
                 return Ok(());
             }
             let Some((_, row)) = self.find_message(step.txn, seq)? else {
-                self.row.mature_seq = seq + 1;
+                misses += 1;
+                self.row.mature_seq = self.after_missing(step, seq, misses)?;
                 continue;
             };
+            misses = 0;
             let (head, _) = MessageHead::decode(&row)?;
             if head.sent_at.plus_ms(step.settings.delay_ms) > step.now {
                 return Ok(());

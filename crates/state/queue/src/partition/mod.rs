@@ -29,6 +29,7 @@ mod deferral;
 mod delivery;
 mod fair;
 mod fifo;
+mod gaps;
 mod missing;
 mod moving;
 mod removal;
@@ -41,7 +42,7 @@ mod successors;
 mod tenants;
 
 use bytes::Bytes;
-use squorum_proto::queue::{DeliveryRow, PartitionRow};
+use squorum_proto::queue::{DeliveryReference, DeliveryRow, PartitionRow};
 use squorum_store::{StoreError, Txn, View};
 use squorum_types::{PartitionId, Timestamp};
 
@@ -168,6 +169,18 @@ impl Partition {
         rows::get(view, &self.keys.delivery(seq))
     }
 
+    /// Returns the delivery row that a receipt handle refers to.
+    pub(crate) fn referenced_delivery<T: View>(
+        &self,
+        step: &Step<'_, T>,
+        reference: &DeliveryReference,
+    ) -> Result<Option<DeliveryRow>, StoreError> {
+        if step.is_foreign(reference.delivery_number) {
+            return Ok(None);
+        }
+        self.delivery_row(step.txn, reference.seq)
+    }
+
     /// Returns the delivery row of a message. A missing row is reported as corruption.
     fn required_delivery_row<V: View>(
         &self,
@@ -180,6 +193,7 @@ impl Partition {
 
     /// Allocates the sequence number for a new message.
     pub(crate) fn take_seq<T>(&mut self, step: &Step<'_, T>) -> u64 {
+        self.raise_to_floor(step.seq_floor());
         let seq = self.row.next_seq;
         self.row.next_seq += 1;
         if step.settings.fifo {

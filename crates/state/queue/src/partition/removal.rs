@@ -121,6 +121,7 @@ impl Partition {
         &mut self,
         step: &mut Step<'_, T>,
     ) -> Result<bool, StoreError> {
+        let mut misses = 0;
         for _ in 0..step.limits.step_budget {
             if self.row.head_seq >= self.row.next_seq {
                 return Ok(false);
@@ -144,10 +145,13 @@ impl Partition {
                     None => self.remove_unreceived(step, lane, seq, &head)?,
                 }
                 step.discards.retention += 1;
+                misses = 0;
+            } else {
+                misses += 1;
             }
             self.missing_messages.remove(seq);
-            self.row.head_seq = seq + 1;
-            self.row.cursor_seq = self.row.cursor_seq.max(seq + 1);
+            self.row.head_seq = self.after_missing(step, seq, misses)?;
+            self.row.cursor_seq = self.row.cursor_seq.max(self.row.head_seq);
             self.head_sent_at_ms = None;
         }
         Ok(step.is_expired(Timestamp(self.row.sent_floor_ms)))

@@ -22,6 +22,7 @@ fn apply(
             1 => Operation::OpenSession(proto::OpenSession {}),
             _ => Operation::Purge(proto::Purge::default()),
         }),
+        restore_number: 0,
     });
     let ranges = acknowledged.iter().map(|&number| proto::NumberRange {
         first: number,
@@ -37,6 +38,7 @@ fn apply(
             acknowledged: ranges.collect(),
             commands: commands.collect(),
         }],
+        clock_restore: 0,
     };
     let mut applied = replica.apply([(&entry, false)]);
     let outcome = applied.pop()?.0.outcomes.pop()?;

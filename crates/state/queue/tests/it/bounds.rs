@@ -52,6 +52,7 @@ fn bodies_omitted_from_a_full_response_are_returned_on_retry() {
     let third = proto::Command {
         number: outcomes[2].number,
         operation: Some(receive(10, 30_000)),
+        restore_number: 0,
     };
     let again = scenario.run_all(vec![third]);
     assert_eq!(summarize(&again), [(5, 5, false)]);

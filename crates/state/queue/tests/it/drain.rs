@@ -33,6 +33,7 @@ pub(crate) fn drain(run: &mut Run, ticks_to_sweep: usize) -> Result<(), String> 
             first_stamp: true,
             wall_ahead_ms: 0,
             batches: Vec::new(),
+            clock_restore: 0,
         },
         false,
     )?;
@@ -58,6 +59,7 @@ impl Drainer<'_> {
         let command = proto::Command {
             number: self.number,
             operation: Some(operation),
+            restore_number: 0,
         };
         let batch = proto::SessionBatch {
             session: self.session,
@@ -71,6 +73,7 @@ impl Drainer<'_> {
             first_stamp: false,
             wall_ahead_ms: 0,
             batches: vec![batch],
+            clock_restore: 0,
         };
         let mut outcomes = self.run.apply(&entry, true)?;
         outcomes
@@ -153,6 +156,7 @@ impl Drainer<'_> {
                 first_stamp: true,
                 wall_ahead_ms: 0,
                 batches: Vec::new(),
+                clock_restore: 0,
             },
             false,
         )?;

@@ -31,6 +31,7 @@ fn an_unsupported_feature_level_is_a_fatal_error() {
     let command = proto::Command {
         number: 1_000,
         operation: Some(raise(FEATURE_LEVEL + 1)),
+        restore_number: 0,
     };
     let entry = proto::Entry {
         now_ms: scenario.now_ms,
@@ -41,6 +42,7 @@ fn an_unsupported_feature_level_is_a_fatal_error() {
             commands: vec![command],
             ..proto::SessionBatch::default()
         }],
+        clock_restore: 0,
     };
     let mut overlay = Overlay::new(&scenario.replica.store);
     let applied = scenario.replica.shard.apply(&mut overlay, &entry, false);

@@ -68,6 +68,7 @@ impl Scenario {
         let command = proto::Command {
             number: self.number,
             operation: Some(operation),
+            restore_number: 0,
         };
         self.run_all(vec![command]).pop().unwrap()
     }
@@ -81,6 +82,7 @@ impl Scenario {
             proto::Command {
                 number: self.number,
                 operation: Some(operation),
+                restore_number: 0,
             }
         });
         let commands = commands.collect();
@@ -96,6 +98,7 @@ impl Scenario {
         let open = proto::Command {
             number: 1,
             operation: Some(Operation::OpenSession(proto::OpenSession {})),
+            restore_number: 0,
         };
         let opened = self.run_in(session, vec![open]).pop().unwrap();
         matches!(opened.outcome.kind, Some(Kind::Done(_)))
@@ -113,6 +116,7 @@ impl Scenario {
             first_stamp: true,
             wall_ahead_ms: self.wall_ahead_ms,
             batches: vec![batch],
+            clock_restore: 0,
         };
         let (applied, _) = self.replica.apply([(&entry, true)]).pop().unwrap();
         applied.outcomes

@@ -48,6 +48,7 @@ impl Gateway {
             let command = proto::Command {
                 number: self.next_number,
                 operation,
+                restore_number: 0,
             };
             self.next_number += 1;
             self.sent(&command);

@@ -141,6 +141,7 @@ impl Generator {
             first_stamp,
             wall_ahead_ms: 0,
             batches: Vec::new(),
+            clock_restore: 0,
         };
         for _ in 0..1 + self.random.below(3) {
             let batch = self.batch();
@@ -168,6 +169,7 @@ impl Generator {
                     proto::Command {
                         number,
                         operation: Some(operation),
+                        restore_number: 0,
                     }
                 }
             };
@@ -192,6 +194,7 @@ impl Generator {
         let command = proto::Command {
             number: 1,
             operation: Some(operation),
+            restore_number: 0,
         };
         proto::SessionBatch {
             session,

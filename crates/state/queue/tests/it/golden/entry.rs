@@ -16,6 +16,7 @@ fn check_command(name: &str, operation: Operation, golden: &str) {
         &proto::Command {
             number: 9,
             operation: Some(operation),
+            restore_number: 0,
         },
         golden,
     );
@@ -73,8 +74,10 @@ fn entry() {
             commands: vec![proto::Command {
                 number: 301,
                 operation: Some(Operation::OpenSession(proto::OpenSession {})),
+                restore_number: 0,
             }],
         }],
+        clock_restore: 0,
     };
     check(
         "Entry",

@@ -15,6 +15,7 @@ fn shard_and_sessions() {
         digest: u64::MAX,
         feature_level: 0,
         wall_ahead_ms: 0,
+        restore: None,
     };
     let first_release = "08011080d095ffbc3118ac0220ffffffffffffffffff01";
     check("ShardRow", &shard, first_release);
@@ -174,6 +175,7 @@ fn transfers() {
         }),
         message: Some(transferred_message()),
         fan_out_batch: None,
+        has_log_times: false,
     };
     check(
         "OutboxRow",

@@ -228,6 +228,7 @@ fn state_after(operations: Vec<Operation>) -> (usize, u64, u64) {
         let command = proto::Command {
             number,
             operation: Some(operation),
+            restore_number: 0,
         };
         let batch = proto::SessionBatch {
             session: 5,
@@ -241,6 +242,7 @@ fn state_after(operations: Vec<Operation>) -> (usize, u64, u64) {
             first_stamp: at == 0,
             wall_ahead_ms: 0,
             batches: vec![batch],
+            clock_restore: 0,
         };
         replica.apply([(&entry, false)]);
     }

@@ -282,6 +282,7 @@ impl Model {
             Operation::TruncateOutbox(truncate) => self.truncate_outbox(truncate),
             Operation::MoveMessages(command) => self.move_messages(command),
             Operation::Defer(_) => unreachable!("the generator never produces `Defer`"),
+            Operation::Restore(_) => unreachable!("the generator never produces `Restore`"),
             Operation::Publish(_) => unreachable!("the generator never produces `Publish`"),
         }
     }

@@ -99,6 +99,7 @@ impl World {
         let command = proto::Command {
             number,
             operation: Some(operation),
+            restore_number: 0,
         };
         let batch = proto::SessionBatch {
             session: SESSION,
@@ -111,6 +112,7 @@ impl World {
             first_stamp: true,
             wall_ahead_ms: 0,
             batches: vec![batch],
+            clock_restore: 0,
         };
         let (mut applied, _) = machine.replica.apply([(&entry, true)]).pop().unwrap();
         let outcome = applied.outcomes.pop().unwrap();

@@ -1,0 +1,154 @@
+//! Handlers for the routes under `/backup`.
+//!
+//! Chunks may contain secrets. Reading them requires the random snapshot ID, which only `POST /backup`
+//! reveals. This matters while root keys exist but authentication is not enabled yet, because only
+//! POST requests are authorized in that state.
+
+use std::time::Duration;
+
+use axum::extract::{Query, State};
+use axum::http::{StatusCode, header};
+use axum::response::{IntoResponse, Response};
+use serde::Deserialize;
+use squorum_admin_api::backup::{
+    BackupBegun, BackupEnded, BackupStep, CHUNK_CONTENT_TYPE, CapturedGroup, ChunkList, ListedChunk,
+};
+use squorum_admin_api::parse_node_id;
+use squorum_node::Node;
+use squorum_node::backup::{BackupError, ChunkPlace, Moment, SnapshotId};
+use squorum_store::Store;
+use squorum_types::{GroupId, Timestamp};
+
+use super::request::JsonBody;
+use super::response::{json, rejection};
+use crate::state::AdminState;
+
+/// Runs `handle` on the running node, and converts its error to a response.
+pub(super) async fn on_node<S: Store, F: Future<Output = Result<Response, BackupError>>>(
+    state: &AdminState<S>,
+    handle: impl FnOnce(Node<S>) -> F,
+) -> Response {
+    let Some(running) = state.running() else {
+        return rejection(StatusCode::SERVICE_UNAVAILABLE, &state.startup_status());
+    };
+    let (status, reason) = match Box::pin(handle(running.node.clone())).await {
+        Ok(response) => return response,
+        Err(BackupError::Unavailable(reason)) => (StatusCode::SERVICE_UNAVAILABLE, reason),
+        Err(BackupError::Rejected(reason)) => (StatusCode::CONFLICT, reason),
+    };
+    rejection(status, &running.node.member_names().replace_ids(&reason))
+}
+
+pub(crate) async fn step<S: Store>(
+    State(state): State<AdminState<S>>,
+    JsonBody(step): JsonBody<BackupStep>,
+) -> Response {
+    on_node(&state, |node| async move {
+        match step {
+            BackupStep::Begin { max_pause_ms } => {
+                let moment = node.capture_moment(Duration::from_millis(max_pause_ms));
+                Ok(json(&begun(moment.await?)))
+            }
+            BackupStep::End {
+                snapshot,
+                taken_at_ms,
+            } => {
+                let Some(snapshot) = parse_snapshot(&snapshot) else {
+                    return Ok(rejection(StatusCode::BAD_REQUEST, "invalid snapshot ID"));
+                };
+                node.release_moment(snapshot).await;
+                let is_recorded = match taken_at_ms {
+                    Some(at_ms) => node.record_backup(Timestamp(at_ms)).await?,
+                    None => false,
+                };
+                Ok(json(&BackupEnded { is_recorded }))
+            }
+        }
+    })
+    .await
+}
+
+fn begun(moment: Moment) -> BackupBegun {
+    let groups = moment.groups.iter().map(|(node, position)| CapturedGroup {
+        node: node.to_string(),
+        term: position.term,
+        index: position.index,
+        clock_ms: position.clock_ms,
+    });
+    BackupBegun {
+        snapshot: hex::encode(moment.snapshot.0),
+        taken_at_ms: moment.taken_at.0,
+        paused_ms: moment.paused.as_micros().div_ceil(1000) as u64,
+        messages: moment.messages,
+        groups: groups.collect(),
+    }
+}
+
+#[derive(Debug, Deserialize)]
+pub(crate) struct PlaceQuery {
+    snapshot: String,
+    node: String,
+    group: u32,
+    #[serde(default)]
+    start: String,
+}
+
+impl PlaceQuery {
+    fn parse(&self) -> Option<ChunkPlace> {
+        Some(ChunkPlace {
+            snapshot: parse_snapshot(&self.snapshot)?,
+            node: parse_node_id(&self.node).ok()?,
+            group: GroupId(self.group),
+            start: hex::decode(&self.start).ok()?.into(),
+        })
+    }
+}
+
+fn parse_snapshot(text: &str) -> Option<SnapshotId> {
+    hex::decode(text).ok()?.try_into().ok().map(SnapshotId)
+}
+
+fn invalid_place() -> Response {
+    rejection(
+        StatusCode::BAD_REQUEST,
+        "invalid snapshot ID, node ID or start key",
+    )
+}
+
+pub(crate) async fn list_chunks<S: Store>(
+    State(state): State<AdminState<S>>,
+    Query(query): Query<PlaceQuery>,
+) -> Response {
+    let Some(place) = query.parse() else {
+        return invalid_place();
+    };
+    on_node(&state, |node| async move {
+        let page = node.list_chunks(place).await?;
+        let chunks = page.chunks.into_iter().map(|(start, chunk)| ListedChunk {
+            start: hex::encode(start),
+            digest: hex::encode(chunk.digest),
+            bytes: chunk.bytes,
+            table: chunk.table,
+            messages: chunk.messages,
+        });
+        Ok(json(&ChunkList {
+            chunks: chunks.collect(),
+            next: page.next.map(hex::encode),
+        }))
+    })
+    .await
+}
+
+pub(crate) async fn read_chunk<S: Store>(
+    State(state): State<AdminState<S>>,
+    Query(query): Query<PlaceQuery>,
+) -> Response {
+    let Some(place) = query.parse() else {
+        return invalid_place();
+    };
+    on_node(&state, |node| async move {
+        let chunk = node.read_chunk(place).await?;
+        Ok(([(header::CONTENT_TYPE, CHUNK_CONTENT_TYPE)], chunk).into_response())
+    })
+    .await
+}

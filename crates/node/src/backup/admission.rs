@@ -1,0 +1,174 @@
+//! Checks that the cluster can accept a backup, before a restore changes anything.
+
+use bytes::Bytes;
+use squorum_aws_client::kms::KmsError;
+use squorum_encryption::MasterKeyRing;
+use squorum_meta::command::RESTORED_BYTES_MAX;
+use squorum_queue::{Limits, Shard};
+use squorum_store::Store;
+use squorum_types::{Feature, NodeId, ShardId};
+
+use super::BackupError;
+use crate::node::Node;
+use crate::proposals::feature_levels;
+
+/// What a cluster needs to know about a backup in order to accept it.
+#[derive(Clone, Debug)]
+pub struct RestorePlan {
+    /// Identifies the backup. An unfinished restore with the same value is resumed.
+    pub backup: String,
+    pub feature_level: u32,
+    pub shard_count: u16,
+    pub bytes: u64,
+    pub metadata_bytes: u64,
+    /// The names of the master keys that the backup needs.
+    pub master_keys: Vec<String>,
+    pub wrapped_keys: Vec<WrappedKey>,
+    /// The cluster ID that the KMS requires in order to unwrap `wrapped_keys`.
+    pub kms_cluster_id: String,
+}
+
+/// A master key that a KMS has encrypted.
+#[derive(Clone, Debug)]
+pub struct WrappedKey {
+    pub id: String,
+    pub ciphertext: Bytes,
+}
+
+pub(super) fn not_empty() -> BackupError {
+    let reason = "the cluster has already held messages, so it cannot be restored; start a new \
+                  cluster with empty data directories and restore into that";
+    BackupError::Rejected(reason.to_owned())
+}
+
+impl<S: Store> Node<S> {
+    pub(super) fn check_compatible(&self, plan: &RestorePlan) -> Result<(), BackupError> {
+        let groups = &self.inner.gateway.groups;
+        let levels = feature_levels(self.inner.feature_level, &groups.meta, &groups.shards);
+        let needed = plan.feature_level.max(Feature::Restore.level());
+        let reason = if needed > levels.supported {
+            format!("the backup needs feature level {needed}; use a newer version of Squorum")
+        } else if needed > levels.meta {
+            format!(
+                "restoring needs feature level {needed}, but the cluster is at level {}; upgrade \
+                 every node and run `squorum upgrade finish`",
+                levels.meta
+            )
+        } else if needed > levels.lowest {
+            let reason = format!("the shards have not reached feature level {needed} yet");
+            return Err(BackupError::Unavailable(reason));
+        } else if usize::from(plan.shard_count) != groups.shards.len() {
+            format!(
+                "the backup has {0} shards, but the cluster has {1}; create a new cluster with \
+                 --shards {0}",
+                plan.shard_count,
+                groups.shards.len()
+            )
+        } else if plan.metadata_bytes > RESTORED_BYTES_MAX {
+            let limit_mib = RESTORED_BYTES_MAX >> 20;
+            format!("the backup's metadata exceeds the limit of {limit_mib} MiB")
+        } else {
+            return Ok(());
+        };
+        Err(BackupError::Rejected(reason))
+    }
+
+    /// Checks the local replicas, so that a mistaken restore normally does not interrupt clients.
+    /// Each shard checks again when it is closed.
+    pub(super) async fn check_empty(&self) -> Result<(), BackupError> {
+        let gateway = &self.inner.gateway;
+        let (store, shard_count) = (gateway.groups.store.clone(), gateway.cluster.shard_count);
+        let check = gateway.snapshots.apply_on.run(move || {
+            let snapshot = store.snapshot();
+            for id in (0..shard_count).map(ShardId) {
+                if Shard::open(&snapshot, id, Limits::default())?.has_held_messages(&snapshot)? {
+                    return Err(not_empty());
+                }
+            }
+            Ok(())
+        });
+        check.await
+    }
+
+    pub(super) fn check_space(&self, plan: &RestorePlan) -> Result<(), BackupError> {
+        match self.inner.gateway.disks.fullest() {
+            Some((node, usable_bytes)) if usable_bytes < plan.bytes => {
+                Err(BackupError::Rejected(format!(
+                    "the backup holds {} MiB, but node {node} has space for only {} MiB",
+                    plan.bytes.div_ceil(1 << 20),
+                    usable_bytes >> 20
+                )))
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// Checks that every reachable member has the backup's master keys, or can get them from a KMS.
+    pub(super) async fn check_keys(&self, plan: &RestorePlan) -> Result<(), BackupError> {
+        let unwrapped = self.unwrap_keys(plan).await?.keys();
+        let gateway = &self.inner.gateway;
+        let own_keys = gateway.records.master_keys().unwrap_or_default();
+        let own_names = Vec::from_iter(own_keys.names().map(str::to_owned));
+        let own = (
+            gateway.cluster.view.node(),
+            own_names,
+            gateway.encryptor.kms_options.is_some(),
+        );
+        let members = gateway.cluster.membership.get();
+        let reports = members
+            .active()
+            .filter_map(|node| gateway.cluster.view.report(node));
+        let others = reports.filter(|it| it.node != own.0);
+        let others = others.map(|it| {
+            (
+                it.node,
+                it.master_keys.clone(),
+                !it.encryption.kms_key.is_empty(),
+            )
+        });
+        for (node, names, has_kms) in [own.clone()].into_iter().chain(others) {
+            for name in &plan.master_keys {
+                match unwrapped.names().any(|it| it == name) {
+                    true if !has_kms => return Err(lacks_kms(node)),
+                    false if !names.contains(name) => {
+                        return Err(BackupError::Rejected(format!(
+                            "the backup is encrypted with the master key {name}, which node {node} \
+                             does not have; start every node with a --master-key-file that \
+                             contains it"
+                        )));
+                    }
+                    _ => {}
+                }
+            }
+        }
+        Ok(())
+    }
+
+    async fn unwrap_keys(&self, plan: &RestorePlan) -> Result<MasterKeyRing, BackupError> {
+        let (gateway, ring) = (&self.inner.gateway, MasterKeyRing::default());
+        for WrappedKey { id, ciphertext } in &plan.wrapped_keys {
+            let options = gateway.encryptor.kms_options.as_ref();
+            let kms = &options
+                .ok_or_else(|| lacks_kms(gateway.cluster.view.node()))?
+                .kms;
+            let decrypted = kms.decrypt(ciphertext, &plan.kms_cluster_id).await;
+            let decrypted = decrypted.map_err(|error| {
+                let reason =
+                    format!("the KMS cannot decrypt the backup's master key {id}: {error}");
+                match error {
+                    KmsError::Unavailable(_) => BackupError::Unavailable(reason),
+                    KmsError::Rejected(_) => BackupError::Rejected(reason),
+                }
+            })?;
+            ring.add(id, &decrypted.key);
+        }
+        Ok(ring)
+    }
+}
+
+fn lacks_kms(node: NodeId) -> BackupError {
+    BackupError::Rejected(format!(
+        "the backup's master key is protected by a KMS, which node {node} does not use; start \
+         every node with the --kms-endpoint and --kms-key of the original cluster"
+    ))
+}

@@ -1,0 +1,224 @@
+//! Combines the replicas of stopped nodes into one consistent state, from which a backup can be
+//! written. This is the way back after a cluster has lost its majority.
+
+use prost::Message;
+use squorum_backup::repair::{self, Effects};
+use squorum_backup::{FormatError, Outline, Position};
+use squorum_cluster::{ClusterRecord, read_record};
+use squorum_consensus::{EntryLog, applied_in, proposal_of};
+use squorum_log::LogId;
+use squorum_meta::{ClusterMembership, Meta, read};
+use squorum_proto::{meta, queue};
+use squorum_queue::backup::Summary;
+use squorum_queue::{Limits, Shard};
+use squorum_store::{Overlay, Store, StoreError};
+use squorum_types::{GroupId, ShardId, Timestamp};
+use thiserror::Error;
+
+/// Amount of log that is read and applied at a time.
+const REPLAY_BYTES: usize = 8 << 20;
+
+/// The storage of a stopped node. Salvaging writes to `store`, so it must be a private copy.
+#[derive(Debug)]
+pub struct Survivor<S, L> {
+    /// Identifies the survivor in error messages.
+    pub name: String,
+    pub log: L,
+    pub store: S,
+}
+
+/// The most recent state of each group that any survivor had, after the repairs.
+#[derive(Debug)]
+pub struct Salvaged<S> {
+    /// The metadata group, followed by the shards.
+    pub groups: Vec<SalvagedGroup<S>>,
+    /// The wall-clock time of the most recent entry in any group.
+    pub last_write_at: Timestamp,
+    pub membership: ClusterMembership,
+    pub messages: u64,
+    pub effects: Effects,
+}
+
+#[derive(Debug)]
+pub struct SalvagedGroup<S> {
+    /// The index of the survivor that had the most recent log.
+    pub survivor: usize,
+    /// The store that holds the group's rows.
+    pub store: S,
+    pub position: Position,
+}
+
+#[derive(Debug, Error)]
+pub enum SalvageError {
+    #[error("{0} does not belong to a cluster")]
+    NoCluster(String),
+    #[error("{0} and {1} belong to different clusters")]
+    DifferentClusters(String, String),
+    #[error("none of the data directories has any data of {0}")]
+    MissingGroup(GroupId),
+    #[error("the cluster was being restored from a backup; restore that backup again instead")]
+    Restoring,
+    #[error("cannot read {group} from {name}: {reason}")]
+    Replica {
+        name: String,
+        group: GroupId,
+        reason: String,
+    },
+    #[error("cannot combine the replicas: {0}")]
+    Repair(#[from] FormatError),
+}
+
+impl From<StoreError> for SalvageError {
+    fn from(error: StoreError) -> SalvageError {
+        SalvageError::Repair(error.into())
+    }
+}
+
+/// Takes each group from the survivor with the most recent log, and repairs the result. `on_group` is
+/// called with the index of each group and the number of groups, before that group is read.
+pub fn salvage<S: Store, L: EntryLog>(
+    survivors: &[Survivor<S, L>],
+    on_group: impl Fn(u32, u32),
+) -> Result<Salvaged<S>, SalvageError> {
+    let (record, mut groups) = (common_record(survivors)?, Vec::new());
+    for group in record.groups() {
+        on_group(group.0, u32::from(record.shard_count) + 1);
+        groups.push(salvage_group(survivors, group)?);
+    }
+    let store_of = |shard: ShardId| &groups[usize::from(shard.0) + 1].store;
+    let meta_store = &groups[0].store;
+    let outline = Outline::read(meta_store, |shard| Summary::read(store_of(shard), shard))?;
+    if outline.restore.is_in_progress() {
+        return Err(SalvageError::Restoring);
+    }
+
+    let plan = repair::plan(&outline);
+    let mut meta = Meta::open(meta_store).map_err(StoreError::from)?;
+    let mut txn = Overlay::new(meta_store);
+    for repair in &plan.meta {
+        meta.repair(&mut txn, repair).map_err(StoreError::from)?;
+    }
+    txn.commit()?;
+    for (shard, repair) in &plan.shards {
+        let mut txn = Overlay::new(store_of(*shard));
+        Shard::open(&txn, *shard, Limits::default())?.repair(&mut txn, repair)?;
+        txn.commit()?;
+    }
+
+    let walls = outline
+        .shards
+        .iter()
+        .map(|it| it.clock_ms.saturating_add_signed(it.wall_ahead_ms));
+    let last_write_ms = walls.fold(
+        meta.clock().0.saturating_add_signed(meta.wall_ahead_ms()),
+        u64::max,
+    );
+    let membership = read::membership(meta_store)?;
+    for (group, shard) in groups[1..].iter_mut().zip(&outline.shards) {
+        group.position.clock_ms = last_write_ms.saturating_add_signed(-shard.wall_ahead_ms);
+    }
+    Ok(Salvaged {
+        groups,
+        last_write_at: Timestamp(last_write_ms),
+        membership,
+        messages: outline
+            .queue_counts()
+            .iter()
+            .map(|it| it.visible + it.in_flight + it.delayed)
+            .sum(),
+        effects: plan.effects,
+    })
+}
+
+fn common_record<S: Store, L>(survivors: &[Survivor<S, L>]) -> Result<ClusterRecord, SalvageError> {
+    let mut first: Option<(&str, ClusterRecord)> = None;
+    for Survivor { name, store, .. } in survivors {
+        let record = read_record(store)?.ok_or_else(|| SalvageError::NoCluster(name.clone()))?;
+        let id = record.cluster_id;
+        let (other, known) = first.get_or_insert((name, record));
+        if known.cluster_id != id {
+            return Err(SalvageError::DifferentClusters(
+                (*other).to_owned(),
+                name.clone(),
+            ));
+        }
+    }
+    first
+        .map(|(_, record)| record)
+        .ok_or(SalvageError::MissingGroup(GroupId::META))
+}
+
+fn salvage_group<S: Store, L: EntryLog>(
+    survivors: &[Survivor<S, L>],
+    group: GroupId,
+) -> Result<SalvagedGroup<S>, SalvageError> {
+    let failed = |index: usize, reason: String| SalvageError::Replica {
+        name: survivors[index].name.clone(),
+        group,
+        reason,
+    };
+    let mut candidates = Vec::new();
+    for (index, survivor) in survivors.iter().enumerate() {
+        let applied = applied_in(&survivor.store, group);
+        let applied = applied.map_err(|error| failed(index, error.to_string()))?;
+        // The state is ahead of the log if the node stopped just after it installed a snapshot.
+        let last = survivor.log.state(group).last.max(applied);
+        candidates.extend(last.map(|last| (last, index, applied)));
+    }
+    let (last, index, applied) = candidates
+        .into_iter()
+        .max()
+        .ok_or(SalvageError::MissingGroup(group))?;
+    replay(&survivors[index], group, applied, last)
+        .map_err(|error| failed(index, error.to_string()))?;
+    Ok(SalvagedGroup {
+        survivor: index,
+        store: survivors[index].store.clone(),
+        position: Position {
+            term: last.term,
+            index: last.index,
+            clock_ms: 0,
+        },
+    })
+}
+
+/// Applies the rest of the log. This includes entries that the survivor did not know to be
+/// committed, because the lost leader may already have acknowledged them.
+fn replay<S: Store, L: EntryLog>(
+    Survivor { log, store, .. }: &Survivor<S, L>,
+    group: GroupId,
+    applied: Option<LogId>,
+    last: LogId,
+) -> Result<(), Box<dyn std::error::Error>> {
+    let mut machine = match group.shard() {
+        Some(id) => Machine::Shard(Box::new(Shard::open(store, id, Limits::default())?)),
+        None => Machine::Meta(Box::new(Meta::open(store)?)),
+    };
+    let mut next = applied.map_or(0, |applied| applied.index + 1);
+    while next <= last.index {
+        let entries = log.read(group, next..last.index + 1, REPLAY_BYTES)?;
+        if entries.first().is_none_or(|entry| entry.id.index != next) {
+            return Err(format!("log entry {next} is missing").into());
+        }
+        next += entries.len() as u64;
+        let mut txn = Overlay::new(store);
+        for entry in entries {
+            match (proposal_of(entry)?, &mut machine) {
+                (Some(entry), Machine::Shard(shard)) => {
+                    shard.apply(&mut txn, &queue::Entry::decode(entry)?, false)?;
+                }
+                (Some(entry), Machine::Meta(meta)) => {
+                    meta.apply(&mut txn, &meta::Entry::decode(entry)?)?;
+                }
+                (None, _) => {}
+            }
+        }
+        txn.commit()?;
+    }
+    Ok(())
+}
+
+enum Machine {
+    Meta(Box<Meta>),
+    Shard(Box<Shard>),
+}

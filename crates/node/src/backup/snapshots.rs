@@ -1,0 +1,181 @@
+//! Holds snapshots of the state store while a backup reads them.
+
+use std::collections::VecDeque;
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use parking_lot::Mutex;
+use squorum_backup::chunk::{self, Piece};
+use squorum_consensus::ApplyOn;
+use squorum_proto::gateway::{ChunksRequest, ListChunksResponse, ListedChunk, ReadChunkResponse};
+use squorum_store::{StoreError, View};
+use squorum_types::GroupId;
+use tokio::sync::Semaphore;
+use tokio::time::{Instant, sleep};
+
+use super::leader::PausedGroup;
+
+/// Maximum number of snapshots. Taking another one releases the oldest.
+const SNAPSHOTS_MAX: usize = 4;
+/// A snapshot keeps deleted rows on disk, so it is released once it has not been read for this long.
+const IDLE_TIMEOUT: Duration = Duration::from_secs(120);
+const CHECK_INTERVAL: Duration = Duration::from_secs(1);
+/// Maximum number of chunks in one response to `ListChunks`.
+const PAGE_CHUNKS: usize = 8;
+/// Maximum number of concurrent reads, which limits the CPU time that backups take from clients.
+const READS_MAX: usize = 2;
+
+const RELEASED: &str = "it no longer holds the snapshot, because it restarted, the backup stalled \
+                        for two minutes, or several newer backups have started";
+pub(super) const DISK_TIGHT: &str =
+    "its disk is nearly full, and a backup would keep it from freeing space";
+
+type ReadPiece = dyn Fn(GroupId, &[u8]) -> Result<Option<(Piece, Bytes)>, StoreError> + Send + Sync;
+
+pub(crate) struct HeldSnapshots {
+    pub(super) apply_on: ApplyOn,
+    held: Mutex<VecDeque<Held>>,
+    reads: Semaphore,
+}
+
+struct Held {
+    id: Bytes,
+    /// Reads from the snapshot, or explains why it was released.
+    read: Result<Arc<ReadPiece>, &'static str>,
+    /// The groups that are waiting for the second round of the pause.
+    paused: Option<Vec<PausedGroup>>,
+    /// The groups that this node led when the snapshot was taken.
+    groups: Vec<GroupId>,
+    used_at: Instant,
+}
+
+impl HeldSnapshots {
+    pub(crate) fn new(apply_on: ApplyOn) -> HeldSnapshots {
+        HeldSnapshots {
+            apply_on,
+            held: Mutex::default(),
+            reads: Semaphore::new(READS_MAX),
+        }
+    }
+
+    /// Holds a snapshot until it is released, becomes idle, or `is_disk_tight` returns `true`.
+    pub(super) fn hold(
+        self: &Arc<Self>,
+        id: Bytes,
+        snapshot: impl View + Send + Sync + 'static,
+        paused: Vec<PausedGroup>,
+        is_disk_tight: impl Fn() -> bool + Send + 'static,
+    ) {
+        let mut held = self.held.lock();
+        if held.len() == SNAPSHOTS_MAX {
+            held.pop_front();
+        }
+        held.push_back(Held {
+            id: id.clone(),
+            read: Ok(Arc::new(move |group, start: &[u8]| {
+                chunk::read(&snapshot, group, start)
+            })),
+            groups: paused.iter().map(|group| group.id).collect(),
+            paused: Some(paused),
+            used_at: Instant::now(),
+        });
+        let snapshots = Arc::downgrade(self);
+        tokio::spawn(async move {
+            loop {
+                sleep(CHECK_INTERVAL).await;
+                let snapshots = snapshots.upgrade();
+                if !snapshots.is_some_and(|it| it.keep(&id, is_disk_tight())) {
+                    return;
+                }
+            }
+        });
+    }
+
+    /// Releases the snapshot if it should no longer be held. Returns `true` if it is still held.
+    fn keep(&self, id: &[u8], is_disk_tight: bool) -> bool {
+        let is_kept = self.with(id, |held| {
+            if is_disk_tight {
+                held.read = Err(DISK_TIGHT);
+            } else if held.used_at.elapsed() >= IDLE_TIMEOUT {
+                held.read = Err(RELEASED);
+            }
+            held.read.is_ok()
+        });
+        is_kept == Ok(true)
+    }
+
+    fn with<T>(&self, id: &[u8], change: impl FnOnce(&mut Held) -> T) -> Result<T, &'static str> {
+        let mut held = self.held.lock();
+        held.iter_mut()
+            .find(|held| held.id == id)
+            .map(change)
+            .ok_or(RELEASED)
+    }
+
+    pub(super) fn take_paused(&self, id: &[u8]) -> Result<Vec<PausedGroup>, &'static str> {
+        self.with(id, |held| held.paused.take())?.ok_or(RELEASED)
+    }
+
+    pub(crate) fn release(&self, id: &[u8]) {
+        self.held.lock().retain(|held| held.id != id);
+    }
+
+    pub(crate) async fn list_chunks(&self, request: ChunksRequest) -> ListChunksResponse {
+        let listed = self.read(request, |read, group, start| {
+            let (mut chunks, mut next) = (Vec::new(), Some(start));
+            while let Some(start) = next.take_if(|_| chunks.len() < PAGE_CHUNKS)
+                && let Some((piece, following)) = read(group, &start)?
+            {
+                let (reference, start) = (Some(piece.reference()), piece.start);
+                chunks.push(ListedChunk { reference, start });
+                next = Some(following);
+            }
+            Ok((chunks, next))
+        });
+        let ((chunks, next), failure) = or_failure(listed.await);
+        ListChunksResponse {
+            chunks,
+            next,
+            failure,
+        }
+    }
+
+    pub(crate) async fn read_chunk(&self, request: ChunksRequest) -> ReadChunkResponse {
+        let found = self.read(request, |read, group, start| {
+            Ok(read(group, &start)?
+                .map(|(piece, _)| piece.contents)
+                .unwrap_or_default())
+        });
+        let (chunk, failure) = or_failure(found.await);
+        ReadChunkResponse { chunk, failure }
+    }
+
+    async fn read<T: Send + 'static>(
+        &self,
+        request: ChunksRequest,
+        work: impl FnOnce(&ReadPiece, GroupId, Bytes) -> Result<T, StoreError> + Send + 'static,
+    ) -> Result<T, String> {
+        let group = GroupId(request.group);
+        let read = self.with(&request.snapshot, |held| {
+            held.used_at = Instant::now();
+            match held.groups.contains(&group) {
+                true => held.read.clone(),
+                false => Err("its snapshot does not include the group"),
+            }
+        })??;
+        let _permit = self.reads.acquire().await;
+        let result = self
+            .apply_on
+            .run(move || work(&*read, group, request.start));
+        result.await.map_err(|error| error.to_string())
+    }
+}
+
+/// Splits a result into the fields of an RPC response, in which an empty failure means success.
+pub(super) fn or_failure<T: Default>(result: Result<T, String>) -> (T, String) {
+    match result {
+        Ok(value) => (value, String::new()),
+        Err(failure) => (T::default(), failure),
+    }
+}

@@ -1,0 +1,47 @@
+//! Empties this node's caches after a restore, and then lets it serve requests again.
+
+use std::time::Duration;
+
+use squorum_cluster::stopped;
+use squorum_store::Store;
+use tokio::sync::watch;
+use tokio::time::sleep;
+
+use crate::operations::{Gateway, WeakGateway};
+
+const STARTUP_INTERVAL: Duration = Duration::from_millis(20);
+
+pub(crate) struct RestoreFollower<S> {
+    pub(crate) gateway: WeakGateway<S>,
+}
+
+impl<S: Store> RestoreFollower<S> {
+    pub(crate) async fn run(self, mut shutdown: watch::Receiver<bool>) {
+        let follow = async {
+            loop {
+                match self.gateway.get() {
+                    Some(gateway) => adopt_next_restore(&gateway).await,
+                    None => sleep(STARTUP_INTERVAL).await,
+                }
+            }
+        };
+        tokio::select! {
+            () = follow => {}
+            () = stopped(&mut shutdown) => {}
+        }
+    }
+}
+
+async fn adopt_next_restore<S: Store>(gateway: &Gateway<S>) {
+    let meta = &gateway.groups.meta;
+    let restore = meta.fence.next_finished().await;
+    let kms_cluster_id = restore.kms_cluster_id.unwrap_or(gateway.cluster.id);
+    gateway.encryptor.forget_keys(kms_cluster_id).await;
+    gateway.cluster_keys.forget_cached();
+    gateway.activity.traffic.forget_queues();
+    if let Some(stored_bytes) = &gateway.quotas.stored_bytes {
+        stored_bytes.forget_owners();
+    }
+    meta.fence.adopt(restore.number);
+    meta.wake_workers();
+}

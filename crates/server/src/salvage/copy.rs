@@ -1,0 +1,102 @@
+//! Opens a private copy of a data directory.
+//!
+//! Opening the log or the state store runs their recovery, which writes to them. The copy therefore
+//! has its own log and its own RocksDB metadata. RocksDB never modifies a table file, so those files,
+//! which hold nearly all of the data, are only linked.
+
+use std::fs::{self, File, Permissions};
+use std::io;
+use std::os::unix::fs::{PermissionsExt, symlink};
+use std::path::Path;
+use std::sync::Arc;
+
+use anyhow::{Context, bail};
+use rustix::fs::{FlockOperation, flock};
+use squorum_log::{Log, RealFileSystem};
+use squorum_node::backup::salvage::Survivor;
+use squorum_store::Store;
+use squorum_store_rocksdb::RocksStore;
+use squorum_types::NodeId;
+use tempfile::TempDir;
+
+use crate::data_directory::DataDirectory;
+
+pub(super) struct PrivateCopy {
+    pub(super) node: NodeId,
+    pub(super) survivor: Survivor<RocksStore, Log>,
+    /// Keeps a node from starting on the original directory and deleting the linked files.
+    pub(super) lock: Option<File>,
+}
+
+pub(super) fn private_directory(parent: &Path) -> io::Result<TempDir> {
+    let mut builder = tempfile::Builder::new();
+    builder
+        .prefix("squorum-salvage-")
+        .permissions(Permissions::from_mode(0o700));
+    builder.tempdir_in(parent)
+}
+
+impl PrivateCopy {
+    pub(super) fn open(path: &Path, copy: &Path) -> anyhow::Result<PrivateCopy> {
+        let name = path.display().to_string();
+        let original = DataDirectory::existing(path)?;
+        let Some(node) = original.stored_node_id()? else {
+            bail!("{name} is not a data directory, because it has no node-id file");
+        };
+        let lock =
+            lock_shared(&original.log().join("LOCK")).map_err(|error| match error.kind() {
+                io::ErrorKind::WouldBlock => {
+                    anyhow::anyhow!("a node is running on {name}; stop it first")
+                }
+                _ => anyhow::Error::new(error).context(format!("cannot lock {name}")),
+            })?;
+        let (log, state) = (copy.join("log"), copy.join("state"));
+        let copied =
+            copy_files(&original.log(), &log).and_then(|()| copy_files(&original.state(), &state));
+        copied.with_context(|| format!("cannot copy {name} to {}", copy.display()))?;
+
+        let store = RocksStore::open(&state, &squorum_store_rocksdb::Options::default());
+        let store = store.with_context(|| format!("cannot open the state store of {name}"))?;
+        // A compaction would rewrite the linked files, and so copy them.
+        store.allow_compactions(false)?;
+        let log = Log::open(
+            Arc::new(RealFileSystem),
+            log,
+            squorum_log::Options::default(),
+        );
+        let log = log.with_context(|| format!("cannot open the write-ahead log of {name}"))?;
+        Ok(PrivateCopy {
+            node,
+            survivor: Survivor { name, log, store },
+            lock,
+        })
+    }
+}
+
+/// Returns `None` if there is no lock file, which some tools leave out when they copy a directory.
+fn lock_shared(path: &Path) -> io::Result<Option<File>> {
+    let file = match File::open(path) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
+        file => file?,
+    };
+    flock(&file, FlockOperation::NonBlockingLockShared)?;
+    Ok(Some(file))
+}
+
+fn copy_files(from: &Path, to: &Path) -> io::Result<()> {
+    fs::create_dir_all(to)?;
+    for entry in fs::read_dir(from)? {
+        let entry = entry?;
+        let (original, copy) = (entry.path(), to.join(entry.file_name()));
+        if original
+            .extension()
+            .is_some_and(|extension| extension == "sst")
+        {
+            symlink(&original, &copy)?;
+        } else if original.is_file() {
+            // `fs::copy` would keep the permissions of a read-only original.
+            io::copy(&mut File::open(&original)?, &mut File::create(&copy)?)?;
+        }
+    }
+    Ok(())
+}

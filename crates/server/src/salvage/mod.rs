@@ -1,0 +1,112 @@
+//! Reads the data directories of stopped nodes for `squorum backup salvage`.
+
+mod copy;
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context, bail};
+use bytes::Bytes;
+use squorum_cli::backup::{Salvaged, SalvagedGroup};
+use squorum_node::backup::salvage::salvage;
+use squorum_repository::{Capture, ChunkPage, LocalSource, Progress, RepositoryError, Source};
+use squorum_store_rocksdb::RocksStore;
+use squorum_types::GroupId;
+use tempfile::TempDir;
+
+use self::copy::PrivateCopy;
+
+pub(crate) fn read_survivors(
+    directories: &[PathBuf],
+    scratch: &Path,
+    progress: &dyn Progress,
+) -> Result<Salvaged, String> {
+    read(directories, scratch, progress).map_err(|error| format!("{error:#}"))
+}
+
+fn read(
+    directories: &[PathBuf],
+    scratch: &Path,
+    progress: &dyn Progress,
+) -> anyhow::Result<Salvaged> {
+    let scratch = copy::private_directory(scratch).with_context(|| {
+        format!(
+            "cannot create a temporary directory in {}",
+            scratch.display()
+        )
+    })?;
+    let (mut nodes, mut survivors, mut locks) = (BTreeMap::new(), Vec::new(), Vec::new());
+    for (index, directory) in directories.iter().enumerate() {
+        let copy = PrivateCopy::open(directory, &scratch.path().join(index.to_string()))?;
+        if let Some(other) = nodes.insert(copy.node, directory) {
+            bail!(
+                "{} and {} belong to the same node",
+                other.display(),
+                directory.display()
+            );
+        }
+        survivors.push(copy.survivor);
+        locks.push(copy.lock);
+    }
+    let salvaged = salvage(&survivors, |group, groups| match group {
+        0 => progress.start(groups.into()),
+        _ => progress.advance(1),
+    });
+    for survivor in &survivors {
+        survivor.log.clone().close()?;
+    }
+    let salvaged = salvaged?;
+
+    let groups = (0..).map(GroupId).zip(&salvaged.groups);
+    let groups = groups.map(|(id, group)| SalvagedGroup {
+        name: id.to_string(),
+        directory: survivors[group.survivor].name.clone(),
+        term: group.position.term,
+        index: group.position.index,
+    });
+    let members = salvaged.membership.active().count();
+    let lost = salvaged
+        .membership
+        .active()
+        .filter(|node| !nodes.contains_key(node));
+    let capture = Capture {
+        taken_at: salvaged.last_write_at,
+        is_salvaged: true,
+        messages: salvaged.messages,
+        positions: salvaged.groups.iter().map(|group| group.position).collect(),
+    };
+    let stores = salvaged.groups.iter().map(|group| group.store.clone());
+    Ok(Salvaged {
+        groups: groups.collect(),
+        members,
+        has_every_write: lost.count() * 2 <= members,
+        source: Box::new(Survivors {
+            source: LocalSource::new(capture, stores.collect()),
+            _locks: locks,
+            _scratch: scratch,
+        }),
+        effects: salvaged.effects,
+    })
+}
+
+/// Keeps the private copies for as long as they are being read. The fields are dropped in order, so
+/// the stores are closed before their files are deleted.
+struct Survivors {
+    source: LocalSource<RocksStore>,
+    _locks: Vec<Option<std::fs::File>>,
+    _scratch: TempDir,
+}
+
+impl Source for Survivors {
+    fn capture(&mut self) -> Result<Capture, RepositoryError> {
+        self.source.capture()
+    }
+
+    fn list(&mut self, group: GroupId, start: &Bytes) -> Result<ChunkPage, RepositoryError> {
+        self.source.list(group, start)
+    }
+
+    fn read(&mut self, group: GroupId, start: &Bytes) -> Result<Bytes, RepositoryError> {
+        self.source.read(group, start)
+    }
+}

@@ -1,0 +1,158 @@
+//! What a backup contains, apart from its messages.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use bytes::Bytes;
+use squorum_meta::{Cluster, ClusterId, Meta, QueueRecord, RestoreState, read};
+use squorum_proto::backup::{ChunkReference, Group, Manifest, QueueCounts};
+use squorum_proto::identity::{EncryptionRecord, ServiceKey, ServiceKeys};
+use squorum_queue::backup::{Summary, is_summary_table};
+use squorum_records::{RecordKey, RecordKind, encrypted_by};
+use squorum_store::memory::MemoryStore;
+use squorum_store::{Store, StoreError, View, WriteBatch, typed};
+use squorum_types::{GroupId, QueueId, ShardId, Timestamp};
+
+use crate::{FormatError, chunk};
+
+/// Collects, in memory, the chunks that are needed to build an [`Outline`]. Their size does not
+/// depend on the number of messages.
+#[derive(Debug, Default)]
+pub struct Skeleton(MemoryStore);
+
+impl Skeleton {
+    pub fn needs(group: GroupId, chunk: &ChunkReference) -> bool {
+        group == GroupId::META || u8::try_from(chunk.table).is_ok_and(is_summary_table)
+    }
+
+    pub fn add(&mut self, group: GroupId, contents: Bytes) -> Result<(), FormatError> {
+        let mut batch = WriteBatch::new();
+        for row in chunk::decode(contents)? {
+            batch.put([&group.0.to_be_bytes(), &row.key[..]].concat(), row.value);
+        }
+        Ok(self.0.commit(batch)?)
+    }
+
+    /// Opens the collected rows with the state machines.
+    pub fn outline(&self) -> Result<Outline, FormatError> {
+        Outline::read(&self.0, |shard| Summary::read(&self.0, shard))
+    }
+}
+
+/// The queues, counters and keys of a backup.
+#[derive(Debug)]
+pub struct Outline {
+    pub cluster: Cluster,
+    pub restore: RestoreState,
+    pub next_queue_id: u64,
+    /// The queues that have not been deleted.
+    pub queues: BTreeMap<QueueId, QueueRecord>,
+    /// The number of each queue's latest move task.
+    pub move_tasks: BTreeMap<QueueId, u64>,
+    pub shards: Vec<Summary>,
+    pub keys: NeededKeys,
+}
+
+/// The keys that a cluster must have in order to read a backup.
+#[derive(Clone, Debug)]
+pub struct NeededKeys {
+    /// The names of the master keys, in the form `ID/FINGERPRINT`.
+    pub names: BTreeSet<String>,
+    /// The wrapped form of those master keys that a KMS generated.
+    pub wrapped: Vec<ServiceKey>,
+    /// The cluster ID that the KMS requires in order to unwrap them.
+    pub kms_cluster_id: ClusterId,
+}
+
+impl Outline {
+    pub fn read<V: View>(
+        meta: &V,
+        read_shard: impl Fn(ShardId) -> Result<Summary, StoreError>,
+    ) -> Result<Outline, FormatError> {
+        let machine = Meta::open(meta).map_err(StoreError::from)?;
+        let missing = || FormatError::Invalid("the metadata is empty".to_owned());
+        let cluster = machine.cluster().ok_or_else(missing)?.clone();
+        let restore = RestoreState::read(meta)?;
+        let (mut queues, mut move_tasks) = (BTreeMap::new(), BTreeMap::new());
+        for record in read::queues(meta, None, usize::MAX)? {
+            let id = record.info.id;
+            move_tasks.extend(
+                read::move_tasks(meta, id)?
+                    .first()
+                    .map(|it| (id, it.number)),
+            );
+            queues.insert(id, record);
+        }
+        let shards = (0..cluster.shard_count).map(ShardId).map(read_shard);
+        Ok(Outline {
+            keys: needed_keys(meta, restore.kms_cluster_id.unwrap_or(cluster.id))?,
+            next_queue_id: machine.next_queue_id(),
+            shards: shards.collect::<Result<_, _>>()?,
+            cluster,
+            restore,
+            queues,
+            move_tasks,
+        })
+    }
+
+    /// Returns each shard together with its ID.
+    pub fn shards(&self) -> impl Iterator<Item = (ShardId, &Summary)> + Clone {
+        (0..).map(ShardId).zip(&self.shards)
+    }
+
+    pub fn queue_counts(&self) -> Vec<QueueCounts> {
+        let counts = |(id, record): (&QueueId, &QueueRecord)| QueueCounts {
+            id: id.0,
+            arn: record.info.arn().to_string(),
+            ..QueueCounts::default()
+        };
+        let queues = self.queues.iter().map(|queue| (*queue.0, counts(queue)));
+        let mut queues = BTreeMap::from_iter(queues);
+        for (id, row) in self.shards.iter().flat_map(|shard| &shard.partitions) {
+            if let Some(counts) = queues.get_mut(&id.queue) {
+                counts.visible += row.visible;
+                counts.in_flight += row.in_flight;
+                counts.delayed += row.delayed;
+            }
+        }
+        queues.into_values().collect()
+    }
+
+    pub fn manifest(&self, taken_at: Timestamp, is_salvaged: bool, groups: Vec<Group>) -> Manifest {
+        Manifest {
+            taken_at_ms: taken_at.0,
+            cluster_id: Bytes::copy_from_slice(&self.cluster.id.0),
+            feature_level: self.cluster.feature_level.minimum,
+            version: env!("CARGO_PKG_VERSION").to_owned(),
+            is_salvaged,
+            groups,
+            queues: self.queue_counts(),
+            master_keys: self.keys.names.iter().cloned().collect(),
+        }
+    }
+}
+
+/// Finds the current master key, and any older ones that still encrypt a record.
+fn needed_keys<V: View>(meta: &V, kms_cluster_id: ClusterId) -> Result<NeededKeys, StoreError> {
+    let value = |key: RecordKey| Ok::<_, StoreError>(read::record(meta, key.as_bytes())?.unzip().1);
+    let encryption = value(RecordKey::encryption())?.map(typed::decode::<EncryptionRecord>);
+    let mut names = BTreeSet::from_iter(encryption.transpose()?.map(|it| it.master_key));
+    for all in RecordKind::SECRET.map(RecordKey::all_of) {
+        let rows = read::records(meta, all.as_bytes()..&all.end(), usize::MAX)?;
+        names.extend(
+            rows.iter()
+                .filter_map(|row| Some(encrypted_by(&row.value)?.to_owned())),
+        );
+    }
+    let stored: ServiceKeys = typed::decode(value(RecordKey::service_keys())?.unwrap_or_default())?;
+    let mut wrapped = stored.keys;
+    wrapped.retain(|key| {
+        names
+            .iter()
+            .any(|name| name.split('/').next() == Some(&key.id))
+    });
+    Ok(NeededKeys {
+        names,
+        wrapped,
+        kms_cluster_id,
+    })
+}

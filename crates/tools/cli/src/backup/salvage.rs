@@ -1,0 +1,163 @@
+//! `squorum backup salvage`.
+
+use std::path::{Path, PathBuf};
+
+use clap::Args;
+use serde::{Deserialize, Serialize};
+use squorum_backup::repair::Effects;
+use squorum_repository::{CreateOptions, Location, Progress, Source};
+
+use super::progress::Bar;
+use super::s3::S3Arguments;
+use super::summary::{Summary, count};
+use super::{Failure, Report};
+use crate::table;
+
+/// Reads the given data directories, using a directory for temporary files. Progress is measured in
+/// Raft groups.
+pub type Salvage = fn(&[PathBuf], &Path, &dyn Progress) -> Result<Salvaged, String>;
+
+/// The combined state of the surviving nodes.
+pub struct Salvaged {
+    pub source: Box<dyn Source>,
+    pub groups: Vec<SalvagedGroup>,
+    pub members: usize,
+    /// Whether every possible majority of the cluster includes one of the survivors.
+    pub has_every_write: bool,
+    pub effects: Effects,
+}
+
+impl std::fmt::Debug for Salvaged {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Salvaged")
+            .field("groups", &self.groups)
+            .finish_non_exhaustive()
+    }
+}
+
+#[derive(Debug, Serialize, Deserialize)]
+pub struct SalvagedGroup {
+    pub name: String,
+    /// The data directory that had the group's most recent log.
+    pub directory: String,
+    pub term: u64,
+    pub index: u64,
+}
+
+#[derive(Debug, Args)]
+pub(super) struct SalvageArguments {
+    /// The data directories of all surviving nodes
+    #[arg(required = true, value_name = "DATA_DIR")]
+    directories: Vec<PathBuf>,
+
+    /// Where to write the backup: a directory, or s3://BUCKET/PREFIX
+    #[arg(long, value_name = "TARGET")]
+    to: Location,
+
+    /// Directory for a temporary copy of each node's write-ahead log [default: TMPDIR, or /tmp]
+    #[arg(long, value_name = "DIR")]
+    scratch: Option<PathBuf>,
+}
+
+#[derive(Debug, Serialize, Deserialize)]
+pub(super) struct SalvageReport {
+    backup: Summary,
+    groups: Vec<SalvagedGroup>,
+    survivors: usize,
+    members: usize,
+    /// Whether writes that only the lost nodes had may be missing.
+    may_lack_writes: bool,
+    lost_transfers: u64,
+    duplicated_transfers: u64,
+    renamed_queues: Vec<String>,
+}
+
+pub(super) fn run(
+    arguments: &SalvageArguments,
+    s3: &S3Arguments,
+    salvage: Salvage,
+) -> Result<SalvageReport, Failure> {
+    let scratch = arguments.scratch.clone().unwrap_or_else(std::env::temp_dir);
+    let mut salvaged = salvage(
+        &arguments.directories,
+        &scratch,
+        &Bar::of_items("Reading", "groups"),
+    )?;
+    let (repository, bar) = (
+        s3.create(&arguments.to)?,
+        Bar::of_items("Backing up", "messages"),
+    );
+    // Do not rely on existing chunks, because this may be the only chance to read the data.
+    let options = CreateOptions {
+        is_full: true,
+        bytes_per_second: None,
+    };
+    let created = squorum_repository::create(&repository, &mut *salvaged.source, options, &bar)?;
+    let effects = salvaged.effects;
+    Ok(SalvageReport {
+        backup: Summary::new(&created.id, &created.manifest),
+        groups: salvaged.groups,
+        survivors: arguments.directories.len(),
+        members: salvaged.members,
+        may_lack_writes: !salvaged.has_every_write,
+        lost_transfers: effects.lost_transfers,
+        duplicated_transfers: effects.duplicated_transfers,
+        renamed_queues: effects
+            .adopted_queues
+            .iter()
+            .map(ToString::to_string)
+            .collect(),
+    })
+}
+
+impl Report for SalvageReport {
+    fn text(&self) -> String {
+        let mut groups = table::plain(&["GROUP", "TERM", "INDEX", "TAKEN FROM"]);
+        for group in &self.groups {
+            let (term, index) = (group.term.to_string(), group.index.to_string());
+            groups.add_row([&group.name, &term, &index, &group.directory]);
+        }
+        format!(
+            "Created backup {} with {}.\n{}\n\n{}\n{}\n\nStart a new cluster and run `squorum backup restore`.",
+            self.backup.id,
+            self.backup.contents(),
+            self.backup.encryption_advice(),
+            table::text(&groups),
+            self.losses().join("\n"),
+        )
+    }
+}
+
+impl SalvageReport {
+    fn losses(&self) -> Vec<String> {
+        let (survivors, members) = (self.survivors, self.members);
+        let mut lines = vec![match self.may_lack_writes {
+            true => format!(
+                "The data comes from {survivors} of {members} members, whose last write was at {}. \
+                 Writes that only the other members had are missing. Messages that were sent around \
+                 or after that time may be lost, and deleted ones may return.",
+                self.backup.taken_at
+            ),
+            false => format!(
+                "The data comes from {survivors} of {members} members, so it contains every \
+                 acknowledged write, provided that the directories are current."
+            ),
+        }];
+        let moved = |number| count(number, "dead-lettered, redriven or published message");
+        if self.lost_transfers > 0 {
+            lines.push(format!(
+                "Lost between two shards: {}.",
+                moved(self.lost_transfers)
+            ));
+        }
+        if self.duplicated_transfers > 0 {
+            let messages = moved(self.duplicated_transfers);
+            lines.push(format!(
+                "Possibly also still in the source queue: {messages}."
+            ));
+        }
+        let renamed = self.renamed_queues.iter();
+        lines.extend(renamed.map(|arn| format!("A queue whose definition was lost is now {arn}.")));
+        lines
+    }
+}

@@ -1,0 +1,168 @@
+//! Writes a backup.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::num::NonZeroU64;
+use std::time::{Duration, Instant};
+
+use bytes::Bytes;
+use squorum_backup::{ChunkReference, Digest, Group, Manifest, Skeleton, chunk, manifest};
+use squorum_types::GroupId;
+use tokio::task::JoinHandle;
+
+use crate::lock::{Lock, Purpose};
+use crate::repository::{TRANSFERS_MAX, chunk_path, manifest_path};
+use crate::{BackupId, Progress, Repository, RepositoryError, Source};
+
+#[derive(Clone, Copy, Debug, Default)]
+pub struct CreateOptions {
+    /// Whether to write the chunks that the repository already has. This replaces damaged ones.
+    pub is_full: bool,
+    /// The maximum rate at which the source's rows are read, or `None` for no limit.
+    pub bytes_per_second: Option<NonZeroU64>,
+}
+
+#[derive(Clone, Debug)]
+pub struct Created {
+    pub id: BackupId,
+    pub manifest: Manifest,
+    /// The size of the manifest and of the chunks that were not in the repository yet.
+    pub written_bytes: u64,
+}
+
+/// Copies the source's missing chunks to the repository, and then writes the manifest. Progress is
+/// measured in messages.
+pub fn create(
+    repository: &Repository,
+    source: &mut dyn Source,
+    options: CreateOptions,
+    progress: &dyn Progress,
+) -> Result<Created, RepositoryError> {
+    let lock = Lock::acquire(repository, Purpose::Create, progress)?;
+    let stored = match options.is_full {
+        true => BTreeMap::new(),
+        false => repository.chunk_sizes()?,
+    };
+    let capture = source.capture()?;
+    progress.start(capture.messages);
+    let mut writer = Writer {
+        repository,
+        stored,
+        skeleton: Skeleton::default(),
+        uploads: VecDeque::new(),
+        written_bytes: 0,
+    };
+    let (mut groups, mut pace) = (Vec::new(), Pace::new(options.bytes_per_second));
+    for (group, position) in (0..).map(GroupId).zip(capture.positions) {
+        let (mut chunks, mut next) = (Vec::new(), Some(Bytes::new()));
+        while let Some(start) = next {
+            let page = source.list(group, &start)?;
+            for (start, reference) in page.chunks {
+                writer.add(group, &reference, || source.read(group, &start))?;
+                progress.advance(reference.messages.into());
+                pace.wait_for(reference.bytes);
+                chunks.push(reference);
+            }
+            next = page.next;
+        }
+        let position = Some(position);
+        groups.push(Group { position, chunks });
+    }
+    writer.wait_for_uploads(0)?;
+
+    let outline = writer.skeleton.outline().map_err(RepositoryError::other)?;
+    let manifest = outline.manifest(capture.taken_at, capture.is_salvaged, groups);
+    let file = manifest::encode(&manifest);
+    let id = BackupId::new(capture.taken_at, &file);
+    let written_bytes = writer.written_bytes + file.len() as u64;
+    lock.check()?;
+    repository
+        .runtime
+        .block_on(repository.objects.put(&manifest_path(&id), file))?;
+    Ok(Created {
+        id,
+        manifest,
+        written_bytes,
+    })
+}
+
+struct Writer<'a> {
+    repository: &'a Repository,
+    /// The size of each chunk that the repository has or is about to have.
+    stored: BTreeMap<Digest, u64>,
+    skeleton: Skeleton,
+    uploads: VecDeque<JoinHandle<Result<(), RepositoryError>>>,
+    written_bytes: u64,
+}
+
+impl Writer<'_> {
+    /// Adds a chunk to the backup. `read` is only called if the contents are needed.
+    fn add(
+        &mut self,
+        group: GroupId,
+        reference: &ChunkReference,
+        read: impl FnOnce() -> Result<Bytes, RepositoryError>,
+    ) -> Result<(), RepositoryError> {
+        let digest = Digest::of_reference(reference);
+        let is_new = self.stored.insert(digest, reference.bytes) != Some(reference.bytes);
+        let is_in_skeleton = Skeleton::needs(group, reference);
+        if !is_new && !is_in_skeleton {
+            return Ok(());
+        }
+        let contents = read()?;
+        let corrupted =
+            |_| RepositoryError::other(format!("a chunk of {group} was corrupted in transit"));
+        chunk::check(reference, &contents).map_err(corrupted)?;
+        if is_in_skeleton {
+            self.skeleton
+                .add(group, contents.clone())
+                .map_err(RepositoryError::other)?;
+        }
+        if is_new {
+            self.wait_for_uploads(TRANSFERS_MAX - 1)?;
+            self.written_bytes += reference.bytes;
+            let objects = self.repository.objects.clone();
+            let upload = async move { objects.put(&chunk_path(digest), contents).await };
+            self.uploads
+                .push_back(self.repository.runtime.spawn(upload));
+        }
+        Ok(())
+    }
+
+    /// Waits until at most `remaining` uploads are in progress.
+    fn wait_for_uploads(&mut self, remaining: usize) -> Result<(), RepositoryError> {
+        let excess = self.uploads.len().saturating_sub(remaining);
+        self.uploads
+            .drain(..excess)
+            .try_for_each(|upload| self.repository.join(upload))
+    }
+}
+
+/// Limits the rate of reading, so that a backup leaves CPU time and disk bandwidth for clients.
+struct Pace {
+    bytes_per_second: Option<NonZeroU64>,
+    /// The time at which the bytes that have been read so far are within the limit.
+    due: Instant,
+}
+
+impl Pace {
+    /// After a stall, reading may exceed the limit in order to make up for at most this much time.
+    const CREDIT_MAX: Duration = Duration::from_millis(250);
+
+    fn new(bytes_per_second: Option<NonZeroU64>) -> Pace {
+        let due = Instant::now();
+        Pace {
+            bytes_per_second,
+            due,
+        }
+    }
+
+    fn wait_for(&mut self, bytes: u64) {
+        if let Some(rate) = self.bytes_per_second {
+            let now = Instant::now();
+            let earliest = now.checked_sub(Self::CREDIT_MAX).unwrap_or(now);
+            self.due =
+                self.due.max(earliest) + Duration::from_secs_f64(bytes as f64 / rate.get() as f64);
+            std::thread::sleep(self.due.saturating_duration_since(now));
+        }
+    }
+}

@@ -1,0 +1,52 @@
+use std::error::Error;
+
+use squorum_backup::FormatError;
+use thiserror::Error;
+
+use crate::BackupId;
+
+#[derive(Debug, Error)]
+pub enum RepositoryError {
+    #[error("cannot {action} {path}: {reason}")]
+    Access {
+        action: &'static str,
+        path: String,
+        reason: String,
+    },
+    #[error("{0} is missing")]
+    Missing(String),
+    #[error("cannot use {path}: {error}")]
+    Damaged { path: String, error: FormatError },
+    #[error("backup {id} is invalid: {error}")]
+    Invalid { id: BackupId, error: FormatError },
+    #[error(
+        "{0} is locked by a running `squorum backup {1}`; if that command was interrupted, its lock \
+         expires within two minutes"
+    )]
+    Locked(String, &'static str),
+    #[error("the lock on {0} could not be renewed in time, so nothing more was changed")]
+    LockLost(String),
+    /// The cluster or the data directories reported an error.
+    #[error(transparent)]
+    Other(Box<dyn Error + Send + Sync>),
+}
+
+impl RepositoryError {
+    pub fn other(error: impl Into<Box<dyn Error + Send + Sync>>) -> RepositoryError {
+        RepositoryError::Other(error.into())
+    }
+
+    /// Describes a failed access. The outer errors of `object_store` only repeat the path.
+    pub(crate) fn access(
+        action: &'static str,
+        path: String,
+        error: &(dyn Error + 'static),
+    ) -> RepositoryError {
+        let causes = std::iter::successors(Some(error), |error| (*error).source());
+        RepositoryError::Access {
+            action,
+            path,
+            reason: crate::s3::summarize(&causes.last().unwrap_or(error).to_string()),
+        }
+    }
+}
