@@ -9,6 +9,7 @@ from collections import Counter
 import pytest
 
 from squorum_tests.faults.sqs_proxy import proxy
+from squorum_tests.programs.background import wait_for
 from squorum_tests.programs.migration import (
     assert_in_order,
     create,
@@ -20,6 +21,7 @@ from squorum_tests.programs.migration import (
     take_all,
 )
 from squorum_tests.size import size
+from squorum_tests.sqs import client
 
 UNAVAILABLE = (503, {"__type": "ServiceUnavailable"})
 
@@ -133,3 +135,24 @@ def test_nothing_is_deleted_without_an_acknowledgement(source, target, old):
     assert "checksum" in output
     assert "\x1b" not in output + errors
     assert [sum(queue.counters()) for queue in queues.values()] == [5, 5, 0]
+
+
+@pytest.mark.long("moves a large backlog while both endpoints are killed")
+def test_both_endpoints_can_be_killed(make_node):
+    nodes, count = [make_node(), make_node()], 20_000
+    for node in nodes:
+        node.start()
+    old, new = (client.sqs(node.endpoint) for node in nodes)
+    jobs, orders = create(old, "jobs"), create(old, "orders.fifo")
+    fill(jobs, count)
+    fill(orders, count, groups=50)
+    process = start(*(node.endpoint for node in nodes), "--visibility-timeout", "5")
+    for node in nodes:
+        left = sum(orders.counters())
+        wait_for(lambda left=left: sum(orders.counters()) < left - 100)
+        assert process.poll() is None
+        node.kill()
+        node.start()
+    finish(process)
+    assert {int(message["Body"]) for message in take_all(find(new, "jobs"))} == set(range(count))
+    assert_in_order(find(new, "orders.fifo"), count, groups=50)

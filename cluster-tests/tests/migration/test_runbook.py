@@ -1,6 +1,7 @@
 """Runs every command of the migration runbook, with a local server in place of Amazon SQS."""
 
 import os
+import re
 import subprocess
 from pathlib import Path
 
@@ -9,7 +10,10 @@ import pytest
 from squorum_tests.nodes.node import binary
 from squorum_tests.programs import migration
 from squorum_tests.programs.documents import blocks
-from squorum_tests.sqs import client
+from squorum_tests.repository import ROOT
+from squorum_tests.sqs import access_keys, client
+from squorum_tests.sqs.identities import new_user
+from squorum_tests.sqs.policies import allow
 
 PAGE = "docs/operate/migration.md"
 KEY = "aws_access_key_id = anything\naws_secret_access_key = anything\n"
@@ -44,3 +48,30 @@ def test_the_commands_print_what_the_page_shows(source, target, tmp_path: Path):
     assert printed.split() == "".join(blocks(PAGE, "text")).split(), printed
     orders = migration.find(client.sqs(target, region="eu-west-1"), "orders.fifo")
     migration.assert_in_order(orders, 30, groups=2)
+
+
+def test_the_listed_permissions_are_sufficient(make_node, tmp_path: Path):
+    rows = [line.split("|") for line in (ROOT / PAGE).read_text().splitlines()]
+    rows = [row for row in rows if len(row) == 5]
+    endpoints, keys = [], []
+    for column in (2, 3):
+        node = make_node()
+        node.found_closed()
+        node.start()
+        cells = [row[column] + (row[2] if "The same" in row[column] else "") for row in rows]
+        actions = re.findall(r"`(s[nq]s:[\w*]+)`", " ".join(cells))
+        iam = client.of_service("iam", node.endpoint, access_keys.ROOT)
+        endpoints.append(node.endpoint)
+        keys.append(new_user(iam, "migration", allow(actions)))
+    source, target = endpoints
+    sqs, sns = (client.of_service(name, source, access_keys.ROOT) for name in ("sqs", "sns"))
+    jobs = migration.create(sqs, "jobs")
+    jobs.send()
+    sqs.tag_queue(QueueUrl=jobs.url, Tags={"team": "blue"})
+    topic = sns.create_topic(Name="events", Tags=[{"Key": "team", "Value": "blue"}])["TopicArn"]
+    sns.subscribe(TopicArn=topic, Protocol="sqs", Endpoint=jobs.arn)
+    file = {"AWS_SHARED_CREDENTIALS_FILE": str(access_keys.write(tmp_path / "keys", *keys))}
+    profiles = ("--from-profile", keys[0].id, "--to-profile", keys[1].id)
+    report = migration.migrate(source, target, *profiles, **file)
+    assert (len(report["changes"]), report["moved"]) == (3, 1)
+    assert migration.migrate(source, target, *profiles, **file)["changes"] == []

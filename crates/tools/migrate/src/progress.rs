@@ -48,8 +48,12 @@ impl Progress {
             true => share.expected.max(report.moved),
             false => report.moved.saturating_add(report.remaining.total()),
         };
-        self.bar.dec_length(share.expected);
-        self.bar.inc_length(expected);
+        let others = self
+            .bar
+            .length()
+            .unwrap_or(0)
+            .saturating_sub(share.expected);
+        self.bar.set_length(others.saturating_add(expected));
         self.bar.inc(report.moved - share.moved);
         *share = Share {
             moved: report.moved,
@@ -58,10 +62,7 @@ impl Progress {
         };
         self.bar
             .set_message(match self.bar.length() == Some(self.bar.position()) {
-                true => format!(
-                    "checking that the source stays empty for {} s",
-                    self.quiet_period_seconds
-                ),
+                true => format!("confirming empty for {} s", self.quiet_period_seconds),
                 false => String::new(),
             });
     }
