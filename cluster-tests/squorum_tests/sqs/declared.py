@@ -39,6 +39,6 @@ def declared_actions(service: str) -> set[str]:
 def admin_routes() -> set[tuple[str, str]]:
     """Returns the method and the path of every route."""
     text = (ROOT / "crates/api/admin/src/routes/mod.rs").read_text()
-    found = re.findall(r'Route::(\w+)[^(]*\(\s*"([^"]+)"', text)
+    found = re.findall(r'Route::(\w+)(?:::<.*?>)?\(\s*"([^"]+)"', text)
     assert len(found) == text.count("Route::")
     return {(method.upper(), path) for method, path in found}

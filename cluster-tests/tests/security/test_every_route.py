@@ -190,6 +190,12 @@ ROUTES = {
     ("POST", "/keys"): True,
     ("GET", "/policy/explain"): True,
     ("GET", "/metrics"): True,
+    ("POST", "/backup"): True,
+    ("GET", "/backup/chunks"): True,
+    ("GET", "/backup/chunk"): True,
+    ("GET", "/restore"): True,
+    ("POST", "/restore"): True,
+    ("POST", "/restore/chunk"): True,
 }
 HEALTH = {("GET", "/health/live"), ("GET", "/health/ready")}
 

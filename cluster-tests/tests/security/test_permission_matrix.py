@@ -302,6 +302,12 @@ ADMIN = {
     ("POST", "/keys"): "RotateKeys",
     ("POST", "/nodes"): "ChangeMembers",
     ("POST", "/upgrade"): "ChangeMembers",
+    ("POST", "/backup"): "Backup",
+    ("GET", "/backup/chunks"): "Backup",
+    ("GET", "/backup/chunk"): "Backup",
+    ("GET", "/restore"): "Restore",
+    ("POST", "/restore"): "Restore",
+    ("POST", "/restore/chunk"): "Restore",
 }
 
 
