@@ -1,0 +1,1 @@
+"""Runs `squorum backup`, and checks what a restored cluster contains."""
