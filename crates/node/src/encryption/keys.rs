@@ -12,6 +12,7 @@ use tokio::time::Instant;
 
 use super::Encryptor;
 use super::queue_keys::kms_error;
+use super::state::AWAITING_ENCRYPTION;
 use crate::records::service_error;
 
 /// Maximum number of entries in each key cache.
@@ -94,6 +95,10 @@ impl<S: Store> Encryptor<S> {
                     Some(old) => Some(old),
                     None => Some(Arc::new(self.new_message_key(name, &record)?)),
                 }
+            }
+            None if self.was_encrypted() => {
+                let reason = AWAITING_ENCRYPTION;
+                return Err(RecordError::Unavailable { reason });
             }
             None => None,
         };

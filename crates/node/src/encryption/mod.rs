@@ -24,6 +24,7 @@ mod state;
 mod unreadable;
 
 use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
 
 use parking_lot::Mutex;
 use squorum_encryption::MasterKeyRing;
@@ -52,6 +53,9 @@ pub(crate) struct Encryptor<S> {
     /// Caches the name of the cluster's master key, if it has one. The name is paired with the
     /// revision of the record store, so that we can tell when it needs to be reloaded.
     current_master_key: Mutex<Option<(u64, Option<Arc<str>>)>>,
+    /// Whether this process has seen the cluster encrypted. Restoring an unencrypted backup turns
+    /// encryption off until a worker has enabled it again, and no message may be stored meanwhile.
+    was_encrypted: AtomicBool,
 }
 
 impl<S> Encryptor<S> {
@@ -72,6 +76,7 @@ impl<S> Encryptor<S> {
             kms_state: Mutex::default(),
             kms_round: tokio::sync::Mutex::default(),
             current_master_key: Mutex::default(),
+            was_encrypted: AtomicBool::new(false),
         }
     }
 

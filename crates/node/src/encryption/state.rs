@@ -2,13 +2,18 @@
 //! used for readiness checks, status findings and metrics.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
 
 use squorum_proto::cluster::EncryptionReport;
 use squorum_proto::identity::EncryptionRecord;
-use squorum_records::{RecordKey, Records};
+use squorum_records::{RecordError, RecordKey, Records};
 use squorum_store::Store;
 
 use super::Encryptor;
+
+pub(super) const AWAITING_ENCRYPTION: &str =
+    "waiting for encryption to be enabled again after the restore of an unencrypted backup";
 
 /// The results of this node's attempts to obtain master keys from the KMS.
 #[derive(Debug, Default)]
@@ -20,31 +25,41 @@ pub(crate) struct KmsState {
 }
 
 impl<S: Store> Encryptor<S> {
+    /// Returns the name of the cluster's master key, or `None` if the cluster is not encrypted.
+    fn current_master_key(&self) -> Result<Option<Arc<str>>, RecordError> {
+        let revision = self.records.meta.identities.revision();
+        let cached = self.current_master_key.lock().clone();
+        if let Some((_, name)) = cached.filter(|(read_at, _)| *read_at == revision) {
+            return Ok(name);
+        }
+        let encryption = self
+            .records
+            .get::<EncryptionRecord>(&RecordKey::encryption())?;
+        let name = encryption.map(|encryption| encryption.value.master_key.into());
+        self.was_encrypted
+            .fetch_or(name.is_some(), Ordering::Relaxed);
+        *self.current_master_key.lock() = Some((revision, name.clone()));
+        Ok(name)
+    }
+
+    pub(super) fn was_encrypted(&self) -> bool {
+        self.was_encrypted.load(Ordering::Relaxed)
+    }
+
     /// Checks whether this node is missing the cluster's master key, and returns the name of the
     /// key if so.
     pub(crate) fn missing_master_key(&self) -> Option<String> {
-        let revision = self.records.meta.identities.revision();
-        let cached = self.current_master_key.lock().clone();
-        let current = match cached {
-            Some((read_at, name)) if read_at == revision => name,
-            _ => {
-                let encryption = self
-                    .records
-                    .get::<EncryptionRecord>(&RecordKey::encryption())
-                    .ok()?;
-                let name = encryption.map(|encryption| encryption.value.master_key.into());
-                *self.current_master_key.lock() = Some((revision, name.clone()));
-                name
-            }
-        };
-        let (current, keys) = (current?, self.records.master_keys());
+        let (current, keys) = (self.current_master_key().ok()??, self.records.master_keys());
         let has_key = keys.is_some_and(|keys| keys.names().any(|name| name == &*current));
         (!has_key).then(|| current.to_string())
     }
 
-    /// If this node is missing the master key, returns an explanation to report in the readiness
-    /// check.
+    /// If this node cannot encrypt although it must, returns an explanation to report in the
+    /// readiness check.
     pub(crate) fn master_key_problem(&self) -> Option<String> {
+        if self.was_encrypted() && matches!(self.current_master_key(), Ok(None)) {
+            return Some(AWAITING_ENCRYPTION.to_owned());
+        }
         let name = self.missing_master_key()?;
         let cause = match (&self.kms_options, self.records.master_keys()) {
             (Some(_), _) => self
