@@ -89,6 +89,7 @@ AREAS = {
     "backup": Area(
         "backup, restore and salvage",
         crates=["backup", "repository"],
+        tests=["backup"],
     ),
     "security": Area(
         "authentication, authorization, TLS and encryption at rest",

@@ -66,11 +66,14 @@ def normalized(attributes: dict[str, str]) -> dict[str, str]:
     return {**attributes, "RedrivePolicy": json.dumps(policy, separators=(",", ":"))}
 
 
-def check_messages(sqs: Any, node: Node, manifest: dict) -> None:
-    """Checks deduplication, then receives and checks every message."""
+def check_messages(sqs: Any, node: Node, manifest: dict, shift_seconds_max: int = 0) -> None:
+    """Checks deduplication, then receives and checks every message.
+
+    A restore moves a scheduled message's `SentTimestamp`, by at most `shift_seconds_max`.
+    """
     check_deduplication(sqs)
     check_jobs(sqs, manifest)
-    check_tenants(sqs, node)
+    check_tenants(sqs, node, shift_seconds_max)
     check_orders(sqs, manifest)
     check_fast(sqs)
 
@@ -98,7 +101,7 @@ def check_jobs(sqs: Any, manifest: dict) -> None:
     assert bodies(receive_exactly(queue(sqs, "jobs-dead"), len(poisoned))) == sorted(poisoned)
 
 
-def check_tenants(sqs: Any, node: Node) -> None:
+def check_tenants(sqs: Any, node: Node, shift_seconds_max: int = 0) -> None:
     visible = receive_exactly(queue(sqs, "tenants"), TENANT_MESSAGES)
     assert bodies(visible) == sorted(f"tenant {number}" for number in range(TENANT_MESSAGES))
     path = "/queues/000000000000/tenants/messages?state=delayed"
@@ -106,7 +109,9 @@ def check_tenants(sqs: Any, node: Node) -> None:
     assert status == 200, text
     messages = json.loads(text)["messages"]
     delays = [m["VisibleAt"] - int(m["Attributes"]["SentTimestamp"]) for m in messages]
-    assert sorted(round(delay / 1000) for delay in delays) == sorted(DELAY_SECONDS.values())
+    delayed, scheduled = sorted(round(delay / 1000) for delay in delays)
+    assert delayed == DELAY_SECONDS["15 minutes"]
+    assert 0 <= DELAY_SECONDS["ten days"] - scheduled <= shift_seconds_max
 
 
 def check_orders(sqs: Any, manifest: dict) -> None:
