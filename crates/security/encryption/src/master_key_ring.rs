@@ -31,6 +31,16 @@ impl MasterKeyRing {
         })
     }
 
+    /// Creates a ring that behaves as if a key file listed these IDs and keys.
+    pub fn with_keys<'a>(keys: impl IntoIterator<Item = (&'a str, Key)>) -> MasterKeyRing {
+        let add = |keys: MasterKeys, (id, key)| keys.with(id, &key);
+        let keys = keys.into_iter().fold(MasterKeys::default(), add);
+        MasterKeyRing {
+            keys: RwLock::new(Arc::new(keys)),
+            ..MasterKeyRing::default()
+        }
+    }
+
     pub fn keys(&self) -> Arc<MasterKeys> {
         Arc::clone(&self.keys.read())
     }

@@ -2,13 +2,13 @@
 
 use std::fmt;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicI64, Ordering};
+use std::sync::atomic::{AtomicI64, AtomicU64, Ordering};
 
 use parking_lot::Mutex;
 use squorum_types::{Clock, Entropy, Random, Timestamp};
 
 /// The wall-clock time at which every simulation starts.
-const EPOCH_MS: u64 = 1_700_000_000_000;
+pub(crate) const EPOCH_MS: u64 = 1_700_000_000_000;
 
 /// Returns the number of milliseconds since the simulation started, or 0 outside a simulation.
 pub fn elapsed_ms() -> u64 {
@@ -20,9 +20,15 @@ pub fn elapsed_ms() -> u64 {
 #[derive(Clone, Debug, Default)]
 pub struct SimClock {
     offset_ms: Arc<AtomicI64>,
+    later_ms: Arc<AtomicU64>,
 }
 
 impl SimClock {
+    /// Makes the simulation start this much later than usual. Unlike an offset, this is not a fault.
+    pub fn start_later(&self, later_ms: u64) {
+        self.later_ms.store(later_ms, Ordering::Relaxed);
+    }
+
     /// Sets the offset of the wall clock from the simulated time.
     pub fn set_offset_ms(&self, offset_ms: i64) {
         self.offset_ms.store(offset_ms, Ordering::Relaxed);
@@ -32,7 +38,8 @@ impl SimClock {
 impl Clock for SimClock {
     fn now(&self) -> Timestamp {
         let offset_ms = self.offset_ms.load(Ordering::Relaxed);
-        Timestamp((EPOCH_MS + elapsed_ms()).saturating_add_signed(offset_ms))
+        let start_ms = EPOCH_MS + self.later_ms.load(Ordering::Relaxed);
+        Timestamp((start_ms + elapsed_ms()).saturating_add_signed(offset_ms))
     }
 
     fn monotonic_ms(&self) -> u64 {

@@ -6,7 +6,7 @@
 //! verifies.
 //!
 //! ```text
-//!  plan (derived from the seed) ──► world: three machines, network, clocks
+//!  plan (derived from the seed) ──► world: machines, network, clocks
 //!                                     │            │
 //!                            scheduled faults      └─► nodes: real code on simulated I/O
 //!                                                           ▲
@@ -15,10 +15,10 @@
 //!                                    history ──► oracle: reports violated guarantees
 //! ```
 //!
-//! There are two layers. The `groups` layer tests consensus on its own ([`ledger`]), and the
-//! `queues` layer tests complete nodes ([`queues`]). `scripts/simulate` runs a campaign for each
-//! layer and prints statistics. A campaign of 100 or more seeds fails if any type of fault was
-//! never injected.
+//! There are three layers. The `groups` layer tests consensus on its own ([`ledger`]), the `queues`
+//! layer tests complete nodes ([`queues`]), and the `backups` layer backs up one cluster and restores
+//! it into another ([`backups`]). `scripts/simulate` runs a campaign for each layer and prints
+//! statistics. A campaign of 100 or more seeds fails if any type of fault was never injected.
 //!
 //! A failed run names the [`oracle::Rule`] that was violated. To investigate a failure:
 //!
@@ -33,6 +33,7 @@
 //! weak. Fix the simulation instead of removing the entry.
 
 pub mod assertions;
+pub mod backups;
 mod endpoint;
 pub mod environment;
 pub mod history;

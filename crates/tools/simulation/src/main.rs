@@ -10,7 +10,7 @@ use clap::{Parser, ValueEnum};
 use rand::SeedableRng;
 use rand::rngs::StdRng;
 use squorum_simulation::oracle::Rule;
-use squorum_simulation::{Trace, assertions, ledger, queues, threads};
+use squorum_simulation::{Trace, assertions, backups, ledger, queues, threads};
 use tracing_subscriber::EnvFilter;
 
 use self::campaign::{Campaign, Seeds, regressions};
@@ -50,6 +50,8 @@ enum Layer {
     Groups,
     /// Complete nodes with queue clients
     Queues,
+    /// Backups of one cluster, and a restore into another
+    Backups,
 }
 
 impl Layer {
@@ -57,6 +59,7 @@ impl Layer {
         match self {
             Layer::Groups => "groups",
             Layer::Queues => "queues",
+            Layer::Backups => "backups",
         }
     }
 }
@@ -118,6 +121,7 @@ fn run(seed: u64, arguments: &Arguments) -> anyhow::Result<()> {
     let mut report = match arguments.layer {
         Layer::Groups => ledger::run(seed, trace),
         Layer::Queues => queues::run(seed, trace),
+        Layer::Backups => backups::run(seed, trace),
     };
     report.violations.extend(threads::violation());
     println!("{report}");

@@ -67,7 +67,9 @@ impl Replicas {
                 self.record_event(machine.number(), group, replica.position);
                 replicas.push(replica);
             }
-            for (one, other) in [(0, 1), (0, 2), (1, 2)] {
+            let pairs =
+                (0..machines.len()).flat_map(|other| (0..other).map(move |one| (one, other)));
+            for (one, other) in pairs {
                 let (a, b) = (&replicas[one], &replicas[other]);
                 is_converged &= a.applied == b.applied;
                 if a.applied == b.applied && a.digest != b.digest {

@@ -7,6 +7,7 @@
 mod cache;
 mod connection;
 mod error;
+mod in_process;
 mod region;
 
 use std::time::Duration;
@@ -25,6 +26,7 @@ pub use self::cache::KeyCache;
 use self::connection::Connection;
 use self::error::Failure;
 pub use self::error::{KmsDenial, KmsError};
+pub use self::in_process::{InProcessKms, KmsFuture};
 
 /// The timeout for a KMS call, including retries. A client that is sending a message may be waiting
 /// for the call, so this must be shorter than the client's own timeout.
@@ -57,18 +59,34 @@ pub struct GeneratedKey {
 /// A KMS client that signs its requests with the node's AWS credentials.
 #[derive(Debug)]
 pub struct Kms {
-    connection: Connection,
+    backend: Backend,
     calls: Semaphore,
     outage: Mutex<Option<String>>,
     failure_logged_at: Mutex<Option<Instant>>,
+}
+
+#[derive(Debug)]
+enum Backend {
+    Remote(Box<Connection>),
+    InProcess(Box<dyn InProcessKms>),
 }
 
 impl Kms {
     /// Creates a client without contacting the KMS. If `key_id` is an ARN, the client uses the
     /// region in that ARN.
     pub fn new(address: &Address, key_id: &str, transport: Transport) -> Kms {
+        let connection = Connection::new(address, key_id, transport);
+        Kms::with_backend(Backend::Remote(Box::new(connection)))
+    }
+
+    /// Creates a client that passes every call to `kms`.
+    pub fn in_process(kms: impl InProcessKms + 'static) -> Kms {
+        Kms::with_backend(Backend::InProcess(Box::new(kms)))
+    }
+
+    fn with_backend(backend: Backend) -> Kms {
         Kms {
-            connection: Connection::new(address, key_id, transport),
+            backend,
             calls: Semaphore::new(CONCURRENT_CALLS_MAX),
             outage: Mutex::default(),
             failure_logged_at: Mutex::default(),
@@ -81,7 +99,11 @@ impl Kms {
     /// node that is only allowed to call `GenerateDataKey` would store data that it cannot read
     /// after a restart.
     pub async fn generate(&self, key_id: &str, cluster: &str) -> Result<GeneratedKey, KmsError> {
-        let generated = self.call(|client| async move {
+        let connection = match &self.backend {
+            Backend::Remote(connection) => connection,
+            Backend::InProcess(kms) => return kms.generate(key_id, cluster).await,
+        };
+        let generated = self.call(connection, |client| async move {
             let request = client
                 .generate_data_key()
                 .key_id(key_id)
@@ -104,7 +126,11 @@ impl Kms {
 
     /// Decrypts a wrapped data key.
     pub async fn decrypt(&self, wrapped: &[u8], cluster: &str) -> Result<DecryptedKey, KmsError> {
-        let decrypted = self.call(|client| async move {
+        let connection = match &self.backend {
+            Backend::Remote(connection) => connection,
+            Backend::InProcess(kms) => return kms.decrypt(wrapped, cluster).await,
+        };
+        let decrypted = self.call(connection, |client| async move {
             let request = client
                 .decrypt()
                 .ciphertext_blob(Blob::new(wrapped))
@@ -126,15 +152,19 @@ impl Kms {
 
     /// Runs a request. If the failure may have been caused by stale credentials, reloads them and
     /// retries once.
-    async fn call<T, F>(&self, request: impl Fn(Client) -> F) -> Result<T, KmsError>
+    async fn call<T, F>(
+        &self,
+        connection: &Connection,
+        request: impl Fn(Client) -> F,
+    ) -> Result<T, KmsError>
     where
         F: Future<Output = Result<T, Failure>>,
     {
         let attempts = async {
             let _permit = self.calls.acquire().await;
-            match request(self.connection.client().await).await {
-                Err(failure) if failure.may_be_stale_credentials && self.connection.reset() => {
-                    request(self.connection.client().await).await
+            match request(connection.client().await).await {
+                Err(failure) if failure.may_be_stale_credentials && connection.reset() => {
+                    request(connection.client().await).await
                 }
                 result => result,
             }

@@ -22,7 +22,7 @@ use crate::oracle::{Rule, Violation};
 use crate::replicas::Replicas;
 use crate::report::Report;
 use crate::trace::event;
-use crate::world::{self, World};
+use crate::world::{self, NODE_NAMES, World};
 
 const GROUPS: [GroupId; 2] = [GroupId(1), GroupId(2)];
 /// Delay before the first fault, which gives the groups time to elect leaders.
@@ -104,7 +104,7 @@ pub fn run(seed: u64, trace: Trace) -> Report {
     let shared = Shared::default();
     let mut planning = Random::new(random.next_u64());
     let faults_until_ms = QUIET_MS + world::fault_phase_ms(&mut planning);
-    let nodes = world::NODE_NAMES.len();
+    let nodes = NODE_NAMES.len();
     let mut faults = world::plan(&mut planning, nodes, QUIET_MS, faults_until_ms);
     world::add_snapshot_power_cuts(&mut planning, &mut faults);
     let software = {
@@ -112,7 +112,7 @@ pub fn run(seed: u64, trace: Trace) -> Report {
         move |machine| node::run(machine, shared.clone())
     };
     let clients = client::run(shared.clone(), random.next_u64(), trace.clone());
-    let mut world = World::new(&mut random, trace.clone(), software, clients);
+    let mut world = World::new(&NODE_NAMES, &mut random, trace.clone(), software, clients);
     world.plan(faults);
     let mut replicas = Replicas::new(GROUPS);
     let mut violations = Vec::new();

@@ -151,10 +151,15 @@ impl Machine {
 
     /// Starts a process from the data that the previous process left on disk.
     pub fn boot(&self) -> Result<Process, OpenError> {
+        self.boot_with_segments(SEGMENT_BYTES)
+    }
+
+    /// Starts a process whose log has segments of this size. An entry can fill half a segment.
+    pub fn boot_with_segments(&self, segment_bytes: u64) -> Result<Process, OpenError> {
         let mut inner = self.inner.lock();
         let seed = inner.random.next_u64();
         let options = Options {
-            segment_bytes: SEGMENT_BYTES,
+            segment_bytes,
             spare_segments: 1,
             ..Options::default()
         };

@@ -25,6 +25,16 @@ pub enum Rule {
     Outage,
     /// Clients receive valid responses within the timeout
     Client,
+    /// Every completed backup passes verification
+    Backup,
+    /// A restore is rejected only for a valid reason
+    Restore,
+    /// A message is delivered only by a queue that it was sent or moved to
+    Misplaced,
+    /// A receipt handle that was held during a backup deletes its message after the restore
+    Handle,
+    /// The time between a backup and its restore does not count toward a message's age
+    Aged,
     /// A local read on the leader sees every entry that was acknowledged before the read began
     StaleLocalRead,
     /// A quorum read sees every entry that was acknowledged before the read began

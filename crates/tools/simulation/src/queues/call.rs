@@ -248,7 +248,7 @@ async fn receive(
     }
 }
 
-fn caller() -> Caller {
+pub(crate) fn caller() -> Caller {
     Caller {
         account: AccountId::default(),
         region: Region::default(),

@@ -8,7 +8,7 @@ use crate::machine::Machine;
 
 /// Returns `true` if every machine is an active member and the cluster has no other members. When
 /// this holds, every node has a full replica.
-pub(super) fn are_all_active(machines: &[Machine]) -> bool {
+pub(crate) fn are_all_active(machines: &[Machine]) -> bool {
     let memberships = machines
         .iter()
         .filter_map(|machine| read::membership(&machine.store()).ok());

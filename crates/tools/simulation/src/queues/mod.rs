@@ -1,12 +1,12 @@
 //! Simulates complete nodes, with clients that send and receive messages through every node.
 
 mod body;
-mod call;
+pub(crate) mod call;
 mod client;
 mod copies;
-mod members;
-mod node;
-mod plan;
+pub(crate) mod members;
+pub(crate) mod node;
+pub(crate) mod plan;
 mod push;
 mod versions;
 
@@ -28,7 +28,7 @@ use crate::oracle::{self, OracleOptions, Rule, Violation};
 use crate::replicas::Replicas;
 use crate::report::Report;
 use crate::trace::event;
-use crate::world::World;
+use crate::world::{NODE_NAMES, World};
 
 /// Number of shards. It is small so that every shard is busy.
 const SHARDS: u16 = 3;
@@ -87,7 +87,7 @@ pub fn run(seed: u64, trace: Trace) -> Report {
         move |machine| node::run(machine, shared.clone())
     };
     let clients = client::run(shared.clone(), random.next_u64());
-    let mut world = World::new(&mut random, trace.clone(), software, clients);
+    let mut world = World::new(&NODE_NAMES, &mut random, trace.clone(), software, clients);
     let mut replicas = Replicas::new((0..=u32::from(SHARDS)).map(GroupId));
     let mut violations = Vec::new();
     if let Err(violation) = drive(&mut world, &mut replicas, &shared, &mut random) {

@@ -11,7 +11,7 @@ use tokio::sync::watch;
 
 use super::push::{self, PushPlan};
 use super::{SHARDS, Shared, call};
-use crate::machine::{Machine, SimStore, write_log};
+use crate::machine::{Machine, Process, SimStore, write_log};
 use crate::world::{NODE_NAMES, SimDialer, address_of, listen};
 
 const CHECKPOINT_LOG_BYTES: u64 = 64 << 10;
@@ -53,13 +53,7 @@ async fn start(
     shared: &Shared,
     feature_level: u32,
 ) -> Result<Node<SimStore>, Box<dyn Error>> {
-    let mut process = machine.boot()?;
-    let writer_random = Random::new(process.random.next_u64());
-    tokio::spawn(write_log(
-        process.stepper,
-        process.slow_syncs,
-        writer_random,
-    ));
+    let process = machine.boot()?;
     let push = shared.plan.push.as_ref().map(PushPlan::settings);
     let options = NodeOptions {
         seeds: NODE_NAMES.map(address_of).into(),
@@ -80,6 +74,21 @@ async fn start(
         push: Arc::new(push.unwrap_or_default()),
         ..NodeOptions::new(machine.node_id(), machine.scratch())
     };
+    start_process(machine, process, options).await
+}
+
+/// Starts a node on a machine that has just booted.
+pub(crate) async fn start_process(
+    machine: &Machine,
+    mut process: Process,
+    options: NodeOptions,
+) -> Result<Node<SimStore>, Box<dyn Error>> {
+    let writer_random = Random::new(process.random.next_u64());
+    tokio::spawn(write_log(
+        process.stepper,
+        process.slow_syncs,
+        writer_random,
+    ));
     let on_fatal = {
         let machine = machine.clone();
         Arc::new(move |reason| machine.fail(reason))

@@ -200,7 +200,7 @@ fn dead_letters_of(random: &mut Random, number: QueueNumber, source: &mut QueueP
 }
 
 /// Returns the ARN of a queue in the default account and region, which all clients use.
-pub(super) fn arn_of(queue: &QueueName) -> QueueArn {
+pub(crate) fn arn_of(queue: &QueueName) -> QueueArn {
     QueueArn {
         region: Region::default(),
         account: AccountId::default(),

@@ -150,7 +150,8 @@ pub fn add_snapshot_power_cuts(random: &mut Random, plan: &mut Vec<Planned>) {
     plan.sort_by_key(|planned| planned.at_ms);
 }
 
-fn fault(random: &mut Random, nodes: usize) -> Fault {
+/// Chooses one fault for a cluster of at least two nodes.
+pub fn fault(random: &mut Random, nodes: usize) -> Fault {
     let node = random.below(nodes as u64) as usize;
     let other = (node + 1 + random.below(nodes as u64 - 1) as usize) % nodes;
     let crash_kind = if random.once_in(2) {

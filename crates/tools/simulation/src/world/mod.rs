@@ -1,4 +1,4 @@
-//! The simulated world, which consists of three machines, the network between them and the faults
+//! The simulated world, which consists of the machines, the network between them and the faults
 //! injected into both.
 
 mod disks;
@@ -16,8 +16,10 @@ use squorum_types::Random;
 use turmoil::Sim;
 
 use self::disks::Disks;
-use self::fault::{DiskFaultKind, LinkFault, NodeNumber};
-pub use self::fault::{Fault, Planned, add_snapshot_power_cuts, fault_phase_ms, plan};
+use self::fault::NodeNumber;
+pub use self::fault::{
+    DiskFaultKind, Fault, LinkFault, Planned, add_snapshot_power_cuts, fault, fault_phase_ms, plan,
+};
 use self::fault_counts::FaultCounts;
 use self::links::{LATENCY_MS_MAX, Links};
 pub use self::network::{PEER_PORT, SimDialer, address_of, listen};
@@ -39,6 +41,7 @@ pub type Outcome = turmoil::Result;
 
 pub struct World {
     sim: Sim<'static>,
+    names: &'static [&'static str],
     machines: Vec<Machine>,
     links: Links,
     disks: Disks,
@@ -55,8 +58,9 @@ pub struct World {
 }
 
 impl World {
-    /// Creates a world in which every machine runs `software` and a separate host runs `clients`.
+    /// Creates a world in which each named machine runs `software` and another host runs `clients`.
     pub fn new<S, R>(
+        names: &'static [&'static str],
         random: &mut Random,
         trace: Trace,
         software: S,
@@ -76,7 +80,7 @@ impl World {
             .tcp_capacity(1 << 16)
             .enable_random_order()
             .build();
-        let machines: Vec<Machine> = NODE_NAMES
+        let machines: Vec<Machine> = names
             .iter()
             .enumerate()
             .map(|(number, name)| Machine::new(name, number, random.next_u64()))
@@ -100,6 +104,7 @@ impl World {
         sim.client("clients", clients);
         World {
             sim,
+            names,
             links: Links::default(),
             disks: Disks::default(),
             down: vec![None; machines.len()],
@@ -150,7 +155,7 @@ impl World {
             self.trace,
             self.now_ms(),
             "starting a copy of {}",
-            NODE_NAMES[copy.number()]
+            self.names[copy.number()]
         );
         self.fault_counts.copy();
         self.copies.push(copy.name);
@@ -172,8 +177,8 @@ impl World {
         while let Some(planned) = self.faults.pop_front_if(|planned| planned.at_ms <= now_ms) {
             self.inject(planned.fault);
         }
-        for (from, to) in self.links.end(&self.sim, &NODE_NAMES, now_ms) {
-            let (from, to) = (NODE_NAMES[from], NODE_NAMES[to]);
+        for (from, to) in self.links.end(&self.sim, self.names, now_ms) {
+            let (from, to) = (self.names[from], self.names[to]);
             event!(self.trace, now_ms, "healed link {from}-{to}");
         }
         self.disks.end(&self.machines, now_ms);
@@ -200,7 +205,7 @@ impl World {
             self.trace,
             self.now_ms(),
             "{} lost its disk",
-            NODE_NAMES[node]
+            self.names[node]
         );
         self.end(node, CrashKind::Kill, down_ms);
         self.machines[node].lose_disk();
@@ -214,7 +219,7 @@ impl World {
         for copy in self.copies.drain(..) {
             self.sim.crash(copy);
         }
-        self.links.end_all(&self.sim, &NODE_NAMES);
+        self.links.end_all(&self.sim, self.names);
         self.disks.end(&self.machines, u64::MAX);
         for node in 0..self.machines.len() {
             self.machines[node].clock.set_offset_ms(0);
@@ -227,7 +232,8 @@ impl World {
         }
     }
 
-    fn inject(&mut self, fault: Fault) {
+    /// Injects a fault immediately.
+    pub fn inject(&mut self, fault: Fault) {
         let now_ms = self.now_ms();
         event!(self.trace, now_ms, "{fault:?}");
         match fault {
@@ -291,7 +297,7 @@ impl World {
     ) {
         let link = (from, to);
         let links = &mut self.links;
-        if links.begin(&self.sim, &NODE_NAMES, link, kind, until_ms) {
+        if links.begin(&self.sim, self.names, link, kind, until_ms) {
             self.fault_counts.link_fault(kind);
         }
     }
@@ -320,7 +326,7 @@ impl World {
         if crash_kind == CrashKind::PowerCut {
             self.silence(node);
         }
-        self.sim.crash(NODE_NAMES[node]);
+        self.sim.crash(self.names[node]);
         self.down[node] = Some(self.now_ms() + down_ms);
         self.fault_counts.crash_kind(crash_kind);
     }
@@ -330,25 +336,25 @@ impl World {
     fn silence(&self, node: NodeNumber) {
         let others = (0..self.machines.len()).filter(|other| *other != node);
         for other in others.filter(|other| !self.links.has_fault_between(node, *other)) {
-            let (a, b) = (NODE_NAMES[node], NODE_NAMES[other]);
+            let (a, b) = (self.names[node], self.names[other]);
             self.sim.partition(a, b);
         }
     }
 
     fn start(&mut self, node: NodeNumber) {
-        event!(self.trace, self.now_ms(), "starting {}", NODE_NAMES[node]);
+        event!(self.trace, self.now_ms(), "starting {}", self.names[node]);
         let others = (0..self.machines.len()).filter(|other| *other != node);
         for other in others.filter(|other| !self.links.has_fault_between(node, *other)) {
-            self.sim.repair(NODE_NAMES[node], NODE_NAMES[other]);
+            self.sim.repair(self.names[node], self.names[other]);
         }
         self.down[node] = None;
-        self.sim.bounce(NODE_NAMES[node]);
+        self.sim.bounce(self.names[node]);
     }
 
     /// Crashes the process if its machine has lost power. Returns a violation if the process failed
     /// for any other reason.
     fn check_node(&mut self, node: NodeNumber) -> Result<(), Violation> {
-        let name = NODE_NAMES[node];
+        let name = self.names[node];
         if self.down[node].is_some() {
             // We crashed this process on purpose, so ignore any errors that it reported as a
             // result.

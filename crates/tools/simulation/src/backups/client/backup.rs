@@ -1,0 +1,156 @@
+//! Takes backups as `squorum backup create` does, and verifies each of them.
+
+use std::rc::Rc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use squorum_backup::{
+    ChunkReference, FormatError, Group, Manifest, Outline, Skeleton, Verifier, chunk, manifest,
+};
+use squorum_node::Node;
+use squorum_node::backup::{BackupError, ChunkPlace, Moment};
+use squorum_types::GroupId;
+use tokio::time::sleep;
+
+use super::Client;
+use crate::backups::history::Backup;
+use crate::machine::SimStore;
+use crate::oracle::Rule;
+
+const READ_ATTEMPTS_MAX: usize = 20;
+/// How long the workload runs before the first backup and after the last one.
+const MARGIN: Duration = Duration::from_millis(600);
+
+type Chunks = Vec<(ChunkReference, Bytes)>;
+
+impl Client {
+    /// Takes backups until the faults have been healed and at least one backup is complete.
+    pub(super) async fn take_backups(&mut self) {
+        sleep(MARGIN).await;
+        while !self.cluster.is_healed.get() || self.history().backups.is_empty() {
+            self.pause(300).await;
+            let pause_max = self.provoke().await;
+            if self.take_backup(pause_max).await.is_none() {
+                self.history().count("failed backups", 1);
+                self.back_off().await;
+            }
+        }
+        sleep(MARGIN).await;
+    }
+
+    async fn take_backup(&mut self, pause_max: Duration) -> Option<()> {
+        self.maybe_inject(12);
+        let began = self.history().tick();
+        let queues = self.history().queues.len();
+        let moment = self.call(async move |node| node.capture_moment(pause_max).await);
+        let moment = moment.await?;
+        let captured = self.history().tick();
+        let positions = moment.as_ref().map(|moment| &moment.groups);
+        self.event(format_args!("captured {began}..{captured}: {positions:?}"));
+        let moment = moment.ok()?;
+        let leaders = moment.groups.iter().skip(1).map(|(node, _)| *node);
+        self.cluster.shard_leaders.replace(leaders.collect());
+
+        let groups = self.read_groups(&moment).await;
+        let snapshot = moment.snapshot;
+        self.call(async move |node| node.release_moment(snapshot).await)
+            .await;
+        let groups = groups?;
+        let verified = verify(&moment, &groups);
+        let failed = |error| self.violate(Rule::Backup, format!("a backup is invalid: {error}"));
+        let (manifest, outline) = verified.map_err(failed).ok()?;
+        let contents = |chunks: Chunks| chunks.into_iter().map(|(_, it)| it).collect();
+        self.add_backup(Backup {
+            id: format!("backup-{began}"),
+            began,
+            captured,
+            queues,
+            manifest,
+            outline,
+            chunks: groups.into_iter().map(contents).collect(),
+        });
+        Some(())
+    }
+
+    fn add_backup(&self, backup: Backup) {
+        self.event(format_args!("completed {}", backup.id));
+        let (outline, mut history) = (&backup.outline, self.history());
+        history.count("transfers in backups", backup.transfers());
+        history.count("move tasks in backups", outline.move_tasks.len() as u64);
+        history.backups.push(Rc::new(backup));
+    }
+
+    async fn read_groups(&mut self, moment: &Moment) -> Option<Vec<Chunks>> {
+        let mut groups = Vec::new();
+        for (group, &(node, _)) in (0..).map(GroupId).zip(&moment.groups) {
+            let place = |start| ChunkPlace {
+                snapshot: moment.snapshot,
+                node,
+                group,
+                start,
+            };
+            let (mut chunks, mut next) = (Vec::new(), Some(Bytes::new()));
+            while let Some(start) = next {
+                let list = async |node: Node<_>, place| node.list_chunks(place).await;
+                let page = self.read(place(start), list).await?;
+                for (start, reference) in page.chunks {
+                    let read = async |node: Node<_>, place| node.read_chunk(place).await;
+                    chunks.push((reference, self.read(place(start), read).await?));
+                }
+                next = page.next;
+            }
+            groups.push(chunks);
+        }
+        Some(groups)
+    }
+
+    async fn read<T: 'static>(
+        &mut self,
+        place: ChunkPlace,
+        read: impl AsyncFnOnce(Node<SimStore>, ChunkPlace) -> Result<T, BackupError> + Copy + 'static,
+    ) -> Option<T> {
+        for _ in 0..READ_ATTEMPTS_MAX {
+            let place = place.clone();
+            match self.call(async move |node| read(node, place).await).await {
+                Some(Ok(value)) => return Some(value),
+                Some(Err(BackupError::Rejected(_))) => return None,
+                Some(Err(BackupError::Unavailable(_))) => self.back_off().await,
+                None => {}
+            }
+        }
+        None
+    }
+}
+
+/// Builds the manifest, and checks the backup as `squorum backup verify` does.
+fn verify(moment: &Moment, groups: &[Chunks]) -> Result<(Manifest, Outline), FormatError> {
+    let numbered = (0..).map(GroupId).zip(groups);
+    let all = numbered.flat_map(|(group, chunks)| chunks.iter().map(move |it| (group, it)));
+    let mut skeleton = Skeleton::default();
+    for (group, (reference, contents)) in all.clone() {
+        chunk::check(reference, contents)?;
+        if Skeleton::needs(group, reference) {
+            skeleton.add(group, contents.clone())?;
+        }
+    }
+    let listed = groups
+        .iter()
+        .zip(&moment.groups)
+        .map(|(chunks, (_, position))| Group {
+            position: Some(*position),
+            chunks: chunks
+                .iter()
+                .map(|(reference, _)| reference.clone())
+                .collect(),
+        });
+    let manifest = skeleton
+        .outline()?
+        .manifest(moment.taken_at, false, listed.collect());
+    let manifest = manifest::decode(&manifest::encode(&manifest))?;
+    let mut verifier = Verifier::new(&manifest)?;
+    for (group, (reference, contents)) in all {
+        verifier.add(group, reference, contents.clone())?;
+    }
+    let outline = verifier.finish()?;
+    Ok((manifest, outline))
+}

@@ -1,0 +1,86 @@
+//! The queues of the source cluster. Each has a fixed number and its own purpose.
+
+use squorum_types::{QueueAttributes, QueueName, RedrivePolicy};
+
+use super::keys::{Encryption, KMS_KEY};
+use super::plan::Plan;
+use crate::history::QueueNumber;
+use crate::queues::plan::arn_of;
+
+/// A client passes the jobs in this queue on to [`PASSED`], which has no consumer in the source.
+pub(super) const JOBS: QueueNumber = 0;
+pub(super) const PASSED: QueueNumber = 1;
+/// A move task returns the messages in this dead-letter queue to [`FAILING`].
+pub(super) const DEAD: QueueNumber = 2;
+pub(super) const FAILING: QueueNumber = 3;
+pub(super) const DEAD_FIFO: QueueNumber = 4;
+pub(super) const FAILING_FIFO: QueueNumber = 5;
+pub(super) const STANDARD: QueueNumber = 6;
+/// The delay of this queue leaves messages in the backup that are not visible yet.
+pub(super) const DELAYED_FIFO: QueueNumber = 7;
+/// A client holds the messages in these two queues for an hour.
+pub(super) const HELD: QueueNumber = 8;
+pub(super) const HELD_FIFO: QueueNumber = 9;
+/// This queue never has a consumer, so only its retention period can empty it.
+pub(super) const EXPIRING: QueueNumber = 10;
+/// The queues from this number on are created just before a backup.
+pub(super) const FIRST_LATE: QueueNumber = 11;
+
+#[derive(Clone, Debug)]
+pub(super) struct Queue {
+    pub(super) name: QueueName,
+    pub(super) attributes: QueueAttributes,
+}
+
+impl Queue {
+    pub(super) fn new(name: &str) -> Queue {
+        let mut attributes = match name.ends_with(".fifo") {
+            true => QueueAttributes::fifo(),
+            false => QueueAttributes::standard(),
+        };
+        attributes.visibility_timeout_seconds = 1;
+        let name = QueueName::parse(name).expect("the queue name should be valid");
+        Queue { name, attributes }
+    }
+}
+
+pub(super) fn of_source(plan: &Plan) -> Vec<Queue> {
+    let names: [&str; FIRST_LATE] = [
+        "jobs",
+        "passed",
+        "dead",
+        "failing",
+        "dead.fifo",
+        "failing.fifo",
+        "standard",
+        "delayed.fifo",
+        "held",
+        "held.fifo",
+        "expiring",
+    ];
+    let mut queues = Vec::from(names.map(Queue::new));
+    for (source, dead) in [(FAILING, DEAD), (FAILING_FIFO, DEAD_FIFO)] {
+        queues[source].attributes.redrive_policy = Some(RedrivePolicy {
+            text: String::new(),
+            target: arn_of(&queues[dead].name),
+            receives_max: 1,
+        });
+    }
+    queues[DELAYED_FIFO].attributes.delay_seconds = 2;
+    queues[EXPIRING].attributes.message_retention_seconds = 3;
+    if plan.encryption == Encryption::Kms {
+        let attributes = &mut queues[STANDARD].attributes;
+        attributes.kms_master_key_id = Some(KMS_KEY.to_owned());
+        attributes.sqs_managed_sse_enabled = false;
+    }
+    queues
+}
+
+/// Returns the queue from which the messages in `queue` come.
+pub(super) fn origin(queue: QueueNumber) -> QueueNumber {
+    match queue {
+        DEAD => FAILING,
+        DEAD_FIFO => FAILING_FIFO,
+        other => other,
+    }
+}
