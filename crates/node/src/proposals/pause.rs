@@ -102,3 +102,44 @@ impl Drop for InFlight {
         });
     }
 }
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used)]
+
+    use std::time::Duration;
+
+    use futures::FutureExt;
+
+    use super::*;
+
+    const SECOND: Duration = Duration::from_secs(1);
+
+    #[tokio::test(start_paused = true)]
+    async fn a_pause_waits_for_entries_in_flight_and_blocks_new_ones() {
+        let gate = ProposalGate::default();
+        let in_flight = gate.try_enter().unwrap();
+        let pause = gate.pause(Instant::now() + SECOND).unwrap();
+        assert!(gate.try_enter().is_none());
+        assert!(gate.pause(Instant::now() + SECOND).is_none());
+        {
+            let mut drained = std::pin::pin!(pause.drained());
+            assert_eq!((&mut drained).now_or_never(), None);
+            drop(in_flight);
+            assert_eq!(drained.now_or_never(), Some(true));
+        }
+        drop(pause);
+        assert!(gate.try_enter().is_some());
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn an_abandoned_pause_ends_by_itself_and_cannot_end_a_later_one() {
+        let (gate, started_at) = (ProposalGate::default(), Instant::now());
+        let abandoned = gate.pause(started_at + SECOND).unwrap();
+        drop(gate.enter().await);
+        assert_eq!(started_at.elapsed(), SECOND);
+        let _later = gate.pause(Instant::now() + SECOND).unwrap();
+        drop(abandoned);
+        assert!(gate.try_enter().is_none());
+    }
+}
