@@ -276,3 +276,21 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is configured for encryption at rest, but encryption is not active"
           description: "New messages are still stored in plaintext. Run `squorum status` to see what the cluster is waiting for."
+
+      - alert: SquorumBackupTooOld
+        expr: min by (job) (squorum_backup_age_seconds) > 26 * 3600
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The last successful backup is more than 26 hours old"
+          description: "Check the job that runs `squorum backup create`."
+
+      - alert: SquorumNeverBackedUp
+        expr: count by (job) (squorum_ready) unless count by (job) (squorum_backup_age_seconds)
+        for: 26h
+        labels:
+          severity: warning
+        annotations:
+          summary: "The cluster has never been backed up"
+          description: "Schedule `squorum backup create`. Remove this rule if the cluster does not need backups."

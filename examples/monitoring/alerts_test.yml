@@ -293,3 +293,30 @@ tests:
         eval_time: 19m
         exp_samples:
           - {labels: '{alertname="SquorumSubscriptionWaits", topic="orders"}', value: 1}
+
+  - name: backups that have stopped
+    interval: 1m
+    input_series:
+      - {series: 'squorum_ready{job="squorum", instance="a"}', values: '1x1620'}
+      - {series: 'squorum_backup_age_seconds{job="squorum", instance="a"}', values: '0+60x1620'}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 26h
+        exp_samples: []
+      - expr: *firing
+        eval_time: 26h10m
+        exp_samples:
+          - {labels: '{alertname="SquorumBackupTooOld"}', value: 1}
+
+  - name: no backup at all
+    interval: 1m
+    input_series:
+      - {series: 'squorum_ready{job="squorum", instance="a"}', values: '1x1620'}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 25h
+        exp_samples: []
+      - expr: *firing
+        eval_time: 26h10m
+        exp_samples:
+          - {labels: '{alertname="SquorumNeverBackedUp"}', value: 1}

@@ -32,6 +32,7 @@ DOCUMENTS = (
     *(f"docs/start/{path.name}" for path in ROOT.glob("docs/start/*.md")),
     *("docs/operate/nodes.md", "docs/operate/inspecting-queues.md", "docs/operate/upgrades.md"),
     *("docs/deploy/docker-compose.md", "CONTRIBUTING.md", "cluster-tests/README.md"),
+    *("docs/operate/backups.md", "docs/operate/disaster-recovery.md"),
     "scripts/bench-peers/README.md",
     "docs/develop/functions.md",
     *(f"examples/{name}/README.md" for name in DIRECTORIES),
@@ -45,6 +46,7 @@ NOT_RUN = {
         "the reader completes it; tests/compose/test_one_name.py has containers on that network"
     ),
     "sudo systemctl start": "needs a running systemd; test_runbooks.py starts nodes directly",
+    "sudo systemctl enable": "needs a running systemd; test_backup_pages.py checks the units",
     "sudo apt install": "needs root; tests/packages/test_packages.py installs the package",
     "make test": "it runs tests, as `make test` does this one",
     "prometheus --config.file": "tests/examples/test_monitoring.py runs Prometheus on free ports",

@@ -238,6 +238,8 @@ def test_the_example_is_well_formed_and_names_metrics_that_exist(make_node, prom
     sqs = client.sqs(own_node.endpoint)
     url = sqs.create_queue(QueueName="jobs")["QueueUrl"]
     sqs.send_message(QueueUrl=url, MessageBody="x")
+    backup = {"step": "end", "snapshot": "00" * 16, "taken_at_ms": 0}
+    assert own_node.admin_post("/backup", backup)[0] == 200
     text = own_node.admin_get("/metrics", accept="text/plain;version=0.0.4")[1]
     told = {series.split("{")[0] for series in scrape(own_node)}
     told |= set(re.findall(r"^# TYPE (\w+) ", text, re.MULTILINE))

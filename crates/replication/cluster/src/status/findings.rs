@@ -29,7 +29,8 @@ const RESTORE_MAJORITY: &str = "Start the unreachable members with their data di
      connectivity to them. If a machine has failed, you can move its data directory to another \
      machine. Keep the data directories of all nodes. If the other members are still serving \
      requests, then only this node is cut off, and you can direct your clients to the other \
-     members.";
+     members. If their disks are permanently lost, use `squorum backup salvage` as described in \
+     docs/operate/disaster-recovery.md.";
 
 /// Returns the findings ordered from most to least severe.
 ///

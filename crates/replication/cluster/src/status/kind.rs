@@ -99,7 +99,8 @@ finding_kinds! {
         action: "Restart the unreachable members with their existing data directories, or restore \
             network connectivity. Do not empty any data directory, because it may hold the \
             only copy of an acknowledged message. If the other members are still serving \
-            requests, direct your clients to those members.",
+            requests, direct your clients to those members. If the disks of a majority are \
+            permanently lost, follow [Disaster recovery](../operate/disaster-recovery.md).",
         page: ("Troubleshooting", "operate/troubleshooting.md"),
     }
     NoLeader {
