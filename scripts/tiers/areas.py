@@ -42,6 +42,9 @@ AREAS = {
     "resources": Area(
         "resources files, and the commands that apply and export them",
         crates=["resources"],
+        tests=["resources"],
+        steps=[Step("install moto", ["scripts/install-peer-servers", "moto"])],
+        runs=[["--numprocesses=2"]],
     ),
     "migration": Area(
         "migration from moto and from another cluster",

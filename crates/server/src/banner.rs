@@ -41,6 +41,11 @@ impl Banner {
         }
     }
 
+    /// Returns the URL at which a client on this machine can reach a port of the node.
+    pub(crate) fn url(&self, address: SocketAddr) -> String {
+        url(self.scheme, address)
+    }
+
     /// Waits until the node is ready, then prints the banner and notifies systemd.
     pub(crate) async fn when_ready<S: Store>(self, state: AdminState<S>) {
         let mut waited = Duration::ZERO;

@@ -9,6 +9,7 @@ mod config_command;
 mod configuration;
 mod corruption;
 mod data_directory;
+mod declared;
 mod directory_mode;
 mod entropy;
 mod failure;
@@ -64,6 +65,8 @@ enum Command {
     Ask(squorum_cli::Command),
     /// Create, check and restore backups
     Backup(Box<squorum_cli::backup::BackupArguments>),
+    #[command(flatten)]
+    Resources(squorum_resources::Command),
     /// List functions, or run a Lambda handler on a queue
     Function(FunctionArguments),
     /// Validate or print settings without starting a node
@@ -97,6 +100,7 @@ fn run() -> anyhow::Result<ExitCode> {
         Command::Config(arguments) => return Ok(config_command::run(arguments, &matches)),
         Command::Ask(command) => return Ok(command.run()),
         Command::Backup(arguments) => return Ok(arguments.run(salvage::read_survivors)),
+        Command::Resources(command) => return Ok(command.run()),
         Command::Function(arguments) => return Ok(arguments.run()),
         Command::Migrate(arguments) => return Ok(arguments.run()),
         Command::Bench(arguments) => {

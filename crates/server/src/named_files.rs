@@ -36,6 +36,9 @@ pub(crate) fn check(configuration: &Configuration) -> anyhow::Result<()> {
             ));
         }
     }
+    if let Some(file) = &configuration.resources {
+        squorum_resources::file::load(file).context("resources")?;
+    }
     if let Some(file) = &configuration.audit_log {
         check_audit_log(file).context("audit-log")?;
     }

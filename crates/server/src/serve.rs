@@ -13,6 +13,7 @@ use anyhow::Context;
 use futures::FutureExt;
 use squorum_admin::{AdminPort, AdminState, OwnerToken, Running};
 use squorum_aws::Server;
+use squorum_http::Ingress;
 use squorum_log::Log;
 use squorum_node::{CheckpointOptions, FileSystemDisk, Node, NodeOptions, NodeParts};
 use squorum_pipeline::Pipeline;
@@ -25,6 +26,7 @@ use crate::clock::SystemClock;
 use crate::configuration::Configuration;
 use crate::corruption::CorruptionMonitor;
 use crate::data_directory::DataDirectory;
+use crate::declared::Declared;
 use crate::entropy::SystemEntropy;
 use crate::failure::{self, REQUEST_THREADS, fatal};
 use crate::links::Links;
@@ -95,16 +97,14 @@ fn cores() -> usize {
 }
 
 async fn serve(configuration: &Configuration, raft: &Runtime) -> anyhow::Result<()> {
+    let declared = Declared::open(configuration)?;
     let stop = watch_signals()?;
     let (running_sender, running_receiver) = watch::channel(None);
     let (progress, progress_receiver) = watch::channel(None);
     // Start the admin port first, so that liveness checks pass during a slow startup.
     let certificate = tls::open(configuration)?;
     let ingress = |ingress| tls::configure(ingress, configuration, certificate.as_ref());
-    let admin = ingress(configuration.admin_listen.into())?;
-    let admin = AdminPort::bind(admin, configuration.open_files.admin_connections).await;
-    let admin = admin.context("--admin-listen")?;
-    let admin_address = admin.local_address();
+    let admin = bind_admin(ingress(configuration.admin_listen.into())?, configuration).await?;
     let (admin_stop_sender, admin_stop) = watch::channel(false);
     let owner = OwnerToken::default();
     let state = AdminState {
@@ -115,9 +115,10 @@ async fn serve(configuration: &Configuration, raft: &Runtime) -> anyhow::Result<
         owner: owner.clone(),
         port: admin.handle(),
         certificate: certificate.clone(),
+        declared: declared.subscribe(),
     };
-    let banner = Banner::new(admin_address, configuration);
-    let banner_task = tokio::spawn(banner.when_ready(state.clone()));
+    let banner = Banner::new(admin.local_address(), configuration);
+    let startup = tokio::spawn(announce(banner, declared, state.clone()));
     let admin = tokio::spawn(admin.serve(state.clone(), stopped(admin_stop)));
 
     let entropy: Arc<dyn Entropy> = Arc::new(SystemEntropy);
@@ -158,8 +159,7 @@ async fn serve(configuration: &Configuration, raft: &Runtime) -> anyhow::Result<
     let runner = tokio::spawn(runner.run(shutdown_requested.clone()));
     server.run(shutdown_requested).await;
     runner.await?;
-    // Cancel the banner task, which is still running if the node never became ready.
-    banner_task.abort();
+    startup.abort();
     raft.spawn(async move { node.shutdown().await }).await?;
     admin_stop_sender.send_replace(true);
     admin.await?;
@@ -174,6 +174,17 @@ async fn serve(configuration: &Configuration, raft: &Runtime) -> anyhow::Result<
 
 async fn is_ready(state: AdminState<StateStore>) -> bool {
     state.settled_health().await.ready
+}
+
+async fn bind_admin(ingress: Ingress, configuration: &Configuration) -> anyhow::Result<AdminPort> {
+    let admin = AdminPort::bind(ingress, configuration.open_files.admin_connections).await;
+    admin.context("--admin-listen")
+}
+
+/// Creates the declared resources, prints the banner, and then keeps watching the resources.
+async fn announce(banner: Banner, declared: Declared, state: AdminState<StateStore>) {
+    let resources = Box::pin(declared.run(state.clone(), banner.clone()));
+    tokio::join!(resources, banner.when_ready(state));
 }
 
 fn open_data_directory(configuration: &Configuration) -> anyhow::Result<DataDirectory> {

@@ -29,4 +29,4 @@ mod state;
 pub use self::metrics::LostLines;
 pub use self::owner::OwnerToken;
 pub use self::port::AdminPort;
-pub use self::state::{AdminState, Running};
+pub use self::state::{AdminState, DeclaredResources, Running};

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use squorum_aws::ServerHandle;
-use squorum_node::{Health, Node};
+use squorum_node::{Finding, Health, Node};
 use squorum_pipeline::Pipeline;
 use squorum_store::Store;
 use squorum_tls::ServedCertificate;
@@ -22,6 +22,14 @@ pub struct Running<S> {
     pub pipeline: Arc<Pipeline>,
 }
 
+/// The state of the resources that `--resources` declares.
+#[derive(Clone, Debug)]
+pub struct DeclaredResources {
+    /// Whether the node has yet to create the missing resources.
+    pub is_pending: bool,
+    pub findings: Vec<Finding>,
+}
+
 /// The state that is passed to every admin handler.
 #[derive(Clone, Debug)]
 pub struct AdminState<S> {
@@ -38,6 +46,7 @@ pub struct AdminState<S> {
     pub port: squorum_http::ServerHandle,
     /// The certificate presented to clients, if TLS is configured.
     pub certificate: Option<Arc<ServedCertificate>>,
+    pub declared: watch::Receiver<DeclaredResources>,
 }
 
 impl<S: Store> AdminState<S> {
@@ -49,7 +58,12 @@ impl<S: Store> AdminState<S> {
     /// includes the reason.
     pub fn health(&self) -> Health {
         match self.running() {
-            Some(running) => running.node.health(),
+            Some(running) => match running.node.health() {
+                health if health.ready && self.declared.borrow().is_pending => {
+                    Health::not_ready("the node is creating the declared resources".to_owned())
+                }
+                health => health,
+            },
             None => Health::not_ready(self.startup_status()),
         }
     }

@@ -14,6 +14,7 @@
 //! [`Backend`] trait.
 
 mod backend;
+pub mod documents;
 mod explain;
 #[cfg(test)]
 #[allow(
@@ -40,6 +41,6 @@ mod sts;
 pub use self::backend::Backend;
 pub use self::explain::{ExplainError, ExplainedAction};
 pub use self::hex::hex;
-pub use self::port::{ActionCounts, LIMITS, Server, ServerHandle};
+pub use self::port::{ActionCounts, InternalClient, LIMITS, Server, ServerHandle};
 pub use self::protocol::ResponseClass;
 pub use self::sns::{TopicCounters, TopicCounts, may_deliver};

@@ -55,6 +55,13 @@ pub(crate) struct ServeArguments {
     #[arg(long, env = "SQUORUM_NAME", value_name = "NAME")]
     pub(super) name: Option<String>,
 
+    /// File that declares queues, topics and mappings, in TOML or JSON
+    ///
+    /// The node creates those that are missing before it reports that it is ready. It never changes
+    /// or deletes a resource that exists.
+    #[arg(long, env = "SQUORUM_RESOURCES", value_name = "FILE")]
+    pub(super) resources: Option<PathBuf>,
+
     /// Addresses on which to serve the SQS and SNS APIs [default: 127.0.0.1:9324]
     ///
     /// To name an address, write it as NAME=ADDRESS. A named address is called an endpoint. Policy
@@ -501,6 +508,7 @@ impl ServeArguments {
             advertise: self.advertise.or(file.advertise),
             seeds: either(self.seeds, file.seeds),
             audit_log: self.audit_log.or(file.audit_log),
+            resources: self.resources.or(file.resources),
             root_credentials_file: self.root_credentials_file.or(file.root_credentials_file),
             public_url: self.public_url.or(file.public_url),
             shards: self.shards.or(file.shards),

@@ -40,6 +40,7 @@ pub(crate) struct Configuration {
     pub(crate) data_dir: PathBuf,
     /// The name of the node, or an empty string if it has none.
     pub(crate) name: String,
+    pub(crate) resources: Option<PathBuf>,
     /// The listeners of the SQS port. The startup banner shows the first address.
     pub(crate) ingress: Ingress,
     pub(crate) admin_listen: SocketAddr,
@@ -139,6 +140,7 @@ impl ServeArguments {
             seeds: given.seeds,
             name: given.name.unwrap_or_else(host_name),
             data_dir: given.data_dir.unwrap_or_else(|| DATA_DIR_DEFAULT.into()),
+            resources: given.resources,
             ingress,
             audit_log: given.audit_log,
             root_credentials_file: given.root_credentials_file,

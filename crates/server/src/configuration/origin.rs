@@ -82,6 +82,7 @@ impl Configuration {
         vec![
             ("data-dir", self.data_dir.display().to_string()),
             ("name", self.name.clone()),
+            ("resources", file(&self.resources)),
             ("listen", listen),
             ("network", network),
             ("proxy-protocol", proxy_protocol),

@@ -16,6 +16,9 @@ const FLAGS: [&str; 4] = ["--admin", "--ca", "--data-dir", "--endpoint-url"];
 /// The command whose own subcommands declare the flags, because they support different ones.
 const NESTED: &str = "function";
 
+/// The commands in other crates that take connection flags.
+const OTHER_CLIENTS: [&str; 2] = ["apply", "export"];
+
 /// Reorders the command line so that any connection flags come after the subcommand.
 ///
 /// The first argument must be the name of the binary. The `serve`, `config` and `bench` commands
@@ -38,7 +41,10 @@ pub fn move_connection_flags(
             _ => {
                 // Move the flags even if we don't recognize the subcommand. If the user misspelled
                 // it, we want clap to report the misspelling rather than an unexpected flag.
-                if Command::has_subcommand(&word) || root.find_subcommand(&word).is_none() {
+                if Command::has_subcommand(&word)
+                    || OTHER_CLIENTS.contains(&word.as_str())
+                    || root.find_subcommand(&word).is_none()
+                {
                     arguments[start..=index].rotate_right(1);
                 }
                 break;

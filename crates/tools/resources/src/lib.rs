@@ -5,6 +5,8 @@
 //! Squorum, Amazon SQS or an emulator.
 //!
 //! ```text
+//! commands, file   the command line, and the resources file
+//!    │
 //! export, apply    read an endpoint into the model, and carry out a plan
 //!    │
 //! plan, policy     compare the model with an endpoint, without I/O
@@ -16,7 +18,9 @@
 
 mod apply;
 pub mod client;
+mod commands;
 mod export;
+pub mod file;
 pub mod model;
 mod plan;
 mod policy;
@@ -25,6 +29,7 @@ mod scope;
 
 pub use self::apply::{ApplyError, ApplyOptions, Report, Target, apply};
 pub use self::client::{CallError, Client, ClientOptions};
+pub use self::commands::Command;
 pub use self::export::{Export, ExportOptions, export};
 pub use self::model::{Kind, Resources, Settings, Topic};
 pub use self::plan::{Action, Change, Difference};

@@ -28,6 +28,8 @@ pub(crate) async fn status<S: Store>(State(state): State<AdminState<S>>) -> Resp
         certificate_finding("for client connections", certificate.seconds_left())
     });
     expiry.into_iter().for_each(|finding| status.add(finding));
+    let declared = state.declared.borrow().findings.clone();
+    declared.into_iter().for_each(|finding| status.add(finding));
     json(&status)
 }
 

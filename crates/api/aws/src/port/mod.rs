@@ -7,6 +7,8 @@
 //! route       determines the service and the action
 //! health      answers `GET /health`
 //! metrics     counts requests by action
+//!
+//! internal    passes the node's own requests to the pipeline
 //! ```
 
 #[cfg(test)]
@@ -16,11 +18,13 @@ mod front_end;
 mod health;
 #[cfg(test)]
 mod iam_tests;
+mod internal;
 mod metrics;
 mod route;
 mod server;
 
 #[cfg(any(test, fuzzing))]
 pub(crate) use self::front_end::FrontEnd;
+pub use self::internal::InternalClient;
 pub use self::metrics::ActionCounts;
 pub use self::server::{LIMITS, Server, ServerHandle};

@@ -31,7 +31,7 @@ mod operation;
 mod signing;
 mod target;
 mod topic;
-mod validation;
+pub(crate) mod validation;
 mod xml;
 
 use self::catalog::Catalog;

@@ -36,7 +36,7 @@ pub(crate) use self::generated::Action;
 pub(crate) use self::message_attributes::{Attribute, Value};
 pub(crate) use self::operation::Operation;
 pub(crate) use self::request::{action_of, from_query};
-pub(crate) use self::validation::{has_only_valid_characters, is_identifier};
+pub(crate) use self::validation::{has_only_valid_characters, is_identifier, parse_policy};
 use crate::protocol::query::Namespace;
 
 /// The service name in the credential scope of a SigV4 signature.

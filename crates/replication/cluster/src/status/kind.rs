@@ -393,6 +393,33 @@ finding_kinds! {
             decrypted.",
         page: ("Encryption at rest", "secure/encryption-at-rest.md"),
     }
+    ResourcesDiffer {
+        code: "resources-differ",
+        severities: [Info],
+        meaning: "A resource in this node's `--resources` file has other settings than the file \
+            declares, or it was deleted or added to the file after the node started.",
+        action: "Run `squorum apply FILE --dry-run` to see the differences. Then apply the file or \
+            update it.",
+        page: ("Declaring resources", "develop/resources.md"),
+    }
+    ResourcesWaiting {
+        code: "resources-waiting",
+        severities: [Info],
+        meaning: "A resource in this node's `--resources` file needs a higher feature level than the \
+            cluster has.",
+        action: "Upgrade all nodes and run `squorum upgrade finish`. The node then creates the \
+            resource.",
+        page: ("Upgrades", "operate/upgrades.md"),
+    }
+    ResourcesFailed {
+        code: "resources-failed",
+        severities: [Warning],
+        meaning: "The cluster rejected a resource in this node's `--resources` file, for example \
+            because its function is not defined, or the file has been changed and is now invalid.",
+        action: "Remove the cause that the finding names, or correct the file. The node keeps \
+            trying to create the resource.",
+        page: ("Declaring resources", "develop/resources.md"),
+    }
     FunctionFailing {
         code: "function-failing",
         severities: [Info],

@@ -36,6 +36,8 @@ pub enum ApplyError {
         .0.join(", ")
     )]
     ShortensRetention(Vec<String>),
+    #[error("the function {0} does not exist at the endpoint; nothing was changed")]
+    MissingFunction(String),
     /// The changes before the one that failed were made, and applying again continues after them.
     #[error("cannot apply {} {}: {error}", .failed.kind, squorum_types::printable::line(&.failed.name))]
     Stopped {
@@ -53,6 +55,9 @@ pub async fn apply(
 ) -> Result<Report, ApplyError> {
     let mut target = Box::pin(Target::read(client, resources, None)).await?;
     let changes = target.changes();
+    if let Some(function) = target.missing_function().await {
+        return Err(ApplyError::MissingFunction(function.to_owned()));
+    }
     if !options.dry_run {
         let shortened = Vec::from_iter(
             changes

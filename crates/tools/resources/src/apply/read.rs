@@ -28,15 +28,42 @@ impl Target {
         self.scope = self.scope.take().or_else(|| Scope::of_arn(arn));
     }
 
+    /// Finds the queues in a list, because `GetQueueUrl` creates a missing queue at an endpoint that
+    /// creates queues on first use.
     pub(super) async fn read_queues(&mut self) -> Result<(), RequestFailed> {
-        let positions = self.positions(Kind::Queue);
+        let mut positions = self.positions(Kind::Queue);
+        if positions.is_empty() {
+            return Ok(());
+        }
+        let urls = match queues::queue_urls(&self.client).await {
+            // A user can be allowed to manage some queues without being allowed to list all.
+            Err(failure) if failure.error.is_denied() => self.look_up(&positions).await?,
+            listed => listed?,
+        };
+        positions.retain(|index| urls.contains_key(&self.items[*index].name));
         let queues = positions.iter().map(|index| &self.items[*index]);
-        let reads = Vec::from_iter(
-            queues.map(|it| queues::find(&self.client, &it.name, it.declared.has("tags"))),
-        );
+        let reads = Vec::from_iter(queues.map(|it| {
+            queues::read(
+                &self.client,
+                &it.name,
+                &urls[&it.name],
+                it.declared.has("tags"),
+            )
+        }));
         let found = read_all(reads).await?;
         self.store(&positions, found);
         Ok(())
+    }
+
+    async fn look_up(&self, queues: &[usize]) -> Result<BTreeMap<String, String>, RequestFailed> {
+        let names = Vec::from_iter(queues.iter().map(|index| self.items[*index].name.clone()));
+        let reads = Vec::from_iter(names.iter().map(|name| queues::url(&self.client, name)));
+        let urls = read_all(reads).await?;
+        Ok(names
+            .into_iter()
+            .zip(urls)
+            .filter_map(|(name, url)| Some((name, url?)))
+            .collect())
     }
 
     pub(super) async fn read_topics(&mut self) -> Result<(), RequestFailed> {

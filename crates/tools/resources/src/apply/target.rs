@@ -1,5 +1,7 @@
 //! Carries out single changes at an endpoint.
 
+use std::collections::BTreeSet;
+
 use crate::client::Client;
 use crate::model::{Kind, Resources, Settings};
 use crate::plan::{self, Change, Item};
@@ -38,6 +40,15 @@ impl Target {
         Ok(target)
     }
 
+    /// Makes further requests through another client of the same endpoint.
+    #[must_use]
+    pub fn through(self, client: &Client) -> Target {
+        Target {
+            client: client.clone(),
+            ..self
+        }
+    }
+
     /// Returns the changes that the endpoint needs, in the order in which they must be made.
     pub fn changes(&self) -> Vec<Change> {
         let scope = self.known_scope();
@@ -45,6 +56,19 @@ impl Target {
         items
             .filter_map(|(position, item)| item.change(position, &scope))
             .collect()
+    }
+
+    /// Returns the first function that a new subscription or mapping needs and the endpoint lacks.
+    pub(crate) async fn missing_function(&self) -> Option<&str> {
+        let new = self.items.iter().filter(|it| it.existing.is_none());
+        let mut functions = BTreeSet::from_iter(new.map(|it| it.declared.text("function")));
+        functions.retain(|name| !name.is_empty() && !name.starts_with("arn:"));
+        for function in functions {
+            if mappings::lacks_function(&self.client, function).await {
+                return Some(function);
+            }
+        }
+        None
     }
 
     /// Makes one of the [`changes`](Self::changes).

@@ -51,12 +51,6 @@ impl CallError {
         matches!(status, 401 | 403) || words.iter().any(|word| code.contains(word))
     }
 
-    /// Returns `true` for status 500 without an AWS error in the body, which is how moto responds
-    /// to an action that it does not implement.
-    pub(crate) fn is_unhandled(&self) -> bool {
-        matches!(self, CallError::Unavailable(message) if message.starts_with("HTTP status 500"))
-    }
-
     /// Returns `true` if this response to a valid list request means that the endpoint lacks the API.
     pub(crate) fn is_missing_api(&self) -> bool {
         matches!(
@@ -76,9 +70,11 @@ pub(super) fn body_of(response: Response<Bytes>) -> Result<Bytes, CallError> {
     let message = message.unwrap_or_else(|| format!("HTTP status {status}"));
     let is_throttled = status == StatusCode::TOO_MANY_REQUESTS
         || code.as_ref().is_some_and(|code| code.contains("Throttl"));
-    // LocalStack reports a disabled service as an internal error.
-    let is_permanent =
-        status == StatusCode::NOT_IMPLEMENTED || message.contains("is not enabled. Please check");
+    // For an action that they lack, moto crashes without an error code, and LocalStack reports an
+    // internal error.
+    let is_permanent = status == StatusCode::NOT_IMPLEMENTED
+        || (status == StatusCode::INTERNAL_SERVER_ERROR && code.is_none())
+        || message.contains("is not enabled. Please check");
     if is_throttled || (status.is_server_error() && !is_permanent) {
         return Err(CallError::Unavailable(message));
     }

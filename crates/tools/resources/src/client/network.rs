@@ -31,7 +31,7 @@ const IDLE_CONNECTIONS_MAX: usize = 64;
 /// and the region of a request, but do not verify it.
 const PLACEHOLDER_KEY: &str = "anonymous";
 
-/// Where a [`Client`](super::Client) connects, and with which credentials.
+/// The endpoints and credentials of a [`Client`](super::Client).
 #[derive(Clone, Debug)]
 pub struct ClientOptions {
     pub sqs: Address,

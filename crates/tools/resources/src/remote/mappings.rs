@@ -4,7 +4,7 @@ use http::Method;
 use serde_json::{Value, json};
 
 use super::{Existing, PAGES_MAX, RequestFailed, attributes, failed, too_many_pages};
-use crate::client::{Client, encode};
+use crate::client::{CallError, Client, encode};
 use crate::model::{Kind, Settings, is_empty, mapping_name};
 use crate::policy::one_or_more;
 use crate::scope::split;
@@ -23,7 +23,9 @@ pub(crate) async fn list(client: &Client) -> Result<Vec<Existing>, RequestFailed
             .lambda(Method::GET, &path, &Value::Null)
             .await
             .map_err(failed(ACTION, ""))?;
-        for mapping in one_or_more(&page["EventSourceMappings"]) {
+        let missing =
+            || failed(ACTION, "")(CallError::InvalidResponse("the list is missing".to_owned()));
+        for mapping in page["EventSourceMappings"].as_array().ok_or_else(missing)? {
             let source = mapping["EventSourceArn"].as_str().and_then(split);
             if matches!(source, Some([_, "sqs", ..])) && mapping["State"] != "Deleting" {
                 mappings.push(from_json(mapping));
@@ -58,6 +60,14 @@ pub(crate) async fn read(
         );
     }
     Ok(mapping)
+}
+
+/// Returns `true` if the endpoint reports that a function does not exist. Any other error is ignored,
+/// because a user can be allowed to use a function without being allowed to read it.
+pub(crate) async fn lacks_function(client: &Client, function: &str) -> bool {
+    let path = format!("/2015-03-31/functions/{}/configuration", encode(function));
+    let output = client.lambda(Method::GET, &path, &Value::Null).await;
+    output.is_err_and(|error| error.is_not_found())
 }
 
 pub(crate) async fn create(client: &Client, settings: &Settings) -> Result<(), RequestFailed> {

@@ -44,16 +44,12 @@ pub async fn queue_urls(client: &Client) -> Result<BTreeMap<String, String>, Req
     Err(too_many_pages("ListQueues"))
 }
 
-/// Reads a queue. Its tags are read only on request, because that needs a further permission.
-pub(crate) async fn find(
-    client: &Client,
-    name: &str,
-    with_tags: bool,
-) -> Result<Existing, RequestFailed> {
-    let found = call(client, "GetQueueUrl", name, json!({"QueueName": name})).await?;
-    read(client, name, &url_in(&found, "GetQueueUrl")?, with_tags).await
+pub(crate) async fn url(client: &Client, name: &str) -> Result<String, RequestFailed> {
+    let output = call(client, "GetQueueUrl", name, json!({"QueueName": name})).await?;
+    url_in(&output, "GetQueueUrl")
 }
 
+/// Reads a queue. Its tags are read only on request, because that needs a further permission.
 pub(crate) async fn read(
     client: &Client,
     name: &str,

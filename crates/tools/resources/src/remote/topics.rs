@@ -126,17 +126,11 @@ pub(crate) async fn read(
         attributes::set_tags(&mut settings, &tags.collect());
     }
     if is_needed(DATA_PROTECTION) && !is_fifo(arn) {
-        // Emulators lack this action, and some respond to it with an internal error.
         let query = Query::new("GetDataProtectionPolicy", "ResourceArn", arn);
-        let result = match query
-            .send(&client.retrying_for(std::time::Duration::ZERO))
-            .await
-        {
-            Err(failure) if failure.error.is_missing_api() || failure.error.is_unhandled() => {
-                Element::default()
-            }
-            Err(_) => query.send(client).await?,
-            Ok(result) => result,
+        let result = match query.send(client).await {
+            // Emulators lack this action.
+            Err(failure) if failure.error.is_missing_api() => Element::default(),
+            result => result?,
         };
         let policy: Value =
             serde_json::from_str(result.text_of("DataProtectionPolicy")).unwrap_or_default();

@@ -28,7 +28,7 @@ const RAW_CONTENT_TYPES: [&str; 10] = [
 
 /// Validates a topic's delivery policy and normalizes it. The normalized policy is what we store
 /// and return to clients.
-pub(super) fn validate(text: &str) -> Result<String, SnsError> {
+pub(crate) fn validate(text: &str) -> Result<String, SnsError> {
     if text.is_empty() {
         return Ok(String::new());
     }
@@ -46,7 +46,7 @@ pub(super) fn validate(text: &str) -> Result<String, SnsError> {
 
 /// Validates a subscription's delivery policy and normalizes it as AWS does. Any section or retry
 /// setting that the policy omits is added with a null value.
-pub(super) fn validate_for_subscription(text: &str) -> Result<String, SnsError> {
+pub(crate) fn validate_for_subscription(text: &str) -> Result<String, SnsError> {
     if matches!(text, "" | "{}") {
         return Ok(String::new());
     }

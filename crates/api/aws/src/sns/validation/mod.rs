@@ -1,9 +1,9 @@
 //! Validation rules for SNS messages and attributes. These functions have no side effects.
 
-pub(super) mod delivery_policy;
+pub(crate) mod delivery_policy;
 pub(super) mod message;
 mod message_attributes;
-pub(super) mod policy;
+pub(crate) mod policy;
 pub(super) mod subscription_attributes;
 pub(super) mod topic_attributes;
 

@@ -31,7 +31,7 @@ pub(in crate::sns) fn default(topic: &TopicArn) -> String {
     )
 }
 
-pub(super) fn check(text: &str) -> Result<(), SnsError> {
+pub(crate) fn check(text: &str) -> Result<(), SnsError> {
     check_length("Policy", text, BYTES_MAX)?;
     if !Document::parse(text).is_some_and(|document| document.root().is_object()) {
         return Err(SnsError::Invalid("Invalid parameter: Policy Error: null"));

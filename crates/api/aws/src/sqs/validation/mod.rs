@@ -15,6 +15,7 @@ mod text;
 pub(crate) use self::batch::{Batch, check_batch};
 pub(crate) use self::message::{MessageDigests, OutgoingMessage};
 pub(crate) use self::permission::{check_label, check_permission};
+pub(crate) use self::policy::parse_policy;
 pub(crate) use self::queue_attributes::{check_attribute_changes, create_queue};
 pub(crate) use self::queue_url::QueueAddress;
 pub(crate) use self::range::{

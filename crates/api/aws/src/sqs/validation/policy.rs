@@ -15,7 +15,7 @@ use crate::sqs::error::ApiError;
 use crate::sqs::generated::Action;
 
 /// Validates a policy. Returns `None` if `text` is empty, which means that the queue has no policy.
-pub(super) fn parse_policy(text: &str) -> Result<Option<String>, ApiError> {
+pub(crate) fn parse_policy(text: &str) -> Result<Option<String>, ApiError> {
     if text.is_empty() {
         return Ok(None);
     }

@@ -1,0 +1,44 @@
+"""The tests share one node, and each works in a region of its own."""
+
+import itertools
+
+import pytest
+
+from squorum_tests.nodes.node import Node
+from squorum_tests.programs.resources import User
+from squorum_tests.programs.web_endpoint import WebEndpoint
+from squorum_tests.sqs import access_keys
+
+REGIONS = (f"eu-west-{number}" for number in itertools.count(1))
+
+
+@pytest.fixture(scope="session")
+def web():
+    with WebEndpoint() as endpoint:
+        yield endpoint.route("/hook")
+
+
+@pytest.fixture(scope="session")
+def function(web):
+    """The flags that define the function of everything.toml."""
+    return ("--function", f"resize={web.url}")
+
+
+@pytest.fixture(scope="session")
+def shared_nodes(tmp_path_factory, web, function):
+    node = Node(tmp_path_factory.mktemp("shared"), arguments=(*function, "--push-allow", web.url))
+    node.found_closed()
+    node.start()
+    yield [node]
+    node.remove()
+
+
+@pytest.fixture
+def user(node, tmp_path):
+    return User(tmp_path, node.endpoint, access_keys.ROOT, next(REGIONS))
+
+
+@pytest.fixture
+def other_user(node, tmp_path):
+    key = access_keys.root_of(access_keys.OTHER_ACCOUNTS[0])
+    return User(tmp_path, node.endpoint, key, next(REGIONS))

@@ -1,0 +1,126 @@
+"""`squorum serve --resources`."""
+
+import json
+
+import pytest
+
+from squorum_tests.nodes.cluster import on_loopback
+from squorum_tests.nodes.commands import run_as_user
+from squorum_tests.nodes.released import FIRST_RELEASE
+from squorum_tests.programs.resources import EVERYTHING, EXAMPLE, User, wait_for_findings
+from squorum_tests.sqs import access_keys
+
+
+@pytest.fixture
+def file(tmp_path):
+    path = tmp_path / "declared.toml"
+    path.write_text(EXAMPLE)
+    return path
+
+
+def test_three_nodes_create_everything_once_before_they_are_ready(tmp_path, function):
+    cluster = on_loopback(tmp_path, ("--resources", str(EVERYTHING), *function))
+    try:
+        for node in cluster.nodes:
+            node.found_closed()
+        cluster.start()
+        user = User(tmp_path, cluster.nodes[0].endpoint, access_keys.ROOT)
+        assert user.apply(EVERYTHING.read_text(), "--dry-run") == []
+        assert len(user.client("sns").list_subscriptions()["Subscriptions"]) == 3
+        assert len(user.client("lambda").list_event_source_mappings()["EventSourceMappings"]) == 2
+        for node in cluster.nodes:
+            wait_for_findings(node)
+            assert node.unexpected_errors() == []
+            assert "cannot create" not in node.log_path.read_text()
+    finally:
+        for node in cluster.nodes:
+            node.remove()
+
+
+def test_a_node_is_not_ready_until_the_last_queue_exists(make_node, tmp_path, file):
+    file.write_text("".join(f"[queues.q{number}]\n" for number in range(100)))
+    node = make_node()
+    node.environment["SQUORUM_RESOURCES"] = str(file)
+    node.start()
+    assert "created declared resources count=100" in node.log_path.read_text()
+    assert len(User(tmp_path, node.endpoint).queue_names()) == 100
+
+
+def test_the_files_account_can_publish_and_only_changes_are_audited(make_node, tmp_path, file):
+    account, audit = access_keys.OTHER_ACCOUNTS[0], tmp_path / "audit.log"
+    file.write_text(f"account = '{account}'\nregion = 'eu-west-1'\n{EXAMPLE}")
+    (tmp_path / "squorum.toml").write_text(f"resources = '{file}'\naudit-log = '{audit}'")
+    node = make_node(arguments=("--config", str(tmp_path / "squorum.toml")))
+    node.found_closed()
+    node.start()
+    user = User(tmp_path, node.endpoint, access_keys.root_of(account), "eu-west-1")
+    assert user.publish_and_receive("events", "orders") == ["hello"]
+    assert node.stop() == 0
+    events = [json.loads(line) for line in audit.read_text().splitlines()]
+    own = [it["eventName"] for it in events if "Boto" not in (it.get("userAgent") or "")]
+    assert own == ["CreateQueue", "CreateQueue", "CreateTopic", "Subscribe"]
+
+
+def test_a_restart_changes_nothing_and_findings_follow_the_cluster(make_node, tmp_path, file):
+    node = make_node(arguments=("--resources", str(file), "--immediate-recreate-and-purge"))
+    node.start()
+    user = User(tmp_path, node.endpoint)
+    user.apply("[queues.orders]\nvisibility-timeout = 5")
+    node.stop()
+    node.start()
+    assert user.attributes("orders")["VisibilityTimeout"] == "5"
+    assert "queue orders (visibility-timeout)" in wait_for_findings(node, "resources-differ")
+    assert node.status()["health"] == "healthy"
+
+    file.write_text(EXAMPLE.replace("= 60", "= 5"))
+    wait_for_findings(node)
+    user.client("sqs").delete_queue(QueueUrl=user.queue_url("orders-dead"))
+    assert "do not exist: queue orders-dead" in wait_for_findings(node, "resources-differ")
+    assert user.queue_names() == ["orders"]
+    node.stop()
+    node.start()
+    assert user.queue_names() == ["orders", "orders-dead"]
+
+
+def test_a_rejected_resource_does_not_block_the_others(make_node, tmp_path, file, web):
+    url = web.url.replace("//", "//ana:hunter2@")
+    subscription = f"[[topics.a.subscriptions]]\nurl = '{url}'\n"
+    file.write_text(subscription + EXAMPLE)
+    node = make_node(arguments=("--resources", str(file)))
+    node.start()
+    text = wait_for_findings(node, "resources-failed")
+    assert "subscription a -> http://ana:****@" in text
+    assert "hunter2" not in text + node.log_path.read_text()
+    assert User(tmp_path, node.endpoint).publish_and_receive("events", "orders") == ["hello"]
+
+
+def test_resources_wait_for_their_feature_level(make_node, tmp_path, file, function):
+    file.write_text(EXAMPLE + "[[mappings]]\nqueue = 'orders-dead'\nfunction = 'resize'")
+    node = make_node(program=FIRST_RELEASE.binary())
+    node.start()
+    node.stop()
+    node.program, node.arguments = None, ("--resources", str(file), *function)
+    node.start()
+    user = User(tmp_path, node.endpoint)
+    assert user.queue_names() == ["orders", "orders-dead"]
+    waiting = wait_for_findings(node, "resources-waiting")
+    assert "topic events; subscription events -> orders; mapping orders-dead -> resize" in waiting
+    admin = f"http://{node.place.host}:{node.admin_port}"
+    finished = run_as_user(tmp_path, "upgrade", "finish", "--admin", admin)
+    assert finished.returncode == 0, finished.stderr
+    wait_for_findings(node)
+    assert user.publish_and_receive("events", "orders") == ["hello"]
+
+
+def test_a_mistake_stops_the_node_before_it_writes_anything(make_node, tmp_path, file):
+    file.write_text(EXAMPLE.replace('queue = "orders-dead"', 'queue = "orders-ded"'))
+    node = make_node(arguments=("--resources", str(file)))
+    node.spawn()
+    assert node.process.wait(60) == 1
+    message = f"{file}:3: queue orders: dead-letter-queue: the queue `orders-ded` is not declared"
+    assert message in node.log_path.read_text()
+    assert not node.data_dir.exists()
+    (tmp_path / "squorum.toml").write_text(f"resources = '{file}'")
+    checked = run_as_user(tmp_path, "config", "check", "squorum.toml")
+    assert checked.returncode == 1
+    assert message in checked.stderr

@@ -1,0 +1,25 @@
+//! Validates policy documents without a request, so that a tool can check a whole file before it
+//! applies any of it. Each error is the message that the API would return.
+
+use crate::{sns, sqs};
+
+pub fn check_queue_policy(text: &str) -> Result<(), String> {
+    sqs::parse_policy(text)
+        .map(drop)
+        .map_err(|error| error.to_string())
+}
+
+pub fn check_topic_policy(text: &str) -> Result<(), String> {
+    sns::validation::policy::check(text).map_err(|error| error.to_string())
+}
+
+pub fn check_topic_delivery_policy(text: &str) -> Result<(), String> {
+    sns::validation::delivery_policy::validate(text)
+        .map(drop)
+        .map_err(|error| error.to_string())
+}
+
+pub fn check_subscription_delivery_policy(text: &str) -> Result<(), String> {
+    let checked = sns::validation::delivery_policy::validate_for_subscription(text);
+    checked.map(drop).map_err(|error| error.to_string())
+}

@@ -1,0 +1,68 @@
+//! Connects the client of the resources crate to this node's own APIs.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use futures::future::BoxFuture;
+use http::{Request, Response};
+use squorum_admin::Running;
+use squorum_audit::AuditLog;
+use squorum_aws::InternalClient;
+use squorum_node::Gateway;
+use squorum_pipeline::Pipeline;
+use squorum_resources::client::{Service, Transport};
+use squorum_resources::{CallError, Client};
+
+use super::ResourcesFile;
+use crate::storage::StateStore;
+
+const WRITE_RETRY_TIME: Duration = Duration::from_secs(10);
+
+pub(super) struct Clients {
+    /// Makes the periodic comparisons, which would flood the audit log if they were recorded.
+    pub(super) reader: Client,
+    pub(super) writer: Client,
+}
+
+impl Clients {
+    pub(super) fn new(
+        running: &Running<StateStore>,
+        file: &ResourcesFile,
+        base_url: &str,
+    ) -> Clients {
+        let gateway = running.node.gateway();
+        let client = |pipeline, retry_for| {
+            let client = InternalClient {
+                service: Arc::clone(gateway),
+                pipeline,
+                account: file.account.clone(),
+                region: file.region.clone(),
+                base_url: base_url.to_owned(),
+            };
+            Client::with_transport(Arc::new(Internal(client)), retry_for)
+        };
+        let unaudited = Pipeline::new(Arc::clone(gateway.local_denials()), AuditLog::disabled());
+        Clients {
+            reader: client(Arc::new(unaudited), Duration::ZERO),
+            writer: client(Arc::clone(&running.pipeline), WRITE_RETRY_TIME),
+        }
+    }
+}
+
+#[derive(Debug)]
+struct Internal(InternalClient<Gateway<StateStore>>);
+
+impl Transport for Internal {
+    fn send(
+        &self,
+        _: Service,
+        request: Request<Bytes>,
+    ) -> BoxFuture<'_, Result<Response<Bytes>, CallError>> {
+        Box::pin(async move {
+            // A request that needs no I/O would otherwise keep the thread from serving clients.
+            tokio::task::yield_now().await;
+            Ok(self.0.respond(request).await)
+        })
+    }
+}

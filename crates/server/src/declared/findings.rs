@@ -1,0 +1,97 @@
+//! Describes the differences between the cluster and the resources file as status findings.
+
+use squorum_node::{Finding, FindingKind};
+use squorum_resources::file::FileError;
+use squorum_resources::{Action, Change, RequestFailed};
+
+use super::{Failures, ResourcesFile, key};
+
+const NAMES_MAX: usize = 5;
+
+pub(super) fn all(file: &ResourcesFile, changes: &[Change], failures: &Failures) -> Vec<Finding> {
+    let (mut differing, mut waiting, mut rejected, mut missing) =
+        (Vec::new(), Vec::new(), Vec::new(), Vec::new());
+    for change in changes {
+        let name = format!("{} {}", change.kind, change.name);
+        let settings = Vec::from_iter(change.differences.iter().map(|it| it.setting));
+        match failures.get(&key(change)) {
+            _ if change.action == Action::Update => {
+                differing.push(format!("{name} ({})", settings.join(", ")))
+            }
+            Some(failure) if failure.needs_upgrade => waiting.push(name),
+            Some(failure) => rejected.push(format!("{name}: {}", failure.message)),
+            None => missing.push(name),
+        }
+    }
+    let path = file.path.display();
+    let finding = |kind, names: Vec<String>, what: &str, why: &str, next_step: &str| {
+        (!names.is_empty())
+            .then(|| Finding::new(kind, format!("{what}: {}", list(&names)), why, next_step))
+    };
+    let findings = [
+        finding(
+            FindingKind::ResourcesDiffer,
+            differing,
+            &format!("resources differ from {path}"),
+            "A node never changes a resource that exists. If the policy of a subscribed queue differs, its topic may not be allowed to send to it.",
+            &format!(
+                "Run `squorum apply {path} --dry-run` to see the differences. Then apply the file or update it."
+            ),
+        ),
+        finding(
+            FindingKind::ResourcesDiffer,
+            missing,
+            &format!("resources in {path} do not exist"),
+            "They were deleted, or added to the file, after this node started.",
+            &format!(
+                "Run `squorum apply {path}` to create them, or remove them from the file. Otherwise, the next node that starts creates them."
+            ),
+        ),
+        finding(
+            FindingKind::ResourcesWaiting,
+            waiting,
+            "declared resources are waiting for a higher feature level",
+            "The cluster cannot store them until its upgrade is finished.",
+            "Upgrade all nodes and run `squorum upgrade finish`. The node then creates them.",
+        ),
+        finding(
+            FindingKind::ResourcesFailed,
+            rejected,
+            "declared resources cannot be created",
+            "Clients that use them get errors. The node keeps trying.",
+            &format!("Remove the cause, or correct {path}."),
+        ),
+        file.error.as_ref().map(invalid_file),
+    ];
+    findings.into_iter().flatten().collect()
+}
+
+fn invalid_file(error: &FileError) -> Finding {
+    let text = error.to_string();
+    Finding::new(
+        FindingKind::ResourcesFailed,
+        format!(
+            "the resources file is no longer valid: {}",
+            text.lines().nth(1).unwrap_or(&text)
+        ),
+        "The node uses the last valid version of the file, and would fail to start with this one.",
+        "Correct the file, and check it with `squorum apply FILE --dry-run`.",
+    )
+}
+
+pub(super) fn unreadable(failure: &RequestFailed) -> Finding {
+    Finding::new(
+        FindingKind::ResourcesFailed,
+        format!("the declared resources cannot be checked: {failure}"),
+        "Some of them may not exist. The node keeps trying.",
+        "Run `squorum apply FILE --dry-run` to compare the cluster with the file.",
+    )
+}
+
+fn list(names: &[String]) -> String {
+    let shown = names[..names.len().min(NAMES_MAX)].join("; ");
+    match names.len().saturating_sub(NAMES_MAX) {
+        0 => shown,
+        more => format!("{shown}; and {more} more"),
+    }
+}

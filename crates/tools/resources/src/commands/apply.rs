@@ -1,0 +1,149 @@
+//! `squorum apply`.
+
+use std::path::PathBuf;
+use std::process::ExitCode;
+
+use clap::{Args, ValueEnum};
+use serde_json::{Value, json};
+use squorum_types::printable;
+
+use super::{Connection, fail, print};
+use crate::apply::{ApplyError, ApplyOptions, Report, apply};
+use crate::file::{self, FileError};
+use crate::plan::{Action, Change};
+
+#[derive(Debug, Args)]
+#[group(id = "apply")]
+pub struct Arguments {
+    /// Resources file in TOML or JSON, or - for standard input
+    #[arg(value_name = "FILE")]
+    file: PathBuf,
+
+    /// Show the changes without making them
+    #[arg(long)]
+    dry_run: bool,
+
+    /// Confirm changes that shorten a retention period, which deletes older messages
+    #[arg(short, long)]
+    yes: bool,
+
+    /// Output format
+    #[arg(short, long, value_enum, value_name = "FORMAT", default_value = "text")]
+    output: Format,
+
+    #[command(flatten)]
+    connection: Connection,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+enum Format {
+    #[value(alias = "table")]
+    Text,
+    Json,
+}
+
+pub(super) async fn run(arguments: Arguments) -> ExitCode {
+    let resources = match file::load(&arguments.file) {
+        Ok(resources) => resources,
+        Err(error) => return arguments.fail(&error, &[], Some(&error)),
+    };
+    let client = match arguments.connection.open(resources.region.as_ref()).await {
+        Ok(client) => client,
+        Err(error) => return arguments.fail(&error, &[], None),
+    };
+    let options = ApplyOptions {
+        dry_run: arguments.dry_run,
+        allow_shorter_retention: arguments.yes,
+    };
+    match Box::pin(apply(&client, &resources, options)).await {
+        Ok(report) if arguments.output == Format::Text => print(&arguments.text(&report)),
+        Ok(Report { scope, changes, unchanged }) => {
+            let (account, region) = scope.map(|it| (it.account, it.region)).unzip();
+            let report = json!({"dry_run": arguments.dry_run, "account": account, "region": region, "changes": changes, "unchanged": unchanged});
+            print(&format!("{report:#}"))
+        }
+        Err(ref error @ ApplyError::Stopped { ref applied, .. }) => {
+            arguments.fail(&format!("{error}\nThe remaining changes were not made. Fix the cause and apply the file again."), applied, None)
+        }
+        Err(error) => arguments.fail(&error, &[], None),
+    }
+}
+
+impl Arguments {
+    /// Reports an error, and the changes that were made before it.
+    fn fail(
+        &self,
+        error: &dyn std::fmt::Display,
+        applied: &[Change],
+        file: Option<&FileError>,
+    ) -> ExitCode {
+        let mut report =
+            json!({"dry_run": self.dry_run, "changes": applied, "error": error.to_string()});
+        if let Some(FileError::Invalid { file, mistakes }) = file {
+            report["mistakes"] = mistakes
+                .iter()
+                .map(|it| json!({"file": file, "line": it.line, "message": it.message}))
+                .collect();
+        }
+        match self.output {
+            Format::Text => print(&applied.iter().map(describe).collect::<String>()),
+            Format::Json => print(&format!("{report:#}")),
+        };
+        fail(error)
+    }
+
+    fn text(&self, report: &Report) -> String {
+        let created = report
+            .changes
+            .iter()
+            .filter(|it| it.action == Action::Create)
+            .count();
+        let (updated, unchanged) = (report.changes.len() - created, report.unchanged);
+        let place = report
+            .scope
+            .as_ref()
+            .map(|it| format!(" in account {}, region {}", it.account, it.region));
+        let place = printable::line(&place.unwrap_or_default()).into_owned();
+        let mut text = report.changes.iter().map(describe).collect::<String>();
+        text += &match self.dry_run {
+            true => format!(
+                "Dry run{place}: {created} to create, {updated} to update, {unchanged} unchanged.\n"
+            ),
+            false => format!(
+                "Applied{place}: {created} created, {updated} updated, {unchanged} unchanged.\n"
+            ),
+        };
+        if self.dry_run && !self.yes && report.changes.iter().any(Change::shortens_retention) {
+            text += "A shorter retention period deletes older messages, so applying this file requires --yes.\n";
+        }
+        text
+    }
+}
+
+fn describe(change: &Change) -> String {
+    let sign = if change.action == Action::Create {
+        '+'
+    } else {
+        '~'
+    };
+    let show = |value: &Value| {
+        if crate::model::is_empty(value) {
+            "(none)".to_owned()
+        } else {
+            value.to_string()
+        }
+    };
+    let mut text = format!("{sign} {} {}\n", change.kind, printable::line(&change.name));
+    for it in &change.differences {
+        text += &match change.action {
+            Action::Create => format!("    {} = {}\n", it.setting, show(&it.to)),
+            Action::Update => format!(
+                "    {}: {} => {}\n",
+                it.setting,
+                show(&it.from),
+                show(&it.to)
+            ),
+        };
+    }
+    text
+}

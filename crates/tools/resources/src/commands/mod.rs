@@ -1,0 +1,112 @@
+//! `squorum apply` and `squorum export`.
+
+mod apply;
+mod export;
+
+use std::path::PathBuf;
+use std::process::ExitCode;
+
+use clap::{Args, Subcommand};
+use squorum_cli::complain;
+use squorum_types::Region;
+
+use crate::client::{Address, CallError, Client, ClientOptions, endpoint_address};
+
+const HEADING: &str = "Connection options";
+
+#[derive(Debug, Subcommand)]
+pub enum Command {
+    /// Create and update the queues, topics and mappings that a file declares
+    ///
+    /// Nothing is deleted, and settings that the file omits keep their values. If the file has a
+    /// mistake, nothing is applied. The endpoint can be Squorum, Amazon SQS or an emulator.
+    Apply(apply::Arguments),
+    /// Print the queues, topics and mappings of an endpoint as a resources file
+    ///
+    /// The file has the definitions of one account and region, and no messages. The endpoint can be
+    /// Squorum, Amazon SQS or an emulator.
+    Export(export::Arguments),
+}
+
+impl Command {
+    /// Runs the command and returns the exit code for the process.
+    pub fn run(self) -> ExitCode {
+        let runtime = match tokio::runtime::Builder::new_current_thread()
+            .enable_all()
+            .build()
+        {
+            Ok(runtime) => runtime,
+            Err(error) => return fail(format!("cannot start the async runtime: {error}")),
+        };
+        let code = match self {
+            Command::Apply(arguments) => runtime.block_on(Box::pin(apply::run(arguments))),
+            Command::Export(arguments) => runtime.block_on(Box::pin(export::run(arguments))),
+        };
+        // Dropping the runtime would block if a DNS lookup is stuck.
+        runtime.shutdown_background();
+        code
+    }
+}
+
+#[derive(Debug, Args)]
+struct Connection {
+    /// URL of the SQS endpoint
+    #[arg(long, env = "AWS_ENDPOINT_URL", value_name = "URL", default_value = "http://localhost:9324", value_parser = address, help_heading = HEADING)]
+    endpoint_url: Address,
+
+    /// URL of the SNS endpoint [default: --endpoint-url or, for Amazon SQS, the SNS host of its region]
+    #[arg(long, value_name = "URL", value_parser = address, help_heading = HEADING)]
+    sns_endpoint_url: Option<Address>,
+
+    /// URL of the Lambda endpoint [default: --endpoint-url or, for Amazon SQS, the Lambda host of its region]
+    #[arg(long, value_name = "URL", value_parser = address, help_heading = HEADING)]
+    lambda_endpoint_url: Option<Address>,
+
+    /// Region of the resources [default: the region in the file, in the host name of Amazon SQS or in
+    /// the AWS configuration]
+    #[arg(long, value_name = "REGION", value_parser = region, help_heading = HEADING)]
+    region: Option<Region>,
+
+    /// AWS profile with the credentials [default: the credentials in the environment, or AWS_PROFILE]
+    #[arg(long, value_name = "NAME", help_heading = HEADING)]
+    profile: Option<String>,
+
+    /// PEM file of the CA that signed the endpoint's certificate [default: AWS_CA_BUNDLE, the profile's
+    /// ca_bundle, or the system's CAs]
+    #[arg(long, env = "SQUORUM_CA", value_name = "FILE", help_heading = HEADING)]
+    ca: Option<PathBuf>,
+}
+
+impl Connection {
+    async fn open(&self, declared_region: Option<&Region>) -> Result<Client, CallError> {
+        let options = ClientOptions {
+            sns: self.sns_endpoint_url.clone(),
+            lambda: self.lambda_endpoint_url.clone(),
+            region: self.region.as_ref().or(declared_region).cloned(),
+            profile: self.profile.clone(),
+            ca: self.ca.clone(),
+            ..ClientOptions::new(self.endpoint_url.clone())
+        };
+        Client::connect(options).await
+    }
+}
+
+fn address(url: &str) -> Result<Address, &'static str> {
+    endpoint_address(url).ok_or("must be a URL such as http://localhost:9324")
+}
+
+fn region(name: &str) -> Result<Region, &'static str> {
+    Region::parse(name).ok_or("must be a region such as us-east-1")
+}
+
+fn fail(error: impl std::fmt::Display) -> ExitCode {
+    complain(format!("squorum: {error}"));
+    ExitCode::FAILURE
+}
+
+fn print(text: &str) -> ExitCode {
+    match text.is_empty() || squorum_cli::say(text.trim_end()) {
+        true => ExitCode::SUCCESS,
+        false => ExitCode::FAILURE,
+    }
+}

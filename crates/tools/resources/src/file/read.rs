@@ -1,0 +1,259 @@
+//! Builds the model from a parsed file, and collects the file's mistakes.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde_json::Value;
+use squorum_topics::TopicArn;
+use squorum_types::{AccountId, QueueName, Region};
+
+use super::nearest::{excerpt, key_suggestion, suggestion};
+use super::tree::{Node, Shape};
+use super::{Mistake, rules, values};
+use crate::model::{Kind, Resources, Settings, Topic, mapping_name, subscription_name};
+use crate::scope::Scope;
+
+const TOP_LEVEL_KEYS: [&str; 5] = ["queues", "topics", "mappings", "account", "region"];
+/// Reading stops at this number of mistakes, because finding suggestions takes time.
+const MISTAKES_MAX: usize = 200;
+
+#[derive(Default)]
+struct Reader {
+    queues: BTreeSet<String>,
+    /// The account and region whose ARNs in the file stand for those of the target.
+    origin: Option<Scope>,
+    /// The line on which each subscription and mapping was first declared.
+    declared: BTreeMap<(Kind, String), usize>,
+    mistakes: Vec<Mistake>,
+}
+
+pub(super) fn resources(root: &Node) -> Result<Resources, Vec<Mistake>> {
+    let (mut reader, mut resources) = (Reader::default(), Resources::default());
+    for (key, node) in reader.table(Some(root), "the file") {
+        if key != "$schema" && !TOP_LEVEL_KEYS.contains(&key.as_str()) {
+            reader.report(
+                node,
+                format!(
+                    "unknown key `{}`{}",
+                    excerpt(key),
+                    suggestion(key, TOP_LEVEL_KEYS)
+                ),
+            );
+        }
+    }
+    resources.account = reader.parsed(
+        root.member("account"),
+        AccountId::parse,
+        "account must be a string of 12 digits",
+    );
+    resources.region = reader.parsed(
+        root.member("region"),
+        Region::parse,
+        "region must be a name such as \"us-east-1\"",
+    );
+    let region = resources.region.clone().unwrap_or_default();
+    reader.origin = resources
+        .account
+        .as_ref()
+        .map(|account| Scope::new(account, &region));
+    let queues = reader.table(root.member("queues"), "queues");
+    reader.queues = queues.iter().map(|(name, _)| name.clone()).collect();
+    for (name, node) in queues {
+        if let Err(error) = QueueName::parse(name) {
+            reader.report(
+                node,
+                format!(
+                    "invalid queue name `{}`: it {error}, and may end in .fifo",
+                    excerpt(name)
+                ),
+            );
+        }
+        resources
+            .queues
+            .insert(name.clone(), reader.settings(Kind::Queue, name, node));
+    }
+    for (name, node) in reader.table(root.member("topics"), "topics") {
+        resources
+            .topics
+            .insert(name.clone(), reader.topic(name, node));
+    }
+    for node in reader.list(root.member("mappings"), "mappings") {
+        let mapping = reader.settings(Kind::Mapping, "", node);
+        reader.check_unique(Kind::Mapping, mapping_name(&mapping), node);
+        resources.mappings.push(mapping);
+    }
+    for (name, message) in rules::between_queues(&resources) {
+        reader.report(
+            root.member("queues")
+                .and_then(|it| it.member(name))
+                .unwrap_or(root),
+            message,
+        );
+    }
+    reader.mistakes.sort_by_key(|mistake| mistake.line);
+    if reader.mistakes.is_empty() {
+        Ok(resources)
+    } else {
+        Err(reader.mistakes)
+    }
+}
+
+impl Reader {
+    fn report(&mut self, node: &Node, message: String) {
+        self.mistakes.push(Mistake {
+            line: node.line,
+            message,
+        });
+    }
+
+    fn table<'a>(&mut self, node: Option<&'a Node>, subject: &str) -> &'a [(String, Node)] {
+        match node.filter(|_| self.mistakes.len() < MISTAKES_MAX) {
+            Some(Node {
+                shape: Shape::Table(members),
+                ..
+            }) => return members,
+            Some(node) => self.report(
+                node,
+                format!(
+                    "{subject} must be a table, but is {}",
+                    values::describe(&node.to_value())
+                ),
+            ),
+            None => {}
+        }
+        &[]
+    }
+
+    fn list<'a>(&mut self, node: Option<&'a Node>, header: &str) -> &'a [Node] {
+        match node {
+            Some(Node {
+                shape: Shape::List(elements),
+                ..
+            }) => return elements,
+            Some(node) => self.report(
+                node,
+                format!("expected a list of tables; in TOML, start each one with [[{header}]]"),
+            ),
+            None => {}
+        }
+        &[]
+    }
+
+    fn parsed<T>(
+        &mut self,
+        node: Option<&Node>,
+        parse: fn(&str) -> Option<T>,
+        rule: &str,
+    ) -> Option<T> {
+        let value = node?.to_value();
+        let parsed = value.as_str().and_then(parse);
+        if parsed.is_none() {
+            self.report(
+                node?,
+                format!("{rule}, but is {}", values::describe(&value)),
+            );
+        }
+        parsed
+    }
+
+    fn topic(&mut self, name: &str, node: &Node) -> Topic {
+        if TopicArn::new(Region::default(), AccountId::default(), name).is_none() {
+            let rule = "it can only include alphanumeric characters, hyphens, or underscores, 1 to 256 in length, and may end in .fifo";
+            self.report(
+                node,
+                format!("invalid topic name `{}`: {rule}", excerpt(name)),
+            );
+        }
+        let mut topic = Topic {
+            settings: self.settings(Kind::Topic, name, node),
+            subscriptions: Vec::new(),
+        };
+        for node in self.list(
+            node.member("subscriptions"),
+            &format!("topics.{}.subscriptions", excerpt(name)),
+        ) {
+            let subscription = self.settings(Kind::Subscription, name, node);
+            self.check_unique(
+                Kind::Subscription,
+                subscription_name(name, &subscription),
+                node,
+            );
+            topic.subscriptions.push(subscription);
+        }
+        topic
+    }
+
+    fn check_unique(&mut self, kind: Kind, name: String, node: &Node) {
+        // After a mistake, the name may be incomplete.
+        let first = self.declared.insert((kind, name.clone()), node.line);
+        if let Some(line) = first.filter(|_| self.mistakes.is_empty()) {
+            self.report(
+                node,
+                format!(
+                    "the {kind} {} is already declared on line {line}",
+                    excerpt(&name)
+                ),
+            );
+        }
+    }
+
+    /// Reads the settings of a resource. For a subscription, `name` is the name of its topic.
+    fn settings(&mut self, kind: Kind, name: &str, node: &Node) -> Settings {
+        let subject = match kind {
+            Kind::Queue | Kind::Topic => format!("{kind} {}", excerpt(name)),
+            Kind::Subscription => format!("subscription of topic {}", excerpt(name)),
+            Kind::Mapping => kind.to_string(),
+        };
+        let (mut settings, before) = (Settings::default(), self.mistakes.len());
+        for (key, member) in self.table(Some(node), &subject) {
+            match self.setting(kind, name, key, member) {
+                _ if kind == Kind::Topic && key == "subscriptions" => {}
+                Ok((key, value)) => settings.set(key, value),
+                Err(problem) => self.report(member, format!("{subject}: {problem}")),
+            }
+        }
+        if let Some(origin) = &self.origin {
+            settings = origin.generalize(kind, &settings);
+        }
+        if self.mistakes.len() == before
+            && let Err((key, problem)) = rules::check(kind, name, &settings)
+        {
+            self.report(
+                node.member(key).unwrap_or(node),
+                format!("{subject}: {problem}"),
+            );
+        }
+        settings
+    }
+
+    fn setting(
+        &self,
+        kind: Kind,
+        name: &str,
+        key: &str,
+        node: &Node,
+    ) -> Result<(&'static str, Value), String> {
+        let is_about_type =
+            ["fifo", "fifo-queue", "fifo-topic", "FifoQueue", "FifoTopic"].contains(&key);
+        let stem = excerpt(name.trim_end_matches(".fifo"));
+        match kind.field(key) {
+            Some(field) if field.is_fifo_only && !crate::model::is_fifo(name) => Err(format!(
+                "{key} applies only to a FIFO {kind}, whose name ends in .fifo"
+            )),
+            Some(field) => Ok((
+                field.key,
+                values::read(kind, field, node.to_value(), &self.queues)?,
+            )),
+            None if is_about_type && matches!(kind, Kind::Queue | Kind::Topic) => Err(format!(
+                "unknown key `{key}`; a {kind} is FIFO if its name ends in .fifo, and TOML needs quotes around such a name, as in [{kind}s.\"{stem}.fifo\"]"
+            )),
+            None if TOP_LEVEL_KEYS.contains(&key) && key != "queues" => Err(format!(
+                "`{key}` belongs at the top level; in TOML, put it before the first table"
+            )),
+            None => Err(format!(
+                "unknown key `{}`{}",
+                excerpt(key),
+                key_suggestion(kind, key)
+            )),
+        }
+    }
+}

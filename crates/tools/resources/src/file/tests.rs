@@ -1,0 +1,137 @@
+#![allow(clippy::unwrap_used)]
+
+use serde_json::json;
+
+use super::*;
+
+#[track_caller]
+fn assert_mistake(text: &str, line: usize, part: &str) {
+    let mistakes = parse("file", text.as_bytes()).unwrap_err();
+    assert!(
+        matches!(&mistakes[..], [it] if it.line == line && it.message.contains(part)),
+        "{text}\n{mistakes:?}"
+    );
+}
+
+#[test]
+fn a_wrong_name_is_reported_with_its_line_and_the_nearest_valid_one() {
+    assert_mistake("\n[queue.a]", 2, "did you mean `queues`?");
+    assert_mistake("[queues.a]\n\nvisiblity = 1", 3, "`visibility-timeout`?");
+    assert_mistake(
+        "[queues.a]\nretention = 60",
+        2,
+        "`message-retention-period`?",
+    );
+    assert_mistake("[queues.a]\nRedrivePolicy = ''", 2, "`dead-letter-queue`?");
+    assert_mistake("[queues.a]\nredrive-permission = 'deny'", 2, "`denyAll`?");
+    assert_mistake("[[topics.t.subscription]]", 1, "`subscriptions`?");
+    assert_mistake("[queues.a.fifo]", 1, "[queues.\"a.fifo\"]");
+    assert_mistake(
+        "[queues.orders]\n[queues.jobs]\n[[topics.t.subscriptions]]\nqueue = 'order'",
+        4,
+        "`orders`?",
+    );
+    assert_mistake("[topics.t]\npolicy.Id = '${acount}'", 2, "`${account}`?");
+    assert_mistake(
+        "{\"queues\": {\n\"a\": {\n\"delay\":\n1}}}",
+        3,
+        "`delay-seconds`?",
+    );
+}
+
+#[test]
+fn a_value_is_never_converted_or_dropped_silently() {
+    assert_mistake(
+        "[queues.a]\ndelay-seconds = '5'",
+        2,
+        "but is the string \"5\"",
+    );
+    assert_mistake("[queues.a]\ndelay-seconds = 1.5", 2, "from 0 to 900");
+    assert_mistake("[queues.a]\ntags.version = 1.10", 2, "must be a string");
+    assert_mistake("[queues.a]\ntags.since = 2024-01-02", 2, "in quotes");
+    assert_mistake("[queues.a]\n[queues.a]", 2, "duplicate key");
+    assert_mistake(
+        "{\"queues\": {\"a\": {},\n\"a\": {}}}",
+        2,
+        "duplicate key `a`",
+    );
+    assert_mistake(
+        "{\"queues\": {\"a\": {\"delay-seconds\": null}}}",
+        1,
+        "but is null",
+    );
+    assert_mistake(" \n", 1, "empty");
+    assert_mistake("{}\n{}", 2, "trailing characters");
+    assert_mistake(
+        "[queues.a]\npolicy = '{\"Id\": 1, \"Id\": 2}'",
+        2,
+        "duplicate key",
+    );
+    let latin = parse("file", b"# caf\xe9\n[topics.t]\ndisplay-name = 'caf\xe9'").unwrap_err();
+    assert_eq!(latin[0].line, 3);
+}
+
+#[test]
+fn settings_that_an_endpoint_would_reject_are_found_first() {
+    let statement = "{ Effect = 'Allow', Principal = '*', Action = 'sqs:Sned', Resource = '*' }";
+    assert_mistake(
+        &format!("[queues.a]\npolicy.Statement = {statement}"),
+        2,
+        "sqs:Sned",
+    );
+    assert_mistake(
+        "[topics.t]\ndelivery-policy.http.defaultHealthyRetryPolicy.numRetries = 1",
+        2,
+        "minDelayTarget",
+    );
+    let subscription = "[[topics.t.subscriptions]]\nqueue = 'a'\n";
+    assert_mistake(
+        "[queues.a]\nmax-receive-count = 1",
+        2,
+        "requires dead-letter-queue",
+    );
+    assert_mistake("[queues.a]\ndeduplication-scope = 'queue'", 2, "FIFO");
+    assert_mistake(
+        "[queues.a]\ndead-letter-queue = 'b'\nmax-receive-count = 1\n[queues.b]\nredrive-permission = 'denyAll'",
+        1,
+        "redrive-permission",
+    );
+    assert_mistake(
+        &format!("[queues.a]\n{subscription}{subscription}"),
+        4,
+        "already declared on line 2",
+    );
+    assert_mistake(
+        &format!("[queues.a]\n{subscription}filter-policy.a.b = [1]"),
+        4,
+        "MessageBody",
+    );
+    assert_mistake(
+        "[queues.a]\n[[mappings]]\nqueue = 'a'\nfunction = 'f'\nbatch-size = 11",
+        5,
+        "window",
+    );
+}
+
+#[test]
+fn both_formats_preserve_unusual_text() {
+    let text = "'''\"\\\n\r\u{7f}\u{1b}\u{202e}\u{feff}\u{fffd}é😀";
+    let file = json!({"account": "111111111111", "region": "eu-west-1", "queues": {"a.fifo": {"tags": {"a b": "é"}}}, "topics": {"t": {
+        "display-name": text,
+        "data-protection-policy": {"Name": text.repeat(9)},
+        "subscriptions": [{"url": "http://host", "filter-policy": {text: [text, null, 1.5]}}],
+    }}, "mappings": [{"queue": "a.fifo", "function": "f", "filters": [{"body": [text]}]}]});
+    let resources = read::resources(&json::parse(&file.to_string()).unwrap()).unwrap();
+    let nothing = Resources::default();
+    assert_eq!(
+        parse("file", to_toml(&nothing).as_bytes()).unwrap(),
+        nothing
+    );
+    for written in [to_toml(&resources), to_json(&resources)] {
+        assert_eq!(
+            parse("file", written.as_bytes()).unwrap(),
+            resources,
+            "{written}"
+        );
+    }
+}

@@ -1,0 +1,245 @@
+//! Checks the value of one setting.
+
+use std::collections::BTreeSet;
+
+use serde_json::Value;
+use squorum_aws::documents;
+use squorum_functions::{EventFilter, FunctionArn};
+use squorum_policy::{Policy, PolicyKind};
+use squorum_topics::FilterPolicy;
+use squorum_types::{AccountId, QueueArn, Region, limits};
+
+use super::json;
+use super::nearest::{excerpt, suggestion};
+use crate::model::{Document, Field, Kind, Type, is_empty};
+use crate::scope::{ACCOUNT, REGION, Scope, is_scoped};
+
+/// Returns the value for the model, or a description of the problem that starts with the key.
+pub(super) fn read(
+    owner: Kind,
+    field: &Field,
+    value: Value,
+    queues: &BTreeSet<String>,
+) -> Result<Value, String> {
+    let key = field.key;
+    let expected = |what: &str| Err(format!("{key} must be {what}, but is {}", describe(&value)));
+    let within =
+        |result: Result<Value, String>| result.map_err(|problem| format!("{key}: {problem}"));
+    if is_scoped(&field.value) {
+        within(check_placeholders(&value.to_string()).map(|()| Value::Null))?;
+    }
+    match (&field.value, &value) {
+        (Type::Boolean, Value::Bool(_)) => Ok(value),
+        (Type::Boolean, _) => expected("true or false"),
+        (Type::Integer(range), _) if value.as_i64().is_some_and(|it| range.contains(&it)) => {
+            Ok(value)
+        }
+        (Type::Integer(range), _) => expected(&format!(
+            "a whole number from {} to {}",
+            range.start(),
+            range.end()
+        )),
+        (Type::Choice(choices), Value::String(text)) if choices.contains(&text.as_str()) => {
+            Ok(value)
+        }
+        (Type::Choice(choices), _) => {
+            let hint = value
+                .as_str()
+                .map(|text| suggestion(text, choices.iter().copied()));
+            expected(&format!("one of {}", choices.join(", ")))
+                .map_err(|problem| problem + &hint.unwrap_or_default())
+        }
+        (Type::Text(limit), Value::String(text)) if text.chars().count() <= *limit => Ok(value),
+        (Type::Text(limit), _) => expected(&format!("a string of at most {limit} characters")),
+        (Type::Role, Value::String(text)) if text.is_empty() || text.starts_with("arn:") => {
+            Ok(value)
+        }
+        (Type::Role, _) => expected("the ARN of a role"),
+        (Type::Url, Value::String(text)) if is_url(text) => Ok(value),
+        // The value is not shown, because it may contain a password.
+        (Type::Url, _) => Err(format!(
+            "{key} must be a URL that starts with http:// or https://"
+        )),
+        (Type::Function, Value::String(text))
+            if FunctionArn::is_valid_name(text)
+                || FunctionArn::parse(&with_examples(text)).is_some() =>
+        {
+            Ok(value)
+        }
+        (Type::Function, _) => expected("the name or ARN of a function"),
+        (Type::Queue, Value::String(text)) if text.is_empty() && key == "dead-letter-queue" => {
+            Ok(value)
+        }
+        (Type::Queue, _) => within(queue(&value, queues)),
+        (Type::Queues, Value::Array(all)) if all.len() <= limits::REDRIVE_SOURCES_MAX => {
+            within(all.iter().map(|it| queue(it, queues)).collect())
+        }
+        (Type::Queues, _) => expected("a list of at most 10 queues"),
+        (Type::Document(kind), _) => {
+            within(document(&value).and_then(|it| check_document(owner, *kind, it)))
+        }
+        (Type::Patterns, Value::Array(all)) if all.len() <= 10 => {
+            within(all.iter().map(pattern).collect())
+        }
+        (Type::Patterns, _) => expected("a list of at most 10 patterns"),
+        (Type::Tags, Value::Object(tags)) if tags.len() <= limits::TAGS_MAX => within(
+            tags.iter()
+                .try_for_each(|(name, it)| check_tag(name, it))
+                .map(|()| value.clone()),
+        ),
+        (Type::Tags, _) => expected("a table of at most 50 tags"),
+    }
+}
+
+pub(super) fn describe(value: &Value) -> String {
+    match value {
+        Value::String(_) => format!("the string {}", excerpt(&value.to_string())),
+        Value::Array(_) => "a list".to_owned(),
+        Value::Object(_) => "a table".to_owned(),
+        _ => value.to_string(),
+    }
+}
+
+/// Fills in the placeholders, so that the parsers of ARNs and policies accept the text.
+pub(super) fn with_examples(text: &str) -> String {
+    text.replace(ACCOUNT, AccountId::DEFAULT)
+        .replace(REGION, Region::DEFAULT)
+}
+
+/// Rejects a misspelled placeholder. The variables of IAM have a colon or consist of one character.
+fn check_placeholders(text: &str) -> Result<(), String> {
+    let names = text
+        .split("${")
+        .skip(1)
+        .filter_map(|rest| Some(rest.split_once('}')?.0));
+    let mut unknown = names.filter(|name| {
+        name.len() > 1 && !name.contains(':') && !["account", "region"].contains(name)
+    });
+    match unknown.next() {
+        Some(name) => Err(format!(
+            "unknown placeholder `${{{}}}`{}",
+            excerpt(name),
+            suggestion(name, [ACCOUNT, REGION])
+        )),
+        None => Ok(()),
+    }
+}
+
+fn is_url(text: &str) -> bool {
+    let rest = text
+        .strip_prefix("http://")
+        .or_else(|| text.strip_prefix("https://"));
+    rest.is_some_and(|rest| !rest.is_empty() && !rest.contains(char::is_whitespace))
+}
+
+fn queue(value: &Value, queues: &BTreeSet<String>) -> Result<Value, String> {
+    let Value::String(name) = value else {
+        return Err(format!(
+            "expected the name of a queue, but found {}",
+            describe(value)
+        ));
+    };
+    if name.starts_with("arn:") {
+        QueueArn::parse(&with_examples(name))
+            .ok_or_else(|| format!("`{}` is not the ARN of a queue", excerpt(name)))?;
+        let own = name
+            .strip_prefix(&Scope::unknown().arn("sqs", ""))
+            .filter(|name| queues.contains(*name));
+        return Ok(own.unwrap_or(name).into());
+    }
+    if queues.contains(name) {
+        return Ok(value.clone());
+    }
+    let hint = suggestion(name, queues.iter().map(String::as_str));
+    Err(format!(
+        "the queue `{}` is not declared in this file{hint}",
+        excerpt(name)
+    ))
+}
+
+/// Accepts a JSON document as a table or as a string. An empty string stands for an empty table.
+fn document(value: &Value) -> Result<Value, String> {
+    let parsed = match value {
+        Value::String(text) if text.is_empty() => Value::Object(serde_json::Map::new()),
+        Value::String(text) => {
+            let root = json::parse(text)
+                .map_err(|it| format!("{} on line {} of the string", it.message, it.line))?;
+            root.to_value()
+        }
+        other => other.clone(),
+    };
+    match parsed {
+        Value::Object(_) => Ok(parsed),
+        _ => Err(format!(
+            "expected a table, or a string that contains a JSON object, but found {}",
+            describe(&parsed)
+        )),
+    }
+}
+
+fn check_document(owner: Kind, kind: Document, value: Value) -> Result<Value, String> {
+    let text = value.to_string();
+    match (kind, owner) {
+        _ if is_empty(&value) => {}
+        (Document::AccessPolicy, _) => {
+            let version = &value["Version"];
+            if !version.is_null() && version != "2012-10-17" && version != "2008-10-17" {
+                return Err(format!(
+                    "Version must be \"2012-10-17\" or \"2008-10-17\", but is {}",
+                    describe(version)
+                ));
+            }
+            let text = with_examples(&text);
+            Policy::parse(&text, PolicyKind::Resource).map_err(|it| it.to_string())?;
+            match owner {
+                Kind::Queue => documents::check_queue_policy(&text)?,
+                _ => documents::check_topic_policy(&text)?,
+            }
+        }
+        (Document::FilterPolicy, _) => {
+            drop(FilterPolicy::parse(&text).map_err(|it| it.to_string())?)
+        }
+        (Document::DeliveryPolicy, Kind::Topic) => documents::check_topic_delivery_policy(&text)?,
+        (Document::DeliveryPolicy, _) => documents::check_subscription_delivery_policy(&text)?,
+        (Document::DataProtectionPolicy | Document::Other, _) => {}
+    }
+    Ok(value)
+}
+
+fn pattern(value: &Value) -> Result<Value, String> {
+    let pattern = document(value)?;
+    let text = pattern.to_string();
+    match EventFilter::parse(std::slice::from_ref(&text)) {
+        Ok(_) if text.chars().count() <= 4_096 => Ok(pattern),
+        _ => Err(format!("{} is not a valid filter pattern", excerpt(&text))),
+    }
+}
+
+fn check_tag(name: &str, value: &Value) -> Result<(), String> {
+    let shown = excerpt(name);
+    let text = value.as_str().ok_or_else(|| {
+        format!(
+            "the value of `{shown}` must be a string, but is {}",
+            describe(value)
+        )
+    })?;
+    let is_allowed =
+        |it: char| it.is_alphanumeric() || it.is_whitespace() || "_.:/=+-@".contains(it);
+    let is_reserved = name
+        .get(..4)
+        .is_some_and(|start| start.eq_ignore_ascii_case("aws:"));
+    let problem = if !limits::TAG_KEY_CHARACTERS.contains(&name.chars().count())
+        || text.chars().count() > 256
+    {
+        "must have a key of 1 to 128 characters and a value of at most 256"
+    } else if is_reserved {
+        "starts with the reserved prefix aws:"
+    } else if let Some(other) = name.chars().chain(text.chars()).find(|it| !is_allowed(*it)) {
+        &format!(
+            "contains {other:?}, but can only contain letters, digits, spaces and the characters _ . : / = + - @"
+        )
+    } else {
+        return Ok(());
+    };
+    Err(format!("the tag `{shown}` {problem}"))
+}
