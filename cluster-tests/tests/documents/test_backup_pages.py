@@ -9,6 +9,7 @@ from pathlib import Path
 import pytest
 
 from squorum_tests.nodes.node import Node, binary, free_port, without_settings
+from squorum_tests.programs.background import wait_for
 from squorum_tests.programs.documents import blocks
 from squorum_tests.repository import ROOT
 from squorum_tests.sqs import client
@@ -111,7 +112,8 @@ def test_the_only_surviving_disk_is_salvaged(cluster, tmp_path):
     fill(survivor)
     for name in ("orders", "invoices"):
         # A node lists a message in the backlog only once its own replica has it.
-        wait_for(lambda name=name: survivor.metric("squorum_queue_messages_visible", queue=name) == 1)
+        labels = {"queue": name, "state": "visible"}
+        wait_for(lambda labels=labels: survivor.metric("squorum_queue_messages", **labels) == 1)
     for index in (1, 2):
         cluster.kill_and_wipe(index)
     wait_for(lambda: "disaster-recovery.md" in cluster.command(0, "status").stdout)
