@@ -3,7 +3,9 @@
 import contextlib
 import json
 import os
+import re
 import subprocess
+import time
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -40,6 +42,19 @@ class Repository:
     def verify(self) -> list[str]:
         """Checks that every backup is intact, and returns their IDs."""
         return [backup["id"] for backup in self.succeed("verify", "--all")["backups"]]
+
+    def measure(self, command: str, node: Node) -> tuple[dict, int]:
+        """Returns the output of a command that may run long, and its peak memory usage in MiB."""
+        peak_kib = 0
+        with self.running(command, node=node) as process:
+            status = Path(f"/proc/{process.pid}/status")
+            while process.poll() is None:
+                if found := re.search(r"VmHWM:\s+(\d+)", status.read_text()):
+                    peak_kib = int(found[1])
+                time.sleep(0.1)
+            output, errors = process.communicate()
+        assert process.returncode == 0, output + errors
+        return json.loads(output), peak_kib >> 10
 
     def succeed(self, command: str, *options: Argument, node: Node | None = None) -> dict:
         done = self.run(command, *options, node=node)

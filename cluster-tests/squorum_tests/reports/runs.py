@@ -1,6 +1,8 @@
 """What the runs of one test found, as squorum_tests/reports/figures.py keeps them."""
 
 import json
+import statistics
+from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -52,3 +54,8 @@ def read(directory: Path, test: str) -> Runs:
     path = directory / f"{test}.json"
     found = [json.loads(path.read_text())] if path.exists() else []
     return Runs(test, tuple(run for run in found if run["size"] == "full"))
+
+
+def median_and_range(runs: Sequence[float], digits: int) -> str:
+    spread = f"{min(runs):.{digits}f} to {max(runs):.{digits}f}"
+    return f"{statistics.median(runs):.{digits}f} (median of {len(runs)} runs, {spread})"

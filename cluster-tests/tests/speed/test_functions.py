@@ -9,7 +9,7 @@ import pytest
 from squorum_tests.machines.network import host_address
 from squorum_tests.nodes.leaders import settled
 from squorum_tests.programs.function import Function
-from squorum_tests.reports.runs import TOO_BUSY
+from squorum_tests.reports.runs import TOO_BUSY, median_and_range
 from squorum_tests.sqs import client
 from squorum_tests.sqs.bulk import send_all, wait_until_empty
 from squorum_tests.sqs.mapping import Mapping, lambda_at
@@ -61,10 +61,8 @@ def start(cluster, function_url: str) -> None:
 
 def report(name: str, runs: list[float], digits: int = 2) -> float:
     """Prints the median and the range of the runs, and returns the median."""
-    median = statistics.median(runs)
-    spread = f"{min(runs):.{digits}f} to {max(runs):.{digits}f}"
-    print(f"{name} = {median:.{digits}f} (median of {len(runs)} runs, {spread})")
-    return median
+    print(f"{name} = {median_and_range(runs, digits)}")
+    return statistics.median(runs)
 
 
 def test_a_mapping_drains_faster_than_a_poller(cluster, host):

@@ -67,6 +67,9 @@ pub struct ChunkList {
     pub chunks: Vec<ListedChunk>,
     /// The value of `start` for the next page, or null if this is the last page.
     pub next: Option<String>,
+    /// The number of log entries that the responding node has applied in all groups. Its rate of
+    /// increase shows how busy the cluster is.
+    pub applied_entries: u64,
 }
 
 /// A chunk of rows.

@@ -188,6 +188,19 @@ impl<S: Store> Node<S> {
         })
     }
 
+    /// Returns the number of log entries that this node has applied in all groups.
+    pub fn applied_entries(&self) -> u64 {
+        let groups = &self.inner.gateway.groups;
+        let shards = groups
+            .shards
+            .iter()
+            .map(|shard| shard.group.applied_index());
+        shards
+            .chain([groups.meta.group.applied_index()])
+            .flatten()
+            .sum()
+    }
+
     pub async fn list_chunks(&self, place: ChunkPlace) -> Result<ChunkPage, BackupError> {
         let (node, request) = (place.node, ChunksRequest::from(place));
         let local = self.inner.gateway.snapshots.list_chunks(request.clone());

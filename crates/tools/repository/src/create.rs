@@ -1,8 +1,6 @@
 //! Writes a backup.
 
 use std::collections::{BTreeMap, VecDeque};
-use std::num::NonZeroU64;
-use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use squorum_backup::{ChunkReference, Digest, Group, Manifest, Skeleton, chunk, manifest};
@@ -17,8 +15,6 @@ use crate::{BackupId, Progress, Repository, RepositoryError, Source};
 pub struct CreateOptions {
     /// Whether to write the chunks that the repository already has. This replaces damaged ones.
     pub is_full: bool,
-    /// The maximum rate at which the source's rows are read, or `None` for no limit.
-    pub bytes_per_second: Option<NonZeroU64>,
 }
 
 #[derive(Clone, Debug)]
@@ -51,7 +47,7 @@ pub fn create(
         uploads: VecDeque::new(),
         written_bytes: 0,
     };
-    let (mut groups, mut pace) = (Vec::new(), Pace::new(options.bytes_per_second));
+    let mut groups = Vec::new();
     for (group, position) in (0..).map(GroupId).zip(capture.positions) {
         let (mut chunks, mut next) = (Vec::new(), Some(Bytes::new()));
         while let Some(start) = next {
@@ -59,7 +55,6 @@ pub fn create(
             for (start, reference) in page.chunks {
                 writer.add(group, &reference, || source.read(group, &start))?;
                 progress.advance(reference.messages.into());
-                pace.wait_for(reference.bytes);
                 chunks.push(reference);
             }
             next = page.next;
@@ -134,35 +129,5 @@ impl Writer<'_> {
         self.uploads
             .drain(..excess)
             .try_for_each(|upload| self.repository.join(upload))
-    }
-}
-
-/// Limits the rate of reading, so that a backup leaves CPU time and disk bandwidth for clients.
-struct Pace {
-    bytes_per_second: Option<NonZeroU64>,
-    /// The time at which the bytes that have been read so far are within the limit.
-    due: Instant,
-}
-
-impl Pace {
-    /// After a stall, reading may exceed the limit in order to make up for at most this much time.
-    const CREDIT_MAX: Duration = Duration::from_millis(250);
-
-    fn new(bytes_per_second: Option<NonZeroU64>) -> Pace {
-        let due = Instant::now();
-        Pace {
-            bytes_per_second,
-            due,
-        }
-    }
-
-    fn wait_for(&mut self, bytes: u64) {
-        if let Some(rate) = self.bytes_per_second {
-            let now = Instant::now();
-            let earliest = now.checked_sub(Self::CREDIT_MAX).unwrap_or(now);
-            self.due =
-                self.due.max(earliest) + Duration::from_secs_f64(bytes as f64 / rate.get() as f64);
-            std::thread::sleep(self.due.saturating_duration_since(now));
-        }
     }
 }

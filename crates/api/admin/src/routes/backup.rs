@@ -134,6 +134,7 @@ pub(crate) async fn list_chunks<S: Store>(
         Ok(json(&ChunkList {
             chunks: chunks.collect(),
             next: page.next.map(hex::encode),
+            applied_entries: node.applied_entries(),
         }))
     })
     .await

@@ -1,6 +1,5 @@
 //! `squorum backup create`.
 
-use std::num::NonZeroU64;
 use std::time::Instant;
 
 use clap::Args;
@@ -13,6 +12,7 @@ use squorum_repository::{Capture, ChunkPage, CreateOptions, Location, Repository
 use squorum_types::{GroupId, Timestamp};
 
 use super::cluster::{Cluster, TIMEOUT};
+use super::pace::Pace;
 use super::progress::Bar;
 use super::s3::S3Arguments;
 use super::summary::Summary;
@@ -28,9 +28,9 @@ pub(super) struct CreateArguments {
     #[arg(long)]
     full: bool,
 
-    /// Maximum rate at which the cluster's data is read, or 0 for no limit
-    #[arg(long, value_name = "MIB", default_value_t = 48)]
-    max_mib_per_second: u32,
+    /// Maximum rate at which the cluster's data is read, or 0 for no limit [default: 24 while clients are active, and otherwise no limit]
+    #[arg(long, value_name = "MIB")]
+    max_mib_per_second: Option<u32>,
 
     /// Maximum time for which writes may be paused. Raise it if the disks are slow
     #[arg(long, value_name = "MS", default_value_t = 1000, value_parser = clap::value_parser!(u64).range(10..=3000))]
@@ -75,11 +75,11 @@ pub(super) fn run(arguments: &CreateArguments, s3: &S3Arguments) -> Result<Creat
     let mut source = LiveSource {
         cluster: Cluster::new(&arguments.admin, &bar),
         max_pause_ms: arguments.max_pause_ms,
+        pace: Pace::new(arguments.max_mib_per_second, started_at),
         begun: None,
     };
     let options = CreateOptions {
         is_full: arguments.full,
-        bytes_per_second: NonZeroU64::new(u64::from(arguments.max_mib_per_second) << 20),
     };
     let created = squorum_repository::create(&repository, &mut source, options, &bar);
     let created = created.inspect_err(|_| source.abandon())?;
@@ -104,6 +104,7 @@ pub(super) fn run(arguments: &CreateArguments, s3: &S3Arguments) -> Result<Creat
 struct LiveSource<'a> {
     cluster: Cluster<'a>,
     max_pause_ms: u64,
+    pace: Pace,
     begun: Option<BackupBegun>,
 }
 
@@ -173,9 +174,13 @@ impl Source for LiveSource<'_> {
     }
 
     fn list(&mut self, group: GroupId, start: &Bytes) -> Result<ChunkPage, RepositoryError> {
+        std::thread::sleep(self.pace.delay(Instant::now()));
         let page: ChunkList = self
             .cluster
             .get(&self.path("/backup/chunks", group, start)?)?;
+        let bytes = page.chunks.iter().map(|chunk| chunk.bytes).sum();
+        self.pace
+            .record(Instant::now(), bytes, page.applied_entries);
         let decode = |text: &String| {
             hex::decode(text)
                 .map(Bytes::from)

@@ -3,6 +3,7 @@
 mod cluster;
 mod create;
 mod list;
+mod pace;
 mod progress;
 mod prune;
 mod restore;

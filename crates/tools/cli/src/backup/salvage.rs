@@ -88,10 +88,7 @@ pub(super) fn run(
         Bar::of_items("Backing up", "messages"),
     );
     // Do not rely on existing chunks, because this may be the only chance to read the data.
-    let options = CreateOptions {
-        is_full: true,
-        bytes_per_second: None,
-    };
+    let options = CreateOptions { is_full: true };
     let created = squorum_repository::create(&repository, &mut *salvaged.source, options, &bar)?;
     let effects = salvaged.effects;
     Ok(SalvageReport {
