@@ -25,4 +25,6 @@ def test_the_example_passes_and_removes_its_container(image):
         PYTEST_ADDOPTS="-c /dev/null --rootdir=. -p no:cacheprovider",
     )
     assert blocks(PAGE, "text")[0].strip() in printed
-    assert docker.run("docker", "ps", "--all", "--quiet", f"--filter=ancestor={image}") == ""
+    # Other tests may be running containers of the same image.
+    filters = (f"--filter=ancestor={image}", "--filter=label=org.testcontainers=true")
+    assert docker.run("docker", "ps", "--all", "--quiet", *filters) == ""

@@ -68,6 +68,14 @@ def assert_filled(node: Node) -> None:
         assert message["Body"] == name
 
 
+def applied_indexes(nodes: list[Node]) -> dict[str, int]:
+    """Returns the highest index that one of the nodes has applied, for each group."""
+    lines = "".join(node.admin_get("/metrics")[1] for node in nodes)
+    found = re.findall(r'^squorum_raft_applied_index\{.*?group="(.*?)".*?\} (\d+)', lines, re.M)
+    assert found
+    return dict(sorted((group, int(index)) for group, index in found))
+
+
 @pytest.fixture
 def filled(make_node) -> Node:
     node = make_node()
@@ -110,10 +118,10 @@ def test_the_restore_drill(filled, tmp_path):
 def test_the_only_surviving_disk_is_salvaged(cluster, tmp_path):
     survivor, *lost = cluster.nodes
     fill(survivor)
-    for name in ("orders", "invoices"):
-        # A node lists a message in the backlog only once its own replica has it.
-        labels = {"queue": name, "state": "visible"}
-        wait_for(lambda labels=labels: survivor.metric("squorum_queue_messages", **labels) == 1)
+    # The messages may have been acknowledged by the other two nodes.
+    cluster.wait_until_well()
+    for group, index in applied_indexes(lost).items():
+        wait_for(lambda group=group, index=index: applied_indexes([survivor])[group] >= index)
     for index in (1, 2):
         cluster.kill_and_wipe(index)
     wait_for(lambda: "disaster-recovery.md" in cluster.command(0, "status").stdout)

@@ -112,7 +112,8 @@ def test_timeouts_in_the_table_are_those_of_the_tested_programs():
 def test_every_program_is_listed():
     handlers = (ROOT / "docs/develop/run-lambda-handlers.md").read_text()
     named = {path.split("/")[0] for path in PROGRAM.findall(PAGE + TERRAFORM + handlers)}
-    assert {path.name for path in PROGRAMS.iterdir()} == named
+    # This directory only pins the packages of the example with the same name.
+    assert {path.name for path in PROGRAMS.iterdir()} - {"testcontainers"} == named
 
 
 def versions() -> dict[str, str]:

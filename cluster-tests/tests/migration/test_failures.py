@@ -50,8 +50,12 @@ def interrupt(source: str, target: str, action: str, sent: signal.Signals):
         return finish(process, -sent if sent == signal.SIGKILL else 1)[0]
 
 
-@pytest.mark.parametrize("source", ["squorum", "moto"], indirect=True)
-def test_a_kill_loses_nothing_and_keeps_the_order(source, target, old, new):
+@pytest.mark.parametrize(
+    ("source", "redelivers_in_order"), [("squorum", True), ("moto", False)], indirect=["source"]
+)
+def test_a_kill_loses_nothing(source, redelivers_in_order, target, old, new):
+    """If the visibility timeouts of several messages of a group expire together, moto skips all but
+    the last one in its next response. The order that it returns is therefore already wrong."""
     count = size(200, 600)
     fill(create(old, "jobs"), count)
     fill(create(old, "orders.fifo"), count, groups=5)
@@ -60,7 +64,11 @@ def test_a_kill_loses_nothing_and_keeps_the_order(source, target, old, new):
     assert migrate(source, target)["moved"] > 0
     copies = Counter(int(message["Body"]) for message in take_all(find(new, "jobs")))
     assert sorted(copies) == list(range(count))
-    assert_in_order(find(new, "orders.fifo"), count, groups=5)
+    orders = find(new, "orders.fifo")
+    if redelivers_in_order:
+        assert_in_order(orders, count, groups=5)
+    else:
+        assert sorted(int(message["Body"]) for message in take_all(orders)) == list(range(count))
 
 
 def test_a_kill_between_send_and_delete_does_not_duplicate_fifo_messages(source, target, old, new):
