@@ -1,10 +1,14 @@
 """Backups in a bucket of a real S3 server."""
 
+import subprocess
+
 import pytest
 
 from squorum_tests.backup import backlog, seaweedfs
 from squorum_tests.backup.repository import Repository
 from squorum_tests.backup.seaweedfs import BUCKET, KEY
+from squorum_tests.nodes.node import binary
+from squorum_tests.programs.documents import blocks
 
 # The tests share one server, so they run in the same worker.
 pytestmark = [
@@ -90,3 +94,22 @@ def test_wrong_settings_fail_clearly(s3, bucket, start_node):
             assert repository.environment["SQUORUM_S3_SECRET_ACCESS_KEY"] not in error
     assert objects(s3, "denied") == {}
     assert "NoSuchBucket" in bucket("absent/prefix").fail("list")
+
+
+@pytest.mark.documented("export SQUORUM_S3_", "squorum backup create s3:")
+def test_the_commands_in_the_manual(s3, bucket, start_node, tmp_path):
+    (script,) = [it for it in blocks("docs/operate/backups.md", "sh") if "s3://" in it]
+    # The script must never run against any server but the test's own.
+    assert "SQUORUM_S3_ENDPOINT=https://s3.example.com\n" in script
+    script = script.replace("https://s3.example.com", s3.meta.endpoint_url)
+    backlog.send(source := start_node(), range(10))
+    (tmp_path / "squorum").symlink_to(binary("squorum", "SQUORUM_BINARY"))
+    environment = {
+        "PATH": f"{tmp_path}:/usr/bin:/bin",
+        "HOME": str(tmp_path),
+        "AWS_EC2_METADATA_DISABLED": "true",
+        "SQUORUM_ADMIN": f"http://{source.place.host}:{source.admin_port}",
+    }
+    subprocess.run(["bash", "-euc", script], cwd=tmp_path, env=environment, check=True, timeout=200)
+    bucket(f"{BUCKET}/squorum").restore(target := start_node())
+    backlog.consume(target, range(10))
