@@ -71,7 +71,7 @@ def assert_filled(node: Node) -> None:
 def applied_indexes(nodes: list[Node]) -> dict[str, int]:
     """Returns the highest index that one of the nodes has applied, for each group."""
     lines = "".join(node.admin_get("/metrics")[1] for node in nodes)
-    found = re.findall(r'^squorum_raft_applied_index\{.*?group="(.*?)".*?\} (\d+)', lines, re.M)
+    found = re.findall(r'^squorum_group_applied_index\{.*?group="(.*?)".*?\} (\d+)', lines, re.M)
     assert found
     return dict(sorted((group, int(index)) for group, index in found))
 
