@@ -153,5 +153,7 @@ def test_the_systemd_example(filled, tmp_path):
     if analyze := shutil.which("systemd-analyze"):
         service.write_text(service.read_text().replace("/usr/bin", str(tmp_path / "bin")))
         units = [service, service.with_suffix(".timer")]
-        done = subprocess.run([analyze, "verify", *units], capture_output=True, text=True, timeout=60)
+        done = subprocess.run(
+            [analyze, "verify", *units], capture_output=True, text=True, timeout=60
+        )
         assert (done.returncode, done.stderr) == (0, "")
