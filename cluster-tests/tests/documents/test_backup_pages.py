@@ -85,8 +85,11 @@ def filled(make_node) -> Node:
 
 
 @pytest.mark.documented(
-    *("squorum backup create /mnt", "squorum backup prune", "squorum backup list"),
-    *("squorum backup verify", "squorum backup restore"),
+    "squorum backup create /mnt",
+    "squorum backup prune",
+    "squorum backup list",
+    "squorum backup verify",
+    "squorum backup restore",
 )
 def test_a_backup_is_created_checked_and_restored(filled, make_node, tmp_path):
     assert_shown(run(block(BACKUPS, "create /mnt"), filled, tmp_path), BACKUPS)
@@ -101,8 +104,12 @@ def test_a_backup_is_created_checked_and_restored(filled, make_node, tmp_path):
 
 
 @pytest.mark.documented(
-    *("squorum serve --data-dir drill", "export SQUORUM_ADMIN=http://localhost:19325"),
-    *("until squorum health", "squorum queue list", "kill $!", "rm -r drill"),
+    "squorum serve --data-dir drill",
+    "export SQUORUM_ADMIN=http://localhost:19325",
+    "until squorum health",
+    "squorum queue list",
+    "kill $!",
+    "rm -r drill",
 )
 def test_the_restore_drill(filled, tmp_path):
     run(block(BACKUPS, "create /mnt"), filled, tmp_path)

@@ -112,6 +112,7 @@ def test_settings_are_all_explained(tmp_path):
     examples |= {"proxy-protocol", "trusted-proxies", "audit-log", "root-credentials-file"}
     examples |= {"tls-certificate", "tls-key", "cluster-tls-directory"}
     examples |= {"master-key-file", "kms-endpoint", "kms-key", "function", "push-allow"}
+    examples |= {"resources"}
     examples |= {
         "allowed-hosts",
         "allowed-regions",
