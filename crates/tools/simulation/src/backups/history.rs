@@ -1,4 +1,4 @@
-//! What the clients of both clusters did and saw.
+//! Records the requests and responses of the clients of both clusters.
 
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -99,7 +99,7 @@ pub(super) struct History {
     pub(super) holds: Vec<(Received, Tick)>,
     pub(super) backups: Vec<Rc<Backup>>,
     pub(super) restored: Option<Rc<Backup>>,
-    /// When the last receipt handle from the source had been tried on the target. Only a later
+    /// The time at which the last receipt handle from the source was tried on the target. Only a later
     /// delivery proves that those handles did not delete a message.
     pub(super) drain_began: Option<Tick>,
     pub(super) is_drained: bool,

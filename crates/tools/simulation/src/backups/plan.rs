@@ -37,7 +37,7 @@ pub(super) struct Plan {
 #[derive(Debug)]
 pub(super) struct ClusterPlan {
     pub(super) names: &'static [&'static str],
-    /// How much later than usual the wall clocks start.
+    /// The offset that is added to the wall clocks at the start.
     pub(super) later_ms: u64,
     pub(super) fault_phase_ms: u64,
     /// The time within the fault phase after which a node loses its disk.
@@ -72,7 +72,7 @@ impl Plan {
             ("targets of three nodes", nodes == 3),
             ("targets of five nodes", nodes == 5),
             ("key files", self.encryption == Encryption::KeyFile),
-            ("key services", self.encryption == Encryption::Kms),
+            ("runs with a KMS", self.encryption == Encryption::Kms),
         ]
         .map(|(name, is_true)| (name, is_true.into()))
     }

@@ -18,7 +18,7 @@ use crate::machine::SimStore;
 use crate::oracle::Rule;
 
 const READ_ATTEMPTS_MAX: usize = 20;
-/// How long the workload runs before the first backup and after the last one.
+/// The time for which the workload runs before the first backup and after the last one.
 const MARGIN: Duration = Duration::from_millis(600);
 
 type Chunks = Vec<(ChunkReference, Bytes)>;

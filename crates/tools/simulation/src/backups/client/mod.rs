@@ -30,7 +30,7 @@ use crate::oracle::{Rule, Violation};
 use crate::trace::event;
 use crate::world::{self, Fault};
 
-/// How long a client waits for a response. The command line waits equally long.
+/// The timeout for a response, which is the same as that of the command line.
 const TIMEOUT: Duration = Duration::from_secs(30);
 const RETRY_PAUSE_MS_MAX: u64 = 150;
 

@@ -1,4 +1,4 @@
-//! What the clients of the source do when they are pointed at the restored cluster.
+//! Continues the work of the source's clients on the restored cluster.
 
 use futures::future::join_all;
 use squorum_types::service::MessageError;
