@@ -85,7 +85,7 @@ impl<S: Store> ReportSource for Reports<S> {
     }
 
     fn rejected(&self) -> Vec<RejectedPeer> {
-        self.incarnations.claims.rejected()
+        self.incarnations.rejected()
     }
 
     fn master_keys(&self) -> Vec<String> {

@@ -49,6 +49,7 @@ impl<S: Store> Starting<S> {
         }
         let incarnations = Incarnations::open(&parts.store, &parts.log, &peers, options.apply_on)?;
         let transport = RaftTransport::new(peers.clone(), options.snapshot_bytes_per_second);
+        transport.set_leader_gate(incarnations.histories.clone());
         let (started, starting_meta) = (WeakGateway::default(), StartingMeta::default());
         let reporter = Reporter {
             node,

@@ -31,6 +31,7 @@ mod entry_buffer;
 mod entry_log;
 mod error;
 mod group;
+mod history;
 mod options;
 mod raft_types;
 mod rows;
@@ -53,10 +54,11 @@ pub use self::error::{
 pub use self::group::{
     CheckpointMark, Group, Leadership, ReplicaProgress, holds_entry, purge_stored,
 };
+pub use self::history::{CommittedEntry, Comparison, History};
 pub use self::options::{ApplyOn, GroupOptions, Timings};
 pub use self::rows::{FIRST_STATE_BYTE, group_key_range};
 pub use self::sleep_watch::SleepWatch;
 pub use self::snapshot::SnapshotError;
 pub use self::state_machine::ReplicatedState;
 pub use self::stored::{applied_in, proposal_of};
-pub use self::transport::{RaftService, RaftTransport, SnapshotCounts};
+pub use self::transport::{LeaderGate, RaftService, RaftTransport, SnapshotCounts};

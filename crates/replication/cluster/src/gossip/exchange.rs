@@ -15,7 +15,7 @@ use crate::report::NodeReport;
 const TIMEOUT: Duration = Duration::from_millis(500);
 /// Timeout for an identity check. It is longer than the gossip timeout because the peer may have to
 /// read from disk.
-const IDENTITY_CHECK_TIMEOUT: Duration = Duration::from_secs(5);
+pub(super) const IDENTITY_CHECK_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// An error returned when a gossip exchange does not yield a usable report.
 #[derive(Debug, thiserror::Error)]
@@ -32,12 +32,16 @@ pub(crate) enum GossipError {
     NotParticipating,
     #[error("the member has not accepted this node's identity")]
     NotAdmitted,
+    #[error("this node or the member has stopped to protect its data")]
+    Stopped,
 }
 
 pub(super) struct GossipReply {
     pub(super) report: NodeReport,
     pub(super) announcement: Option<Announcement>,
     pub(super) admission: Admission,
+    pub(super) comparison: Option<proto::HistoryComparison>,
+    pub(super) stop_reason: Option<String>,
     missing_entry: Option<proto::EntryId>,
 }
 
@@ -66,8 +70,12 @@ impl Gossip {
         report: NodeReport,
     ) -> Result<GossipReply, GossipError> {
         let request = self.request(report, Vec::new());
-        let reply = request_gossip(node, connection, request, TIMEOUT).await;
-        let (announcement, admission) = match &reply {
+        request_gossip(node, connection, request, TIMEOUT).await
+    }
+
+    /// Records the decision of `node` about this node's identity.
+    pub(super) fn record_admission(&self, node: NodeId, reply: Result<&GossipReply, &GossipError>) {
+        let (announcement, admission) = match reply {
             Ok(reply) => (reply.announcement, reply.admission.clone()),
             Err(GossipError::Call(CallError::TimedOut { .. })) => (None, Admission::TimedOut),
             Err(_) => (None, Admission::Unreachable),
@@ -76,7 +84,6 @@ impl Gossip {
         self.incarnations
             .admissions
             .record(node, announcement, admission);
-        reply
     }
 
     /// Verifies that the responding process really is the member, and was not started from a copy
@@ -87,7 +94,9 @@ impl Gossip {
         connection: &Connection,
         announcement: Option<Announcement>,
     ) -> Result<(), GossipError> {
+        self.incarnations.check_history(node, announcement)?;
         if self.incarnations.is_verified(node, announcement) {
+            self.incarnations.histories.record_verified(node);
             return Ok(());
         }
         let recent = self.reporter.source.acknowledged_by(node);
@@ -97,6 +106,7 @@ impl Gossip {
         let announcement = reply.announcement.ok_or(GossipError::Malformed)?;
         self.incarnations
             .check_peer(node, announcement, reply.missing_entry)?;
+        self.incarnations.histories.record_verified(node);
         if announcement.is_participating {
             Ok(())
         } else {
@@ -104,7 +114,7 @@ impl Gossip {
         }
     }
 
-    fn request(
+    pub(super) fn request(
         &self,
         report: NodeReport,
         acknowledged: Vec<proto::EntryId>,
@@ -113,11 +123,12 @@ impl Gossip {
             report: Some(report.into()),
             incarnation: self.incarnations.announcement().map(Into::into),
             acknowledged,
+            committed: Vec::new(),
         }
     }
 }
 
-async fn request_gossip(
+pub(super) async fn request_gossip(
     node: NodeId,
     connection: &Connection,
     request: proto::GossipRequest,
@@ -136,6 +147,8 @@ async fn request_gossip(
             None if response.is_pending => Admission::Pending,
             None => Admission::Admitted,
         },
+        comparison: response.comparison,
+        stop_reason: response.stop_reason,
         missing_entry: response.missing_entry,
     })
 }

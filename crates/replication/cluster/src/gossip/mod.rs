@@ -4,6 +4,7 @@
 //! loops run in one task, and they start and stop as members join and leave.
 
 mod exchange;
+mod histories;
 mod search;
 mod service;
 #[cfg(test)]
@@ -131,10 +132,13 @@ impl Gossip {
             let result = self.poll(node).await;
             let is_alive = self.view.is_alive(node);
             // Don't warn about these errors. They only mean that this node or the peer has just
-            // started and its identity is still being verified.
+            // started and its identity is still being verified, or that one of them has stopped,
+            // which is logged separately.
             let is_verifying = matches!(
                 &result,
-                Err(GossipError::NotParticipating | GossipError::NotAdmitted)
+                Err(GossipError::NotParticipating
+                    | GossipError::NotAdmitted
+                    | GossipError::Stopped)
             );
             match &result {
                 Ok(()) if !was_alive => tracing::info!(%node, "member is reachable again"),
@@ -184,14 +188,25 @@ impl Gossip {
         address: &str,
         connection: Connection,
     ) -> Result<Option<String>, GossipError> {
+        if self.incarnations.histories.stop_reason().is_some() {
+            return Err(GossipError::Stopped);
+        }
         let connection = connection.to_any_incarnation();
         let report = self.reporter.report();
         self.incarnations.record_own_report(&report);
         let (sent_at, requested_at) = (Instant::now(), report.wall_clock);
         let requested_ms = self.clocks.steady_ms();
-        let reply = self.exchange(node, &connection, report).await?;
+        let reply = self.exchange(node, &connection, report).await;
+        let reply = reply.inspect_err(|error| self.record_admission(node, Err(error)))?;
         let offset = clock_offset(requested_at, sent_at.elapsed(), reply.report.wall_clock);
         let polled = requested_ms..self.clocks.steady_ms();
+        // Record the admission after the comparison, so that a node that has to stop does so before
+        // it starts its Raft groups.
+        let compared = self
+            .compare_histories(node, address, &connection, &reply)
+            .await;
+        self.record_admission(node, Ok(&reply));
+        compared?;
         self.verify_identity(node, &connection, reply.announcement)
             .await?;
         if let Some(announcement) = reply.announcement {

@@ -49,7 +49,11 @@ impl Members for GossipService {
             self.learn_address(node, report.address);
         }
         let missing_entry = self.incarnations.missing_entry(request.acknowledged).await;
+        let histories = &self.incarnations.histories;
+        let comparison = histories.respond(request.committed).await;
         Ok(Response::new(proto::GossipResponse {
+            comparison,
+            stop_reason: histories.stop_reason(),
             report: Some(self.reporter.report().into()),
             incarnation: self.incarnations.announcement().map(Into::into),
             missing_entry,

@@ -1,8 +1,8 @@
 //! Tracks whether the other members have verified this node's identity since it started.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use squorum_peer::Incarnation;
@@ -42,6 +42,7 @@ type Decisions = BTreeMap<NodeId, (Option<Incarnation>, Admission)>;
 pub struct Admissions {
     decisions: Arc<watch::Sender<Decisions>>,
     is_participating: Arc<AtomicBool>,
+    stop_message: Arc<OnceLock<String>>,
 }
 
 impl Admissions {
@@ -71,11 +72,15 @@ impl Admissions {
         matches!(decisions.get(&member), Some((_, Admission::Pending)))
     }
 
-    /// If any member has rejected this node, returns a message that identifies the member and gives
-    /// its reason.
+    /// Prevents this node from starting to participate, and sets the message that explains why.
+    pub(crate) fn stop(&self, message: String) {
+        self.stop_message.get_or_init(|| message);
+    }
+
+    /// If this node has stopped or any member has rejected it, returns a message with the reason.
     pub fn rejection(&self) -> Option<String> {
-        let decisions = self.decisions.borrow();
-        decisions.iter().find_map(rejection)
+        let stopped = self.stop_message.get().cloned();
+        stopped.or_else(|| self.decisions.borrow().iter().find_map(rejection))
     }
 
     /// Returns `true` if this node has passed the identity check and may vote, lead and serve
@@ -97,6 +102,7 @@ impl Admissions {
         let (created_at, mut decisions) = (Instant::now(), self.decisions.subscribe());
         loop {
             let reason = wait_reason(others, &decisions.borrow_and_update(), created_at.elapsed());
+            let reason = self.stop_message.get().cloned().or(reason);
             progress
                 .send_if_modified(|current| std::mem::replace(current, reason.clone()) != reason);
             if reason.is_none() {

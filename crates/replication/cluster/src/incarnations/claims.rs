@@ -25,6 +25,8 @@ pub struct RejectedPeer {
     /// The advertised address of the rejected process.
     pub address: String,
     pub reason: String,
+    /// Whether the process and other members have committed different entries.
+    pub has_history_conflict: bool,
 }
 
 #[derive(Debug)]
@@ -90,7 +92,7 @@ impl Claims {
     }
 
     /// Wakes the gossip task so that it polls the members immediately.
-    pub(super) fn wake(&self) {
+    pub(crate) fn wake(&self) {
         self.notified.notify_waiters();
     }
 
@@ -162,6 +164,7 @@ impl Claims {
                 node: *node,
                 address: claim.address.clone(),
                 reason: reason.to_string(),
+                has_history_conflict: matches!(reason, IdentityConflict::Forked { .. }),
             })
         });
         rejected.collect()
@@ -174,6 +177,7 @@ impl From<RejectedPeer> for proto::RejectedNode {
             node: rejected.node.0,
             address: rejected.address,
             reason: rejected.reason,
+            has_history_conflict: rejected.has_history_conflict,
         }
     }
 }
@@ -184,6 +188,7 @@ impl From<proto::RejectedNode> for RejectedPeer {
             node: NodeId(rejected.node),
             address: rejected.address,
             reason: rejected.reason,
+            has_history_conflict: rejected.has_history_conflict,
         }
     }
 }

@@ -21,7 +21,8 @@
 //! 4. A node starts participating only if no member rejects it. See [`Admissions`].
 //! 5. A member does not reject a peer based on persisted state until the cluster has committed an
 //!    entry since that member started. Before that point there are no new writes to protect, and
-//!    all members may have been restored from backups taken at different times.
+//!    all members may have been restored from backups taken at different times. The entries that
+//!    the member had committed before it started are protected by [`Histories`].
 
 mod admission;
 mod announcement;
@@ -57,6 +58,7 @@ pub(crate) use self::rejection::IdentityConflict;
 use self::rejection::verify;
 #[cfg(test)]
 pub(crate) use self::testing::DiskState;
+use super::histories::Histories;
 use super::report::NodeReport;
 
 /// Tracks and verifies the incarnations of all members, including this node. Cheap to clone.
@@ -69,6 +71,8 @@ pub struct Incarnations {
     pub claims: Claims,
     /// The results of the identity checks that the other members have performed on this node.
     pub admissions: Admissions,
+    /// The comparisons of this node's committed entries with those of the other members.
+    pub histories: Histories,
 }
 
 impl Incarnations {
@@ -79,11 +83,13 @@ impl Incarnations {
         peers: &Peers,
         apply_on: ApplyOn,
     ) -> Result<Incarnations, StoreError> {
+        let claims = Claims::default();
         Ok(Incarnations {
+            histories: Histories::new(Histories::stored(log, store), peers, &claims, apply_on),
             peers: peers.clone(),
             members: PeerIncarnations::new(peers.clone(), read_notes(store)?),
             own_log: OwnLog::open(log, store, apply_on),
-            claims: Claims::default(),
+            claims,
             admissions: Admissions::default(),
         })
     }
@@ -119,6 +125,10 @@ impl Incarnations {
         announcement: Option<Announcement>,
         address: &str,
     ) -> Admission {
+        // A node that has stopped must not keep the other members from starting.
+        if self.histories.stop_reason().is_some() {
+            return Admission::Admitted;
+        }
         if self.peers.accepts(
             node,
             announcement.map(|announcement| announcement.incarnation),
@@ -185,6 +195,29 @@ impl Incarnations {
                 .admit(node, announcement.incarnation, is_restored);
         }
         result
+    }
+
+    /// Rejects the process that responded as the member `node` if it has continued without an entry
+    /// that this node has committed.
+    pub(crate) fn check_history(
+        &self,
+        node: NodeId,
+        announcement: Option<Announcement>,
+    ) -> Result<(), IdentityConflict> {
+        let forked = self.histories.forked_group(node);
+        let result = forked.map_or(Ok(()), |group| Err(IdentityConflict::Forked { group }));
+        if let (Err(_), Some(announcement)) = (&result, announcement) {
+            self.claims.decide(node, announcement.incarnation, &result);
+        }
+        result
+    }
+
+    /// Returns the processes that this node has rejected, and the members that have stopped to
+    /// protect their data.
+    pub fn rejected(&self) -> Vec<RejectedPeer> {
+        let mut rejected = self.claims.rejected();
+        rejected.extend(self.histories.stopped_members());
+        rejected
     }
 
     /// Records which log entries an admitted member has applied, according to its report.

@@ -24,15 +24,19 @@ pub struct NotesWriter<S> {
 }
 
 impl<S: Store> NotesWriter<S> {
-    /// Runs until `shutdown` is signaled.
+    /// Runs until `shutdown` is signaled, and then saves the latest changes.
     pub async fn run(self, mut shutdown: watch::Receiver<bool>) {
         let mut admissions = self.incarnations.members.watch_admissions();
         let mut written = self.incarnations.notes();
-        loop {
+        let mut is_stopping = false;
+        while !is_stopping {
             let has_admitted = tokio::select! {
                 _ = admissions.changed() => true,
                 () = tokio::time::sleep(INTERVAL) => false,
-                () = stopped(&mut shutdown) => return,
+                () = stopped(&mut shutdown) => {
+                    is_stopping = true;
+                    false
+                }
             };
             let notes = self.incarnations.notes();
             if notes == written {

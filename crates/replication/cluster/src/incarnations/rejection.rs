@@ -19,6 +19,11 @@ pub enum IdentityConflict {
     MissingEntry { group: GroupId, index: u64 },
     #[error("its data directory is a copy, and the original is running at {address}")]
     OriginalRunning { address: String },
+    #[error(
+        "its history of {group} does not match that of another member, because a majority of the \
+         members were restored from older copies"
+    )]
+    Forked { group: GroupId },
 }
 
 /// Checks whether a process that claims to be a member is genuine.

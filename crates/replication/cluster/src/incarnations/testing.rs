@@ -7,6 +7,7 @@ use squorum_types::GroupId;
 use super::notes::Notes;
 use super::own_log::OwnLog;
 use super::{Admissions, Claims, Incarnations, PeerIncarnations};
+use crate::histories::{EmptyHistory, Histories};
 
 /// An upper bound on the number of groups in any test.
 const GROUPS: u32 = 8;
@@ -30,11 +31,13 @@ impl Incarnations {
         let ends = (0..GROUPS).map(|group| (GroupId(group), disk_state.log_end));
         let ends = ends.collect();
         let holds = Arc::new(move |_, _| !disk_state.is_old);
+        let claims = Claims::default();
         Incarnations {
+            histories: Histories::new(Arc::new(EmptyHistory), peers, &claims, ApplyOn::Caller),
             peers: peers.clone(),
             members: PeerIncarnations::new(peers.clone(), disk_state.notes),
             own_log: OwnLog::new(holds, ApplyOn::Caller, ends),
-            claims: Claims::default(),
+            claims,
             admissions: Admissions::default(),
         }
     }

@@ -9,6 +9,7 @@ use super::build::{
     ObservedGroup, StatusInput, active_members, address, alive_count, has_majority,
     has_majority_without,
 };
+use super::history_conflict::history_conflict;
 use super::upgrade::{UPGRADE_REMAINING_NODES, upgrade};
 use super::{Finding, FindingKind, Severity};
 use crate::view::majority;
@@ -201,6 +202,9 @@ fn rejected_nodes(input: &StatusInput<'_>) -> Vec<Finding> {
 }
 
 fn rejected_node(input: &StatusInput<'_>, rejected: &RejectedPeer) -> Finding {
+    if rejected.has_history_conflict {
+        return history_conflict(input, rejected);
+    }
     let (node, address) = (input.names.label(rejected.node), &rejected.address);
     let next_step = if has_majority(input) {
         format!(

@@ -221,6 +221,18 @@ finding_kinds! {
             from the most recent copy of its data.",
         page: ("Managing nodes", "operate/nodes.md"),
     }
+    HistoryConflict {
+        code: "history-conflict",
+        severities: [Warning],
+        meaning: "A majority of the members were restored from older copies of their data \
+            directories, and have continued without data that another node had acknowledged. \
+            That node keeps its data and does not serve requests.",
+        action: "Keep all data directories until you have decided. To keep the node's data, stop \
+            all nodes, run `squorum backup salvage` on its data directory, and restore the \
+            result into a new cluster. To accept the loss, start the node with an empty data \
+            directory and run `squorum node replace`.",
+        page: ("Managing nodes", "operate/nodes.md"),
+    }
     TwoMembers {
         code: "two-members",
         severities: [Warning],

@@ -5,6 +5,7 @@
 
 mod build;
 mod findings;
+mod history_conflict;
 mod json;
 mod kind;
 mod names;

@@ -562,6 +562,7 @@ fn a_rejected_copy_is_reported_once() {
     for node in [1, 3] {
         scenario.change(node, |report| {
             report.rejected = vec![RejectedPeer {
+                has_history_conflict: false,
                 node: NodeId(2),
                 address: "copy:9326".to_owned(),
                 reason: "it is a copy".to_owned(),
@@ -658,6 +659,7 @@ fn without_a_majority_no_advice_needs_one_or_discards_data() {
             total_bytes: GIB,
         });
         report.rejected = vec![RejectedPeer {
+            has_history_conflict: false,
             node: NodeId(3),
             address: "copy:9326".to_owned(),
             reason: "it is a copy".to_owned(),

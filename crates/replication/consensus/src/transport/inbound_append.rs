@@ -7,6 +7,7 @@ use futures::future;
 use futures::stream::{Stream, StreamExt};
 use parking_lot::Mutex;
 use squorum_proto::raft as wire;
+use squorum_types::NodeId;
 use tonic::{Status, Streaming};
 
 use super::registry::{Registry, RunningGroup};
@@ -30,6 +31,7 @@ pub(super) async fn opening<T>(requests: &mut Streaming<T>) -> Result<T, Status>
 pub(super) fn serve(
     registry: Arc<Registry>,
     group: &RunningGroup,
+    leader: NodeId,
     requests: Streaming<wire::AppendRequest>,
 ) -> impl Stream<Item = Result<wire::AppendResponse, Status>> + Send + 'static {
     let id = group.id;
@@ -38,7 +40,10 @@ pub(super) fn serve(
     let malformed = Arc::new(Mutex::new(None));
     let malformed_slot = Arc::clone(&malformed);
     let inputs = requests
-        .take_while(move |_| future::ready(registry.check_not_paused(id).is_ok()))
+        .take_while(move |_| {
+            let is_open = registry.check_not_paused(id).is_ok();
+            future::ready(is_open && registry.check_leader(id, leader).is_ok())
+        })
         .map(move |request| match request.map(messages::to_append) {
             Ok(Ok(request)) => Some(request),
             Ok(Err(status)) => {

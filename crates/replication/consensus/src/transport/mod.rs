@@ -37,6 +37,7 @@ mod contacts;
 mod heartbeat;
 mod inbound_append;
 mod inbound_snapshot;
+mod leader_gate;
 mod lease_acks;
 mod messages;
 mod registry;
@@ -57,6 +58,7 @@ use squorum_proto::raft::raft_server::RaftServer;
 pub(crate) use self::ballots::Ballots;
 pub(crate) use self::client::Network;
 use self::heartbeat::Heartbeats;
+pub use self::leader_gate::LeaderGate;
 pub(crate) use self::lease_acks::LeaseAcks;
 pub(crate) use self::registry::{Registration, Registry, RunningGroup};
 pub use self::service::RaftService;
@@ -98,6 +100,12 @@ impl RaftTransport {
     pub fn pause_shards(&self, is_paused: bool) {
         let flag = &self.registry.are_shards_paused;
         flag.store(is_paused, Ordering::Relaxed);
+    }
+
+    /// Installs the gate that restricts which nodes the groups follow and vote for. Only the first
+    /// call has an effect.
+    pub fn set_leader_gate(&self, gate: impl LeaderGate) {
+        self.registry.gate.get_or_init(|| Box::new(gate));
     }
 
     /// Returns the counters for sent and installed snapshots.

@@ -1,16 +1,17 @@
 use std::collections::BTreeMap;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use openraft::Raft;
 use parking_lot::Mutex;
-use squorum_types::GroupId;
+use squorum_types::{GroupId, NodeId};
 use tokio::time::Instant;
 use tonic::Status;
 
 use super::ballots::Ballots;
 use super::contacts::Contacts;
+use super::leader_gate::LeaderGate;
 use super::snapshot_metrics::SnapshotMetrics;
 use super::ticker;
 use crate::options::ApplyOn;
@@ -26,6 +27,7 @@ pub(crate) struct Registry {
     pub(super) snapshots: SnapshotMetrics,
     /// See [`RaftTransport::pause_shards`](super::RaftTransport::pause_shards).
     pub(super) are_shards_paused: AtomicBool,
+    pub(super) gate: OnceLock<Box<dyn LeaderGate>>,
 }
 
 #[derive(Default)]
@@ -119,6 +121,16 @@ impl Registry {
         match group != GroupId::META && self.are_shards_paused.load(Ordering::Relaxed) {
             true => Err(Status::unavailable("the node's disk is full")),
             false => Ok(()),
+        }
+    }
+
+    /// Returns an error if the [`LeaderGate`] does not allow `group` to follow `leader`.
+    pub(super) fn check_leader(&self, group: GroupId, leader: NodeId) -> Result<(), Status> {
+        match self.gate.get() {
+            Some(gate) if !gate.may_follow(group, leader) => Err(Status::unavailable(
+                "the leader has not confirmed that it has this node's committed entries",
+            )),
+            _ => Ok(()),
         }
     }
 

@@ -10,6 +10,8 @@ use openraft::raft::{
     AppendEntriesRequest, StreamAppendResult, TransferLeaderError, TransferLeaderRequest,
     VoteRequest,
 };
+use squorum_log::LogId;
+use squorum_peer::caller;
 use squorum_proto::raft as wire;
 use squorum_proto::raft::raft_server::Raft;
 use squorum_types::NodeId;
@@ -41,7 +43,15 @@ impl RaftService {
     ) -> wire::HeartbeatResult {
         let result = async {
             let group = registry.get(heartbeat.group)?;
-            handle_heartbeat(&group, messages::to_heartbeat(heartbeat)?).await
+            let heartbeat = messages::to_heartbeat(heartbeat)?;
+            let leader = heartbeat.vote.leader_id;
+            // A leader of an earlier term cannot change the replica, and must learn of the new term.
+            if let Err(refusal) = registry.check_leader(group.id, NodeId(leader.voted_for))
+                && leader.term >= group.raft.metrics().borrow_watched().current_term
+            {
+                return Err(refusal);
+            }
+            handle_heartbeat(&group, heartbeat).await
         };
         wire::HeartbeatResult {
             // A batch never contains anywhere near `u32::MAX` heartbeats.
@@ -61,7 +71,14 @@ impl RaftService {
                 "this node restarted recently and cannot vote yet",
             ));
         }
-        Ok(group)
+        let candidate = NodeId(messages::to_vote(request.vote)?.leader_id.voted_for);
+        let last = request.last.map(|id| LogId::new(id.term, id.index));
+        match self.registry.gate.get() {
+            Some(gate) if !gate.may_elect(group.id, candidate, last) => Err(Status::unavailable(
+                "the candidate lacks entries that a member has committed",
+            )),
+            _ => Ok(group),
+        }
     }
 }
 
@@ -180,11 +197,14 @@ impl Raft for RaftService {
         &self,
         request: Request<Streaming<wire::AppendRequest>>,
     ) -> Result<Response<Self::AppendStream>, Status> {
+        let leader = caller(&request);
+        let leader = leader.ok_or_else(|| messages::malformed("the caller is unknown"))?;
         let mut requests = request.into_inner();
         let opening = inbound_append::opening(&mut requests).await?;
         let group = self.registry.get(opening.group)?;
         self.registry.check_not_paused(group.id)?;
-        let responses = inbound_append::serve(Arc::clone(&self.registry), &group, requests);
+        self.registry.check_leader(group.id, leader)?;
+        let responses = inbound_append::serve(Arc::clone(&self.registry), &group, leader, requests);
         Ok(Response::new(responses.boxed()))
     }
 
@@ -245,6 +265,8 @@ impl Raft for RaftService {
         let group = self.registry.get(opening.group)?;
         let leader = messages::to_vote(opening.vote)?;
         self.registry.check_not_paused(group.id)?;
+        let sender = NodeId(leader.leader_id.voted_for);
+        self.registry.check_leader(group.id, sender)?;
         let vote = inbound_snapshot::install(&self.registry, &group, leader, requests).await?;
         let vote = Some(messages::vote(&vote));
         Ok(Response::new(wire::InstallSnapshotResponse { vote }))
