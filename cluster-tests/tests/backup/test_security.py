@@ -144,7 +144,10 @@ def test_the_backup_determines_whether_authentication_is_enabled(start_node, sec
     ):
         new_queue(source, "jobs").send("restored")
         repository.create(source)
-        repository.restore(target)
+        if code is None:
+            assert "--disable-authentication" in repository.fail("restore", node=target)
+            assert code_of(connect(target, "sqs", ANY).list_queues) == "InvalidClientTokenId"
+        repository.restore(target, "--disable-authentication")
         assert code_of(connect(target, "sqs", ANY).list_queues) == code
         target.kill()
         target.start()

@@ -13,6 +13,8 @@ pub struct RestoreStatus {
     pub backup: Option<String>,
     /// Whether that restore has yet to finish.
     pub is_in_progress: bool,
+    /// Whether authentication is enabled in this cluster. A restore replaces this setting.
+    pub is_authentication_enabled: bool,
 }
 
 /// The body of `POST /restore`.

@@ -15,7 +15,7 @@ use futures::future::try_join_all;
 use squorum_backup::chunk;
 use squorum_meta::command::Restore as MetaStep;
 use squorum_meta::{ClusterId, Command, Outcome, RestoreState, read};
-use squorum_proto::identity::AccessKeyOwner;
+use squorum_proto::identity::{AccessKeyOwner, AccessState};
 use squorum_proto::queue::command::Operation;
 use squorum_proto::queue::outcome::Kind;
 use squorum_proto::queue::restore::Step;
@@ -63,6 +63,13 @@ impl<S: Store> Node<S> {
 
     pub fn cluster_id(&self) -> ClusterId {
         self.inner.gateway.cluster.id
+    }
+
+    /// Reads the local replica, so the result is current only after [`Node::restore_state`].
+    pub fn is_authentication_enabled(&self) -> Result<bool, BackupError> {
+        let access = self.inner.gateway.records.access_now();
+        let access = access.map_err(|error| BackupError::Unavailable(error.to_string()))?;
+        Ok(access.state == AccessState::Closed)
     }
 
     /// Starts or resumes a restore and returns its number. This abandons any unfinished restore of a

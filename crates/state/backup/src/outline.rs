@@ -50,6 +50,8 @@ pub struct Outline {
     pub move_tasks: BTreeMap<QueueId, u64>,
     pub shards: Vec<Summary>,
     pub keys: NeededKeys,
+    /// Whether authentication had been set up in the original cluster.
+    pub has_authentication: bool,
 }
 
 /// The keys that a cluster must have in order to read a backup.
@@ -85,6 +87,7 @@ impl Outline {
         let shards = (0..cluster.shard_count).map(ShardId).map(read_shard);
         Ok(Outline {
             keys: needed_keys(meta, restore.kms_cluster_id.unwrap_or(cluster.id))?,
+            has_authentication: read::record(meta, RecordKey::access().as_bytes())?.is_some(),
             next_queue_id: machine.next_queue_id(),
             shards: shards.collect::<Result<_, _>>()?,
             cluster,

@@ -28,6 +28,7 @@ pub(crate) async fn status<S: Store>(State(state): State<AdminState<S>>) -> Resp
         Ok(json(&RestoreStatus {
             cluster_id: node.cluster_id().to_string(),
             is_in_progress: restore.is_in_progress(),
+            is_authentication_enabled: node.is_authentication_enabled()?,
             backup: Some(restore.backup).filter(|id| !id.is_empty()),
         }))
     })

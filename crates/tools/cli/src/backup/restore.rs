@@ -36,6 +36,10 @@ pub(super) struct RestoreArguments {
     #[arg(long, value_name = "ID")]
     id: Option<BackupId>,
 
+    /// Allow a backup without access keys to turn off authentication in the cluster
+    #[arg(long)]
+    disable_authentication: bool,
+
     #[command(flatten)]
     admin: AdminClient,
 }
@@ -85,6 +89,15 @@ pub(super) fn run(
     let outline = squorum_repository::check_restorable(&repository, &id, &manifest)?;
 
     let is_same = status.backup == Some(id.to_string());
+    let loses_authentication = status.is_authentication_enabled && !outline.has_authentication;
+    if loses_authentication && !arguments.disable_authentication && !is_same {
+        return Err(format!(
+            "backup {id} was taken without authentication, so restoring it would open this cluster \
+             to anyone who can reach it. To do so, add --disable-authentication, and run `squorum \
+             secure` afterwards"
+        )
+        .into());
+    }
     let backup = describe(&id, &manifest, &outline);
     let begun = cluster.post("/restore", &RestoreStep::Begin { backup });
     let RestoreNumber { restore } =
