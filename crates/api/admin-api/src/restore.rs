@@ -53,7 +53,7 @@ pub enum RestoreStep {
     },
 }
 
-/// What a cluster needs to know about a backup in order to accept it.
+/// The properties of a backup that a cluster checks before it accepts it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct BackupDescription {
     /// The ID of the backup. An unfinished restore with the same ID is resumed.

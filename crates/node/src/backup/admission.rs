@@ -12,7 +12,7 @@ use super::BackupError;
 use crate::node::Node;
 use crate::proposals::feature_levels;
 
-/// What a cluster needs to know about a backup in order to accept it.
+/// The properties of a backup that a cluster checks before it accepts it.
 #[derive(Clone, Debug)]
 pub struct RestorePlan {
     /// Identifies the backup. An unfinished restore with the same value is resumed.

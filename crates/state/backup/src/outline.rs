@@ -1,4 +1,4 @@
-//! What a backup contains, apart from its messages.
+//! The contents of a backup, apart from its messages.
 
 use std::collections::{BTreeMap, BTreeSet};
 

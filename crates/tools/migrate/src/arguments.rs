@@ -8,7 +8,7 @@ use squorum_resources::ClientOptions;
 use squorum_resources::client::{Address, endpoint_address};
 use squorum_types::Region;
 
-/// How long a request is retried, which allows for a failover or a restart of either endpoint.
+/// A request is retried for this long, which allows for a failover or a restart of either endpoint.
 const RETRY_FOR: Duration = Duration::from_secs(30);
 const SOURCE: &str = "Source";
 const TARGET: &str = "Target";
@@ -48,14 +48,14 @@ pub struct MigrateArguments {
     #[arg(long, conflicts_with_all = ["queues", "messages_only"])]
     pub(crate) with_mappings: bool,
 
-    /// How long a source queue must have no messages before it counts as empty
+    /// Time for which a source queue must have no messages before it counts as empty
     ///
     /// The counters of Amazon SQS can lag by a minute. You can use 0 if the source is Squorum or an
     /// emulator and its producers have stopped.
     #[arg(long, value_name = "SECONDS", default_value_t = 60)]
     pub(crate) quiet_period: u32,
 
-    /// How long a message stays hidden at the source while it is being moved
+    /// Time for which a message stays hidden at the source while it is being moved
     ///
     /// If the command is killed, the next run waits this long for the messages that it held. The
     /// maximum is 240, so that they return within the deduplication interval of a FIFO queue.

@@ -21,7 +21,7 @@ const RESPONSE_BYTES_MAX: usize = 256 << 20;
 /// Number of times to ask for credentials. Each attempt waits for up to a second.
 const CREDENTIAL_ATTEMPTS: usize = 10;
 
-/// How to reach an S3 service.
+/// The connection settings of an S3 service.
 #[derive(Clone, Debug)]
 pub struct S3Options {
     /// The URL of the service, or `None` for Amazon S3.

@@ -8,7 +8,7 @@ use squorum_types::{GroupId, NodeId};
 
 use super::Histories;
 
-/// How long after a member's last response its committed entries still restrict elections.
+/// A member's committed entries restrict elections for this long after its last response.
 const RESTRICTION_EXPIRY: Duration = Duration::from_secs(2);
 
 impl LeaderGate for Histories {

@@ -39,7 +39,7 @@ use self::state::{State, StoppedPeer};
 use crate::incarnations::{Claims, RejectedPeer};
 use crate::report::NodeReport;
 
-/// How long after its last response a stopped peer is still reported.
+/// A stopped peer is reported for this long after its last response.
 const STOPPED_PEER_EXPIRY: Duration = Duration::from_secs(5);
 
 /// Compares this node's history with those of the other members. Cheap to clone.

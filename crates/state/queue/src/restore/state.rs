@@ -1,4 +1,4 @@
-//! What a shard's past and current restores mean for ordinary commands.
+//! The effects of a shard's past and current restores on ordinary commands.
 
 use squorum_proto::queue::{RestoreProgress, RestoreStage, ShardRow};
 

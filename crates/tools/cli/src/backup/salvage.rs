@@ -50,7 +50,7 @@ pub(super) struct SalvageArguments {
     #[arg(required = true, value_name = "DATA_DIR")]
     directories: Vec<PathBuf>,
 
-    /// Where to write the backup: a directory, or s3://BUCKET/PREFIX
+    /// Target of the backup: a directory, or s3://BUCKET/PREFIX
     #[arg(long, value_name = "TARGET")]
     to: Location,
 
