@@ -16,6 +16,7 @@ use squorum_proto::push::PushReport;
 use squorum_store::Store;
 use squorum_types::{GroupId, NodeId};
 
+use crate::KmsOptions;
 use crate::operations::WeakGateway;
 use crate::replicas::Digests;
 use crate::workers::uses_tls_with_all_members;
@@ -26,6 +27,7 @@ pub(super) struct Reports<S> {
     pub(super) introducer: Introducer,
     pub(super) incarnations: Incarnations,
     pub(super) master_keys: Option<Arc<MasterKeyRing>>,
+    pub(super) kms: Option<KmsOptions>,
     pub(super) peer_tls: Option<PeerTls>,
     pub(super) push: Arc<PushSettings>,
 }
@@ -99,6 +101,11 @@ impl<S: Store> ReportSource for Reports<S> {
             Some(gateway) => gateway.encryptor.encryption_report(),
             None => EncryptionReport {
                 is_configured: self.master_keys.is_some(),
+                kms_key: self
+                    .kms
+                    .as_ref()
+                    .map(|it| it.key_id.clone())
+                    .unwrap_or_default(),
                 ..EncryptionReport::default()
             },
         }

@@ -63,6 +63,7 @@ impl<S: Store> Starting<S> {
                 introducer: introducer.clone(),
                 incarnations: incarnations.clone(),
                 master_keys: options.master_keys.clone(),
+                kms: options.kms.clone(),
                 peer_tls: options.peer_tls.clone(),
                 push: Arc::clone(&options.push),
             }),
