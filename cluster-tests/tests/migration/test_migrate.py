@@ -139,7 +139,8 @@ def test_selection_and_dry_run(source, target, old, new):
     assert [change["name"] for change in report["changes"]] == ["dead", "jobs"]
     assert [queue.counters()[0] for queue in queues] == [1, 0, 1]
     find(new, "jobs").set(MessageRetentionPeriod=1_000_000)
-    assert "--messages-only" in finish(start(source, target), 1)[1]
+    for arguments in ([], ["--dry-run"]):
+        assert "--messages-only" in finish(start(source, target, *arguments), 1)[1]
 
 
 def test_each_endpoint_has_its_own_credentials_and_region(make_node, tmp_path):
@@ -165,3 +166,12 @@ def test_the_same_cluster_is_refused_under_any_url(source, old):
             assert "the same cluster" in finish(start(source, url), 1)[1]
     assert jobs.receive_one()["Attributes"]["ApproximateReceiveCount"] == "1"
     assert old.list_queue_tags(QueueUrl=jobs.url).get("Tags", {}) == {}
+
+
+def test_a_wrong_region_fails_and_another_region_of_the_same_cluster_works(source, old):
+    create(old, "jobs").send("moved")
+    regions = ("--from-region", "eu-west-1", "--to-region", "us-east-1")
+    assert not migrate(source, source, *regions, exit_code=1)["complete"]
+    regions = ("--from-region", "us-east-1", "--to-region", "eu-west-1")
+    assert migrate(source, source, *regions)["moved"] == 1
+    assert find(client.sqs(source, region="eu-west-1"), "jobs").bodies() == ["moved"]

@@ -54,9 +54,20 @@ pub(crate) async fn copy(
         allow_shorter_retention: false,
     };
     match Box::pin(apply(target, resources, options)).await {
+        Ok(report) if dry_run => check_retention(report.changes),
         Ok(report) => Ok(report.changes),
         Err(ApplyError::ShortensRetention(queues)) => Err(MigrateError::ShortensRetention(queues)),
         Err(ApplyError::Read(error)) => Err(MigrateError::Read(Side::Target, error)),
         Err(error) => Err(MigrateError::Apply(Box::new(error))),
+    }
+}
+
+/// Makes a dry run fail in the same way as the real one would.
+fn check_retention(changes: Vec<Change>) -> Result<Vec<Change>, MigrateError> {
+    let shortened = changes.iter().filter(|it| it.shortens_retention());
+    let queues = Vec::from_iter(shortened.map(|it| it.name.clone()));
+    match queues.is_empty() {
+        true => Ok(changes),
+        false => Err(MigrateError::ShortensRetention(queues)),
     }
 }

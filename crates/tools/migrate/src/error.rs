@@ -39,8 +39,9 @@ pub(crate) enum MigrateError {
     #[error("the target has no queue named {}; create it, or check --to-region", line(.0))]
     MissingAtTarget(String),
     #[error(
-        "copying the definitions would shorten the retention period of {} at the target; add \
-         --messages-only to keep the target's definitions",
+        "copying the definitions would shorten the retention period of {} at the target, which \
+         deletes older messages; shorten it there yourself, or use --messages-only to keep the \
+         target's definitions",
         line(&.0.join(", "))
     )]
     ShortensRetention(Vec<String>),

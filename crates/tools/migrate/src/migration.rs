@@ -21,13 +21,15 @@ use crate::{definitions, order, same_cluster};
 type Queues = BTreeMap<String, Queue>;
 
 pub(crate) async fn run(arguments: &MigrateArguments) -> Result<Report, MigrateError> {
-    if arguments.from == arguments.to {
+    if arguments.from == arguments.to && arguments.source().region == arguments.target().region {
         return Err(MigrateError::SameCluster);
     }
     let source = connect(Side::Source, arguments.source()).await?;
     let target = connect(Side::Target, arguments.target()).await?;
     let export = definitions::read(&source, arguments).await?;
     let mut report = Report::new(arguments, export.warnings);
+    // A source without any resources usually means a wrong account or region.
+    report.complete = !export.resources.queues.is_empty() || !export.resources.topics.is_empty();
     let mut sources = list(Side::Source, &source).await?;
     sources.retain(|name, _| {
         export.resources.queues.contains_key(name)

@@ -148,6 +148,8 @@ impl Transfer {
         for (index, message) in accepted.iter().enumerate() {
             if is_deleted(index) {
                 report.moved += 1;
+                // Keep the estimate current, in case the source cannot be asked again.
+                report.remaining.visible = report.remaining.visible.saturating_sub(1);
                 report.moved_bytes += message.body.len() as u64;
             } else {
                 report.not_deleted += 1;
