@@ -104,6 +104,13 @@ fn parse(name: &str, bytes: &[u8]) -> Result<Resources, Vec<Mistake>> {
             .to_owned();
         return Err(vec![Mistake { line: 1, message }]);
     }
+    if [".yaml", ".yml"]
+        .iter()
+        .any(|suffix| name.to_ascii_lowercase().ends_with(suffix))
+    {
+        let message = "YAML is not supported; write the file in TOML or JSON".to_owned();
+        return Err(vec![Mistake { line: 1, message }]);
+    }
     let is_json =
         text.trim_start().starts_with('{') || name.to_ascii_lowercase().ends_with(".json");
     let root = if is_json {

@@ -40,6 +40,12 @@ fn a_wrong_name_is_reported_with_its_line_and_the_nearest_valid_one() {
 }
 
 #[test]
+fn yaml_is_named_as_the_cause() {
+    let mistakes = parse("queues.YML", b"queues:\n  orders: {}\n").unwrap_err();
+    assert!(mistakes[0].message.starts_with("YAML is not supported"));
+}
+
+#[test]
 fn a_value_is_never_converted_or_dropped_silently() {
     assert_mistake(
         "[queues.a]\ndelay-seconds = '5'",
