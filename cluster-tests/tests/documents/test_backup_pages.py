@@ -94,7 +94,7 @@ def filled(make_node) -> Node:
 def test_a_backup_is_created_checked_and_restored(filled, make_node, tmp_path):
     assert_shown(run(block(BACKUPS, "create /mnt"), filled, tmp_path), BACKUPS)
     assert "Kept 2 backups" in run(block(BACKUPS, "backup prune"), filled, tmp_path)
-    assert "is intact" in run(block(BACKUPS, "backup verify"), filled, tmp_path)
+    assert "is intact" in run(block(BACKUPS, "backup list"), filled, tmp_path)
     run(block(BACKUPS, "--full"), filled, tmp_path)
 
     new = make_node()

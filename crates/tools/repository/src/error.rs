@@ -20,6 +20,11 @@ pub enum RepositoryError {
     #[error("backup {id} is invalid: {error}")]
     Invalid { id: BackupId, error: FormatError },
     #[error(
+        "nothing was deleted, because some chunks of the newest backup, {0}, are missing or \
+         truncated; create a new backup first"
+    )]
+    NewestIncomplete(BackupId),
+    #[error(
         "{0} is locked by a running `squorum backup {1}`; if that command was interrupted, its lock \
          expires within two minutes"
     )]

@@ -112,9 +112,9 @@ impl<'a> Lock<'a> {
         let now = own.ok_or_else(|| self.lost())?.last_modified;
         for lock in locks.iter().filter(|lock| lock.location != self.path) {
             let name = lock.location.filename().unwrap_or_default();
-            let other = match name.starts_with(Purpose::Create.name()) {
-                true => Purpose::Create,
-                false => Purpose::Prune,
+            let mut purposes = [Purpose::Create, Purpose::Prune].into_iter();
+            let Some(other) = purposes.find(|purpose| name.starts_with(purpose.name())) else {
+                continue;
             };
             if (now - lock.last_modified)
                 .to_std()

@@ -1,9 +1,10 @@
 //! Deletes old backups, and the chunks that no remaining backup uses.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use futures::{StreamExt, TryStreamExt, stream};
-use squorum_backup::{Digest, manifest};
+use squorum_backup::{ChunkReference, Digest, manifest};
 use squorum_types::Timestamp;
 
 use crate::lock::{Lock, Purpose};
@@ -13,7 +14,7 @@ use crate::{BackupId, Location, Progress, Repository, RepositoryError};
 const DELETIONS_MAX: usize = 16;
 
 /// Selects the backups to keep. A backup is kept if any rule selects it, or if there are no rules.
-/// The newest backup is always kept.
+/// The newest backup of each cluster is always kept, and so is any backup that a user has named.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Retention {
     /// Keeps this many of the newest backups.
@@ -42,8 +43,8 @@ impl Retention {
     }
 }
 
-/// Progress is measured in chunks. Nothing is deleted if `is_dry_run` is set, or if the manifest of a
-/// backup that is to be kept cannot be read.
+/// Progress is measured in chunks. Nothing is deleted if `is_dry_run` is set, if the manifest of a
+/// backup that is to be kept cannot be read, or if the newest backup is incomplete.
 pub fn prune(
     repository: &Repository,
     retention: Retention,
@@ -52,14 +53,11 @@ pub fn prune(
 ) -> Result<Pruned, RepositoryError> {
     let lock = (!is_dry_run).then(|| Lock::acquire(repository, Purpose::Prune, progress));
     let lock = lock.transpose()?;
-    let mut deleted = repository.backups()?;
-    let kept = deleted.split_off(retention.expired(&deleted));
-    let mut unused = repository.chunk_sizes()?;
-    for id in &kept {
-        for (_, chunk) in manifest::chunks(&repository.manifest(id)?) {
-            unused.remove(&Digest::of_reference(chunk));
-        }
-    }
+    let Plan {
+        kept,
+        deleted,
+        unused,
+    } = plan(repository, retention)?;
     if let Some(lock) = &lock {
         progress.start(unused.len() as u64);
         let Repository { objects, runtime } = repository;
@@ -85,6 +83,50 @@ pub fn prune(
         deleted,
         deleted_chunks: unused.len(),
         freed_bytes: unused.values().sum(),
+    })
+}
+
+struct Plan {
+    kept: Vec<BackupId>,
+    deleted: Vec<BackupId>,
+    /// The size of each chunk that no kept backup uses.
+    unused: BTreeMap<Digest, u64>,
+}
+
+fn plan(repository: &Repository, retention: Retention) -> Result<Plan, RepositoryError> {
+    let ids = repository.backups()?;
+    let generated = &ids[ids.partition_point(|id| !id.is_generated())..];
+    let expired = &generated[..retention.expired(generated)];
+    let mut unused = repository.chunk_sizes()?;
+    let (mut kept, mut deleted, mut clusters) = (Vec::new(), Vec::new(), BTreeSet::new());
+    for id in ids.iter().rev() {
+        let is_expired = expired.binary_search(id).is_ok();
+        // After a disaster, the backups of the new cluster must not displace those of the lost one.
+        let manifest = match repository.manifest(id) {
+            Ok(manifest) if clusters.insert(manifest.cluster_id.clone()) || !is_expired => manifest,
+            Ok(_) | Err(RepositoryError::Damaged { .. }) if is_expired => {
+                deleted.push(id.clone());
+                continue;
+            }
+            other => other?,
+        };
+        let mut chunks = manifest::chunks(&manifest).map(|(_, chunk)| chunk);
+        let is_stored =
+            |chunk: &ChunkReference| unused.get(&Digest::of_reference(chunk)) == Some(&chunk.bytes);
+        if kept.is_empty() && !expired.is_empty() && !chunks.all(is_stored) {
+            return Err(RepositoryError::NewestIncomplete(id.clone()));
+        }
+        for (_, chunk) in manifest::chunks(&manifest) {
+            unused.remove(&Digest::of_reference(chunk));
+        }
+        kept.push(id.clone());
+    }
+    kept.reverse();
+    deleted.reverse();
+    Ok(Plan {
+        kept,
+        deleted,
+        unused,
     })
 }
 

@@ -12,7 +12,7 @@ use squorum_types::Timestamp;
 use super::progress::Bar;
 use super::s3::S3Arguments;
 use super::summary::count;
-use super::{Failure, Report};
+use super::{Failure, Report, existing_backups};
 
 const DAY_MS: u64 = 24 * 60 * 60 * 1000;
 
@@ -54,6 +54,10 @@ pub(super) fn run(arguments: &PruneArguments, s3: &S3Arguments) -> Result<PruneR
         s3.open(&arguments.target)?,
         Bar::of_items("Deleting", "chunks"),
     );
+    if arguments.keep.is_some() || arguments.keep_days.is_some() {
+        // An empty target is probably a mistyped one.
+        existing_backups(&repository, None)?;
+    }
     let pruned = squorum_repository::prune(&repository, retention, arguments.dry_run, &bar);
     let pruned = pruned.map_err(|error| match error {
         RepositoryError::Damaged { .. } => format!(

@@ -1,0 +1,48 @@
+"""`prune` never deletes the backup that a user would need most."""
+
+import shutil
+
+from squorum_tests.backup import backlog
+
+
+def backup_id(repository, node) -> str:
+    return repository.create(node)["backup"]["id"]
+
+
+def test_a_new_cluster_does_not_displace_the_last_backup_of_a_lost_one(start_node, repository):
+    backlog.send(lost := start_node(), range(10))
+    older, last = backup_id(repository, lost), backup_id(repository, lost)
+    replacement = start_node()
+    empty = [backup_id(repository, replacement) for _ in range(2)]
+    pruned = repository.prune("--keep", "2")
+    assert (pruned["deleted"], pruned["kept"]) == ([older], [last, *empty])
+    repository.restore(replacement)
+    backlog.consume(replacement, range(10))
+
+
+def test_a_named_backup_is_kept_and_never_counts_as_the_newest(start_node, repository):
+    first = backup_id(repository, node := start_node())
+    shutil.copy(repository.manifest(first), repository.manifest("before_upgrade"))
+    backlog.send(node, range(10))
+    newest = backup_id(repository, node)
+    (stray := repository.path / "locks/README").touch()
+    pruned = repository.prune("--keep", "1")
+    assert (pruned["deleted"], pruned["kept"]) == ([first], ["before_upgrade", newest])
+    assert repository.verify() == ["before_upgrade", newest]
+    assert [it["id"] for it in repository.succeed("verify")["backups"]] == [newest]
+    assert stray.exists()
+
+
+def test_an_incomplete_backup_does_not_replace_intact_ones(start_node, repository):
+    intact = backup_id(repository, node := start_node())
+    old_chunks = repository.chunks()
+    backlog.send(node, range(10))
+    incomplete = backup_id(repository, node)
+    min(repository.chunks() - old_chunks).unlink()
+    assert "nothing was deleted" in repository.fail("prune", "--keep", "1")
+    assert repository.ids() == [intact, incomplete]
+
+
+def test_a_target_without_backups_is_an_error(repository):
+    repository.path.mkdir()
+    assert "contains no backups" in repository.fail("prune", "--keep", "1")
