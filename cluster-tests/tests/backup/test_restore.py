@@ -94,7 +94,7 @@ def test_clients_get_503_during_a_restore(start_node, repository):
     topic = Topic(client.of_service("sns", target.endpoint, contents.ROOT), "events")
     topic.subscribe(queue_arn("jobs"))
     calls = (jobs.send, jobs.receive, topic.publish, lambda: sqs.create_queue(QueueName="new"))
-    statuses = []
+    statuses, findings = [], []
 
     def status_of(call):
         try:
@@ -105,11 +105,14 @@ def test_clients_get_503_during_a_restore(start_node, repository):
     def call_after(step):
         if '"begin"' in step or '"finish-shard"' in step:
             statuses.append([status_of(call) for call in calls])
+            findings.append(target.status()["findings"][0]["code"])
         return True
 
     with admin_proxy(target, call_after) as url:
         repository.restore(target, "--admin", url)
     assert statuses == [[503] * len(calls)] * 3
+    assert findings == ["restore-unfinished"] * 3
+    assert target.status()["health"] == "healthy"
     assert jobs.bodies(wait=20) == ["restored"]
     assert queue_names(sqs) == ["jobs"]
 

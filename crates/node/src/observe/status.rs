@@ -1,11 +1,12 @@
 //! Builds the cluster status that `squorum status` displays.
 
-use squorum_cluster::{ClusterHealth, ClusterStatus, NodeNames};
+use squorum_cluster::{ClusterHealth, ClusterStatus, Finding, FindingKind, NodeNames};
 use squorum_store::Store;
 
 use crate::administration::access_finding;
 use crate::node::Node;
 use crate::proposals::feature_levels;
+use crate::replicas::RestoreFence;
 
 impl<S: Store> Node<S> {
     /// Returns the status of the cluster from this node's point of view.
@@ -24,6 +25,15 @@ impl<S: Store> Node<S> {
         let findings = self.encryption_findings().into_iter();
         for finding in findings.chain(self.disk_findings()) {
             status.add(finding);
+        }
+        if gateway.groups.meta.fence.is_closed() {
+            status.add(Finding::new(
+                FindingKind::RestoreUnfinished,
+                RestoreFence::REASON,
+                "Clients receive HTTP 503 until the restore has finished.",
+                "If `squorum backup restore` is no longer running, run it again to resume, or \
+                 choose another backup with --id.",
+            ));
         }
         status
     }

@@ -34,7 +34,7 @@ use tokio::time::Instant;
 pub(crate) use self::own::EmptyHistory;
 use self::own::{OwnHistory, StoredHistory};
 use self::peer::PeerHistory;
-pub(crate) use self::state::CHOICE;
+pub(crate) use self::state::{CHOICE, STOPPED};
 use self::state::{State, StoppedPeer};
 use crate::incarnations::{Claims, RejectedPeer};
 use crate::report::NodeReport;
@@ -113,9 +113,7 @@ impl Histories {
         let reason = state.evaluate(others);
         let reason = reason.filter(|_| state.stop_reason.is_none())?;
         state.stop_reason = Some(reason.clone());
-        Some(format!(
-            "this node has stopped serving to protect its data, which is intact: {reason}. {CHOICE}"
-        ))
+        Some(format!("{STOPPED}, which is intact: {reason}. {CHOICE}"))
     }
 
     /// Looks for a peer's committed entries in this node's history.

@@ -8,6 +8,9 @@ use tokio::time::Instant;
 use super::decide::{Standing, Standings, forked, forked_majority};
 use super::peer::PeerHistory;
 
+/// The start of the message with which a node stops.
+pub(crate) const STOPPED: &str = "this node has stopped serving to protect its data";
+
 /// The ways to resolve a conflict, as shown to the operator. There is no final period.
 pub(crate) const CHOICE: &str = "To keep the data of the stopped node, stop all nodes, run \
     `squorum backup salvage DATA_DIR --to TARGET` on its data directory, and run `squorum backup \

@@ -9,7 +9,7 @@ use super::build::{
     ObservedGroup, StatusInput, active_members, address, alive_count, has_majority,
     has_majority_without,
 };
-use super::history_conflict::history_conflict;
+use super::history_conflict::{has_history_conflict, history_conflict};
 use super::upgrade::{UPGRADE_REMAINING_NODES, upgrade};
 use super::{Finding, FindingKind, Severity};
 use crate::view::majority;
@@ -41,7 +41,7 @@ pub(super) fn findings(input: &StatusInput<'_>, groups: &[ObservedGroup<'_>]) ->
     let members = input.members.iter();
     let mut findings: Vec<_> = members
         .clone()
-        .filter(|member| !member.is_alive)
+        .filter(|member| !member.is_alive && !has_history_conflict(input, member.node))
         .map(|member| unreachable(input, member))
         .collect();
     findings.extend(cut_off(input));

@@ -233,6 +233,14 @@ finding_kinds! {
             directory and run `squorum node replace`.",
         page: ("Managing nodes", "operate/nodes.md"),
     }
+    RestoreUnfinished {
+        code: "restore-unfinished",
+        severities: [Critical],
+        meaning: "A restore has started and has not finished. Clients receive HTTP 503.",
+        action: "If `squorum backup restore` is no longer running, run it again to resume, or \
+            choose another backup with `--id`.",
+        page: ("Backup and restore", "operate/backups.md"),
+    }
     TwoMembers {
         code: "two-members",
         severities: [Warning],

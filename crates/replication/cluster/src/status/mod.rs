@@ -206,7 +206,10 @@ impl ClusterStatus {
     /// Returns the status of a node that is not in a cluster yet. `reason` describes what the node
     /// is waiting for, if known.
     pub fn waiting(reason: Option<String>) -> ClusterStatus {
-        let finding = Finding::new(
+        let stopped = reason
+            .as_deref()
+            .and_then(history_conflict::stopped_at_start);
+        let starting = Finding::new(
             FindingKind::NodeStarting,
             "this node is not serving requests yet",
             match reason {
@@ -226,7 +229,7 @@ impl ClusterStatus {
             nodes: Vec::new(),
             waiting: Vec::new(),
             groups: Vec::new(),
-            findings: vec![finding],
+            findings: vec![stopped.unwrap_or(starting)],
         }
     }
 

@@ -30,7 +30,11 @@ fn conclusion(status: &ClusterStatus) -> String {
     let condition = Condition::from(status.health);
     let label = condition.label();
     if status.nodes.is_empty() {
-        return format!("{label}: this node is still starting.\n");
+        let mut codes = status.findings.iter().map(|it| it.code.as_deref());
+        return match codes.any(|code| code == Some("history-conflict")) {
+            true => format!("{label}: this node has stopped serving.\n"),
+            false => format!("{label}: this node is still starting.\n"),
+        };
     }
     let up = status
         .nodes
