@@ -7,6 +7,8 @@ import os
 import shutil
 import signal
 import time
+from concurrent.futures import Future
+from threading import Lock
 
 import pytest
 
@@ -234,6 +236,33 @@ def test_create_is_complete_or_fails_when_a_node_is_killed(
         cluster.wait_until_well()
     assert failures > 0
     assert repository.verify() == ids
+
+
+@pytest.mark.parametrize(
+    ("command", "request_path"), [("create", "/backup/chunks"), ("restore", "/restore/chunk")]
+)
+def test_ctrl_c_cleans_up_and_explains(source, start_node, repository, command, request_path):
+    node, started, first = source if command == "create" else start_node(), Future(), Lock()
+
+    def hook(step):
+        with first:
+            if request_path in step and not notes:
+                started.result(TIMEOUT_SECONDS).send_signal(signal.SIGINT)
+                notes.append(started.result().stderr.readline())
+        return True
+
+    notes, ids = [], repository.ids()
+    with (
+        admin_proxy(node, hook) as url,
+        repository.running(command, "--admin", url, node=node) as process,
+    ):
+        started.set_result(process)
+        assert process.wait(TIMEOUT_SECONDS) == 1
+        error = process.stderr.read()
+    assert notes[0].startswith("Stopping.")
+    assert "the command was interrupted" in error
+    assert ("Run the command again" in error) == (command == "restore")
+    assert (repository.locks(), repository.ids()) == ([], ids)
 
 
 def test_prune_waits_for_a_running_create(source, repository):

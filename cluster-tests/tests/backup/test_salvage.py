@@ -170,3 +170,21 @@ def test_unsuitable_directories_are_refused(start_node, repository, tmp_path):
         assert str(directory) in repository.fail("salvage", directory)
     assert list(empty.iterdir()) == []
     assert not list(repository.path.glob("backups/*"))
+
+
+def test_a_damaged_log_is_skipped_only_on_request(start_node, repository):
+    backlog.send(survivor := start_node(), range(10))
+    assert survivor.stop() == 0
+    segment = max((survivor.data_dir / "log").iterdir(), key=lambda it: it.stat().st_size)
+    with segment.open("r+b") as file:
+        file.seek(10_000)
+        file.write(b"damaged!")
+    assert "--skip-damaged-logs" in repository.fail("salvage", survivor.data_dir)
+    report = repository.succeed("salvage", survivor.data_dir, "--skip-damaged-logs")
+    assert (report["skipped_logs"], report["may_lack_writes"]) == ([str(survivor.data_dir)], True)
+    repository.restore(target := start_node())
+    backlog.consume(target, range(10))
+
+    for name in ("log", "state"):
+        shutil.rmtree(missing := survivor.data_dir / name)
+        assert f"{missing} is missing" in repository.fail("salvage", survivor.data_dir)

@@ -10,6 +10,7 @@ import shutil
 
 import pytest
 
+from squorum_tests.backup.repository import Directory
 from squorum_tests.nodes.replicas import wait_until_equal
 from squorum_tests.programs.background import wait_for
 from squorum_tests.sqs import client
@@ -109,7 +110,11 @@ def assert_stops(cluster) -> None:
         assert "squorum node replace" in text
     other = cluster.nodes[0]
     wait_for(lambda: any(it["code"] == "history-conflict" for it in other.status()["findings"]))
-    assert "squorum backup salvage" in cluster.command(0, "status").stdout
+    for index in (0, NEWER):
+        status = cluster.command(index, "status").stdout
+        assert "squorum backup salvage" in status
+        assert "still starting" not in status
+    assert "catch up automatically" not in cluster.command(0, "status").stdout
 
 
 def assert_newer_data_is_intact(cluster) -> None:
@@ -120,12 +125,20 @@ def assert_newer_data_is_intact(cluster) -> None:
     assert count_at(cluster.nodes[NEWER]) == 150
 
 
-def test_the_newer_node_stops_and_keeps_its_data(make_cluster):
+def test_the_newer_node_stops_and_keeps_its_data(make_cluster, tmp_path):
     cluster = stopped_with_old_majority(make_cluster)
     start(cluster, *RESTORED)
     cluster.nodes[NEWER].spawn()
     assert_stops(cluster)
     assert count_at(cluster.nodes[0]) == 100
+    send(cluster.nodes[0], 5)
+
+    cluster.kill(0, 1, 2)
+    repository = Directory(tmp_path / "salvaged")
+    *restored, newer = (node.data_dir for node in cluster.nodes)
+    assert "different histories" in repository.fail("salvage", *restored, newer)
+    assert repository.salvage(*restored)["backup"]["messages"] == 105
+    assert repository.salvage(newer)["backup"]["messages"] == 150
     assert_newer_data_is_intact(cluster)
 
 

@@ -10,7 +10,7 @@ use std::os::unix::fs::{PermissionsExt, symlink};
 use std::path::Path;
 use std::sync::Arc;
 
-use anyhow::{Context, bail};
+use anyhow::{Context, anyhow, bail};
 use rustix::fs::{FlockOperation, flock};
 use squorum_log::{Log, RealFileSystem};
 use squorum_node::backup::salvage::Survivor;
@@ -26,6 +26,8 @@ pub(super) struct PrivateCopy {
     pub(super) survivor: Survivor<RocksStore, Log>,
     /// Keeps a node from starting on the original directory and deleting the linked files.
     pub(super) lock: Option<File>,
+    /// Whether the node's log was unusable and has been replaced with an empty one.
+    pub(super) lacks_log: bool,
 }
 
 pub(super) fn private_directory(parent: &Path) -> io::Result<TempDir> {
@@ -37,7 +39,11 @@ pub(super) fn private_directory(parent: &Path) -> io::Result<TempDir> {
 }
 
 impl PrivateCopy {
-    pub(super) fn open(path: &Path, copy: &Path) -> anyhow::Result<PrivateCopy> {
+    pub(super) fn open(
+        path: &Path,
+        copy: &Path,
+        skips_damaged_log: bool,
+    ) -> anyhow::Result<PrivateCopy> {
         let name = path.display().to_string();
         let original = DataDirectory::existing(path)?;
         let Some(node) = original.stored_node_id()? else {
@@ -46,31 +52,61 @@ impl PrivateCopy {
         let lock =
             lock_shared(&original.log().join("LOCK")).map_err(|error| match error.kind() {
                 io::ErrorKind::WouldBlock => {
-                    anyhow::anyhow!("a node is running on {name}; stop it first")
+                    anyhow!("a node is running on {name}; stop it first")
                 }
                 _ => anyhow::Error::new(error).context(format!("cannot lock {name}")),
             })?;
-        let (log, state) = (copy.join("log"), copy.join("state"));
-        let copied =
-            copy_files(&original.log(), &log).and_then(|()| copy_files(&original.state(), &state));
-        copied.with_context(|| format!("cannot copy {name} to {}", copy.display()))?;
-
-        let store = RocksStore::open(&state, &squorum_store_rocksdb::Options::default());
-        let store = store.with_context(|| format!("cannot open the state store of {name}"))?;
-        // A compaction would rewrite the linked files, and so copy them.
-        store.allow_compactions(false)?;
-        let log = Log::open(
-            Arc::new(RealFileSystem),
-            log,
-            squorum_log::Options::default(),
-        );
-        let log = log.with_context(|| format!("cannot open the write-ahead log of {name}"))?;
+        let store = open_store(&original.state(), &copy.join("state")).map_err(|error| {
+            anyhow!(
+                "cannot open the state store of {name}: {error:#}; leave this directory out, or \
+                 restore a backup if there is no other"
+            )
+        })?;
+        let (log, lacks_log) = match open_log(&original.log(), &copy.join("log"))? {
+            Ok(log) => (log, false),
+            Err(_) if skips_damaged_log => (open_copied_log(&copy.join("empty-log"))?, true),
+            Err(reason) => bail!(
+                "cannot open the write-ahead log of {name}: {reason}; leave this directory out, or \
+                 add --skip-damaged-logs to use its data as of its last checkpoint"
+            ),
+        };
         Ok(PrivateCopy {
             node,
             survivor: Survivor { name, log, store },
             lock,
+            lacks_log,
         })
     }
+}
+
+fn open_store(original: &Path, copy: &Path) -> anyhow::Result<RocksStore> {
+    if !original.is_dir() {
+        bail!("{} is missing", original.display());
+    }
+    copy_files(original, copy)?;
+    let store = RocksStore::open(copy, &squorum_store_rocksdb::Options::default())?;
+    // A compaction would rewrite the linked files, and so copy them.
+    store.allow_compactions(false)?;
+    Ok(store)
+}
+
+/// The inner error means that the log itself is unusable, as opposed to a failure to copy it.
+fn open_log(original: &Path, copy: &Path) -> anyhow::Result<Result<Log, String>> {
+    if !original.is_dir() {
+        return Ok(Err(format!("{} is missing", original.display())));
+    }
+    copy_files(original, copy)?;
+    Ok(open_copied_log(copy).map_err(|error| format!("{error:#}")))
+}
+
+fn open_copied_log(path: &Path) -> anyhow::Result<Log> {
+    fs::create_dir_all(path)?;
+    let options = squorum_log::Options::default();
+    Ok(Log::open(
+        Arc::new(RealFileSystem),
+        path.to_owned(),
+        options,
+    )?)
 }
 
 /// Returns `None` if there is no lock file, which some tools leave out when they copy a directory.
@@ -83,7 +119,12 @@ fn lock_shared(path: &Path) -> io::Result<Option<File>> {
     Ok(Some(file))
 }
 
-fn copy_files(from: &Path, to: &Path) -> io::Result<()> {
+fn copy_files(from: &Path, to: &Path) -> anyhow::Result<()> {
+    let copied = copy_or_link(from, to);
+    copied.with_context(|| format!("cannot copy {} to {}", from.display(), to.display()))
+}
+
+fn copy_or_link(from: &Path, to: &Path) -> io::Result<()> {
     fs::create_dir_all(to)?;
     for entry in fs::read_dir(from)? {
         let entry = entry?;

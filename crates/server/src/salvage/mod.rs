@@ -3,11 +3,10 @@
 mod copy;
 
 use std::collections::BTreeMap;
-use std::path::{Path, PathBuf};
 
 use anyhow::{Context, bail};
 use bytes::Bytes;
-use squorum_cli::backup::{Salvaged, SalvagedGroup};
+use squorum_cli::backup::{SalvageRequest, Salvaged, SalvagedGroup};
 use squorum_node::backup::salvage::salvage;
 use squorum_repository::{Capture, ChunkPage, LocalSource, Progress, RepositoryError, Source};
 use squorum_store_rocksdb::RocksStore;
@@ -17,18 +16,14 @@ use tempfile::TempDir;
 use self::copy::PrivateCopy;
 
 pub(crate) fn read_survivors(
-    directories: &[PathBuf],
-    scratch: &Path,
+    request: &SalvageRequest,
     progress: &dyn Progress,
 ) -> Result<Salvaged, String> {
-    read(directories, scratch, progress).map_err(|error| format!("{error:#}"))
+    read(request, progress).map_err(|error| format!("{error:#}"))
 }
 
-fn read(
-    directories: &[PathBuf],
-    scratch: &Path,
-    progress: &dyn Progress,
-) -> anyhow::Result<Salvaged> {
+fn read(request: &SalvageRequest, progress: &dyn Progress) -> anyhow::Result<Salvaged> {
+    let scratch = &request.scratch;
     let scratch = copy::private_directory(scratch).with_context(|| {
         format!(
             "cannot create a temporary directory in {}",
@@ -36,8 +31,14 @@ fn read(
         )
     })?;
     let (mut nodes, mut survivors, mut locks) = (BTreeMap::new(), Vec::new(), Vec::new());
-    for (index, directory) in directories.iter().enumerate() {
-        let copy = PrivateCopy::open(directory, &scratch.path().join(index.to_string()))?;
+    let mut skipped_logs = BTreeMap::new();
+    for (index, directory) in request.directories.iter().enumerate() {
+        let path = scratch.path().join(index.to_string());
+        let copy = PrivateCopy::open(directory, &path, request.skips_damaged_logs)?;
+        skipped_logs.extend(
+            copy.lacks_log
+                .then(|| (copy.node, copy.survivor.name.clone())),
+        );
         if let Some(other) = nodes.insert(copy.node, directory) {
             bail!(
                 "{} and {} belong to the same node",
@@ -68,7 +69,7 @@ fn read(
     let lost = salvaged
         .membership
         .active()
-        .filter(|node| !nodes.contains_key(node));
+        .filter(|node| !nodes.contains_key(node) || skipped_logs.contains_key(node));
     let capture = Capture {
         taken_at: salvaged.last_write_at,
         is_salvaged: true,
@@ -80,6 +81,7 @@ fn read(
         groups: groups.collect(),
         members,
         has_every_write: lost.count() * 2 <= members,
+        skipped_logs: skipped_logs.into_values().collect(),
         source: Box::new(Survivors {
             source: LocalSource::new(capture, stores.collect()),
             _locks: locks,

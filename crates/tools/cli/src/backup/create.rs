@@ -12,6 +12,7 @@ use squorum_repository::{Capture, ChunkPage, CreateOptions, Location, Repository
 use squorum_types::{GroupId, Timestamp};
 
 use super::cluster::{Cluster, TIMEOUT};
+use super::interrupt::Interrupt;
 use super::pace::Pace;
 use super::progress::Bar;
 use super::s3::S3Arguments;
@@ -81,7 +82,13 @@ pub(super) fn run(arguments: &CreateArguments, s3: &S3Arguments) -> Result<Creat
     let options = CreateOptions {
         is_full: arguments.full,
     };
-    let created = squorum_repository::create(&repository, &mut source, options, &bar);
+    let interrupt = Interrupt::listen()?;
+    let created = squorum_repository::create(
+        &repository,
+        &mut interrupt.guard(&mut source),
+        options,
+        &bar,
+    );
     let created = created.inspect_err(|_| source.abandon())?;
     let not_recorded = "the metric squorum_backup_age_seconds was not updated";
     let warning = match source.complete() {

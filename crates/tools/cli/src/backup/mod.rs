@@ -2,6 +2,7 @@
 
 mod cluster;
 mod create;
+mod interrupt;
 mod list;
 mod pace;
 mod progress;
@@ -19,7 +20,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use squorum_repository::{BackupId, Repository};
 
-pub use self::salvage::{Salvage, Salvaged, SalvagedGroup};
+pub use self::salvage::{Salvage, SalvageRequest, Salvaged, SalvagedGroup};
 use crate::output::{Output, OutputArguments, complain, json_pretty, print_result, render};
 
 type Failure = Box<dyn std::error::Error + Send + Sync>;
@@ -49,8 +50,8 @@ enum BackupCommand {
     Verify(verify::VerifyArguments),
     /// Delete old backups and the data that only they use
     ///
-    /// A backup is kept if either rule selects it, and the newest backup is always kept. Without a
-    /// rule, only the leftovers of interrupted backups are deleted.
+    /// A backup is kept if either rule selects it, and the newest backup of each cluster is always
+    /// kept. Without a rule, only the leftovers of interrupted backups are deleted.
     Prune(prune::PruneArguments),
     /// Restore a backup into a running cluster that has never held a message
     ///

@@ -15,6 +15,7 @@ use squorum_repository::{BackupId, Destination, Location, Repository, Repository
 use squorum_types::GroupId;
 
 use super::cluster::{Cluster, TIMEOUT};
+use super::interrupt::Interrupt;
 use super::progress::Bar;
 use super::s3::S3Arguments;
 use super::summary::Summary;
@@ -99,13 +100,18 @@ pub(super) fn run(
         .into());
     }
     let backup = describe(&id, &manifest, &outline);
+    let interrupt = Interrupt::listen()?;
     let begun = cluster.post("/restore", &RestoreStep::Begin { backup });
     let RestoreNumber { restore } =
         begun.map_err(|error| match is_same && !status.is_in_progress {
             true => format!("backup {id} has already been restored into this cluster"),
             false => error.to_string(),
         })?;
-    let target = Target { cluster, restore };
+    let target = Target {
+        cluster,
+        restore,
+        interrupt,
+    };
     let loaded = squorum_repository::load(&repository, &manifest, &target, &bar);
     let finished = loaded.and_then(|()| target.finish(&manifest)).map_err(|error| {
         format!(
@@ -181,6 +187,7 @@ fn wait_until_ready(admin: &AdminClient) {
 struct Target<'a> {
     cluster: Cluster<'a>,
     restore: u32,
+    interrupt: Interrupt,
 }
 
 impl Target<'_> {
@@ -218,6 +225,7 @@ impl Destination for Target<'_> {
     }
 
     fn load(&self, group: GroupId, index: u64, chunk: Bytes) -> Result<(), RepositoryError> {
+        self.interrupt.check()?;
         let path = format!(
             "/restore/chunk?restore={}&group={}&index={index}",
             self.restore, group.0

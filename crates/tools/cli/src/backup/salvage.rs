@@ -1,21 +1,29 @@
 //! `squorum backup salvage`.
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use clap::Args;
 use serde::{Deserialize, Serialize};
 use squorum_backup::repair::Effects;
 use squorum_repository::{CreateOptions, Location, Progress, Source};
 
+use super::interrupt::Interrupt;
 use super::progress::Bar;
 use super::s3::S3Arguments;
 use super::summary::{Summary, count};
 use super::{Failure, Report};
 use crate::table;
 
-/// Reads the given data directories, using a directory for temporary files. Progress is measured in
-/// Raft groups.
-pub type Salvage = fn(&[PathBuf], &Path, &dyn Progress) -> Result<Salvaged, String>;
+/// Reads data directories. Progress is measured in Raft groups.
+pub type Salvage = fn(&SalvageRequest, &dyn Progress) -> Result<Salvaged, String>;
+
+#[derive(Debug)]
+pub struct SalvageRequest {
+    pub directories: Vec<PathBuf>,
+    /// The directory for temporary files.
+    pub scratch: PathBuf,
+    pub skips_damaged_logs: bool,
+}
 
 /// The combined state of the surviving nodes.
 pub struct Salvaged {
@@ -24,6 +32,8 @@ pub struct Salvaged {
     pub members: usize,
     /// Whether every possible majority of the cluster includes one of the survivors.
     pub has_every_write: bool,
+    /// The data directories that were read without their logs.
+    pub skipped_logs: Vec<String>,
     pub effects: Effects,
 }
 
@@ -57,6 +67,10 @@ pub(super) struct SalvageArguments {
     /// Directory for a temporary copy of each node's write-ahead log [default: TMPDIR, or /tmp]
     #[arg(long, value_name = "DIR")]
     scratch: Option<PathBuf>,
+
+    /// If a node's write-ahead log is damaged or missing, use its data as of its last checkpoint
+    #[arg(long)]
+    skip_damaged_logs: bool,
 }
 
 #[derive(Debug, Serialize, Deserialize)]
@@ -67,6 +81,7 @@ pub(super) struct SalvageReport {
     members: usize,
     /// Whether writes that only the lost nodes had may be missing.
     may_lack_writes: bool,
+    skipped_logs: Vec<String>,
     lost_transfers: u64,
     duplicated_transfers: u64,
     renamed_queues: Vec<String>,
@@ -77,19 +92,21 @@ pub(super) fn run(
     s3: &S3Arguments,
     salvage: Salvage,
 ) -> Result<SalvageReport, Failure> {
-    let scratch = arguments.scratch.clone().unwrap_or_else(std::env::temp_dir);
-    let mut salvaged = salvage(
-        &arguments.directories,
-        &scratch,
-        &Bar::of_items("Reading", "groups"),
-    )?;
+    let request = SalvageRequest {
+        directories: arguments.directories.clone(),
+        scratch: arguments.scratch.clone().unwrap_or_else(std::env::temp_dir),
+        skips_damaged_logs: arguments.skip_damaged_logs,
+    };
+    let interrupt = Interrupt::listen()?;
+    let mut salvaged = salvage(&request, &Bar::of_items("Reading", "groups"))?;
     let (repository, bar) = (
         s3.create(&arguments.to)?,
         Bar::of_items("Backing up", "messages"),
     );
     // Do not rely on existing chunks, because this may be the only chance to read the data.
     let options = CreateOptions { is_full: true };
-    let created = squorum_repository::create(&repository, &mut *salvaged.source, options, &bar)?;
+    let mut source = interrupt.guard(&mut *salvaged.source);
+    let created = squorum_repository::create(&repository, &mut source, options, &bar)?;
     let effects = salvaged.effects;
     Ok(SalvageReport {
         backup: Summary::new(&created.id, &created.manifest),
@@ -97,6 +114,7 @@ pub(super) fn run(
         survivors: arguments.directories.len(),
         members: salvaged.members,
         may_lack_writes: !salvaged.has_every_write,
+        skipped_logs: salvaged.skipped_logs,
         lost_transfers: effects.lost_transfers,
         duplicated_transfers: effects.duplicated_transfers,
         renamed_queues: effects
@@ -140,6 +158,9 @@ impl SalvageReport {
                  acknowledged write, provided that the directories are current."
             ),
         }];
+        lines.extend(self.skipped_logs.iter().map(|directory| {
+            format!("The log of {directory} was skipped, so its writes after its last checkpoint are missing.")
+        }));
         let moved = |number| count(number, "dead-lettered, redriven or published message");
         if self.lost_transfers > 0 {
             lines.push(format!(

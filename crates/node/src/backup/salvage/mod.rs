@@ -1,22 +1,22 @@
 //! Combines the replicas of stopped nodes into one consistent state, from which a backup can be
 //! written. This is the way back after a cluster has lost its majority.
 
-use prost::Message;
+mod choice;
+mod replay;
+
 use squorum_backup::repair::{self, Effects};
 use squorum_backup::{FormatError, Outline, Position};
 use squorum_cluster::{ClusterRecord, read_record};
-use squorum_consensus::{EntryLog, applied_in, proposal_of};
-use squorum_log::LogId;
+use squorum_consensus::EntryLog;
 use squorum_meta::{ClusterMembership, Meta, read};
-use squorum_proto::{meta, queue};
 use squorum_queue::backup::Summary;
 use squorum_queue::{Limits, Shard};
 use squorum_store::{Overlay, Store, StoreError};
 use squorum_types::{GroupId, ShardId, Timestamp};
 use thiserror::Error;
 
-/// Amount of log that is read and applied at a time.
-const REPLAY_BYTES: usize = 8 << 20;
+use self::choice::{Choice, choose};
+use self::replay::replay;
 
 /// The storage of a stopped node. Salvaging writes to `store`, so it must be a private copy.
 #[derive(Debug)]
@@ -54,6 +54,12 @@ pub enum SalvageError {
     NoCluster(String),
     #[error("{0} and {1} belong to different clusters")]
     DifferentClusters(String, String),
+    #[error(
+        "{0} and {1} have different histories of {2}, because nodes were started from older copies \
+         of their data; the histories cannot be merged, so list only the directories of the one that \
+         you want to keep"
+    )]
+    DifferentHistories(String, String, GroupId),
     #[error("none of the data directories has any data of {0}")]
     MissingGroup(GroupId),
     #[error("the cluster was being restored from a backup; restore that backup again instead")]
@@ -152,28 +158,16 @@ fn salvage_group<S: Store, L: EntryLog>(
     survivors: &[Survivor<S, L>],
     group: GroupId,
 ) -> Result<SalvagedGroup<S>, SalvageError> {
-    let failed = |index: usize, reason: String| SalvageError::Replica {
-        name: survivors[index].name.clone(),
-        group,
-        reason,
-    };
-    let mut candidates = Vec::new();
-    for (index, survivor) in survivors.iter().enumerate() {
-        let applied = applied_in(&survivor.store, group);
-        let applied = applied.map_err(|error| failed(index, error.to_string()))?;
-        // The state is ahead of the log if the node stopped just after it installed a snapshot.
-        let last = survivor.log.state(group).last.max(applied);
-        candidates.extend(last.map(|last| (last, index, applied)));
-    }
-    let (last, index, applied) = candidates
-        .into_iter()
-        .max()
-        .ok_or(SalvageError::MissingGroup(group))?;
-    replay(&survivors[index], group, applied, last)
-        .map_err(|error| failed(index, error.to_string()))?;
+    let Choice {
+        index,
+        applied,
+        last,
+    } = choose(survivors, group)?;
+    let survivor = &survivors[index];
+    replay(survivor, group, applied, last).map_err(|error| survivor.unreadable(group, &error))?;
     Ok(SalvagedGroup {
         survivor: index,
-        store: survivors[index].store.clone(),
+        store: survivor.store.clone(),
         position: Position {
             term: last.term,
             index: last.index,
@@ -182,43 +176,12 @@ fn salvage_group<S: Store, L: EntryLog>(
     })
 }
 
-/// Applies the rest of the log. This includes entries that the survivor did not know to be
-/// committed, because the lost leader may already have acknowledged them.
-fn replay<S: Store, L: EntryLog>(
-    Survivor { log, store, .. }: &Survivor<S, L>,
-    group: GroupId,
-    applied: Option<LogId>,
-    last: LogId,
-) -> Result<(), Box<dyn std::error::Error>> {
-    let mut machine = match group.shard() {
-        Some(id) => Machine::Shard(Box::new(Shard::open(store, id, Limits::default())?)),
-        None => Machine::Meta(Box::new(Meta::open(store)?)),
-    };
-    let mut next = applied.map_or(0, |applied| applied.index + 1);
-    while next <= last.index {
-        let entries = log.read(group, next..last.index + 1, REPLAY_BYTES)?;
-        if entries.first().is_none_or(|entry| entry.id.index != next) {
-            return Err(format!("log entry {next} is missing").into());
+impl<S, L> Survivor<S, L> {
+    fn unreadable(&self, group: GroupId, reason: &dyn std::fmt::Display) -> SalvageError {
+        SalvageError::Replica {
+            name: self.name.clone(),
+            group,
+            reason: reason.to_string(),
         }
-        next += entries.len() as u64;
-        let mut txn = Overlay::new(store);
-        for entry in entries {
-            match (proposal_of(entry)?, &mut machine) {
-                (Some(entry), Machine::Shard(shard)) => {
-                    shard.apply(&mut txn, &queue::Entry::decode(entry)?, false)?;
-                }
-                (Some(entry), Machine::Meta(meta)) => {
-                    meta.apply(&mut txn, &meta::Entry::decode(entry)?)?;
-                }
-                (None, _) => {}
-            }
-        }
-        txn.commit()?;
     }
-    Ok(())
-}
-
-enum Machine {
-    Meta(Box<Meta>),
-    Shard(Box<Shard>),
 }
