@@ -9,6 +9,7 @@ import shutil
 import signal
 import socket
 import subprocess
+import sys
 import time
 from collections.abc import Mapping
 from dataclasses import dataclass
@@ -309,6 +310,19 @@ class Node:
     def log_tail(self, lines: int = 30) -> str:
         text = self.log_path.read_text(errors="replace") if self.log_path.exists() else ""
         return "\n".join(text.splitlines()[-lines:])
+
+    def wait_for_log(self, text: str, deadline_seconds: float = 60) -> list[str]:
+        """Waits until the log contains `text`, and returns the lines that contain it.
+
+        A separate thread writes the log, so a line can appear after the response that caused it.
+        """
+        deadline = time.monotonic() + deadline_seconds
+        while True:
+            log = self.log_tail(sys.maxsize)
+            if lines := [line for line in log.splitlines() if text in line]:
+                return lines
+            assert time.monotonic() < deadline, f"{text!r} was not logged:\n{self.log_tail()}"
+            time.sleep(0.05)
 
     def unexpected_errors(self) -> list[str]:
         """ERROR lines and panics since the last call, without those of `expected_errors`."""

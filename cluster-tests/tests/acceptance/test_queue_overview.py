@@ -134,7 +134,7 @@ def test_operators_hear_of_a_queue_in_another_region(own_node, sqs_of_own):
     for name in ("far", "near"):
         with pytest.raises(elsewhere.exceptions.QueueDoesNotExist):
             elsewhere.get_queue_url(QueueName=name)
-    (line,) = [line for line in own_node.log_tail().splitlines() if "another region" in line]
+    (line,) = own_node.wait_for_log("another region")
     assert 'queue="near"' in line
     assert 'requested_region="eu-west-1"' in line
     assert 'existing_regions="us-east-1"' in line

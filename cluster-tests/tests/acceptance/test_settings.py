@@ -37,7 +37,7 @@ def test_mistyped_variables_are_named(make_node):
     node: Node = make_node()
     node.environment = {"SQUORUM_SEED": "10.0.0.2:9326", "SQUORUM_PORT": "tcp://10.0.0.3:9324"}
     node.start()
-    [line] = [line for line in node.log_tail().splitlines() if "unknown environment" in line]
+    [line] = node.wait_for_log("unknown environment")
     assert 'names="SQUORUM_SEED"' in line
 
 

@@ -85,7 +85,7 @@ def test_copies_of_all_members_beside_two_of_them(cluster, make_node, figures, c
         wait_for_sends(workloads)
         for copy in copies:
             assert REFUSED in reason(copy), reason(copy)
-            assert REFUSED in copy.log_path.read_text()
+            copy.wait_for_log(REFUSED)
             assert REFUSED in copy.status()["findings"][0]["why"]
         shown = cluster.command(0, "status").stdout
         for copy in copies:

@@ -171,7 +171,7 @@ def test_a_program_that_takes_every_freed_block_stops_no_node(mount, make_node, 
     send_backlog(node.endpoint, queue, tags)
     with Traffic([]) as traffic:
         traffic.repeat(lambda: (disk.fill(), time.sleep(0.02)))
-        wait_for(lambda: "releasing part of the ballast" in node.log_tail())
+        node.wait_for_log("releasing part of the ballast")
         assert {tag_of(message) for message in drain(node.endpoint, queue)} == set(tags)
         assert node.is_ready()
     disk.remove_filler()
@@ -182,7 +182,7 @@ def test_a_program_that_takes_every_freed_block_stops_no_node(mount, make_node, 
 def test_btrfs_is_named_as_unsupported(mount, make_node):
     node = make_node(data_dir=mount("btrfs").mount_point / "data")
     node.start()
-    assert "is on btrfs, which is not supported in production" in node.log_tail()
+    node.wait_for_log("is on btrfs, which is not supported in production")
 
 
 def test_a_file_system_without_a_size_takes_sends(tmp_path, make_node):
@@ -196,4 +196,4 @@ def test_a_file_system_without_a_size_takes_sends(tmp_path, make_node):
     node.under = ("unshare", "--mount", "sh", "-c", mount_and_run, str(directory))
     node.start()
     queue_at(node.endpoint, "jobs").send()
-    assert "does not report its size" in node.log_tail()
+    node.wait_for_log("does not report its size")

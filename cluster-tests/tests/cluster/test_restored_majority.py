@@ -105,6 +105,7 @@ def assert_stops(cluster) -> None:
     wait_for(lambda: STOPPED in reason(newer) or newer.is_ready() or not newer.is_running())
     assert not newer.is_ready(), f"the node serves {count_at(newer)} messages"
     assert STOPPED in reason(newer), newer.log_tail()
+    newer.wait_for_log("squorum backup salvage")
     for text in (reason(newer), newer.log_path.read_text()):
         assert "squorum backup salvage DATA_DIR --to TARGET" in text
         assert "squorum node replace" in text

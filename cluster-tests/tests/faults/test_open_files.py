@@ -56,7 +56,7 @@ def test_storage_has_descriptors_while_every_port_is_full(make_node):
     node = make_node(arguments=(*peers, "--checkpoint-mib", "1"))
     node.under = ("prlimit", "--nofile=1024:1024")
     node.start()
-    assert "the limit of 1024 open files allows only" in node.log_tail()
+    node.wait_for_log("the limit of 1024 open files allows only")
     assert node.metric("process_max_fds") == 1024
     allowed = node.metric("squorum_connections_max")
     sqs = client.sqs(node.endpoint)

@@ -42,7 +42,7 @@ def test_a_node_is_not_ready_until_the_last_queue_exists(make_node, tmp_path, fi
     node = make_node()
     node.environment["SQUORUM_RESOURCES"] = str(file)
     node.start()
-    assert "created declared resources count=100" in node.log_path.read_text()
+    node.wait_for_log("created declared resources count=100")
     assert len(User(tmp_path, node.endpoint).queue_names()) == 100
 
 

@@ -78,7 +78,7 @@ def test_a_failed_invocation_is_retried(run, queue, body, logged):
     runner = run(source)
     drain(runner, source, 2)
     assert [receive_count(record) for record in runner.records] == [1, 2]
-    assert logged in runner.log
+    runner.wait_until(lambda: logged in runner.log)
     if body == "raise":
         assert len({call["pid"] for call in runner.calls}) == 1
 
@@ -88,7 +88,7 @@ def test_a_timeout_kills_the_handler_and_its_children(run, queue):
     source.send("hang")
     runner = run(source, "--timeout", "2")
     drain(runner, source, 2)
-    assert "the function timed out after 2 s" in runner.log
+    runner.wait_until(lambda: "the function timed out after 2 s" in runner.log)
     first = runner.calls[0]
     runner.wait_until(lambda: not is_alive(first["pid"]) and not is_alive(first["child"]))
 

@@ -26,7 +26,7 @@ def test_a_handler_fails_once_and_then_succeeds(run, queue, runtime):
     assert [receive_count(record) for record in runner.records] == [1, 2]
     assert runner.calls[0]["arn"].endswith(":function:resize")
     assert 100_000 < runner.calls[0]["remaining_ms"] <= 200_000
-    assert "the handler failed" in runner.log
+    runner.wait_until(lambda: "the handler failed" in runner.log)
     assert "restarting the runtime" not in runner.log
     runner.process.terminate()
     assert runner.exit_code() == 0

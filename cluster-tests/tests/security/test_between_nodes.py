@@ -229,7 +229,7 @@ def test_a_node_with_an_empty_disk_gets_all_that_is_sealed(make_cluster, tmp_pat
     assert replaced.returncode == 0, replaced.stderr
     node.wait_until_ready()
     assert Queue(client.sqs_of_users(node.endpoint), queue.url).all_bodies() == bodies
-    assert "snapshot" in node.log_path.read_text()
+    node.wait_for_log("snapshot")
     assert node.stop() == 0
     assert keys.files_with(node.data_dir, marker.encode()) == []
 

@@ -10,7 +10,6 @@ import pytest
 from botocore.exceptions import ClientError
 
 from squorum_tests.nodes import keys
-from squorum_tests.programs.background import wait_for
 from squorum_tests.sqs import client
 from squorum_tests.sqs.access_keys import ROOT, AccessKey
 from squorum_tests.sqs.queue import Queue, code_of
@@ -141,7 +140,7 @@ def test_a_reload_does_not_drop_the_key_in_use(sealed_node):
     time.sleep(2)
     sealed_node.expected_errors.append(re.compile("cannot reload the master keys"))
     keys.write_master_keys(sealed_node.directory / "master-keys", "other")
-    wait_for(lambda: "which stored data still needs" in sealed_node.log_path.read_text())
+    sealed_node.wait_for_log("which stored data still needs")
     queue.send("after")
     assert sorted(queue.all_bodies()) == ["after", "before"]
 

@@ -284,7 +284,7 @@ def test_the_data_directory_is_private(make_node, tmp_path):
     node.data_dir.chmod(0o755)
     node.start()
     assert node.data_dir.stat().st_mode & 0o777 == 0o755
-    assert f"chmod 700 {node.data_dir}" in node.log_path.read_text()
+    node.wait_for_log(f"chmod 700 {node.data_dir}")
 
     mounted = make_node()
     (mounted.data_dir / "lost+found").mkdir(parents=True)

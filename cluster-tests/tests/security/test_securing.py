@@ -2,7 +2,6 @@
 
 import http.client
 import json
-import time
 from pathlib import Path
 
 import pytest
@@ -141,13 +140,6 @@ def found_with(node: Node, directory: Path, *given: AccessKey) -> None:
     node.environment["SQUORUM_ROOT_CREDENTIALS_FILE"] = str(file)
 
 
-def wait_for_log(node: Node, text: str) -> None:
-    deadline = time.monotonic() + DEADLINE_SECONDS
-    while text not in node.log_tail():
-        assert time.monotonic() < deadline, node.log_tail()
-        time.sleep(0.02)
-
-
 def test_seeds_with_different_keys_found_nothing(make_cluster, tmp_path):
     cluster = make_cluster()
     for node in cluster.nodes:
@@ -155,7 +147,7 @@ def test_seeds_with_different_keys_found_nothing(make_cluster, tmp_path):
     found_with(cluster.nodes[2], tmp_path, AccessKey(ROOT.id, "y" * 40))
     cluster.spawn()
     for node in cluster.nodes:
-        wait_for_log(node, "and this node have different root credentials")
+        node.wait_for_log("and this node have different root credentials")
     assert not any(node.is_ready() for node in cluster.nodes)
     # Once they are the same, they do.
     cluster.kill(2)
@@ -169,7 +161,7 @@ def test_a_founded_cluster_ignores_another_file(own_node, tmp_path):
     assert own_node.stop() == 0
     found_with(own_node, tmp_path, ROOT)
     own_node.start()
-    wait_for_log(own_node, "the cluster was bootstrapped without these keys")
+    own_node.wait_for_log("the cluster was bootstrapped without these keys")
     client.of_service("sqs", own_node.endpoint, ANY).list_queues()
 
 

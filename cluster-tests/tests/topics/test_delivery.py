@@ -164,7 +164,7 @@ def test_every_fate_is_counted(node, topic, queue):
     for name in ("messages_published", "dead_letters", *fates):
         assert node.metric(f"squorum_topic_{name}", topic=topic.name) == 1
     assert node.metric("squorum_requests", action="sns:Publish") > 0
-    wait_for(lambda: "has more than 10 attributes" in node.log_tail())
+    node.wait_for_log("has more than 10 attributes")
 
 
 def test_a_copy_is_the_same_when_peeked_at_dead_and_redriven(node, sqs, topic, queue):
