@@ -6,8 +6,10 @@
 pub mod access;
 pub mod backup;
 pub mod functions;
+pub mod groups;
 pub mod keys;
 mod location;
+pub mod message_actions;
 pub mod messages;
 mod nodes;
 pub mod policy;

@@ -10,6 +10,8 @@ use serde::{Deserialize, Serialize};
 pub const LIMIT: RangeInclusive<usize> = 1..=1000;
 /// Default value of the `limit` parameter.
 pub const LIMIT_DEFAULT: usize = 10;
+/// Valid values of the `time_limit_ms` parameter. The default is the highest value.
+pub const TIME_LIMIT_MS: RangeInclusive<u64> = 50..=2000;
 
 /// The response to `GET /queues/{account}/{name}/messages`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -64,6 +66,25 @@ pub struct Message {
     pub visible_at: Option<u64>,
     /// The number of the partition that stores the message.
     pub partition: u16,
+    /// The state of the message. Omitted by older nodes.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub state: Option<MessageState>,
+    /// An opaque value that identifies the message in a request to delete, release or redrive it.
+    /// It never refers to any other message. Omitted by older nodes.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub position: Option<String>,
+}
+
+/// The state of a stored message.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum MessageState {
+    /// The message can be received.
+    Visible,
+    /// The message has been received, and its visibility timeout has not expired.
+    InFlight,
+    /// The message is hidden until its delay has elapsed.
+    Delayed,
 }
 
 /// The type and value of a message attribute.

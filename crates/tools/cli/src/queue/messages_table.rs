@@ -87,6 +87,8 @@ mod tests {
             body: Some(body.to_owned()),
             body_base64: None,
             md5_of_body: String::new(),
+            state: None,
+            position: None,
             attributes,
             message_attributes: BTreeMap::new(),
             visible_at,

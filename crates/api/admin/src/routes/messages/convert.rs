@@ -34,6 +34,8 @@ pub(super) fn to_message(message: &PeekedMessage) -> Result<Message, CodecError>
         message_attributes: message_attributes.collect(),
         visible_at: message.visible_at.map(|at| at.0),
         partition: message.position.partition,
+        state: None,
+        position: None,
     })
 }
 
