@@ -20,6 +20,7 @@ INSTALLER = ROOT / "scripts/install-released"
 AUTHENTICATION_LEVEL = 3
 TOPICS_LEVEL = 4
 PUSH_DELIVERY_LEVEL = 7
+MESSAGE_ACTIONS_LEVEL = 9
 
 
 @dataclass(frozen=True)

@@ -230,6 +230,27 @@ SECTIONS = (
         ),
     ),
     Section(
+        "Crash during a redrive of selected messages",
+        """Four clients redrive two thirds of the messages in a dead-letter queue through the admin
+        API, and repeat every request whose result is unknown. Meanwhile, the test kills the leaders
+        of both queues in turn. Each selected message must arrive exactly once, in the order of its
+        FIFO group, and every other message must stay where it is.""",
+        (
+            KILLS,
+            DURATION,
+            MESSAGES,
+            total("Selected", "selected"),
+            total("Failed requests", "failed_requests"),
+            total("Moved", "back"),
+            LOST,
+            total("Duplicated", "doubled"),
+        ),
+        tuple(
+            Row(f"{kind} queue", f"cluster-selected-redrive-leaders-killed-{kind.lower()}")
+            for kind in QUEUE_TYPES
+        ),
+    ),
+    Section(
         "Crash while scheduled messages are due",
         """The test sends [scheduled messages](../develop/scheduled-messages.md) in advance, so that
         ten of them become due every second. It then kills one leader after another, and finally all

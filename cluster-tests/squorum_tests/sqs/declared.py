@@ -41,4 +41,4 @@ def admin_routes() -> set[tuple[str, str]]:
     text = (ROOT / "crates/api/admin/src/routes/mod.rs").read_text()
     found = re.findall(r'Route::(\w+)(?:::<.*?>)?\(\s*"([^"]+)"', text)
     assert len(found) == text.count("Route::")
-    return {(method.upper(), path) for method, path in found}
+    return {("GET" if kind == "get" else "POST", path) for kind, path in found}

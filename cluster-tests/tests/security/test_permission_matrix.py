@@ -294,6 +294,10 @@ ADMIN = {
     ("GET", "/queues"): "GetStatus",
     ("GET", "/queues/{account}/{name}"): "GetStatus",
     ("GET", "/queues/{account}/{name}/messages"): "PeekMessages",
+    ("POST", "/queues/{account}/{name}/messages/delete"): "PeekMessages",
+    ("POST", "/queues/{account}/{name}/messages/release"): "PeekMessages",
+    ("POST", "/queues/{account}/{name}/messages/redrive"): "PeekMessages",
+    ("GET", "/queues/{account}/{name}/groups"): "PeekMessages",
     ("GET", "/topics"): "GetStatus",
     ("GET", "/topics/{account}/{name}"): "GetStatus",
     ("GET", "/functions"): "GetStatus",
@@ -308,6 +312,12 @@ ADMIN = {
     ("GET", "/restore"): "Restore",
     ("POST", "/restore"): "Restore",
     ("POST", "/restore/chunk"): "Restore",
+}
+# The SQS permissions that a route needs as well, by the last segment of its path.
+FURTHER = {
+    "delete": ["DeleteMessage"],
+    "release": ["ChangeMessageVisibility"],
+    "redrive": ["StartMessageMoveTask", "ReceiveMessage", "DeleteMessage", "GetQueueAttributes"],
 }
 
 
@@ -327,6 +337,7 @@ def test_admin_routes(matrix):
             assert m.signer.sign(request).send().status == (403 if path == "/access" else 200)
             continue
         case = Case(f"{method} {route}", request, [f"squorum:{permission}"])
+        case.needs += [f"sqs:{name}" for name in FURTHER.get(route.rsplit("/")[-1], [])]
         if re.match("/queues/.", route):
             case.is_tagged, case.set_resource_policy = True, m.queue_policy(url)
         m.check(case)

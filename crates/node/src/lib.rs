@@ -71,6 +71,9 @@ pub use self::observe::{
 pub use self::operations::{
     Gateway, PartitionPlacement, QueueMessages, QueueOverview, QueuesOverview,
 };
+pub use self::operations::{
+    GroupOverview, GroupPosition, GroupsOverview, MessageAddress, Selection, SelectionResults,
+};
 pub use self::options::{BootstrapKeys, CheckpointOptions, NodeOptions};
 pub use self::quotas::{QuotaObservation, QuotaOptions};
 pub use self::records::{is_bootstrapped, requires_peer_tls};

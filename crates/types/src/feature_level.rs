@@ -5,7 +5,7 @@
 //! reaches that level. See `FeatureLevel` in `squorum-meta` for how the cluster's level is raised.
 
 /// The highest feature level that this build supports. Level 1 is the first release.
-pub const FEATURE_LEVEL: u32 = 8;
+pub const FEATURE_LEVEL: u32 = 9;
 
 /// A behaviour that the cluster enables when it reaches a feature level.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -59,6 +59,8 @@ pub enum Feature {
     PushDelivery,
     /// The cluster can be restored from a backup, and records the time of its last backup.
     Restore,
+    /// Shards delete, release and redrive the messages that an operator selects.
+    MessageActions,
 }
 
 impl Feature {
@@ -85,6 +87,7 @@ impl Feature {
             | Feature::ExposureTracking => 6,
             Feature::PushDelivery => 7,
             Feature::Restore => 8,
+            Feature::MessageActions => 9,
         }
     }
 

@@ -24,7 +24,7 @@ use squorum_types::{AccountId, QueueArn, QueueName, Region};
 
 use crate::reply::Reply;
 use crate::router::Matched;
-use crate::routes::{Rule, Target};
+use crate::routes::{RouteHandler, Rule, Target};
 use crate::state::AdminState;
 
 /// A request to the admin port, together with its matched route.
@@ -63,10 +63,10 @@ impl<S: Store> RouteCall<'_, S> {
     /// not exist yet at that point, so access keys cannot be verified.
     pub(crate) async fn respond_during_startup(&self) -> Reply {
         match self.matched.route.rule {
-            Rule::Public => self.handle(Authorized::new(Target::default())).await,
+            Rule::Public => self.handle(None, Authorized::new(Target::default())).await,
             _ if self.lacks_tls => Reply::rejection(AccessError::PlainHttp),
             Rule::Status(_) | Rule::Metrics(_) => {
-                self.handle(Authorized::new(Target::default())).await
+                self.handle(None, Authorized::new(Target::default())).await
             }
             Rule::Owner if !self.state.owner.is_present_in(&self.head.headers) => {
                 Reply::rejection(AccessError::OwnerRequired)
@@ -78,14 +78,27 @@ impl<S: Store> RouteCall<'_, S> {
         }
     }
 
-    async fn handle(&self, target: Authorized<Target>) -> Reply {
+    /// Runs the route's handler. There is no `call` while the node is starting.
+    async fn handle(
+        &self,
+        call: Option<&Call<'_, Gateway<S>>>,
+        target: Authorized<Target>,
+    ) -> Reply {
         let mut request =
             http::Request::from_parts(self.head.clone(), Body::from(self.body.clone()));
         request.extensions_mut().insert(target);
         request
             .extensions_mut()
             .insert(self.matched.allowed.clone());
-        Reply::collect((self.matched.route.handler)(request, self.state.clone()).await).await
+        let response = match (&self.matched.route.handler, call) {
+            (RouteHandler::Plain(handler), _) => Ok(handler(request, self.state.clone()).await),
+            (RouteHandler::WithCall(handler), Some(call)) => handler(call, request).await,
+            (RouteHandler::WithCall(_), None) => Err(AccessError::Unavailable),
+        };
+        match response {
+            Ok(response) => Reply::collect(response).await,
+            Err(error) => Reply::rejection(error),
+        }
     }
 
     /// Returns the `region` parameter, or `None` if it is invalid.
@@ -225,16 +238,20 @@ impl<S: Store> Operation<Gateway<S>> for RouteCall<'_, S> {
                 .additional
                 .push(("sqs:ReceiveMessage", Requirement::NotDenied));
         }
+        let permissions = self.matched.route.sqs_permissions.iter();
+        (access.additional).extend(permissions.map(|name| (*name, Requirement::Allowed)));
         Ok(access)
     }
 
     async fn execute(
         &self,
-        _: &Call<'_, Gateway<S>>,
+        call: &Call<'_, Gateway<S>>,
         (): (),
         loaded: Authorized<Loaded>,
     ) -> Result<Reply, RouteError> {
-        Ok(self.handle(loaded.map(|loaded| loaded.target)).await)
+        Ok(self
+            .handle(Some(call), loaded.map(|loaded| loaded.target))
+            .await)
     }
 
     fn response_elements(&self, reply: &Reply) -> Option<Value> {

@@ -104,6 +104,24 @@ pub(crate) fn id_and_group(stored: &StoredMessage) -> Option<(MessageId, String)
     Some((labels.message_id(envelope.id)?, envelope.group_id))
 }
 
+/// Returns the client-visible message ID and send time. No key is needed.
+pub(crate) fn id_and_sent_at(stored: &StoredMessage) -> Option<(MessageId, Timestamp)> {
+    let (envelope, labels) = decode(stored).ok()?;
+    Some((
+        labels.message_id(envelope.id)?,
+        labels.sent_at(stored.sent_at),
+    ))
+}
+
+/// Returns `true` if the stored envelope contains the body exactly as consumers see it. This is not
+/// the case if the message is encrypted, was published to a topic, or is corrupt.
+pub(crate) fn has_literal_body(stored: &StoredMessage) -> bool {
+    let envelope = proto::MessageEnvelope::decode(stored.envelope.clone());
+    envelope.is_ok_and(|it| {
+        it.key_id.is_empty() && it.addressee.is_none() && it.body_md5 != NO_DIGEST[..]
+    })
+}
+
 /// If the envelope was encrypted with a KMS data key, returns the name of that key.
 pub(crate) fn kms_data_key_of(envelope: Bytes) -> Option<String> {
     let name = proto::MessageEnvelope::decode(envelope).ok()?.key_id;

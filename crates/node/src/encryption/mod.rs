@@ -30,7 +30,9 @@ use parking_lot::Mutex;
 use squorum_encryption::MasterKeyRing;
 use squorum_meta::ClusterId;
 
-pub(crate) use self::content::{DecryptError, id_and_group, kms_data_key_of};
+pub(crate) use self::content::{
+    DecryptError, has_literal_body, id_and_group, id_and_sent_at, kms_data_key_of,
+};
 use self::data_keys::DataKeys;
 use self::keys::AccountKeyCache;
 pub(crate) use self::keys::MessageKey;

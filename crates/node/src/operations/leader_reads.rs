@@ -7,10 +7,10 @@ use std::time::Duration;
 
 use squorum_proto::queue::Tick;
 use squorum_proto::queue::command::Operation;
-use squorum_store::Store;
+use squorum_store::{Store, StoreError};
 use squorum_types::service::ServiceError;
-use squorum_types::{NodeId, PartitionId};
-use tokio::time::Instant;
+use squorum_types::{NodeId, PartitionId, ShardId};
+use tokio::time::{Instant, timeout_at};
 
 use crate::error::unavailable;
 use crate::operations::Gateway;
@@ -19,7 +19,49 @@ use crate::proposals::{ShardHandle, SubmitError};
 /// Delay between attempts to reach the leader of a partition.
 const RETRY_PAUSE: Duration = Duration::from_millis(20);
 
+/// The error message returned when the limit on concurrent peeks has been reached.
+pub(super) const TOO_MANY_PEEKS: &str = "too many peek requests are in progress; try again later";
+
 impl<S: Store> Gateway<S> {
+    /// Processes the expired timers of a partition, then runs `read` on the local replica.
+    ///
+    /// Returns `Ok(None)` if the deadline passes while waiting for other peeks to finish. Fails if
+    /// this node is not the leader. The error contains the current leader, if known.
+    pub(super) async fn inspect_as_leader<T: Send + 'static>(
+        &self,
+        partition: PartitionId,
+        deadline: Instant,
+        read: impl FnOnce(&S, ShardId) -> Result<T, StoreError> + Send + 'static,
+    ) -> Result<Option<T>, Option<NodeId>> {
+        let shard = self.shard_of(partition).map_err(|_| None)?;
+        // Acquire the permit first, so that a waiting request does not hold any resources.
+        let Ok(permit) = timeout_at(deadline, self.limits.peeks.acquire()).await else {
+            return Ok(None);
+        };
+        let _permit = permit.map_err(|_| None)?;
+        self.process_due_timers(shard, partition).await?;
+        let found = self.inspect_replica(partition, read).await.ok_or(None)?;
+        check_leader(shard).map(|()| Some(found))
+    }
+
+    /// Runs `read` on the local replica of a partition. Returns `None` if the read fails.
+    pub(super) async fn inspect_replica<T: Send + 'static>(
+        &self,
+        partition: PartitionId,
+        read: impl FnOnce(&S, ShardId) -> Result<T, StoreError> + Send + 'static,
+    ) -> Option<T> {
+        let store = self.groups.store.clone();
+        let shard = partition.shard(self.cluster.shard_count);
+        // Use a blocking thread, because a large disk read on a runtime thread would delay
+        // heartbeats.
+        let found = tokio::task::spawn_blocking(move || read(&store, shard)).await;
+        // We only need to log an error, because a state store failure stops the node anyway.
+        let log = |error: &StoreError| {
+            tracing::warn!(%error, %partition, "could not read messages for a peek request");
+        };
+        found.ok()?.inspect_err(log).ok()
+    }
+
     /// Runs a query on the leader of the partition's shard, retrying until `deadline`.
     ///
     /// `local` is tried first. If it reports that another node is the leader, `remote` is called

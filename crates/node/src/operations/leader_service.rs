@@ -9,17 +9,18 @@ use squorum_proto::gateway::{
     ConfirmMetaRequest, ConfirmMetaResponse, CountRequest, CountResponse, PeekRequest,
     PeekResponse, ProposeMetaRequest, ProposeMetaResponse, ReadJobsRequest, ReadJobsResponse,
     ReadRefusalsRequest, ReadRefusalsResponse, ReadTrafficRequest, ReadTrafficResponse,
-    SubmitRequest, SubmitResponse, confirm_meta_response, count_response, peek_response,
-    propose_meta_response,
+    SubmitRequest, SubmitResponse, confirm_meta_response, count_response, list_groups_response,
+    peek_response, propose_meta_response, read_sources_response,
 };
-use squorum_proto::{gateway as proto, meta};
+use squorum_proto::{gateway as proto, meta, queue};
+use squorum_queue::SELECTED_MESSAGES_MAX;
 use squorum_store::Store;
 use squorum_types::PartitionId;
 use tokio::time::Instant;
 use tonic::{Request, Response, Status};
 
 use super::denials;
-use super::peek::TOO_MANY_PEEKS;
+use super::leader_reads::TOO_MANY_PEEKS;
 use super::{Gateway, WeakGateway};
 use crate::proposals::leader::convert::{self, not_leader_message};
 use crate::proposals::leader::peek;
@@ -78,11 +79,7 @@ impl<S: Store> GatewayRpc for LeaderService<S> {
         &self,
         request: Request<CountRequest>,
     ) -> Result<Response<CountResponse>, Status> {
-        let partition = request
-            .into_inner()
-            .partition
-            .ok_or(malformed("partition"))?;
-        let partition = PartitionId::try_from(&partition).map_err(|_| malformed("partition"))?;
+        let partition = partition_of(request.into_inner().partition)?;
         let result = match self.gateway()?.count_locally(partition).await {
             Ok(counts) => count_response::Result::Counts(counts),
             Err(leader) => count_response::Result::NotLeader(not_leader_message(leader)),
@@ -95,12 +92,55 @@ impl<S: Store> GatewayRpc for LeaderService<S> {
     async fn peek(&self, request: Request<PeekRequest>) -> Result<Response<PeekResponse>, Status> {
         let query = peek::decode_request(&request.into_inner()).map_err(malformed)?;
         let deadline = Instant::now() + TIMEOUT;
-        let result = match self.gateway()?.peek_locally(query, deadline).await {
-            Ok(Some(peeked)) => peek_response::Result::Messages(peek::encode_response(peeked)),
+        let result = match self.gateway()?.peek_locally(&query, deadline).await {
+            Ok(Some(peeked)) => {
+                peek_response::Result::Messages(peek::encode_response(peeked, &query))
+            }
             Ok(None) => return Err(Status::resource_exhausted(TOO_MANY_PEEKS)),
             Err(leader) => peek_response::Result::NotLeader(not_leader_message(leader)),
         };
         Ok(Response::new(PeekResponse {
+            result: Some(result),
+        }))
+    }
+
+    async fn list_groups(
+        &self,
+        request: Request<proto::ListGroupsRequest>,
+    ) -> Result<Response<proto::ListGroupsResponse>, Status> {
+        let (request, gateway) = (request.into_inner(), self.gateway()?);
+        let (partition, deadline) = (partition_of(request.partition)?, Instant::now() + TIMEOUT);
+        let result = match gateway
+            .list_groups_locally(partition, request, deadline)
+            .await
+        {
+            Ok(Some(groups)) => list_groups_response::Result::Groups(groups),
+            Ok(None) => return Err(Status::resource_exhausted(TOO_MANY_PEEKS)),
+            Err(leader) => list_groups_response::Result::NotLeader(not_leader_message(leader)),
+        };
+        Ok(Response::new(proto::ListGroupsResponse {
+            result: Some(result),
+        }))
+    }
+
+    async fn read_sources(
+        &self,
+        request: Request<proto::ReadSourcesRequest>,
+    ) -> Result<Response<proto::ReadSourcesResponse>, Status> {
+        let (request, gateway) = (request.into_inner(), self.gateway()?);
+        if request.seqs.len() > SELECTED_MESSAGES_MAX {
+            return Err(malformed("sequence numbers"));
+        }
+        let (partition, deadline) = (partition_of(request.partition)?, Instant::now() + TIMEOUT);
+        let result = match gateway
+            .read_sources_locally(partition, request.seqs, deadline)
+            .await
+        {
+            Ok(Some(sources)) => read_sources_response::Result::Sources(sources),
+            Ok(None) => return Err(Status::resource_exhausted(TOO_MANY_PEEKS)),
+            Err(leader) => read_sources_response::Result::NotLeader(not_leader_message(leader)),
+        };
+        Ok(Response::new(proto::ReadSourcesResponse {
             result: Some(result),
         }))
     }
@@ -231,6 +271,11 @@ impl<S: Store> GatewayRpc for LeaderService<S> {
             denials: denials.map(denials::message).collect(),
         }))
     }
+}
+
+fn partition_of(partition: Option<queue::Partition>) -> Result<PartitionId, Status> {
+    let partition = partition.ok_or(malformed("partition"))?;
+    PartitionId::try_from(&partition).map_err(|_| malformed("partition"))
 }
 
 fn malformed(field: &'static str) -> Status {

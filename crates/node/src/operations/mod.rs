@@ -5,6 +5,8 @@
 //!   group, and then propagates the change to the shards if they are affected.
 //! - Message operations (`send`, `receive`, `delete`, `change_visibility`) use `execute` to run one
 //!   operation on each partition involved.
+//! - `peek` and `groups` read from the leader of a partition, and `selected` acts on the messages
+//!   that a peek returned.
 //! - `publish` proposes a single operation to the topic's shard.
 //! - `push` supports the runner of mappings and subscriptions, which is otherwise an ordinary
 //!   consumer.
@@ -16,6 +18,7 @@ mod delete;
 mod denials;
 mod execute;
 mod gateway;
+mod groups;
 mod leader_reads;
 mod leader_service;
 mod limits;
@@ -31,6 +34,7 @@ mod queue_service;
 mod queues;
 mod quotas;
 mod receive;
+mod selected;
 mod send;
 mod started;
 mod tags;
@@ -38,9 +42,11 @@ mod topic_service;
 
 pub use self::gateway::Gateway;
 pub(crate) use self::gateway::{Activity, ClusterContext, Dispatch, LocalGroups};
+pub use self::groups::{GroupOverview, GroupPosition, GroupsOverview};
 pub(crate) use self::leader_service::{LeaderService, StartingMeta};
 pub(crate) use self::limits::Limits;
 pub use self::locate::PartitionPlacement;
 pub use self::overview::{QueueMessages, QueueOverview, QueuesOverview};
 pub(crate) use self::push::PushState;
+pub use self::selected::{MessageAddress, Selection, SelectionResults};
 pub(crate) use self::started::WeakGateway;

@@ -3,18 +3,19 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use memchr::memmem::Finder;
 use squorum_meta::QueueKey;
-use squorum_queue::{PeekBounds, Peeked, PeekedRow, peek};
+use squorum_queue::{PeekBounds, PeekSelection, Peeked, PeekedRow, StoredMessage, peek};
 use squorum_store::Store;
 use squorum_types::service::{
-    MessageState, PeekPage, PeekPosition, PeekedMessage, QueueInfo, ServiceError, UnreadableMessage,
+    PeekFilter, PeekPage, PeekPosition, PeekedMessage, QueueInfo, ServiceError, UnreadableMessage,
 };
-use squorum_types::{AccountId, NodeId, QueueName, Region};
-use tokio::time::{Instant, timeout_at};
+use squorum_types::{AccountId, MessageId, NodeId, QueueName, Region};
+use tokio::time::Instant;
 
-use super::leader_reads::check_leader;
+use super::leader_reads::TOO_MANY_PEEKS;
 use super::send::sequence_number;
-use crate::encryption::{DecryptError, id_and_group};
+use crate::encryption::{DecryptError, has_literal_body, id_and_group};
 use crate::error::unavailable;
 use crate::operations::Gateway;
 use crate::proposals::{PROPOSAL_TIMEOUT, PeekQuery};
@@ -26,8 +27,6 @@ const ROWS_MAX: usize = 2_000;
 const BYTES_MAX: usize = 2 << 20;
 /// Maximum time to wait for the KMS while decrypting one page of messages.
 const KMS_WAIT: Duration = Duration::from_secs(2);
-/// The error message returned when the limit on concurrent peeks has been reached.
-pub(crate) const TOO_MANY_PEEKS: &str = "too many peek requests are in progress; try again later";
 
 impl<S: Store> Gateway<S> {
     /// Looks up a queue. The result reflects every change that was acknowledged before the call.
@@ -49,15 +48,15 @@ impl<S: Store> Gateway<S> {
         current.ok_or(ServiceError::QueueDoesNotExist)
     }
 
-    /// Returns up to `count_max` messages in the given state, starting at `position`. The queue is
-    /// not modified.
+    /// Returns up to `count_max` messages that pass the filter, starting at `position`. The queue
+    /// is not modified.
     ///
     /// Partitions are read one after another, each in the order of its message table. The number of
     /// rows scanned is also limited, so a page may be short or empty even if more pages follow.
     pub async fn peek(
         &self,
         queue: &QueueInfo,
-        state: MessageState,
+        filter: impl Into<PeekFilter>,
         position: PeekPosition,
         count_max: usize,
     ) -> Result<PeekPage, ServiceError> {
@@ -72,11 +71,13 @@ impl<S: Store> Gateway<S> {
         };
         let query = PeekQuery {
             partition,
-            state,
+            filter: filter.into(),
             from: position.place,
             count_max,
         };
-        let peeked = self.peek_partition(query).await?;
+        let mut peeked = self.peek_partition(&query).await?;
+        // An older leader does not filter by ID.
+        (peeked.messages).retain(|row| has_id(&row.message, query.filter.id));
         let next = match peeked.next {
             Some(place) => Some(PeekPosition {
                 partition: partition.index,
@@ -115,7 +116,7 @@ impl<S: Store> Gateway<S> {
 }
 
 impl<S: Store> Gateway<S> {
-    async fn peek_partition(&self, query: PeekQuery) -> Result<Peeked, ServiceError> {
+    async fn peek_partition(&self, query: &PeekQuery) -> Result<Peeked, ServiceError> {
         let deadline = Instant::now() + PROPOSAL_TIMEOUT;
         let local = || self.peek_locally(query, deadline);
         let remote = async |leader| {
@@ -126,50 +127,38 @@ impl<S: Store> Gateway<S> {
         result.await?.ok_or(unavailable(TOO_MANY_PEEKS))
     }
 
-    /// Processes the expired timers of a partition, then reads its messages from the local replica.
-    ///
-    /// Returns `Ok(None)` if the deadline passes while waiting for other peeks to finish. Fails if
-    /// this node is not the leader. The error contains the current leader, if known.
+    /// Reads a page of messages if this node is the leader. See [`Self::inspect_as_leader`].
     pub(crate) async fn peek_locally(
         &self,
-        query: PeekQuery,
+        query: &PeekQuery,
         deadline: Instant,
     ) -> Result<Option<Peeked>, Option<NodeId>> {
-        let partition = query.partition;
-        let shard = self.shard_of(partition).map_err(|_| None)?;
-        // Acquire the permit first, so that a waiting request does not hold any resources.
-        let Ok(permit) = timeout_at(deadline, self.limits.peeks.acquire()).await else {
-            return Ok(None);
+        let PeekQuery {
+            partition,
+            filter,
+            from,
+            count_max,
+        } = query.clone();
+        let read = move |store: &S, shard| {
+            let text = filter.body.as_ref().map(Finder::new);
+            let selection = PeekSelection {
+                state: filter.state,
+                accepts: &|message| {
+                    has_id(message, filter.id) && may_contain(message, text.as_ref())
+                },
+            };
+            peek(
+                &store.snapshot(),
+                shard,
+                partition,
+                selection,
+                from,
+                bounds(count_max),
+            )
         };
-        let _permit = permit.map_err(|_| None)?;
-        self.process_due_timers(shard, partition).await?;
-        let store = self.groups.store.clone();
-        let id = partition.shard(self.cluster.shard_count);
-        let bounds = PeekBounds {
-            messages: query.count_max.min(ROWS_MAX),
-            rows: ROWS_MAX,
-            bytes: BYTES_MAX,
-        };
-        // Use a blocking thread, because a large disk read on a runtime thread would delay
-        // heartbeats.
-        let read = tokio::task::spawn_blocking(move || {
-            let PeekQuery { state, from, .. } = query;
-            peek(&store.snapshot(), id, partition, state, from, bounds)
-        });
-        match read.await {
-            Ok(Ok(peeked)) => check_leader(shard).map(|()| Some(peeked)),
-            Ok(Err(error)) => {
-                // We only need to log this error, because a state store failure stops the node
-                // anyway.
-                tracing::warn!(%error, %partition, "could not read messages for a peek request");
-                Err(None)
-            }
-            Err(_) => Err(None),
-        }
+        self.inspect_as_leader(partition, deadline, read).await
     }
-}
 
-impl<S: Store> Gateway<S> {
     async fn peeked_message(
         &self,
         queue: &QueueInfo,
@@ -185,6 +174,7 @@ impl<S: Store> Gateway<S> {
         Ok(PeekedMessage {
             id: envelope.id,
             position,
+            state: row.state,
             body: envelope.body,
             body_md5: envelope.body_md5,
             attributes: envelope.attributes,
@@ -200,4 +190,24 @@ impl<S: Store> Gateway<S> {
             dead_letter_source: envelope.dead_letter_source,
         })
     }
+}
+
+/// Returns the limits for one read that returns at most `count_max` messages or groups.
+pub(super) fn bounds(count_max: usize) -> PeekBounds {
+    PeekBounds {
+        messages: count_max.min(ROWS_MAX),
+        rows: ROWS_MAX,
+        bytes: BYTES_MAX,
+    }
+}
+
+/// Compares the ID of a message, which is possible without decrypting it.
+fn has_id(message: &StoredMessage, wanted: Option<MessageId>) -> bool {
+    wanted.is_none() || id_and_group(message).map(|(id, _)| id) == wanted
+}
+
+/// Returns `false` if the body is known not to contain `text`. This saves the leader from sending
+/// most messages to the gateway during a search.
+fn may_contain(message: &StoredMessage, text: Option<&Finder<'_>>) -> bool {
+    text.is_none_or(|text| text.find(&message.envelope).is_some() || !has_literal_body(message))
 }

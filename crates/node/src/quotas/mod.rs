@@ -89,9 +89,14 @@ impl AccountQuotas {
     /// Returns `true` if a move task has to pause. This happens when it moves messages to a
     /// different account and that account has reached its storage quota.
     pub(crate) fn pauses_move(&self, source: &QueueInfo, task: &MoveTask) -> bool {
-        let limited = self.stored_bytes.as_ref().zip(task.destination.as_ref());
-        limited
-            .is_some_and(|(stored, to)| to.account != source.account && stored.is_full(&to.account))
+        let destination = task.destination.as_ref();
+        destination.is_some_and(|to| self.blocks_move(&source.account, &to.account))
+    }
+
+    /// Returns `true` if `to` is a different account that has reached its storage quota.
+    pub(crate) fn blocks_move(&self, from: &AccountId, to: &AccountId) -> bool {
+        let stored = self.stored_bytes.as_ref();
+        stored.is_some_and(|stored| to != from && stored.is_full(to))
     }
 
     fn reject(&self, error: QuotaError) -> ServiceError {

@@ -57,10 +57,13 @@ pub use apply::{CommandOutcome, ShardApplyResult};
 pub use discards::Discards;
 pub use envelopes::scan_envelopes;
 pub use keys::{messages_range, shard_range};
-pub use limits::{Limits, RESPONSE_BYTES};
+pub use limits::{Limits, RESPONSE_BYTES, SELECTED_MESSAGES_MAX};
 pub use outbox::{read_outbox, read_outbox_targets, targets_of};
 pub use partition::{PartitionStatus, read_scheduled_message_statuses, read_status, read_statuses};
-pub use peek::{PeekBounds, Peeked, PeekedRow, peek};
+pub use peek::{
+    PeekBounds, PeekSelection, Peeked, PeekedGroup, PeekedGroups, PeekedRow, find_message, peek,
+    peek_groups,
+};
 pub use shard::Shard;
 pub use sizes::{Generation, SizeChange, read_generations, scan_sizes, size_changes};
 pub use stored_message::{StoredMessage, read_message};

@@ -3,6 +3,9 @@ use squorum_types::limits::{IN_FLIGHT_MAX, NOISY_IN_FLIGHT_MIN};
 /// The default value of [`Limits::response_bytes`].
 pub const RESPONSE_BYTES: usize = 4 << 20;
 
+/// Maximum number of messages in one `ActOnMessages` command.
+pub const SELECTED_MESSAGES_MAX: usize = 100;
+
 /// Resource limits for a shard.
 ///
 /// The cache sizes and `response_bytes` may differ between nodes and versions. All other limits

@@ -16,7 +16,9 @@ pub use authorized::Authorized;
 pub use delivery::{Delivery, PendingReceive, ReceivedMessage};
 pub use error::{KeyDenial, MessageError, ServiceError};
 pub use move_task::{MoveFailure, MoveStatus, MoveTask, StartMove};
-pub use peek::{MessageState, PeekPage, PeekPlace, PeekPosition, PeekedMessage, UnreadableMessage};
+pub use peek::{
+    MessageState, PeekFilter, PeekPage, PeekPlace, PeekPosition, PeekedMessage, UnreadableMessage,
+};
 pub use queue::{QueueCounters, QueueDescription, QueueInfo};
 pub use quota::{CreationPermit, NewResource, QuotaError, Quotas, ResourceKind};
 pub use request::{

@@ -15,6 +15,26 @@ pub enum MessageState {
     Delayed,
 }
 
+/// Selects the messages that a peek returns.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct PeekFilter {
+    /// The state of the messages, or `None` for any state.
+    pub state: Option<MessageState>,
+    pub id: Option<MessageId>,
+    /// Text that the caller is searching for in the body. The peek skips the messages that are
+    /// known not to contain it, so the caller still has to check the returned messages.
+    pub body: Option<String>,
+}
+
+impl From<MessageState> for PeekFilter {
+    fn from(state: MessageState) -> PeekFilter {
+        PeekFilter {
+            state: Some(state),
+            ..PeekFilter::default()
+        }
+    }
+}
+
 /// A position within a partition from which a peek can resume. The position of a message never
 /// changes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -41,6 +61,7 @@ pub struct PeekedMessage {
     pub id: MessageId,
     /// The position of the message. A peek that starts at this position returns this message first.
     pub position: PeekPosition,
+    pub state: MessageState,
     pub body: Bytes,
     pub body_md5: [u8; 16],
     /// The message attributes, in the same encoding as `SendEntry::attributes`.

@@ -4,6 +4,7 @@
 //! in `squorum-admin-api`. The remaining text is in [`routes`].
 #![allow(clippy::unwrap_used)]
 
+mod messages;
 mod routes;
 mod schema;
 mod status;
@@ -93,21 +94,23 @@ pub(crate) fn assert_page_is_current(name: &str, body: &str) {
     );
 }
 
-fn permission(rule: Rule) -> String {
-    match rule {
+fn permission(route: &Route<MemoryStore>) -> String {
+    let further = route.sqs_permissions.iter();
+    let further: String = further.map(|name| format!(", `{name}`")).collect();
+    match route.rule {
         Rule::Public => "None".to_owned(),
         Rule::Owner => "Owner token".to_owned(),
         Rule::Cluster(name) | Rule::Status(name) | Rule::Metrics(name) => format!("`{name}`"),
-        Rule::Queue(name) | Rule::Messages(name) => format!("`{name}` on the queue"),
+        Rule::Queue(name) | Rule::Messages(name) => format!("`{name}`{further} on the queue"),
     }
 }
 
-fn section(doc: &RouteDoc, rule: Rule) -> String {
+fn section(doc: &RouteDoc, route: &Route<MemoryStore>) -> String {
     let mut text = format!("\n## {}\n\n{}\n\n", doc.route, doc.purpose);
     if !doc.details.is_empty() {
         text += &format!("{}\n\n", doc.details);
     }
-    text += &format!("**Permission:** {}\n", permission(rule));
+    text += &format!("**Permission:** {}\n", permission(route));
     if !doc.parameters.is_empty() {
         text += "\n**Parameters**\n\n| Parameter | Description |\n|---|---|\n";
         for (name, description) in doc.parameters {
@@ -137,12 +140,8 @@ fn the_admin_api_reference_is_current() {
     for (route, doc) in routes.iter().zip(&docs) {
         let anchor = doc.route.to_lowercase().replace(['/', '{', '}'], "");
         let link = format!("[`{}`](#{})", doc.route, anchor.replace(' ', "-"));
-        index += &format!(
-            "| {link} | {} | {} |\n",
-            permission(route.rule),
-            doc.purpose
-        );
-        sections += &section(doc, route.rule);
+        index += &format!("| {link} | {} | {} |\n", permission(route), doc.purpose);
+        sections += &section(doc, route);
     }
     assert_page_is_current("admin-api.md", &format!("{INTRODUCTION}{index}{sections}"));
 }

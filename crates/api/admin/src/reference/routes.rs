@@ -6,7 +6,6 @@ use squorum_admin_api::access::{AccessReport, AccessStep, RootKeys};
 use squorum_admin_api::backup::{BackupBegun, BackupEnded, BackupStep, ChunkList};
 use squorum_admin_api::functions::FunctionList;
 use squorum_admin_api::keys::{ClusterKeysRotated, KeyReport, KeyRotated, KeyRotation};
-use squorum_admin_api::messages::MessagesPage;
 use squorum_admin_api::policy::Explanation;
 use squorum_admin_api::queues::{QueueList, QueueSummary};
 use squorum_admin_api::restore::{
@@ -19,11 +18,11 @@ use super::schema::schema;
 use super::status::Status;
 
 /// The name and description of a path or query parameter.
-type Parameter = (&'static str, &'static str);
+pub(super) type Parameter = (&'static str, &'static str);
 
-const ACCOUNT: Parameter = ("{account}", "The 12-digit account ID.");
-const QUEUE: Parameter = ("{name}", "The name of the queue.");
-const REGION: Parameter = ("region", "The region. Defaults to `us-east-1`.");
+pub(super) const ACCOUNT: Parameter = ("{account}", "The 12-digit account ID.");
+pub(super) const QUEUE: Parameter = ("{name}", "The name of the queue.");
+pub(super) const REGION: Parameter = ("region", "The region. Defaults to `us-east-1`.");
 
 #[derive(Default)]
 pub(super) struct RouteDoc {
@@ -36,7 +35,7 @@ pub(super) struct RouteDoc {
     pub(super) responses: Vec<Value>,
 }
 
-fn route(route: &'static str, purpose: &'static str) -> RouteDoc {
+pub(super) fn route(route: &'static str, purpose: &'static str) -> RouteDoc {
     RouteDoc {
         route,
         purpose,
@@ -45,20 +44,20 @@ fn route(route: &'static str, purpose: &'static str) -> RouteDoc {
 }
 
 impl RouteDoc {
-    fn details(self, details: &'static str) -> RouteDoc {
+    pub(super) fn details(self, details: &'static str) -> RouteDoc {
         RouteDoc { details, ..self }
     }
 
-    fn parameters(self, parameters: &'static [Parameter]) -> RouteDoc {
+    pub(super) fn parameters(self, parameters: &'static [Parameter]) -> RouteDoc {
         RouteDoc { parameters, ..self }
     }
 
-    fn request<T: JsonSchema>(mut self) -> RouteDoc {
+    pub(super) fn request<T: JsonSchema>(mut self) -> RouteDoc {
         self.request = Some(schema::<T>());
         self
     }
 
-    fn response<T: JsonSchema>(mut self) -> RouteDoc {
+    pub(super) fn response<T: JsonSchema>(mut self) -> RouteDoc {
         self.responses.push(schema::<T>());
         self
     }
@@ -69,6 +68,7 @@ pub(super) fn all() -> Vec<RouteDoc> {
     let groups = [
         monitoring(),
         queues(),
+        super::messages::routes(),
         topics(),
         security(),
         administration(),
@@ -129,33 +129,6 @@ fn queues() -> Vec<RouteDoc> {
              a problem.")
             .parameters(&[ACCOUNT, QUEUE, REGION])
             .response::<QueueSummary>(),
-        route("GET /queues/{account}/{name}/messages", "Reads messages without receiving them.")
-            .details("Peeking does not change receive counts, visibility timeouts or message order. \
-                 Each request is recorded in the audit log. The request is denied if an \
-                 identity policy or the queue's policy denies `sqs:ReceiveMessage` to the \
-                 caller.\n\nMessages are returned one partition at a time. Within a partition, \
-                 messages that have neither a delay nor a tenant are returned first, in the \
-                 order in which they were sent. The remaining messages follow, also in the \
-                 order in which they were sent. If a message stays in the queue while you page \
-                 through the results, it appears exactly once.\n\nThe node ends a page after \
-                 it has spent about 2 seconds, scanned 50,000 messages or collected 2 MiB of \
-                 content. This means that a page can be empty even though there are more \
-                 matching messages. Keep requesting pages until `next_token` is null. If you \
-                 specify several filters, a message must match all of them.")
-            .parameters(&[
-                ACCOUNT,
-                QUEUE,
-                REGION,
-                ("state", "The state of the messages to return: `visible` (the default), `in-flight` or `delayed`."),
-                ("limit", "The maximum number of messages to return, from 1 to 1,000. Defaults to 10."),
-                ("token", "To fetch the next page, set this to the `next_token` value from the \
-                     previous response."),
-                ("body", "Returns only messages whose body contains this text."),
-                ("attribute.NAME", "Returns only messages in which the attribute `NAME` has exactly this \
-                     value. Both message attributes and system attributes can be matched. \
-                     Specify binary values in base64. Can be repeated."),
-            ])
-            .response::<MessagesPage>(),
     ]
 }
 

@@ -21,9 +21,10 @@ mod topic_access;
 mod topics;
 mod upgrade;
 
+use squorum_proto::queue::MessageAction;
 use squorum_store::Store;
 
-pub(crate) use self::route::{Route, Rule, Target};
+pub(crate) use self::route::{Route, RouteHandler, Rule, Target};
 use squorum_admin_api::access::AccessStep;
 use squorum_admin_api::backup::BackupStep;
 use squorum_admin_api::keys::KeyRotation;
@@ -32,6 +33,7 @@ use squorum_admin_api::{NodeChange, UpgradeStep};
 
 pub(crate) const GET_STATUS: &str = "squorum:GetStatus";
 pub(crate) const CHANGE_MEMBERS: &str = "squorum:ChangeMembers";
+const PEEK_MESSAGES: &str = "squorum:PeekMessages";
 const BACKUP: &str = "squorum:Backup";
 const RESTORE: &str = "squorum:Restore";
 
@@ -48,7 +50,11 @@ pub(crate) fn all<S: Store>() -> Vec<Route<S>> {
         Route::get("/status/queue", Cluster(GET_STATUS), status::queue),
         Route::get("/queues", Cluster(GET_STATUS), queues::list),
         Route::get("/queues/{account}/{name}", Queue(GET_STATUS), queues::show),
-        Route::get("/queues/{account}/{name}/messages", Messages("squorum:PeekMessages"), messages::messages),
+        Route::get("/queues/{account}/{name}/messages", Messages(PEEK_MESSAGES), messages::messages),
+        Route::on_messages("/queues/{account}/{name}/messages/delete", &["sqs:DeleteMessage"], |call, request| Box::pin(messages::act(call, request, MessageAction::Delete))),
+        Route::on_messages("/queues/{account}/{name}/messages/release", &["sqs:ChangeMessageVisibility"], |call, request| Box::pin(messages::act(call, request, MessageAction::Release))),
+        Route::on_messages("/queues/{account}/{name}/messages/redrive", messages::REDRIVE_PERMISSIONS, |call, request| Box::pin(messages::act(call, request, MessageAction::Redrive))),
+        Route::get("/queues/{account}/{name}/groups", Messages(PEEK_MESSAGES), messages::groups),
         Route::get("/topics", Cluster(GET_STATUS), topics::list),
         Route::get("/topics/{account}/{name}", Cluster(GET_STATUS), topics::show),
         Route::get("/functions", Cluster(GET_STATUS), functions::list),

@@ -11,7 +11,9 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 use squorum_admin_api::SERVICE;
-use squorum_pipeline::{Action, Category, Permission, Signature};
+use squorum_admin_api::message_actions::MessageSelection;
+use squorum_node::Gateway;
+use squorum_pipeline::{AccessError, Action, Call, Category, Permission, Signature};
 use squorum_store::Store;
 use squorum_types::service::QueueInfo;
 
@@ -35,7 +37,7 @@ pub(crate) enum Rule {
     Metrics(&'static str),
     /// The caller must have the given permission for the queue that is named in the path.
     Queue(&'static str),
-    /// Like `Queue`, but used for a route that returns the contents of messages.
+    /// Like `Queue`, but used for a route that returns the contents of messages or acts on them.
     Messages(&'static str),
 }
 
@@ -53,6 +55,14 @@ pub(crate) struct Target {
 }
 
 type Reply = Pin<Box<dyn Future<Output = Response> + Send>>;
+type CheckedReply<'a> = Pin<Box<dyn Future<Output = Result<Response, AccessError>> + Send + 'a>>;
+type CallHandler<S> = for<'a> fn(&'a Call<'a, Gateway<S>>, Request) -> CheckedReply<'a>;
+
+pub(crate) enum RouteHandler<S> {
+    Plain(Box<dyn Fn(Request, AdminState<S>) -> Reply + Send + Sync>),
+    /// A handler that authorizes access to resources other than the one in the path.
+    WithCall(CallHandler<S>),
+}
 
 pub(crate) struct Route<S> {
     pub(crate) method: Method,
@@ -60,7 +70,9 @@ pub(crate) struct Route<S> {
     pub(crate) rule: Rule,
     /// Decodes the request body for the audit log, using the same type as the handler.
     pub(crate) parameters: fn(&[u8]) -> Option<Value>,
-    pub(crate) handler: Box<dyn Fn(Request, AdminState<S>) -> Reply + Send + Sync>,
+    pub(crate) handler: RouteHandler<S>,
+    /// The SQS permissions that the caller needs on the queue, in addition to those of the rule.
+    pub(crate) sqs_permissions: &'static [&'static str],
 }
 
 impl<S: Store> Route<S> {
@@ -74,7 +86,10 @@ impl<S: Store> Route<S> {
             path,
             rule,
             parameters: |_| None,
-            handler: Box::new(move |request, state| Box::pin(handler.clone().call(request, state))),
+            handler: RouteHandler::Plain(Box::new(move |request, state| {
+                Box::pin(handler.clone().call(request, state))
+            })),
+            sqs_permissions: &[],
         }
     }
 
@@ -86,12 +101,27 @@ impl<S: Store> Route<S> {
     ) -> Route<S> {
         Route {
             method: Method::POST,
-            parameters: |body| {
-                let body =
-                    Some(body).filter(|body| body.len() <= super::request::JSON_BYTES_MAX)?;
-                serde_json::to_value(serde_json::from_slice::<B>(body).ok()?).ok()
-            },
+            parameters: parameters_of::<B>,
             ..Route::get(path, rule, handler)
+        }
+    }
+
+    /// Creates a POST route that acts on the messages that the caller selected from a peek.
+    ///
+    /// The caller must be allowed to peek, because positions can be guessed. Otherwise, a consumer
+    /// with `sqs:DeleteMessage` could delete messages that it never received.
+    pub(crate) fn on_messages(
+        path: &'static str,
+        sqs_permissions: &'static [&'static str],
+        handler: CallHandler<S>,
+    ) -> Route<S> {
+        Route {
+            method: Method::POST,
+            path,
+            rule: Rule::Messages(super::PEEK_MESSAGES),
+            parameters: parameters_of::<MessageSelection>,
+            handler: RouteHandler::WithCall(handler),
+            sqs_permissions,
         }
     }
 
@@ -101,7 +131,7 @@ impl<S: Store> Route<S> {
         use Rule::{Cluster, Messages, Metrics, Owner, Public, Queue, Status};
         let (signature, category) = match self.rule {
             Public => (Signature::Link, Category::Monitoring),
-            Messages(_) => (Signature::Required, Category::Peek),
+            Messages(_) if self.method == Method::GET => (Signature::Required, Category::Peek),
             _ if self.method == Method::GET => (Signature::Required, Category::Monitoring),
             _ => (Signature::RequiredOncePrepared, Category::Write),
         };
@@ -119,4 +149,9 @@ impl<S: Store> Route<S> {
             category,
         }
     }
+}
+
+fn parameters_of<B: DeserializeOwned + Serialize>(body: &[u8]) -> Option<Value> {
+    let body = Some(body).filter(|body| body.len() <= super::request::JSON_BYTES_MAX)?;
+    serde_json::to_value(serde_json::from_slice::<B>(body).ok()?).ok()
 }

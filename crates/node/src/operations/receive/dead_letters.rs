@@ -25,7 +25,7 @@ const ARRIVAL_PAUSE: Duration = Duration::from_millis(1);
 impl<S: Store> Gateway<S> {
     /// Waits briefly until the messages that have already left `partition` have reached their
     /// target queues.
-    pub(super) async fn await_dead_letters(&self, partition: PartitionId) {
+    pub(in crate::operations) async fn await_dead_letters(&self, partition: PartitionId) {
         let shard = partition.shard(self.cluster.shard_count);
         let Ok(handle) = self.shard_of(partition) else {
             return;

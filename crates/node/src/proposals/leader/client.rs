@@ -6,19 +6,18 @@ use bytes::Bytes;
 use squorum_peer::{CallError, Connection, Lane, MESSAGE_BYTES_MAX, Peers, call};
 use squorum_proto::gateway::gateway_client::GatewayClient;
 use squorum_proto::gateway::{
-    ConfirmMetaRequest, CountRequest, Counts, ObservedDenial, PeekRequest, ProposeMetaRequest,
-    ReadJobsRequest, ReadRefusalsRequest, ReadTrafficRequest, SubmitRequest, confirm_meta_response,
-    count_response, peek_response, propose_meta_response,
+    ConfirmMetaRequest, CountRequest, Counts, ObservedDenial, ProposeMetaRequest, ReadJobsRequest,
+    ReadRefusalsRequest, ReadTrafficRequest, SubmitRequest, confirm_meta_response, count_response,
+    propose_meta_response,
 };
 use squorum_proto::push::JobReport;
-use squorum_queue::{Peeked, RESPONSE_BYTES};
+use squorum_queue::RESPONSE_BYTES;
 use squorum_types::limits::{self, RECEIVE_MESSAGES};
 use squorum_types::{NodeId, PartitionId, QueueId, ShardId};
 use tokio::time::Instant;
 use tonic::{Response, Status};
 
 use super::convert::{decode_responses, not_leader};
-use super::peek::{self, PeekQuery};
 use crate::proposals::PROPOSAL_TIMEOUT;
 use crate::proposals::batch::{Batch, SubmitError, SubmittedBatch};
 use crate::traffic::{self, QueueTraffic};
@@ -88,23 +87,6 @@ impl LeaderClient {
         match self.send_rpc(leader, deadline, rpc).await?.result {
             Some(count_response::Result::Counts(counts)) => Ok(counts),
             Some(count_response::Result::NotLeader(hint)) => Err(not_leader(&hint)),
-            None => Err(SubmitError::OutcomeUnknown),
-        }
-    }
-
-    pub(crate) async fn peek(
-        &self,
-        leader: NodeId,
-        query: PeekQuery,
-        deadline: Instant,
-    ) -> Result<Peeked, SubmitError> {
-        let request = PeekRequest::from(query);
-        let rpc = |mut client: Client| async move { client.peek(request).await };
-        match self.send_rpc(leader, deadline, rpc).await?.result {
-            Some(peek_response::Result::Messages(response)) => {
-                peek::decode_response(response).ok_or(SubmitError::OutcomeUnknown)
-            }
-            Some(peek_response::Result::NotLeader(hint)) => Err(not_leader(&hint)),
             None => Err(SubmitError::OutcomeUnknown),
         }
     }
@@ -185,7 +167,7 @@ impl LeaderClient {
 
     /// Sends an RPC to the gateway service of `leader`. On failure, the error indicates whether the
     /// request may have been processed.
-    async fn send_rpc<T, F>(
+    pub(super) async fn send_rpc<T, F>(
         &self,
         leader: NodeId,
         deadline: Instant,

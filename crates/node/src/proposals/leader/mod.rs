@@ -7,6 +7,7 @@
 
 mod client;
 pub(crate) mod convert;
+mod inspection;
 pub(crate) mod peek;
 
 pub(crate) use self::client::{Client, LeaderClient};

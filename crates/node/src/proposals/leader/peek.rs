@@ -2,33 +2,33 @@
 
 use squorum_proto::gateway as proto;
 use squorum_queue::{Peeked, PeekedRow};
-use squorum_types::service::{MessageState, PeekPlace};
-use squorum_types::{PartitionId, Timestamp};
+use squorum_types::service::{MessageState, PeekFilter, PeekPlace};
+use squorum_types::{MessageId, PartitionId, Timestamp};
 
 use super::convert::{message_of, stored_message};
 
 /// The parameters of a peek at one partition.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct PeekQuery {
     pub(crate) partition: PartitionId,
-    pub(crate) state: MessageState,
+    pub(crate) filter: PeekFilter,
     pub(crate) from: Option<PeekPlace>,
     /// Maximum number of messages to return.
     pub(crate) count_max: usize,
 }
 
-impl From<PeekQuery> for proto::PeekRequest {
-    fn from(query: PeekQuery) -> proto::PeekRequest {
-        let state = match query.state {
-            MessageState::Visible => proto::MessageState::Visible,
-            MessageState::InFlight => proto::MessageState::InFlight,
-            MessageState::Delayed => proto::MessageState::Delayed,
-        };
+impl From<&PeekQuery> for proto::PeekRequest {
+    fn from(query: &PeekQuery) -> proto::PeekRequest {
+        let PeekFilter { state, id, body } = &query.filter;
         proto::PeekRequest {
             partition: Some(query.partition.into()),
-            state: state.into(),
+            // An older leader requires a state, and ignores `any_state`.
+            state: state_message(state.unwrap_or(MessageState::Visible)).into(),
             from: query.from.map(place_message),
             count_max: u32::try_from(query.count_max).unwrap_or(u32::MAX),
+            any_state: state.is_none(),
+            message_id: id.map(|id| id.0.to_vec().into()).unwrap_or_default(),
+            body: body.clone(),
         }
     }
 }
@@ -36,39 +36,49 @@ impl From<PeekQuery> for proto::PeekRequest {
 /// Decodes a peek request. On failure, returns the name of the invalid field.
 pub(crate) fn decode_request(request: &proto::PeekRequest) -> Result<PeekQuery, &'static str> {
     let partition = request.partition.as_ref().ok_or("partition")?;
-    let state = match request.state() {
-        proto::MessageState::Visible => MessageState::Visible,
-        proto::MessageState::InFlight => MessageState::InFlight,
-        proto::MessageState::Delayed => MessageState::Delayed,
-        proto::MessageState::Unspecified => return Err("state"),
+    let id = match &request.message_id[..] {
+        [] => None,
+        id => Some(MessageId(id.try_into().map_err(|_| "message ID")?)),
     };
+    let state = state(request.state()).ok_or("state")?;
     Ok(PeekQuery {
         partition: PartitionId::try_from(partition).map_err(|_| "partition")?,
-        state,
+        filter: PeekFilter {
+            state: (!request.any_state).then_some(state),
+            id,
+            body: request.body.clone(),
+        },
         from: request.from.map(place).transpose()?,
         count_max: request.count_max as usize,
     })
 }
 
-pub(crate) fn encode_response(peeked: Peeked) -> proto::PeekedMessages {
+pub(crate) fn encode_response(peeked: Peeked, query: &PeekQuery) -> proto::PeekedMessages {
     let messages = peeked.messages.into_iter().map(|row| proto::PeekedMessage {
         message: Some(message_of(row.message)),
         receive_count: row.receive_count,
         first_received_at_ms: row.first_received_at.map(|at| at.0),
         visible_at_ms: row.visible_at.map(|at| at.0),
         place: Some(place_message(row.place)),
+        state: state_message(row.state).into(),
     });
     proto::PeekedMessages {
         messages: messages.collect(),
         next: peeked.next.map(place_message),
         looked_at: u32::try_from(peeked.rows).unwrap_or(u32::MAX),
+        any_state: query.filter.state.is_none(),
     }
 }
 
 /// Decodes a peek response. Returns `None` if the response is malformed.
-pub(crate) fn decode_response(response: proto::PeekedMessages) -> Option<Peeked> {
+pub(crate) fn decode_response(
+    response: proto::PeekedMessages,
+    query: &PeekQuery,
+) -> Option<Peeked> {
+    let requested = query.filter.state.unwrap_or(MessageState::Visible);
     let messages = response.messages.into_iter().map(|peeked| {
         Some(PeekedRow {
+            state: state(peeked.state()).unwrap_or(requested),
             place: place(peeked.place?).ok()?,
             message: stored_message(peeked.message?),
             receive_count: peeked.receive_count,
@@ -81,6 +91,44 @@ pub(crate) fn decode_response(response: proto::PeekedMessages) -> Option<Peeked>
         next: response.next.map(place).transpose().ok()?,
         rows: response.looked_at as usize,
     })
+}
+
+/// Combines pages that start at the same position, but contain messages in different states. The
+/// result ends where the shortest page ends.
+pub(super) fn merge(pages: Vec<Peeked>, count_max: usize) -> Peeked {
+    let end = pages.iter().filter_map(|page| page.next).min();
+    let rows = pages.iter().map(|page| page.rows).max().unwrap_or(0);
+    let messages = pages.into_iter().flat_map(|page| page.messages);
+    let mut messages: Vec<_> = messages
+        .filter(|row| end.is_none_or(|end| row.place < end))
+        .collect();
+    // A message is in two pages if its state changed between the requests.
+    messages.sort_by_key(|row| row.place);
+    messages.dedup_by_key(|row| row.place);
+    let next = messages.get(count_max).map(|row| row.place).or(end);
+    messages.truncate(count_max);
+    Peeked {
+        messages,
+        next,
+        rows,
+    }
+}
+
+fn state_message(state: MessageState) -> proto::MessageState {
+    match state {
+        MessageState::Visible => proto::MessageState::Visible,
+        MessageState::InFlight => proto::MessageState::InFlight,
+        MessageState::Delayed => proto::MessageState::Delayed,
+    }
+}
+
+fn state(state: proto::MessageState) -> Option<MessageState> {
+    match state {
+        proto::MessageState::Visible => Some(MessageState::Visible),
+        proto::MessageState::InFlight => Some(MessageState::InFlight),
+        proto::MessageState::Delayed => Some(MessageState::Delayed),
+        proto::MessageState::Unspecified => None,
+    }
 }
 
 fn place_message(place: PeekPlace) -> proto::PeekPlace {

@@ -2,6 +2,7 @@
 //! outcome.
 
 mod accept_transfers;
+mod act_on_messages;
 mod change_visibility;
 mod configure;
 mod defer;
@@ -110,6 +111,7 @@ pub(crate) fn run_on_queues<T: Txn>(
                 defer::run(partition, step, defer)
             })
         }
+        Some(Operation::ActOnMessages(command)) => act_on_messages::run(shard, txn, command),
         Some(Operation::Release(release)) => {
             release::run(shard, txn, session, command.number, release).map(CommandResult::from)
         }

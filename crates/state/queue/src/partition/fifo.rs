@@ -266,7 +266,11 @@ impl Partition {
         }
     }
 
-    fn group<T: Txn>(&self, step: &Step<'_, T>, group_id: &str) -> Result<GroupRow, StoreError> {
+    pub(super) fn group<T: Txn>(
+        &self,
+        step: &Step<'_, T>,
+        group_id: &str,
+    ) -> Result<GroupRow, StoreError> {
         let group = rows::get(step.txn, &self.keys.message_group(group_id))?;
         group.ok_or_else(|| corrupt("a message belongs to a message group that does not exist"))
     }

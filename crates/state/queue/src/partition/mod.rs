@@ -35,6 +35,7 @@ mod moving;
 mod removal;
 mod sample;
 mod scheduled_messages;
+mod selected;
 mod standard;
 mod state;
 mod status;
@@ -47,7 +48,6 @@ use squorum_store::{StoreError, Txn, View};
 use squorum_types::{PartitionId, Timestamp};
 
 use self::missing::MissingRows;
-use self::scheduled_messages::SCHEDULED;
 use self::successors::Successors;
 use self::tenants::Tenants;
 use crate::index::Index;
@@ -59,7 +59,8 @@ use crate::{Limits, rows};
 pub(crate) use attempts::{AttemptHash, Replay};
 pub(crate) use dead_letters::is_valid_target;
 pub(crate) use delivery::Candidate;
-pub(crate) use scheduled_messages::{scheduled_due, scheduled_time};
+pub(crate) use scheduled_messages::{SCHEDULED, scheduled_due, scheduled_time};
+pub(crate) use selected::Action;
 pub(crate) use state::State;
 pub use status::{PartitionStatus, read_scheduled_message_statuses, read_status, read_statuses};
 

@@ -5,6 +5,7 @@ use squorum_proto::queue::{
     Move, MoveMessages, MoveProgress, MoveRoute, TransferTarget, TransferredMessage, Unrouted,
 };
 use squorum_store::{StoreError, Txn};
+use squorum_types::Timestamp;
 
 use super::dead_letters::choose_target;
 use super::{Candidate, Partition, State};
@@ -121,6 +122,42 @@ impl Partition {
         target: &TransferTarget,
         task: u64,
     ) -> Result<(), StoreError> {
+        let sent_at = self.copy_to_outbox(step, candidate, target, task)?;
+        let Candidate {
+            seq,
+            lane,
+            delivery,
+            group_id,
+            ..
+        } = candidate;
+        let known = delivery.clone().unwrap_or_default();
+        match delivery {
+            Some(delivery) if step.settings.fifo => {
+                self.remove_received(step, *seq, delivery.clone())?;
+            }
+            None if step.settings.fifo => {
+                let head = MessageHead {
+                    sent_at,
+                    due: sent_at,
+                    group_id: group_id.clone(),
+                    tenant: 0,
+                };
+                self.remove_unreceived(step, *lane, *seq, &head)?;
+            }
+            _ => self.remove_chosen(step, *lane, *seq, &known)?,
+        }
+        Ok(())
+    }
+
+    /// Adds a message to the outbox and returns its send time. The caller must remove the message
+    /// from the partition.
+    pub(super) fn copy_to_outbox<T: Txn>(
+        &self,
+        step: &mut Step<'_, T>,
+        candidate: &Candidate,
+        target: &TransferTarget,
+        task: u64,
+    ) -> Result<Timestamp, StoreError> {
         let Candidate {
             seq,
             lane,
@@ -150,22 +187,7 @@ impl Partition {
         };
         *step.moved_bytes += message.envelope.len();
         step.outbox.push(step.txn, shard, partition, message);
-        match delivery {
-            Some(delivery) if step.settings.fifo => {
-                self.remove_received(step, *seq, delivery.clone())?;
-            }
-            None if step.settings.fifo => {
-                let head = MessageHead {
-                    sent_at,
-                    due: sent_at,
-                    group_id: group_id.clone(),
-                    tenant: 0,
-                };
-                self.remove_unreceived(step, *lane, *seq, &head)?;
-            }
-            _ => self.remove_chosen(step, *lane, *seq, &known)?,
-        }
-        Ok(())
+        Ok(sent_at)
     }
 }
 

@@ -16,7 +16,7 @@ use super::Partition;
 use crate::step::{EntryTime, Step};
 
 /// Flag bit that marks a due time as a wall-clock time.
-pub(super) const SCHEDULED: u64 = 1 << 63;
+pub(crate) const SCHEDULED: u64 = 1 << 63;
 
 /// Encodes a wall-clock time as the due time of a scheduled message.
 pub(crate) fn scheduled_due(deliver_at: Timestamp) -> Timestamp {

@@ -15,6 +15,7 @@ const COMMANDS_PER_RUN: usize = 2_000;
 /// much work each command may do.
 #[derive(Clone, Copy, Debug)]
 struct Campaign {
+    profile: fn(u64) -> Profile,
     checks: Checks,
     step_budget: usize,
     /// Maximum number of ticks that the final cleanup may take to remove all expired records and
@@ -23,6 +24,7 @@ struct Campaign {
 }
 
 const UNBOUNDED: Campaign = Campaign {
+    profile: Profile::random,
     checks: Checks::ALL,
     step_budget: 1_000_000,
     ticks_to_sweep: 100,
@@ -33,6 +35,7 @@ const UNBOUNDED: Campaign = Campaign {
 /// The reference model does not simulate budgets, so we cannot compare against it. We only check
 /// the history properties, the agreement between replicas, and the final state.
 const TIGHT: Campaign = Campaign {
+    profile: Profile::random,
     checks: Checks {
         reference: false,
         ..Checks::ALL
@@ -73,7 +76,7 @@ fn play_all(campaign: Campaign, runs: u64) {
         None => 1..1 + runs,
     };
     for seed in seeds {
-        let profile = Profile::random(seed);
+        let profile = (campaign.profile)(seed);
         let steps = generate(seed, &profile, COMMANDS_PER_RUN);
         let play = |steps: &[Step], played: &mut usize| play(&profile, campaign, steps, played);
         if let Err(failure) = attempt(&steps, &play) {
@@ -91,7 +94,7 @@ fn report(seed: u64, campaign: Campaign, failure: Failure) -> ! {
     if std::env::var_os("SQUORUM_NO_SHRINK").is_some() {
         panic!("{at}");
     }
-    let profile = Profile::random(seed);
+    let profile = (campaign.profile)(seed);
     let mut steps = generate(seed, &profile, COMMANDS_PER_RUN);
     steps.truncate(failure.steps);
     let hook = take_hook();
@@ -120,4 +123,22 @@ fn shards_match_the_reference_model() {
 #[test]
 fn nothing_is_lost_with_a_small_step_budget() {
     play_all(TIGHT, size(5, 100) as u64);
+}
+
+#[test]
+fn actions_on_selected_messages_match_the_reference_model() {
+    let profile = Profile::with_actions;
+    play_all(
+        Campaign {
+            profile,
+            ..UNBOUNDED
+        },
+        size(30, 600) as u64,
+    );
+}
+
+#[test]
+fn actions_on_selected_messages_lose_nothing_with_a_small_step_budget() {
+    let profile = Profile::with_actions;
+    play_all(Campaign { profile, ..TIGHT }, size(5, 100) as u64);
 }

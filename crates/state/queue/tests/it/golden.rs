@@ -7,6 +7,7 @@ mod entry;
 mod outcome;
 mod row;
 mod run;
+mod selected;
 mod tenant;
 
 use prost::Message;

@@ -15,6 +15,7 @@
 //! - Delivery numbers are unique within the shard, and receive counts are accurate.
 
 mod message;
+mod selected;
 mod session;
 
 use std::collections::BTreeMap;
@@ -168,6 +169,9 @@ impl History {
             (Operation::Delete(delete), Kind::Results(results)) => self.deleted(delete, results),
             (Operation::ChangeVisibility(change), Kind::Results(results)) => {
                 self.changed(change, results)
+            }
+            (Operation::ActOnMessages(command), Kind::ActionResults(results)) => {
+                self.acted_on(command, results)
             }
             (Operation::Release(release), Kind::Done(_)) => {
                 self.released(session, release.receive_number);

@@ -19,6 +19,7 @@ mod publish;
 mod replica;
 mod run;
 mod scenario;
+mod selected;
 mod shrink;
 mod transfers;
 

@@ -4,11 +4,12 @@ use std::collections::BTreeMap;
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD as BASE64;
-use squorum_admin_api::messages::{Message, MessageAttribute};
+use squorum_admin_api::messages::{self, Message, MessageAttribute};
 use squorum_aws::hex;
 use squorum_types::message_attributes::{CodecError, Value, stored_attributes};
-use squorum_types::service::PeekedMessage;
+use squorum_types::service::{MessageState, PeekedMessage};
 
+/// Converts a message. The caller sets `position`, which depends on the queue.
 pub(super) fn to_message(message: &PeekedMessage) -> Result<Message, CodecError> {
     let body = std::str::from_utf8(&message.body).ok().map(str::to_owned);
     let body_base64 = body.is_none().then(|| BASE64.encode(&message.body));
@@ -34,7 +35,11 @@ pub(super) fn to_message(message: &PeekedMessage) -> Result<Message, CodecError>
         message_attributes: message_attributes.collect(),
         visible_at: message.visible_at.map(|at| at.0),
         partition: message.position.partition,
-        state: None,
+        state: Some(match message.state {
+            MessageState::Visible => messages::MessageState::Visible,
+            MessageState::InFlight => messages::MessageState::InFlight,
+            MessageState::Delayed => messages::MessageState::Delayed,
+        }),
         position: None,
     })
 }
@@ -89,6 +94,7 @@ pub(super) mod tests {
         PeekedMessage {
             id: MessageId([0x11; 16]),
             position: PeekPosition::default(),
+            state: MessageState::InFlight,
             body: Bytes::from_static(body),
             body_md5: [0xab; 16],
             attributes: stored(),
@@ -127,6 +133,7 @@ pub(super) mod tests {
             },
             "VisibleAt": 1_700_000_030_000_u64,
             "Partition": 0,
+            "State": "in-flight",
         });
         assert_eq!(serde_json::to_value(&converted).unwrap(), expected);
         assert_eq!(

@@ -11,7 +11,8 @@ const VERSION: u8 = 1;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Token {
     pub(super) queue: QueueId,
-    pub(super) state: MessageState,
+    /// The requested state, or `None` for any state.
+    pub(super) state: Option<MessageState>,
     pub(super) position: PeekPosition,
 }
 
@@ -60,24 +61,26 @@ impl Token {
     }
 }
 
-const STATES: [MessageState; 3] = [
-    MessageState::Visible,
-    MessageState::InFlight,
-    MessageState::Delayed,
+const STATES: [Option<MessageState>; 4] = [
+    None,
+    Some(MessageState::Visible),
+    Some(MessageState::InFlight),
+    Some(MessageState::Delayed),
 ];
 
-fn state_number(state: MessageState) -> u8 {
+fn state_number(state: Option<MessageState>) -> u8 {
     match state {
-        MessageState::Visible => 1,
-        MessageState::InFlight => 2,
-        MessageState::Delayed => 3,
+        None => 0,
+        Some(MessageState::Visible) => 1,
+        Some(MessageState::InFlight) => 2,
+        Some(MessageState::Delayed) => 3,
     }
 }
 
-struct Reader<'a>(&'a [u8]);
+pub(super) struct Reader<'a>(pub(super) &'a [u8]);
 
 impl Reader<'_> {
-    fn take<const N: usize>(&mut self) -> Option<[u8; N]> {
+    pub(super) fn take<const N: usize>(&mut self) -> Option<[u8; N]> {
         let (taken, rest) = self.0.split_first_chunk::<N>()?;
         self.0 = rest;
         Some(*taken)
@@ -97,9 +100,10 @@ mod tests {
             seq: 1 << 40,
         };
         for (place, state) in [
-            (None, MessageState::Visible),
-            (Some(place), MessageState::InFlight),
-            (Some(place), MessageState::Delayed),
+            (None, Some(MessageState::Visible)),
+            (Some(place), Some(MessageState::InFlight)),
+            (Some(place), Some(MessageState::Delayed)),
+            (Some(place), None),
         ] {
             let token = Token {
                 queue: QueueId(300),

@@ -11,6 +11,7 @@
 mod gateway;
 mod plan;
 mod profile;
+mod selected;
 mod transfers;
 
 use squorum_proto::queue as proto;

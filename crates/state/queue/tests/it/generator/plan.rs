@@ -86,6 +86,7 @@ impl Generator {
             weights.tick,
             weights.rare,
             weights.transfer,
+            weights.action,
         ];
         let mut left = self.random.below(kinds.iter().sum());
         let kind = kinds.iter().position(|weight| {
@@ -108,6 +109,7 @@ impl Generator {
                 1 => self.move_messages(),
                 _ => self.accept_transfers(),
             },
+            Some(8) => self.act_on_messages(),
             _ => self.rare(at),
         }
     }
@@ -269,7 +271,7 @@ impl Generator {
         Operation::Tick(proto::Tick { partitions })
     }
 
-    fn version_of(&mut self, partition: proto::Partition) -> u64 {
+    pub(super) fn version_of(&mut self, partition: proto::Partition) -> u64 {
         let plan = self
             .queues
             .iter()

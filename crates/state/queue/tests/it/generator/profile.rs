@@ -34,9 +34,17 @@ pub(super) struct Weights {
     pub(super) tick: u64,
     pub(super) rare: u64,
     pub(super) transfer: u64,
+    pub(super) action: u64,
 }
 
 impl Profile {
+    /// Returns a random profile that also includes actions on selected messages.
+    pub(crate) fn with_actions(seed: u64) -> Profile {
+        let mut profile = Profile::random(seed);
+        profile.weights.action = [4, 12, 30][seed as usize % 3];
+        profile
+    }
+
     pub(crate) fn random(seed: u64) -> Profile {
         let random = &mut Random::new(seed ^ 0x70726f66);
         fn pick<T: Copy>(random: &mut Random, choices: &[T]) -> T {
@@ -71,6 +79,7 @@ impl Profile {
                 tick: pick(random, &[1, 4, 10]),
                 rare: pick(random, &[1, 3, 8]),
                 transfer: 0,
+                action: 0,
             },
         };
         if random.once_in(2) {

@@ -11,6 +11,7 @@
 mod fifo;
 mod moving;
 mod partition;
+mod selected;
 mod session;
 mod standard;
 mod tenants;
@@ -281,6 +282,7 @@ impl Model {
             Operation::AcceptTransfers(accept) => self.accept_transfers(accept),
             Operation::TruncateOutbox(truncate) => self.truncate_outbox(truncate),
             Operation::MoveMessages(command) => self.move_messages(command),
+            Operation::ActOnMessages(command) => self.act_on_messages(command),
             Operation::Defer(_) => unreachable!("the generator never produces `Defer`"),
             Operation::Restore(_) => unreachable!("the generator never produces `Restore`"),
             Operation::Publish(_) => unreachable!("the generator never produces `Publish`"),

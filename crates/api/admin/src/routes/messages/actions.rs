@@ -1,0 +1,158 @@
+//! The handler for `POST …/messages/delete`, `…/release` and `…/redrive`.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use axum::extract::{FromRequest, Query, Request};
+use axum::http::StatusCode;
+use axum::response::Response;
+use squorum_admin_api::message_actions::{MessageResults, MessageSelection, POSITIONS_MAX};
+use squorum_node::{Gateway, MessageAddress, Selection};
+use squorum_pipeline::{AccessError, Call};
+use squorum_proto::queue::MessageAction;
+use squorum_store::Store;
+use squorum_types::service::{Authorized, QueueInfo};
+use squorum_types::{Feature, Region};
+
+use super::destinations::Destinations;
+use super::outcomes::Explained;
+use super::position::Position;
+use super::{RequestError, invalid, queue_of};
+use crate::routes::Target;
+use crate::routes::request::JsonBody;
+use crate::routes::response::json;
+
+/// The permissions that `StartMessageMoveTask` requires on its source queue.
+pub(in crate::routes) const REDRIVE_PERMISSIONS: &[&str] = &[
+    "sqs:StartMessageMoveTask",
+    "sqs:ReceiveMessage",
+    "sqs:DeleteMessage",
+    "sqs:GetQueueAttributes",
+];
+
+#[derive(Debug, thiserror::Error)]
+pub(super) enum ActionError {
+    #[error(transparent)]
+    Request(#[from] RequestError),
+    #[error(transparent)]
+    Access(#[from] AccessError),
+}
+
+pub(in crate::routes) async fn act<S: Store>(
+    call: &Call<'_, Gateway<S>>,
+    mut request: Request,
+    action: MessageAction,
+) -> Result<Response, AccessError> {
+    let target = request.extensions_mut().remove::<Authorized<Target>>();
+    let (target, query) = (target.ok_or(AccessError::Internal)?, check_query(&request));
+    let body = match JsonBody::from_request(request, &()).await {
+        Ok(JsonBody(body)) => body,
+        Err(response) => return Ok(response),
+    };
+    let results = async {
+        query?;
+        let positions = check_body(&body, action)?;
+        let queue = target.try_map(|target| queue_of(&target).cloned())?;
+        check_feature_level(call.backend)?;
+        let addresses = positions.into_iter().map(|it| it.address_in(&queue));
+        let addresses: Vec<_> = addresses.collect();
+        let own = addresses.iter().flatten().copied().collect();
+        let outcomes = perform(call, &queue, action, &body, own).await?;
+        let results = body.positions.iter().zip(addresses).map(|(text, address)| {
+            let outcome = address.and_then(|address| outcomes.get(&address).cloned());
+            (outcome.unwrap_or_else(Explained::of_other_queue)).for_position(text.clone())
+        });
+        Ok(results.collect())
+    };
+    match results.await {
+        Ok(results) => Ok(json(&MessageResults { results })),
+        Err(ActionError::Request(error)) => Ok(error.into_response()),
+        Err(ActionError::Access(error)) => Err(error),
+    }
+}
+
+/// Rejects any parameter except `region`, so that a filter cannot be mistaken for part of the
+/// selection.
+fn check_query(request: &Request) -> Result<(), RequestError> {
+    let parameters = Query::<Vec<(String, String)>>::try_from_uri(request.uri());
+    for (name, value) in parameters.map_err(|_| invalid("invalid query string"))?.0 {
+        if name != "region" {
+            return Err(RequestError::Invalid(format!("unknown parameter {name}")));
+        }
+        Region::parse(&value).ok_or(invalid("invalid region name"))?;
+    }
+    Ok(())
+}
+
+fn check_body(
+    body: &MessageSelection,
+    action: MessageAction,
+) -> Result<Vec<Position>, RequestError> {
+    if !(1..=POSITIONS_MAX).contains(&body.positions.len()) {
+        let reason = format!("positions must have 1 to {POSITIONS_MAX} entries");
+        return Err(RequestError::Invalid(reason));
+    }
+    if body.destination.is_some() && action != MessageAction::Redrive {
+        return Err(invalid("only a redrive takes a destination"));
+    }
+    let positions = body.positions.iter().enumerate().map(|(index, text)| {
+        let reason = || format!("positions[{index}] is not the Position of a peeked message");
+        Position::decode(text).ok_or_else(|| RequestError::Invalid(reason()))
+    });
+    positions.collect()
+}
+
+fn check_feature_level<S: Store>(gateway: &Gateway<S>) -> Result<(), RequestError> {
+    if gateway.has_message_actions() {
+        return Ok(());
+    }
+    let reason = format!(
+        "acting on selected messages requires feature level {}; upgrade every node, then run \
+         `squorum upgrade finish`",
+        Feature::MessageActions.level()
+    );
+    Err(RequestError::Other(StatusCode::CONFLICT, reason))
+}
+
+async fn perform<S: Store>(
+    call: &Call<'_, Gateway<S>>,
+    queue: &Authorized<Arc<QueueInfo>>,
+    action: MessageAction,
+    body: &MessageSelection,
+    addresses: Vec<MessageAddress>,
+) -> Result<BTreeMap<MessageAddress, Explained>, ActionError> {
+    let mut selection = Selection {
+        action,
+        messages: addresses.iter().map(|address| (*address, None)).collect(),
+        include_in_flight: body.include_in_flight,
+    };
+    let mut outcomes = BTreeMap::new();
+    if action == MessageAction::Redrive {
+        let finder = Destinations {
+            call,
+            source: queue,
+        };
+        let destinations = match &body.destination {
+            Some(arn) => vec![finder.named(arn).await?; addresses.len()],
+            None => finder.original(&addresses).await?,
+        };
+        for (address, destination) in addresses.into_iter().zip(destinations) {
+            match destination {
+                Ok(destination) => {
+                    selection.messages.insert(address, Some(destination));
+                }
+                Err(outcome) => {
+                    selection.messages.remove(&address);
+                    outcomes.insert(address, outcome);
+                }
+            }
+        }
+    }
+    let results = call.backend.act_on_messages(queue, &selection).await;
+    outcomes.extend(
+        results
+            .into_iter()
+            .map(|(address, result)| (address, result.into())),
+    );
+    Ok(outcomes)
+}
