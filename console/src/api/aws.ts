@@ -1,0 +1,71 @@
+// Calls to the SQS, SNS and STS APIs through `POST /aws`.
+import type { Resource, Scope } from "../lib/resource";
+import { ApiError } from "./errors";
+import { exchange, plainError } from "./http";
+import { login } from "./login";
+import { type Credentials, encodeQuery, type Query } from "./sigv4";
+
+/** Without authentication, the access key ID of an invented signature selects the account. */
+function credentialsFor(scope: Scope): Credentials {
+  return login.value ?? { accessKeyId: scope.account, secretAccessKey: "unused" };
+}
+
+export async function sqs<T = unknown>(scope: Scope, action: string, input: object): Promise<T> {
+  const reply = await exchange({
+    path: "/aws",
+    service: "sqs",
+    region: scope.region,
+    credentials: credentialsFor(scope),
+    headers: { "content-type": "application/x-amz-json-1.0", "x-amz-target": `AmazonSQS.${action}` },
+    body: JSON.stringify(input),
+  });
+  if (reply.status === 200) return JSON.parse(reply.text || "{}");
+  if (!reply.text.startsWith("{")) throw plainError(reply);
+  const error = JSON.parse(reply.text);
+  const code = String(error.__type ?? "").replace(/.*#/, "");
+  throw new ApiError(reply.status, error.message ?? error.Message ?? code, code);
+}
+
+/** Calls an SQS action that takes a `QueueUrl`. */
+export function onQueue<T = unknown>(queue: Resource, action: string, input: object = {}): Promise<T> {
+  return sqs(queue, action, { QueueUrl: `${location.origin}/${queue.account}/${queue.name}`, ...input });
+}
+
+export function textOf(parent: ParentNode, tag: string): string {
+  return parent.querySelector(tag)?.textContent ?? "";
+}
+
+async function queryCall(service: string, region: string, credentials: Credentials, input: Query) {
+  const headers = { "content-type": "application/x-www-form-urlencoded" };
+  const reply = await exchange({
+    path: "/aws",
+    service,
+    region,
+    credentials,
+    headers,
+    body: encodeQuery(input),
+  });
+  if (reply.status !== 200 && !reply.text.includes("<ErrorResponse")) throw plainError(reply);
+  const xml = new DOMParser().parseFromString(reply.text, "text/xml");
+  if (reply.status !== 200) throw new ApiError(reply.status, textOf(xml, "Message"), textOf(xml, "Code"));
+  return xml;
+}
+
+export function sns(scope: Scope, Action: string, input: Query): Promise<Document> {
+  return queryCall("sns", scope.region, credentialsFor(scope), { Action, Version: "2010-03-31", ...input });
+}
+
+export function sts(credentials: Credentials, Action: string, input: Query): Promise<Document> {
+  return queryCall("sts", "us-east-1", credentials, { Action, Version: "2011-06-15", ...input });
+}
+
+/** Encodes the `Attributes` map of an SNS request. Empty values are omitted. */
+export function snsAttributes(attributes: Record<string, string>): Query {
+  const entries = Object.entries(attributes).filter(([, value]) => value !== "");
+  return Object.fromEntries(
+    entries.flatMap(([key, value], index) => [
+      [`Attributes.entry.${index + 1}.key`, key],
+      [`Attributes.entry.${index + 1}.value`, value],
+    ]),
+  );
+}

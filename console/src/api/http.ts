@@ -1,0 +1,75 @@
+// The only place that calls `fetch`.
+import { Store } from "../lib/store";
+import { now, observeDate } from "./clock";
+import { ApiError } from "./errors";
+import { type Credentials, encodeQuery, type Query, sign } from "./sigv4";
+
+const DEADLINE_MS = 15_000;
+
+/** Counts the responses with status 401 or 403, each of which can mean that the session has ended. */
+export const denials = new Store(0);
+/** Whether a request has failed because of an outage since the node last reported that it is ready. */
+export const isOutageSuspected = new Store(false);
+
+export interface Call {
+  path: string;
+  query?: Query;
+  headers?: Record<string, string>;
+  /** The request is a POST if it has a body. */
+  body?: string;
+  credentials?: Credentials | null;
+  service?: string;
+  region?: string;
+  signal?: AbortSignal;
+}
+
+export interface Reply {
+  status: number;
+  text: string;
+}
+
+export async function exchange(call: Call): Promise<Reply> {
+  const { path, body, credentials, service = "squorum", region = "us-east-1" } = call;
+  const method = body === undefined ? "GET" : "POST";
+  const query = encodeQuery(call.query ?? {});
+  const request = { method, host: location.host, path, query, headers: call.headers ?? {}, service, region };
+  const deadline = AbortSignal.timeout(DEADLINE_MS);
+  const headers = credentials ? sign({ ...request, body: body ?? "" }, credentials, now()) : request.headers;
+  try {
+    const response = await fetch(`..${path}${query && `?${query}`}`, {
+      method,
+      body,
+      headers,
+      // Otherwise, a 401 response would open the browser's password dialog.
+      credentials: "omit",
+      cache: "no-store",
+      signal: call.signal ? AbortSignal.any([call.signal, deadline]) : deadline,
+    });
+    observeDate(response.headers.get("date"));
+    if ([401, 403].includes(response.status) && path !== "/session") denials.set(denials.value + 1);
+    if ([502, 503, 504].includes(response.status)) isOutageSuspected.set(true);
+    return { status: response.status, text: await response.text() };
+  } catch (cause) {
+    if (call.signal?.aborted) throw cause;
+    isOutageSuspected.set(true);
+    throw new ApiError(
+      0,
+      deadline.aborted ? "The node did not respond in time." : "The node cannot be reached.",
+    );
+  }
+}
+
+/** Converts a plain-text error response. The HTML page of a proxy is replaced with its status. */
+export function plainError({ status, text }: Reply): ApiError {
+  const line = text.trim().slice(0, 2000);
+  return new ApiError(
+    status,
+    line && !line.startsWith("<") ? line : `The request failed with status ${status}.`,
+  );
+}
+
+export async function exchangeJson<T>(call: Call): Promise<T> {
+  const reply = await exchange(call);
+  if (reply.status !== 200) throw plainError(reply);
+  return JSON.parse(reply.text);
+}

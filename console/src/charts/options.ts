@@ -1,0 +1,72 @@
+import uPlot from "uplot";
+import { clock } from "../lib/format";
+
+export interface Look {
+  colors: string[];
+  text: string;
+  grid: string;
+  font: string;
+  tick: (value: number) => string;
+  /** The allowed distances between ticks on the vertical axis. */
+  steps?: number[];
+}
+
+export const HEIGHT = 168;
+
+const translucent = (rgb: string, alpha: number) => rgb.replace("rgb(", "rgba(").replace(")", `, ${alpha})`);
+
+function fade(color: string): uPlot.Series.Fill {
+  return ({ ctx, bbox }) => {
+    const gradient = ctx.createLinearGradient(0, bbox.top, 0, bbox.top + bbox.height);
+    gradient.addColorStop(0, translucent(color, 0.2));
+    gradient.addColorStop(1, translucent(color, 0.01));
+    return gradient;
+  };
+}
+
+export function chartOptions(
+  look: Look,
+  width: number,
+  onHover: (index: number | null) => void,
+): uPlot.Options {
+  const axis = { stroke: look.text, font: `11px ${look.font}`, ticks: { show: false } };
+  return {
+    width,
+    height: HEIGHT,
+    ms: 1,
+    padding: [10, 16, 0, 0],
+    legend: { show: false },
+    cursor: { y: false, drag: { x: false, y: false }, points: { size: 7 }, sync: { key: "history" } },
+    scales: {
+      y: { range: (_plot, _min, max) => [0, max > 0 ? (uPlot.rangeNum(0, max, 0.1, true)[1] ?? max) : 1] },
+    },
+    axes: [
+      {
+        ...axis,
+        size: 26,
+        space: 80,
+        grid: { show: false },
+        values: (_plot, ticks, _axis, _space, step) =>
+          ticks.map((ms) => clock(ms).slice(0, step < 60_000 ? 8 : 5)),
+      },
+      {
+        ...axis,
+        size: 52,
+        space: 32,
+        incrs: look.steps,
+        grid: { stroke: look.grid, width: 1 },
+        values: (_plot, ticks) => ticks.map(look.tick),
+      },
+    ],
+    series: [
+      {},
+      ...look.colors.map((stroke, index) => ({
+        stroke,
+        width: 1.5,
+        points: { show: false },
+        fill: index === 0 ? fade(stroke) : undefined,
+      })),
+    ],
+    hooks: { setCursor: [(plot) => onHover(plot.cursor.idx ?? null)] },
+  };
+}

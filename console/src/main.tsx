@@ -1,0 +1,10 @@
+import { render } from "preact";
+import { watchSession } from "./api/session";
+import { App } from "./shell/App";
+
+const root = document.getElementById("app");
+if (root) {
+  root.replaceChildren();
+  render(<App />, root);
+  watchSession();
+}

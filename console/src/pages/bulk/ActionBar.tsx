@@ -1,0 +1,74 @@
+import { count } from "../../lib/format";
+import { Button } from "../../ui/Button";
+import { openDialog } from "../../ui/Dialog";
+import { reloadMessages } from "../messages/useSearch";
+import { type BulkAction, BulkDialog } from "./BulkDialog";
+import { DeleteForm, ExportForm, exportMessages, RedriveForm, ReleaseForm } from "./forms";
+import { ResendForm } from "./ResendForm";
+import type { Target } from "./target";
+
+interface Props {
+  target: Target;
+  canSelectAll: boolean;
+  onSelectAll: () => void;
+}
+
+export function ActionBar({ target, canSelectAll, onSelectAll }: Props) {
+  const { queue, messages } = target;
+  const disabled = messages?.length === 0;
+  const open = (action: BulkAction) => () => openDialog(<BulkDialog target={target} action={action} />);
+  const onExport = messages
+    ? () => exportMessages(queue, messages)
+    : open({ title: "Export messages", Form: ExportForm, needsContent: true });
+  return (
+    <div class={`toolbar action-bar ${disabled ? "" : "active"}`}>
+      <span role="status">
+        {disabled ? (
+          <span class="muted">Browsing does not receive messages.</span>
+        ) : (
+          <b>{messages ? `${count(messages.length)} selected` : "All matches selected"}</b>
+        )}
+      </span>
+      {canSelectAll && (
+        <button type="button" class="link" onClick={onSelectAll}>
+          Select all matches
+        </button>
+      )}
+      <div class="actions end">
+        <Button
+          icon="redrive"
+          disabled={disabled}
+          onClick={open({ title: "Redrive messages", Form: RedriveForm })}
+        >
+          Redrive
+        </Button>
+        <Button
+          icon="unlock"
+          disabled={disabled}
+          onClick={open({ title: "Release messages", Form: ReleaseForm })}
+        >
+          Release
+        </Button>
+        <Button
+          icon="edit"
+          disabled={disabled}
+          onClick={open({ title: "Edit and resend", Form: ResendForm, needsContent: true, isWide: true })}
+        >
+          Edit and resend
+        </Button>
+        <Button icon="download" disabled={disabled} onClick={onExport}>
+          Export
+        </Button>
+        <Button
+          icon="trash"
+          kind="danger"
+          disabled={disabled}
+          onClick={open({ title: "Delete messages", Form: DeleteForm })}
+        >
+          Delete
+        </Button>
+        <Button icon="refresh" label="Refresh" onClick={reloadMessages} />
+      </div>
+    </div>
+  );
+}

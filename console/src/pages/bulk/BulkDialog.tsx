@@ -1,0 +1,109 @@
+// The steps that every action on messages shares: find the matches, confirm, and show the progress.
+import type { ComponentChildren, ComponentType } from "preact";
+import { useEffect, useState } from "preact/hooks";
+import type { Message } from "../../api/types";
+import { count, plural } from "../../lib/format";
+import type { Resource } from "../../lib/resource";
+import { Button } from "../../ui/Button";
+import { closeDialog, Dialog, ErrorNotice } from "../../ui/Dialog";
+import { Facts, Notice } from "../../ui/parts";
+import { describe } from "../messages/filter";
+import { Named } from "../queue/destructive";
+import { JobProgress } from "./JobProgress";
+import type { Job } from "./jobs";
+import { collect, type Matches, type Target } from "./target";
+
+export interface FormProps {
+  queue: Resource;
+  messages: Message[];
+  /** States the queue, the filter and the count. Every form must show it. */
+  scope: ComponentChildren;
+  /** Replaces the form with the job's progress. */
+  start: (job: Job, verb: string) => "stay";
+}
+
+export interface BulkAction {
+  title: string;
+  Form: ComponentType<FormProps>;
+  needsContent?: boolean;
+  isWide?: boolean;
+}
+
+function Collecting({
+  target,
+  needsContent,
+  onDone,
+}: {
+  target: Target;
+  needsContent: boolean;
+  onDone: (matches: Matches) => void;
+}) {
+  const [[found, scanned], setProgress] = useState([0, 0]);
+  const [error, setError] = useState<unknown>();
+  const [isEmpty, setEmpty] = useState(false);
+  useEffect(() => {
+    const controller = new AbortController();
+    collect(target, needsContent, controller.signal, (...progress) => setProgress(progress)).then(
+      (matches) => (matches.messages.length ? onDone(matches) : setEmpty(true)),
+      setError,
+    );
+    return () => controller.abort();
+  }, [target, needsContent, onDone]);
+  return (
+    <>
+      <div class="dialog-body">
+        <progress aria-label="Search progress" max={Math.max(1, target.depth, scanned)} value={scanned} />
+        <p role="status">
+          {isEmpty
+            ? "No message matches any longer."
+            : `Found ${plural(found, "match", "matches")} among ${count(scanned)} messages. Nothing has been changed yet.`}
+        </p>
+        <ErrorNotice error={error} />
+      </div>
+      <div class="dialog-footer">
+        <Button onClick={closeDialog}>Cancel</Button>
+      </div>
+    </>
+  );
+}
+
+export function BulkDialog({ target, action }: { target: Target; action: BulkAction }) {
+  const [matches, setMatches] = useState<Matches | null>(
+    target.messages && { messages: target.messages, isTruncated: false },
+  );
+  const [running, setRunning] = useState<{ job: Job; verb: string }>();
+  const total = matches?.messages.length ?? 0;
+  const start = (job: Job, verb: string) => {
+    setRunning({ job, verb });
+    return "stay" as const;
+  };
+  const scope = (
+    <>
+      <div class="scope">
+        <Facts
+          items={[
+            ["Queue", <Named key="queue" resource={target.queue} />],
+            ["Filter", describe(target.filter)],
+            ["Messages", `${count(total)} ${target.messages ? "selected" : "matching"}`],
+          ]}
+        />
+      </div>
+      {matches?.isTruncated && (
+        <Notice tone="warning">
+          One action can handle only the first {count(total)} matches. The queue may contain more.
+        </Notice>
+      )}
+    </>
+  );
+  return (
+    <Dialog title={action.title} isWide={action.isWide && !running}>
+      {running ? (
+        <JobProgress {...running} total={total} />
+      ) : matches ? (
+        <action.Form queue={target.queue} messages={matches.messages} scope={scope} start={start} />
+      ) : (
+        <Collecting target={target} needsContent={action.needsContent ?? false} onDone={setMatches} />
+      )}
+    </Dialog>
+  );
+}

@@ -1,0 +1,104 @@
+// The confirmations for deleting, releasing, redriving and exporting messages.
+import { useState } from "preact/hooks";
+import type { Message } from "../../api/types";
+import { download, exportJson } from "../../lib/export";
+import { plural } from "../../lib/format";
+import { arnOf, isFifo, type Resource, resolveQueue } from "../../lib/resource";
+import { DialogForm } from "../../ui/Dialog";
+import { Check } from "../../ui/form";
+import { notify } from "../../ui/Toasts";
+import { QueueField } from "../queues/QueueField";
+import type { FormProps } from "./BulkDialog";
+import { actionJob } from "./jobs";
+
+const FIFO_RULE = "In a FIFO queue, a message is skipped if an earlier message of its group remains.";
+
+function useInFlightOption(messages: Message[]) {
+  const [include_in_flight, setIncluded] = useState(false);
+  const inFlight = messages.filter((message) => message.State === "in-flight").length;
+  const known = inFlight
+    ? `${plural(inFlight, "of these messages was", "of these messages were")} in flight when listed. `
+    : "";
+  const control = (
+    <Check
+      label="Include messages in flight"
+      hint={`${known}They are skipped by default, because a consumer may be processing them.`}
+      value={include_in_flight}
+      onChange={setIncluded}
+    />
+  );
+  return [{ include_in_flight }, control] as const;
+}
+
+export function DeleteForm({ queue, messages, scope, start }: FormProps) {
+  const [options, control] = useInFlightOption(messages);
+  return (
+    <DialogForm
+      submit={`Delete ${plural(messages.length, "message")}`}
+      confirmName={queue.name}
+      onSubmit={async () => start(actionJob(queue, "delete", messages, options), "Deleted")}
+    >
+      <p>Deleted messages cannot be recovered. {isFifo(queue) && FIFO_RULE}</p>
+      {scope}
+      {control}
+    </DialogForm>
+  );
+}
+
+export function ReleaseForm({ queue, messages, scope, start }: FormProps) {
+  return (
+    <DialogForm
+      submit={`Release ${plural(messages.length, "message")}`}
+      onSubmit={async () => start(actionJob(queue, "release", messages, {}), "Released")}
+    >
+      <p>
+        Messages in flight become visible at once, so another consumer can receive them. If a consumer is
+        still working on one, it may be processed twice.
+      </p>
+      {scope}
+    </DialogForm>
+  );
+}
+
+export function RedriveForm({ queue, messages, scope, start }: FormProps) {
+  const [options, control] = useInFlightOption(messages);
+  const [name, setName] = useState("");
+  const destination = name.trim() ? arnOf("sqs", resolveQueue(name, queue)) : undefined;
+  return (
+    <DialogForm
+      submit={`Redrive ${plural(messages.length, "message")}`}
+      onSubmit={async () =>
+        start(actionJob(queue, "redrive", messages, { ...options, destination }), "Redrove")
+      }
+    >
+      <p>Each message is moved out of this queue exactly once. {isFifo(queue) && FIFO_RULE}</p>
+      {scope}
+      <QueueField
+        label="Destination"
+        placeholder="The source queue"
+        hint="By default, a message returns to the queue from which it was dead-lettered."
+        scope={queue}
+        value={name}
+        onChange={setName}
+      />
+      {control}
+    </DialogForm>
+  );
+}
+
+export function exportMessages(queue: Resource, messages: Message[]): void {
+  download(`${queue.name}-messages.json`, exportJson({ Messages: messages }));
+  notify(`Exported ${plural(messages.length, "message")}.`);
+}
+
+export function ExportForm({ queue, messages, scope }: FormProps) {
+  return (
+    <DialogForm
+      submit={`Export ${plural(messages.length, "message")}`}
+      onSubmit={async () => exportMessages(queue, messages)}
+    >
+      <p>The JSON file contains each message's body and attributes. The messages remain in the queue.</p>
+      {scope}
+    </DialogForm>
+  );
+}

@@ -1,0 +1,81 @@
+import type { ClusterStatus, NodeStatus } from "../../api/types";
+import { bytes, capitalize, count, duration, NONE } from "../../lib/format";
+import { Badge, Count } from "../../ui/parts";
+import { type Column, Table } from "../../ui/Table";
+import { Text } from "../../ui/Text";
+
+function Disk({ node }: { node: NodeStatus }) {
+  const { disk_free_bytes: free, disk_total_bytes: total } = node;
+  if (free == null || !total) return <>{NONE}</>;
+  return (
+    <div class="disk">
+      <progress
+        class={free / total < 0.1 ? "critical" : undefined}
+        max={total}
+        value={total - free}
+        aria-label="Disk space in use"
+      />
+      <small>
+        {bytes(free)} free of {bytes(total)}
+      </small>
+    </div>
+  );
+}
+
+function State({ node }: { node: NodeStatus }) {
+  if (node.state !== "alive") {
+    return (
+      <>
+        <span class="state critical">Unreachable</span>
+        {node.last_seen_ms != null && (
+          <small class="below">last seen {duration(node.last_seen_ms / 1000)} ago</small>
+        )}
+      </>
+    );
+  }
+  return node.membership === "active" ? (
+    <span class="state good">Up</span>
+  ) : (
+    <span class="state warning">{capitalize(node.membership)}</span>
+  );
+}
+
+export function Nodes({ status }: { status: ClusterStatus }) {
+  const lag = (node: NodeStatus) => {
+    const lags = status.groups.flatMap((group) =>
+      group.replicas.flatMap((replica) =>
+        replica.node === node.id && replica.lag_entries != null ? [replica.lag_entries] : [],
+      ),
+    );
+    return lags.length ? <Count value={Math.max(...lags)} /> : NONE;
+  };
+  const columns: Column<NodeStatus>[] = [
+    {
+      title: "Node",
+      cell: (node) => (
+        <>
+          <b>
+            <Text value={node.name ?? node.id} />
+          </b>{" "}
+          {node.id === status.this_node && <Badge>this node</Badge>}
+          <small class="below mono">{node.id}</small>
+        </>
+      ),
+    },
+    { title: "State", cell: (node) => <State node={node} /> },
+    { title: "Address", class: "widest mono", cell: (node) => <Text value={node.address} /> },
+    { title: "Version", class: "wide", cell: (node) => <Text value={node.version ?? NONE} /> },
+    { title: "Leads", class: "number wide", cell: (node) => <Count value={node.leader_count} /> },
+    { title: "Largest lag", class: "number wide", cell: lag },
+    {
+      title: "Clock offset",
+      class: "number widest",
+      cell: (node) => (node.clock_offset_ms == null ? NONE : `${count(node.clock_offset_ms)} ms`),
+    },
+    { title: "Disk", cell: (node) => <Disk node={node} /> },
+  ];
+  const rows = status.nodes.toSorted((a, b) =>
+    (a.name ?? a.id).localeCompare(b.name ?? b.id, "en", { numeric: true }),
+  );
+  return <Table label="Nodes" columns={columns} rows={rows} rowKey={(node) => node.id} />;
+}

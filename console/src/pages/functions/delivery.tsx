@@ -1,0 +1,36 @@
+import type { Delivery } from "../../api/types";
+import { Badge } from "../../ui/parts";
+import { Moment, Prose } from "../../ui/Text";
+
+const TONES = {
+  failing: "critical",
+  idle: "warning",
+  unassigned: "warning",
+  running: "good",
+  disabled: undefined,
+} as const;
+
+export function DeliveryBadge({ delivery }: { delivery: Delivery }) {
+  return <Badge tone={TONES[delivery.state]}>{delivery.state}</Badge>;
+}
+
+/** Explains why nothing is delivered, or else shows the most recent failure. */
+export function DeliveryNote({ delivery }: { delivery: Delivery }) {
+  if (delivery.idle_reason)
+    return (
+      <small class="below">
+        <Prose value={delivery.idle_reason} />
+      </small>
+    );
+  if (!delivery.last_error) return null;
+  return (
+    <small class="below">
+      {delivery.failing_since_ms && (
+        <>
+          Began failing <Moment ms={delivery.failing_since_ms} />.{" "}
+        </>
+      )}
+      Last error <Moment ms={delivery.last_error_at_ms} />: <Prose value={delivery.last_error} />
+    </small>
+  );
+}

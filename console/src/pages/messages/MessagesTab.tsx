@@ -1,0 +1,141 @@
+import { useState } from "preact/hooks";
+import type { Message, QueueSummary } from "../../api/types";
+import { count, plural } from "../../lib/format";
+import { navigate } from "../../lib/navigation";
+import type { Resource } from "../../lib/resource";
+import { type Params, queueHref } from "../../lib/routes";
+import { Button } from "../../ui/Button";
+import { ErrorNotice } from "../../ui/Dialog";
+import { Failure, Skeleton } from "../../ui/Panel";
+import { Empty, Notice } from "../../ui/parts";
+import { Text } from "../../ui/Text";
+import { ActionBar } from "../bulk/ActionBar";
+import { depthOf } from "../queue/destructive";
+import { Filters } from "./Filters";
+import { criteria, type Filter, filterOf, paramsOf } from "./filter";
+import { MessageTable } from "./MessageTable";
+import { LISTED_MAX, reloadMessages, type Search, useSearch } from "./useSearch";
+
+function Footer({
+  search,
+  depth,
+  onStop,
+  onMore,
+}: {
+  search: Search;
+  depth: number;
+  onStop: () => void;
+  onMore: () => void;
+}) {
+  const { messages, scanned, isRunning, isComplete } = search;
+  const total = Math.max(depth, scanned);
+  const canContinue = !isRunning && !isComplete && messages.length < LISTED_MAX;
+  return (
+    <div class="panel-footer">
+      <span role="status">
+        {isRunning ? "Searching: " : ""}
+        {plural(messages.length, "message")} listed,{" "}
+        {isComplete ? `all ${count(scanned)}` : `${count(scanned)} of about ${count(total)}`} scanned.
+        {!isComplete && messages.length >= LISTED_MAX && " Narrow the search to see others."}
+      </span>
+      {isRunning && <progress aria-label="Search progress" max={total || 1} value={scanned} />}
+      {(isRunning || canContinue) && (
+        <Button onClick={isRunning ? onStop : onMore}>{isRunning ? "Stop the search" : "Load more"}</Button>
+      )}
+    </div>
+  );
+}
+
+function Nothing({ search, filter, onRetry }: { search: Search; filter: Filter; onRetry: () => void }) {
+  if (search.error) return <Failure error={search.error} onRetry={onRetry} />;
+  if (search.isRunning) return <Skeleton />;
+  if (!search.isComplete)
+    return (
+      <Empty icon="search" title="No match so far">
+        The search was stopped before it reached the end of the queue.
+      </Empty>
+    );
+  if (criteria(filter).length)
+    return (
+      <Empty icon="search" title="No message matches">
+        The message may have been deleted, dead-lettered or redriven, or it may have expired.
+      </Empty>
+    );
+  return (
+    <Empty
+      title={
+        filter.state === "all" ? "The queue is empty" : `No messages are ${filter.state.replace("-", " ")}`
+      }
+    >
+      This list changes only when you refresh it.
+    </Empty>
+  );
+}
+
+const NOTHING: ReadonlySet<Message> = new Set();
+
+export function MessagesTab({
+  queue,
+  summary,
+  params,
+}: {
+  queue: Resource;
+  summary?: QueueSummary;
+  params: Params;
+}) {
+  const filter = filterOf(params);
+  const { search, key, stop, more } = useSearch(queue, filter);
+  // A selection belongs to one search, so that it can never include a message that is not listed.
+  const [selection, setSelection] = useState({ key, messages: NOTHING, isAll: false });
+  const { messages: chosen, isAll } = selection.key === key ? selection : { messages: NOTHING, isAll: false };
+  const selected = isAll ? new Set(search.messages) : chosen;
+  const onSearch = (next: Filter) =>
+    JSON.stringify(next) === JSON.stringify(filter)
+      ? reloadMessages()
+      : navigate(queueHref(queue, "messages", paramsOf(next)));
+  const depth = summary ? depthOf(summary) : 0;
+  const hasRows = search.messages.length > 0;
+  const [unreadable] = search.unreadable;
+  return (
+    <>
+      {unreadable && (
+        <Notice tone="warning">
+          {plural(search.unreadable.length, "message")} could not be decrypted and cannot be listed:{" "}
+          <Text value={unreadable.reason} />
+        </Notice>
+      )}
+      <div class="panel">
+        <Filters filter={filter} summary={summary} onSearch={onSearch} />
+        <ActionBar
+          target={{
+            queue,
+            filter,
+            depth,
+            messages: isAll ? null : search.messages.filter((message) => selected.has(message)),
+          }}
+          canSelectAll={hasRows && !isAll && (!search.isComplete || selected.size < search.messages.length)}
+          onSelectAll={() => setSelection({ key, messages: NOTHING, isAll: true })}
+        />
+        {hasRows ? (
+          <MessageTable
+            key={key}
+            messages={search.messages}
+            isComplete={search.isComplete}
+            selected={selected}
+            onSelect={(messages) => setSelection({ key, messages, isAll: false })}
+          />
+        ) : (
+          <Nothing search={search} filter={filter} onRetry={more} />
+        )}
+        {hasRows && search.error && (
+          <div class="panel-body">
+            <ErrorNotice error={search.error} />
+          </div>
+        )}
+        {(hasRows || (!search.isComplete && !search.error)) && (
+          <Footer search={search} depth={depth} onStop={stop} onMore={more} />
+        )}
+      </div>
+    </>
+  );
+}

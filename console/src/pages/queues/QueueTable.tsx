@@ -1,0 +1,83 @@
+import type { QueueSummary } from "../../api/types";
+import { Sparkline } from "../../charts/Sparkline";
+import { duration } from "../../lib/format";
+import { arnOf, scopeLabel } from "../../lib/resource";
+import { queueHref } from "../../lib/routes";
+import { Badge, Count } from "../../ui/parts";
+import { type Column, Table } from "../../ui/Table";
+
+export const ORDERS = ["problem", "name", "size", "age", "traffic"] as const;
+export type Order = (typeof ORDERS)[number];
+type Sort = Column<QueueSummary>["sort"];
+
+function Status({ queue }: { queue: QueueSummary }) {
+  const [worst, ...others] = queue.problems ?? [];
+  if (!worst) return <span class="zero">OK</span>;
+  return (
+    <span title={worst.cause}>
+      <Badge tone={worst.severity}>{worst.title}</Badge>
+      {others.length > 0 && <small> +{others.length}</small>}
+    </span>
+  );
+}
+
+function Name({ queue }: { queue: QueueSummary }) {
+  const scope = scopeLabel(queue);
+  return (
+    <>
+      <a class="name" href={queueHref(queue)}>
+        {queue.name}
+      </a>
+      {scope && <small> {scope}</small>}
+    </>
+  );
+}
+
+export function QueueTable({
+  label,
+  rows,
+  sortBy,
+}: {
+  label: string;
+  rows: QueueSummary[];
+  sortBy?: (order: Order) => Sort;
+}) {
+  const columns: Column<QueueSummary>[] = [
+    { title: "Queue", class: "lead", sort: sortBy?.("name"), cell: (queue) => <Name queue={queue} /> },
+    {
+      title: "Status",
+      class: "status",
+      sort: sortBy?.("problem"),
+      cell: (queue) => <Status queue={queue} />,
+    },
+    { title: "Last hour", class: "wide", cell: (queue) => <Sparkline values={queue.trend ?? []} /> },
+    {
+      title: "Visible",
+      class: "number",
+      sort: sortBy?.("size"),
+      cell: (queue) => <Count value={queue.visible} />,
+    },
+    { title: "In flight", class: "number wide", cell: (queue) => <Count value={queue.in_flight} /> },
+    { title: "Delayed", class: "number widest", cell: (queue) => <Count value={queue.delayed} /> },
+    {
+      title: "Oldest",
+      class: "number wide",
+      sort: sortBy?.("age"),
+      cell: ({ oldest_age_seconds: age }) => (
+        <span class={age == null ? "zero" : undefined}>{duration(age)}</span>
+      ),
+    },
+    {
+      title: "Sent/min",
+      class: "number wide",
+      sort: sortBy?.("traffic"),
+      cell: (queue) => <Count value={queue.sent.messages_last_minute} />,
+    },
+    {
+      title: "Deleted/min",
+      class: "number widest",
+      cell: (queue) => <Count value={queue.deleted.messages_last_minute} />,
+    },
+  ];
+  return <Table label={label} columns={columns} rows={rows} rowKey={(queue) => arnOf("sqs", queue)} />;
+}

@@ -1,0 +1,157 @@
+import { useState } from "preact/hooks";
+import { sns, textOf } from "../../api/aws";
+import type { SubscriptionDetails } from "../../api/types";
+import { NONE } from "../../lib/format";
+import { jsonTokens } from "../../lib/json";
+import { ONCE, usePoll } from "../../lib/poll";
+import type { Resource } from "../../lib/resource";
+import { visible } from "../../lib/text";
+import { Button } from "../../ui/Button";
+import { FormDialog, openDialog } from "../../ui/Dialog";
+import { ArnLink, Badge, Count } from "../../ui/parts";
+import { type Column, Pager, Table } from "../../ui/Table";
+import { Text } from "../../ui/Text";
+import { notify } from "../../ui/Toasts";
+import { DeliveryBadge, DeliveryNote } from "../functions/delivery";
+import { Named } from "../queue/destructive";
+
+const PAGE_SIZE = 25;
+const PROBLEMS = {
+  unconfirmed: "unconfirmed",
+  no_queue: "queue missing",
+  forbidden: "denied by policy",
+  no_key: "key unavailable",
+  failing: "failing",
+  idle: "idle",
+};
+
+interface Props {
+  topic: Resource;
+  subscription: SubscriptionDetails;
+}
+
+function FilterPolicy({ topic, subscription }: Props) {
+  const { data, error } = usePoll(async () => {
+    const xml = await sns(topic, "GetSubscriptionAttributes", { SubscriptionArn: subscription.arn });
+    const entry = [...xml.querySelectorAll("entry")].find((entry) => textOf(entry, "key") === "FilterPolicy");
+    const policy = entry ? textOf(entry, "value") : "";
+    return (
+      jsonTokens(policy)
+        ?.map(({ kind, text }) =>
+          kind === "plain" ? text.replace(/\n */, text.startsWith(",") ? " " : "") : text,
+        )
+        .join("") ?? policy
+    );
+  }, ONCE);
+  return (
+    <>
+      {data && (
+        <code>
+          <Text value={data} />
+        </code>
+      )}
+      <small class="below">
+        on the {subscription.filter_scope === "MessageBody" ? "body" : "attributes"}
+        {error && (error.isDenied ? " (you may not read the policy)" : " (the policy could not be loaded)")}
+      </small>
+    </>
+  );
+}
+
+function UnsubscribeDialog({ topic, subscription }: Props) {
+  const remove = async () => {
+    await sns(topic, "Unsubscribe", { SubscriptionArn: subscription.arn });
+    notify("Removed the subscription.");
+  };
+  return (
+    <FormDialog
+      title="Remove the subscription"
+      submit="Unsubscribe"
+      confirmName={topic.name}
+      onSubmit={remove}
+    >
+      <p>
+        <b>
+          <Text value={subscription.endpoint} />
+        </b>{" "}
+        will no longer receive the messages of <Named resource={topic} />.
+        {Boolean(subscription.delivery?.backlog) && " Messages in its backlog will not be delivered."}
+      </p>
+    </FormDialog>
+  );
+}
+
+function Status({ subscription: { problem, delivery } }: { subscription: SubscriptionDetails }) {
+  if (problem)
+    return <Badge tone={problem === "unconfirmed" ? "warning" : "critical"}>{PROBLEMS[problem]}</Badge>;
+  return delivery ? <DeliveryBadge delivery={delivery} /> : <Badge tone="good">active</Badge>;
+}
+
+export function Subscriptions({
+  topic,
+  subscriptions,
+}: {
+  topic: Resource;
+  subscriptions: SubscriptionDetails[];
+}) {
+  const [page, setPage] = useState(0);
+  const columns: Column<SubscriptionDetails>[] = [
+    {
+      title: "Endpoint",
+      class: "lead",
+      cell: (row) => (
+        <>
+          <ArnLink arn={row.endpoint} /> {row.raw && <Badge>raw</Badge>}
+          {row.delivery && <DeliveryNote delivery={row.delivery} />}
+        </>
+      ),
+    },
+    { title: "Status", class: "status", cell: (row) => <Status subscription={row} /> },
+    {
+      title: "Filter",
+      class: "wide",
+      cell: (row) =>
+        row.filter_scope ? (
+          <FilterPolicy topic={topic} subscription={row} />
+        ) : (
+          <span class="zero">All messages</span>
+        ),
+    },
+    {
+      title: "Dead-letter queue",
+      class: "widest",
+      cell: (row) =>
+        row.dead_letter_queue ? <ArnLink arn={row.dead_letter_queue} /> : <span class="zero">{NONE}</span>,
+    },
+    {
+      title: "Backlog",
+      class: "number wide",
+      cell: (row) =>
+        row.delivery ? <Count value={row.delivery.backlog} /> : <span class="zero">{NONE}</span>,
+    },
+    {
+      title: "Actions",
+      class: "select",
+      isTitleHidden: true,
+      cell: (row) => (
+        <Button
+          icon="trash"
+          kind="quiet"
+          label={`Unsubscribe ${visible(row.endpoint)}`}
+          onClick={() => openDialog(<UnsubscribeDialog topic={topic} subscription={row} />)}
+        />
+      ),
+    },
+  ];
+  return (
+    <>
+      <Table
+        label="Subscriptions"
+        columns={columns}
+        rows={subscriptions.slice(page * PAGE_SIZE, (page + 1) * PAGE_SIZE)}
+        rowKey={(row) => row.arn}
+      />
+      <Pager page={page} size={PAGE_SIZE} total={subscriptions.length} onPage={setPage} />
+    </>
+  );
+}

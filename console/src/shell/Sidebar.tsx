@@ -1,0 +1,85 @@
+import { login } from "../api/login";
+import { signOut } from "../api/session";
+import type { ClusterStatus, Session } from "../api/types";
+import { capitalize } from "../lib/format";
+import type { Polled } from "../lib/poll";
+import type { Route } from "../lib/routes";
+import { useStore } from "../lib/store";
+import { theme, toggleTheme } from "../lib/theme";
+import { HEALTH_TONES } from "../pages/cluster/Health";
+import { Button } from "../ui/Button";
+import { Icon, type IconName } from "../ui/Icon";
+import { Text } from "../ui/Text";
+
+const LINKS: [label: string, href: string, icon: IconName, pages: Route["page"][]][] = [
+  ["Overview", "#/", "overview", ["overview"]],
+  ["Queues", "#/queues", "queue", ["queues", "queue"]],
+  ["Topics", "#/topics", "topic", ["topics", "topic"]],
+  ["Functions", "#/functions", "function", ["functions"]],
+  ["Cluster", "#/cluster", "cluster", ["cluster"]],
+];
+
+function Account({ session }: { session: Session }) {
+  if (useStore(login)) {
+    const arn = session.caller?.arn ?? "Signed in";
+    return (
+      <>
+        <span class="who" title={arn}>
+          <Text value={arn.replace(/.*:(user\/)?/, "")} />
+        </span>
+        <Button icon="exit" kind="quiet" label="Sign out" onClick={() => signOut()} />
+      </>
+    );
+  }
+  return session.authentication === "prepared" ? (
+    <a class="who" href="#/sign-in">
+      Sign in
+    </a>
+  ) : (
+    <span class="who anonymous">Authentication is off</span>
+  );
+}
+
+export function Sidebar({
+  page,
+  session,
+  status,
+}: {
+  page: Route["page"];
+  session: Session;
+  status: Polled<ClusterStatus>;
+}) {
+  const isDark = useStore(theme) === "dark";
+  const health = status.error?.isOutage ? "unavailable" : status.data?.health;
+  return (
+    <header class="sidebar">
+      <a class="brand" href="#/">
+        <img src="icon.svg" alt="" width="24" height="24" />
+        Squorum
+      </a>
+      <nav aria-label="Main">
+        {LINKS.map(([label, href, icon, pages]) => (
+          <a key={label} href={href} aria-current={pages.includes(page) ? "page" : undefined}>
+            <Icon name={icon} />
+            {label}
+          </a>
+        ))}
+      </nav>
+      <div class="node">
+        {health && <span class={`state ${HEALTH_TONES[health]}`}>{capitalize(health)}</span>}
+        <small>
+          <Text value={session.node_name ?? ""} /> · {session.version}
+        </small>
+      </div>
+      <div class="account">
+        <Account session={session} />
+        <Button
+          icon={isDark ? "sun" : "moon"}
+          kind="quiet"
+          label={`Switch to the ${isDark ? "light" : "dark"} theme`}
+          onClick={toggleTheme}
+        />
+      </div>
+    </header>
+  );
+}

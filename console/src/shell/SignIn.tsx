@@ -1,0 +1,71 @@
+import { useEffect, useRef, useState } from "preact/hooks";
+import { hasExpired, signIn } from "../api/session";
+import { useStore } from "../lib/store";
+import { Button } from "../ui/Button";
+import { ErrorNotice } from "../ui/Dialog";
+import { Field, useForm } from "../ui/form";
+import { Notice } from "../ui/parts";
+import { OutageBanner } from "./OutageBanner";
+
+export function SignIn({ isOptional }: { isOptional: boolean }) {
+  const [values, bind] = useForm({ id: "", secret: "", token: "" });
+  const [error, setError] = useState<unknown>();
+  const [isBusy, setBusy] = useState(false);
+  const form = useRef<HTMLFormElement>(null);
+  useEffect(() => {
+    document.title = "Sign in · Squorum";
+    form.current?.querySelector("input")?.focus();
+  }, []);
+  const submit = async (event: Event) => {
+    event.preventDefault();
+    if (isBusy) return;
+    setBusy(true);
+    setError(undefined);
+    const key = {
+      accessKeyId: values.id.trim(),
+      secretAccessKey: values.secret.trim(),
+      sessionToken: values.token.trim(),
+    };
+    if (/^[\w-]+$/.test(key.accessKeyId)) await signIn(key).catch(setError);
+    else setError("An access key ID consists of letters and digits.");
+    setBusy(false);
+  };
+  return (
+    <main class="splash">
+      <img src="icon.svg" alt="" width="40" height="40" />
+      <h1>Sign in to Squorum</h1>
+      <OutageBanner />
+      {useStore(hasExpired) && (
+        <Notice tone="warning">Your session has expired. Sign in again to continue.</Notice>
+      )}
+      <form ref={form} class="panel sign-in" onSubmit={submit} aria-busy={isBusy}>
+        <Field label="Access key ID" required autocomplete="username" {...bind("id")} />
+        <Field
+          label="Secret access key"
+          required
+          isSecret
+          autocomplete="current-password"
+          {...bind("secret")}
+        />
+        <details>
+          <summary>Use temporary credentials</summary>
+          <Field
+            label="Session token"
+            isSecret
+            hint="Needed only for credentials from AssumeRole or GetSessionToken."
+            {...bind("token")}
+          />
+        </details>
+        <ErrorNotice error={error} />
+        <Button isSubmit kind="primary">
+          Sign in
+        </Button>
+      </form>
+      <p class="muted">
+        The secret key never leaves this browser. It is exchanged for a session that ends when you close the
+        tab.
+      </p>
+      {isOptional && <a href="#/">Continue without signing in</a>}
+    </main>
+  );
+}

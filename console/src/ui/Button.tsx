@@ -1,0 +1,53 @@
+import type { ComponentChildren } from "preact";
+import { Icon, type IconName } from "./Icon";
+import { notify } from "./Toasts";
+
+interface Props {
+  icon?: IconName;
+  kind?: "primary" | "danger" | "destructive" | "quiet";
+  /** The accessible name, which is required if the button has no text. */
+  label?: string;
+  isSubmit?: boolean;
+  disabled?: boolean;
+  onClick?: () => void;
+  children?: ComponentChildren;
+}
+
+export function Button({ icon, kind, label, isSubmit, disabled, onClick, children }: Props) {
+  return (
+    <button
+      type={isSubmit ? "submit" : "button"}
+      class={`button ${kind ?? ""} ${children ? "" : "square"}`}
+      aria-label={label}
+      title={children ? undefined : label}
+      disabled={disabled}
+      onClick={onClick}
+    >
+      {icon && <Icon name={icon} />}
+      {children}
+    </button>
+  );
+}
+
+async function copy(text: string): Promise<boolean> {
+  if (navigator.clipboard)
+    return navigator.clipboard.writeText(text).then(
+      () => true,
+      () => false,
+    );
+  // The Clipboard API is missing on plain HTTP.
+  const write = (event: ClipboardEvent) => {
+    event.clipboardData?.setData("text/plain", text);
+    event.preventDefault();
+  };
+  document.addEventListener("copy", write);
+  const isCopied = document.execCommand("copy");
+  document.removeEventListener("copy", write);
+  return isCopied;
+}
+
+export function CopyButton({ text, what }: { text: string; what: string }) {
+  const onClick = async () =>
+    notify((await copy(text)) ? `Copied the ${what}.` : "The browser does not allow copying.");
+  return <Button icon="copy" kind="quiet" label={`Copy the ${what}`} onClick={onClick} />;
+}

@@ -1,0 +1,135 @@
+// Modal dialogs. They are rendered outside the page, so one survives when the row that opened it disappears.
+import type { ComponentChildren, VNode } from "preact";
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import { toError } from "../api/errors";
+import { sentence } from "../lib/format";
+import { refreshAll } from "../lib/poll";
+import { Store, useStore } from "../lib/store";
+import { Button } from "./Button";
+import { Field } from "./form";
+import { Notice } from "./parts";
+import { Prose } from "./Text";
+
+const current = new Store<VNode | null>(null);
+let opener: Element | null = null;
+
+export function openDialog(dialog: VNode): void {
+  if (!current.value) opener = document.activeElement;
+  current.set(dialog);
+}
+
+export function closeDialog(): void {
+  current.set(null);
+}
+
+export function DialogHost() {
+  const dialog = useStore(current);
+  useLayoutEffect(() => {
+    if (dialog || !opener) return;
+    const target = opener.isConnected ? opener : document.querySelector("h1");
+    if (target instanceof HTMLElement) target.focus({ preventScroll: true });
+    opener = null;
+  }, [dialog]);
+  return dialog;
+}
+
+interface Props {
+  title: string;
+  isWide?: boolean;
+  children: ComponentChildren;
+}
+
+export function Dialog({ title, isWide, children }: Props) {
+  const element = useRef<HTMLDialogElement>(null);
+  useLayoutEffect(() => element.current?.showModal(), []);
+  // The focused control disappears when a dialog moves on to its next step.
+  useLayoutEffect(() => {
+    if (element.current?.contains(document.activeElement)) return;
+    element.current?.querySelector<HTMLElement>("input, textarea, select, button:enabled")?.focus();
+  });
+  return (
+    <dialog
+      ref={element}
+      class={isWide ? "roomy" : undefined}
+      aria-labelledby="dialog-title"
+      onClose={closeDialog}
+    >
+      <h2 id="dialog-title">{title}</h2>
+      {children}
+    </dialog>
+  );
+}
+
+export function ErrorNotice({ error }: { error: unknown }) {
+  if (!error) return null;
+  const { message, status } = toError(error);
+  return (
+    <Notice tone="critical">
+      <Prose value={sentence(message)} />
+      {status === 401 && (
+        <>
+          {" "}
+          <a href="#/sign-in">Sign in</a>
+        </>
+      )}
+    </Notice>
+  );
+}
+
+interface FormProps {
+  submit: string;
+  /** Marks the action as destructive. The user must type this name to confirm it. */
+  confirmName?: string;
+  /** The dialog closes when this succeeds, unless it returns "stay". */
+  onSubmit: () => Promise<unknown>;
+  cancel?: string;
+  extra?: ComponentChildren;
+  children: ComponentChildren;
+}
+
+export function DialogForm({ submit, confirmName, onSubmit, cancel = "Cancel", extra, children }: FormProps) {
+  const [typed, setTyped] = useState("");
+  const [isBusy, setBusy] = useState(false);
+  const [error, setError] = useState<unknown>();
+  const isConfirmed = confirmName === undefined || typed.trim() === confirmName;
+  const run = async (event: Event) => {
+    event.preventDefault();
+    if (isBusy || !isConfirmed) return;
+    const dialog = current.value;
+    setBusy(true);
+    setError(undefined);
+    try {
+      if ((await onSubmit()) !== "stay" && current.value === dialog) closeDialog();
+      refreshAll();
+    } catch (cause) {
+      setError(cause);
+    }
+    setBusy(false);
+  };
+  return (
+    <form onSubmit={run} aria-busy={isBusy}>
+      <div class="dialog-body">
+        {children}
+        {confirmName !== undefined && (
+          <Field label={`Type ${confirmName} to confirm`} value={typed} onChange={setTyped} />
+        )}
+      </div>
+      <div class="dialog-footer">
+        <ErrorNotice error={error} />
+        {extra}
+        <Button onClick={closeDialog}>{cancel}</Button>
+        <Button isSubmit kind={confirmName === undefined ? "primary" : "destructive"} disabled={!isConfirmed}>
+          {submit}
+        </Button>
+      </div>
+    </form>
+  );
+}
+
+export function FormDialog({ title, isWide, ...form }: Props & FormProps) {
+  return (
+    <Dialog title={title} isWide={isWide}>
+      <DialogForm {...form} />
+    </Dialog>
+  );
+}

@@ -1,0 +1,65 @@
+import { Button } from "./Button";
+
+export interface Row {
+  name: string;
+  value: string;
+  type?: string;
+}
+
+/** Returns the rows that are not blank. Throws if a name occurs twice. */
+export function uniqueRows<T extends Row>(rows: T[]): T[] {
+  const filled = rows.filter((row) => row.name || row.value);
+  const repeated = filled.find((row, index) => filled.findIndex((other) => other.name === row.name) < index);
+  if (repeated) throw new Error(`The name "${repeated.name}" is used more than once.`);
+  return filled;
+}
+
+interface Props<T> {
+  noun: string;
+  limit: number;
+  rows: T[];
+  blank: T;
+  onChange: (rows: T[]) => void;
+}
+
+/** Edits tags or message attributes. A value that the user does not touch is preserved exactly. */
+export function RowsEditor<T extends Row>({ noun, limit, rows, blank, onChange }: Props<T>) {
+  const bind = (row: T, index: number, part: keyof Row) => ({
+    "aria-label": `${noun} ${index + 1} ${part}`,
+    value: row[part],
+    onInput: (event: { currentTarget: { value: string } }) =>
+      onChange(rows.with(index, { ...row, [part]: event.currentTarget.value })),
+  });
+  return (
+    <fieldset class="rows">
+      <legend>{noun}s</legend>
+      {rows.map((row, index) => (
+        <div key={index}>
+          <input type="text" placeholder="Name" spellcheck={false} {...bind(row, index, "name")} />
+          {row.type && (
+            <select {...bind(row, index, "type")}>
+              {[...new Set(["String", "Number", "Binary", row.type])].map((type) => (
+                <option key={type}>{type}</option>
+              ))}
+            </select>
+          )}
+          <input
+            type="text"
+            placeholder={row.type?.startsWith("Binary") ? "Base64" : "Value"}
+            spellcheck={false}
+            {...bind(row, index, "value")}
+          />
+          <Button
+            icon="close"
+            kind="quiet"
+            label={`Remove ${noun.toLowerCase()} ${index + 1}`}
+            onClick={() => onChange(rows.toSpliced(index, 1))}
+          />
+        </div>
+      ))}
+      <Button icon="plus" disabled={rows.length >= limit} onClick={() => onChange([...rows, blank])}>
+        Add {noun.toLowerCase()}
+      </Button>
+    </fieldset>
+  );
+}

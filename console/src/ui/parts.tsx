@@ -1,0 +1,133 @@
+// Small presentational elements that every page uses.
+import type { ComponentChildren } from "preact";
+import { useEffect } from "preact/hooks";
+import { count } from "../lib/format";
+import { parseArn, scopeLabel } from "../lib/resource";
+import { href, queueHref, topicHref } from "../lib/routes";
+import { Icon, type IconName } from "./Icon";
+import { Text } from "./Text";
+
+export type Tone = "good" | "info" | "warning" | "critical";
+type Children = { children?: ComponentChildren };
+
+export function Badge({ tone, children }: { tone?: Tone } & Children) {
+  return <span class={`badge ${tone ?? ""}`}>{children}</span>;
+}
+
+export function Notice({ tone, children }: { tone: Tone } & Children) {
+  return (
+    <div class={`notice ${tone}`} role={tone === "critical" ? "alert" : undefined}>
+      <Icon name={tone} />
+      <div>{children}</div>
+    </div>
+  );
+}
+
+export function Empty({ icon = "inbox", title, children }: { icon?: IconName; title: string } & Children) {
+  return (
+    <div class="empty">
+      <Icon name={icon} />
+      <p class="empty-title">{title}</p>
+      {children && <div>{children}</div>}
+    </div>
+  );
+}
+
+export function Count({ value }: { value: number }) {
+  return <span class={value ? undefined : "zero"}>{count(value)}</span>;
+}
+
+export function Stats({ items }: { items: [label: string, value: string, unit?: string][] }) {
+  return (
+    <dl class="stats">
+      {items.map(([label, value, unit]) => (
+        <div key={label}>
+          <dt>{label}</dt>
+          <dd>
+            {value}
+            {unit && <small>{unit}</small>}
+          </dd>
+        </div>
+      ))}
+    </dl>
+  );
+}
+
+export type Fact = [label: string, value: ComponentChildren];
+
+/** Shows labelled values. Those that are missing or false are left out. */
+export function Facts({ items }: { items: Fact[] }) {
+  return (
+    <dl class="facts">
+      {items
+        .filter(([, value]) => value != null && value !== false)
+        .map(([label, value]) => (
+          <div key={label}>
+            <dt>
+              <Text value={label} />
+            </dt>
+            <dd>{typeof value === "string" ? <Text value={value} /> : value}</dd>
+          </div>
+        ))}
+    </dl>
+  );
+}
+
+interface HeaderProps extends Children {
+  title: string;
+  parent?: [label: string, href: string];
+  badges?: ComponentChildren;
+  detail?: ComponentChildren;
+}
+
+export function PageHeader({ title, parent, badges, detail, children }: HeaderProps) {
+  useEffect(() => {
+    document.title = `${title} · Squorum`;
+  }, [title]);
+  return (
+    <div class="page-header">
+      <div>
+        <div class="page-title">
+          {parent && (
+            <>
+              <a href={parent[1]}>{parent[0]}</a>
+              <Icon name="right" />
+            </>
+          )}
+          <h1 tabIndex={-1}>
+            <Text value={title} />
+          </h1>
+          {badges}
+        </div>
+        {detail && <div class="page-detail">{detail}</div>}
+      </div>
+      <div class="actions">{children}</div>
+    </div>
+  );
+}
+
+/** Links to the queue, topic or function that an ARN names. Anything else is shown as text. */
+export function ArnLink({ arn }: { arn: string }) {
+  const resource = parseArn(arn);
+  if (!/^arn:aws:(sqs|sns|lambda):[\w:.$-]+$/.test(arn)) return <Text value={arn} />;
+  if (resource.service === "lambda") {
+    const name = arn.split(":").slice(6);
+    return (
+      <a class="resource" href={href("functions", { search: name[0] })}>
+        <Icon name="function" />
+        {name.join(":")}
+      </a>
+    );
+  }
+  const isQueue = resource.service === "sqs";
+  const scope = scopeLabel(resource);
+  return (
+    <a class="resource" href={isQueue ? queueHref(resource) : topicHref(resource)}>
+      <Icon name={isQueue ? "queue" : "topic"} />
+      <span>
+        {resource.name}
+        {scope && <small> {scope}</small>}
+      </span>
+    </a>
+  );
+}
