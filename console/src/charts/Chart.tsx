@@ -19,7 +19,11 @@ export function Chart({ title, times, series, format, tick, steps }: ChartProps)
   const frame = useRef<HTMLDivElement>(null);
   const plot = useRef<uPlot | null>(null);
   const [hovered, setHovered] = useState<number | null>(null);
-  const data: uPlot.AlignedData = [times, ...series.map(([, values]) => values)];
+  // A secondary series that is always zero would only hide the axis and the first series.
+  const drawn = series.map(([, values], index) =>
+    index === 0 || values.some(Boolean) ? values : values.map(() => null),
+  );
+  const data: uPlot.AlignedData = [times, ...drawn];
   const currentTheme = useStore(theme);
 
   // Only a new theme requires a new chart.

@@ -24,6 +24,14 @@ function fade(color: string): uPlot.Series.Fill {
   };
 }
 
+/** A label is left out if the right edge would cut it off. */
+const timeLabels: uPlot.Axis.DynamicValues = (plot, ticks, _axis, _space, step) => {
+  const width = plot.bbox.width / uPlot.pxRatio;
+  return ticks.map((ms) =>
+    plot.valToPos(ms, "x") > width - 10 ? "" : clock(ms).slice(0, step < 60_000 ? 8 : 5),
+  );
+};
+
 export function chartOptions(
   look: Look,
   width: number,
@@ -46,13 +54,12 @@ export function chartOptions(
         size: 26,
         space: 80,
         grid: { show: false },
-        values: (_plot, ticks, _axis, _space, step) =>
-          ticks.map((ms) => clock(ms).slice(0, step < 60_000 ? 8 : 5)),
+        values: timeLabels,
       },
       {
         ...axis,
         size: 52,
-        space: 32,
+        space: 28,
         incrs: look.steps,
         grid: { stroke: look.grid, width: 1 },
         values: (_plot, ticks) => ticks.map(look.tick),

@@ -1,14 +1,16 @@
+import { admin } from "../api/admin";
 import { login } from "../api/login";
 import { signOut } from "../api/session";
 import type { ClusterStatus, Session } from "../api/types";
-import { capitalize } from "../lib/format";
-import type { Polled } from "../lib/poll";
+import { capitalize, count } from "../lib/format";
+import { type Polled, SLOW_MS, usePoll } from "../lib/poll";
 import type { Route } from "../lib/routes";
 import { useStore } from "../lib/store";
 import { theme, toggleTheme } from "../lib/theme";
 import { HEALTH_TONES } from "../pages/cluster/Health";
 import { Button } from "../ui/Button";
 import { Icon, type IconName } from "../ui/Icon";
+import { Badge } from "../ui/parts";
 import { Text } from "../ui/Text";
 
 const LINKS: [label: string, href: string, icon: IconName, pages: Route["page"][]][] = [
@@ -18,6 +20,27 @@ const LINKS: [label: string, href: string, icon: IconName, pages: Route["page"][
   ["Functions", "#/functions", "function", ["functions"]],
   ["Cluster", "#/cluster", "cluster", ["cluster"]],
 ];
+
+function Totals() {
+  const { data, error } = usePoll((signal) => admin.queues({ limit: 1 }, signal), SLOW_MS);
+  if (!data?.totals || error) return null;
+  const { visible, in_flight, delayed } = data.totals;
+  const totals = { Visible: visible, "In flight": in_flight, Delayed: delayed };
+  return (
+    <dl class="totals">
+      {Object.entries(totals).map(([label, value]) => (
+        <div key={label}>
+          <dt>{label}</dt>
+          <dd>{count(value)}</dd>
+        </div>
+      ))}
+      <div>
+        <dt>Queues with problems</dt>
+        <dd>{data.problem_count ? <Badge tone="warning">{count(data.problem_count)}</Badge> : 0}</dd>
+      </div>
+    </dl>
+  );
+}
 
 function Account({ session }: { session: Session }) {
   if (useStore(login)) {
@@ -65,6 +88,7 @@ export function Sidebar({
           </a>
         ))}
       </nav>
+      {page !== "overview" && <Totals />}
       <div class="node">
         {health && <span class={`state ${HEALTH_TONES[health]}`}>{capitalize(health)}</span>}
         <small>

@@ -16,21 +16,26 @@ export function Text({ value, isMultiline }: { value: string; isMultiline?: bool
   );
 }
 
-/** Shows a sentence from the node, in which commands are enclosed in backticks. */
+const UUID = /(?<=message )[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}(?![^`]*`)/g;
+
+/** Shows a sentence from the node. Message IDs, and commands in backticks, are set as code. */
 export function Prose({ value }: { value: string }) {
   return (
     <>
-      {value.split(/`([^`]+)`/).map((part, index) =>
-        index % 2 ? (
-          <code>
-            <Text value={part} />
-          </code>
-        ) : (
-          <bdi dir="ltr">
-            <Text value={part} isMultiline />
-          </bdi>
-        ),
-      )}
+      {value
+        .replace(UUID, "`$&`")
+        .split(/`([^`]+)`/)
+        .map((part, index) =>
+          index % 2 ? (
+            <code>
+              <Text value={part} />
+            </code>
+          ) : (
+            <bdi dir="ltr">
+              <Text value={part} isMultiline />
+            </bdi>
+          ),
+        )}
     </>
   );
 }

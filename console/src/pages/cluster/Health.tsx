@@ -14,6 +14,8 @@ export const HEALTH_TONES: Record<ClusterHealth, Tone> = {
 
 function summary({ nodes, groups }: ClusterStatus): string {
   if (nodes.length === 0) return "This node has not joined its cluster yet.";
+  if (nodes.length === 1 && groups.every((group) => group.leader))
+    return "The only node is up, and every shard has a leader.";
   const alive = nodes.filter((node) => node.state === "alive").length;
   const leaderless = groups.filter((group) => !group.leader).length;
   const leaders = leaderless

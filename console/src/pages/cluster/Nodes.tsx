@@ -58,12 +58,20 @@ export function Nodes({ status }: { status: ClusterStatus }) {
             <Text value={node.name ?? node.id} />
           </b>{" "}
           {node.id === status.this_node && <Badge>this node</Badge>}
-          <small class="below mono">{node.id}</small>
+          <small class="below mono wide">{node.id}</small>
         </>
       ),
     },
     { title: "State", cell: (node) => <State node={node} /> },
-    { title: "Address", class: "widest mono", cell: (node) => <Text value={node.address} /> },
+    {
+      title: "Address",
+      class: "widest",
+      cell: (node) => (
+        <span class="mono">
+          <Text value={node.address || NONE} />
+        </span>
+      ),
+    },
     { title: "Version", class: "wide", cell: (node) => <Text value={node.version ?? NONE} /> },
     { title: "Leads", class: "number wide", cell: (node) => <Count value={node.leader_count} /> },
     { title: "Largest lag", class: "number wide", cell: lag },

@@ -98,7 +98,11 @@ export function OverviewPage({ status }: { status: Polled<ClusterStatus> }) {
       <PageHeader title="Overview" badges={<Stale source={queues} />} />
       <Health status={status} />
       <Totals list={queues.data} />
-      {!isEmpty && <HistoryCharts source={history} />}
+      {!isEmpty && (
+        <div class="secondary">
+          <HistoryCharts source={history} />
+        </div>
+      )}
       <Problems isRestricted={status.error?.isDenied ?? false} />
       <Panel title="Busiest queues" source={queues} actions={<a href="#/queues">View all queues</a>}>
         <Loaded source={queues}>
