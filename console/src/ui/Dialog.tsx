@@ -41,7 +41,10 @@ interface Props {
 
 export function Dialog({ title, isWide, children }: Props) {
   const element = useRef<HTMLDialogElement>(null);
-  useLayoutEffect(() => element.current?.showModal(), []);
+  useLayoutEffect(() => {
+    for (const editor of element.current?.querySelectorAll("textarea") ?? []) editor.setSelectionRange(0, 0);
+    element.current?.showModal();
+  }, []);
   // The focused control disappears when a dialog moves on to its next step.
   useLayoutEffect(() => {
     if (element.current?.contains(document.activeElement)) return;

@@ -14,15 +14,16 @@ import { actionJob } from "./jobs";
 const FIFO_RULE = "In a FIFO queue, a message is skipped if an earlier message of its group remains.";
 
 function useInFlightOption(messages: Message[]) {
-  const [include_in_flight, setIncluded] = useState(false);
   const inFlight = messages.filter((message) => message.State === "in-flight").length;
+  // A user who chose only messages in flight, such as a poison message, evidently means to include them.
+  const [include_in_flight, setIncluded] = useState(inFlight === messages.length);
   const known = inFlight
     ? `${plural(inFlight, "of these messages was", "of these messages were")} in flight when listed. `
     : "";
   const control = (
     <Check
       label="Include messages in flight"
-      hint={`${known}They are skipped by default, because a consumer may be processing them.`}
+      hint={`${known}A consumer may still be processing such a message.`}
       value={include_in_flight}
       onChange={setIncluded}
     />
@@ -38,7 +39,7 @@ export function DeleteForm({ queue, messages, scope, start }: FormProps) {
       confirmName={queue.name}
       onSubmit={async () => start(actionJob(queue, "delete", messages, options), "Deleted")}
     >
-      <p>Deleted messages cannot be recovered. {isFifo(queue) && FIFO_RULE}</p>
+      <p>Deleted messages cannot be recovered.</p>
       {scope}
       {control}
     </DialogForm>

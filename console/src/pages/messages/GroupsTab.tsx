@@ -52,7 +52,7 @@ function columnsOf(queue: Resource): Column<MessageGroup>[] {
         ),
     },
     {
-      title: "Its receives",
+      title: "Receives",
       class: "number wide",
       cell: (group) => <Count value={group.head_receive_count} />,
     },

@@ -10,6 +10,14 @@ import { Text } from "../../ui/Text";
 
 type View = "formatted" | "envelope" | "raw";
 
+const LABELS: Record<string, string> = {
+  SenderId: "Sender",
+  MessageGroupId: "Group",
+  MessageDeduplicationId: "Deduplication ID",
+  SequenceNumber: "Sequence number",
+  AWSTraceHeader: "Trace header",
+};
+
 function systemFacts(message: Message): Fact[] {
   const {
     SentTimestamp,
@@ -31,7 +39,7 @@ function systemFacts(message: Message): Fact[] {
     ["Receives", ApproximateReceiveCount ?? "0"],
     ["Visible at", time(message.VisibleAt)],
     ["Source queue", DeadLetterQueueSourceArn && <ArnLink key="source" arn={DeadLetterQueueSourceArn} />],
-    ...Object.entries(others),
+    ...Object.entries(others).map(([name, value]): Fact => [LABELS[name] ?? name, value]),
   ];
 }
 

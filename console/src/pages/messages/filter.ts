@@ -55,5 +55,5 @@ export function describe(filter: Filter): string {
     ...(filter.state === "all" ? [] : [`state is ${filter.state.replace("-", " ")}`]),
     ...criteria(filter),
   ];
-  return parts.join(", ") || "none (every message)";
+  return parts.join(", ") || "None";
 }
