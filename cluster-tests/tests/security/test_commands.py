@@ -115,7 +115,7 @@ def test_user_gets_a_key_another_one_and_goes(commands):
 def test_mistyped_grants_make_no_user(commands):
     for action, pattern, right in (
         ("SendMesage", "orders", "SendMessage"),
-        ("SendMessage", "arn:aws:sqs:us-east-1:000000000000:orders", "orders-*"),
+        ("SendMessage", "arn:aws:sns:us-east-1:000000000000:orders", "orders-*"),
     ):
         add = ("user", "add", "ana", "--allow", action, "--queue", pattern)
         assert right in commands.run(*add, code=2)

@@ -206,7 +206,7 @@ impl AdminClient {
     /// If the AWS profile specifies a role, we have to call STS to assume that role. The admin port
     /// does not serve the STS API, so we use the configured STS endpoint. If none is configured, we
     /// send the request to the default SQS port on the same host.
-    fn signer(&self) -> Result<Option<Signer>, CredentialsError> {
+    pub(crate) fn signer(&self) -> Result<Option<Signer>, CredentialsError> {
         let sts = configured_sts().unwrap_or_else(|| Address {
             port: SQS_PORT_DEFAULT,
             ..self.address().clone()

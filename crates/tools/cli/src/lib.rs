@@ -18,6 +18,7 @@ mod output;
 mod owner;
 mod policy;
 mod queue;
+pub mod reference;
 mod secure;
 mod status;
 pub mod table;

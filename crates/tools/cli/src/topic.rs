@@ -4,11 +4,11 @@ use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
 use squorum_admin_api::topics::{SubscriptionProblem, TopicDetails, TopicList};
-use squorum_types::{AccountId, Region};
 
 use crate::client::{AdminClient, RequestError, TIMEOUT, percent_encode};
 use crate::function::{last_error, oldest_age};
 use crate::output::{Output, OutputArguments, json_line, print_result, render};
+use crate::reference::TopicNameArguments;
 use crate::table;
 
 /// Maximum number of pages to fetch. Each page contains up to 100 topics.
@@ -31,21 +31,7 @@ enum TopicCommand {
     /// List topics, starting with any that have failing subscriptions
     List,
     /// Show a topic's subscriptions and any delivery problems
-    Show(ShowArguments),
-}
-
-#[derive(Debug, Args)]
-struct ShowArguments {
-    /// Name of the topic
-    name: String,
-
-    /// Account that owns the topic
-    #[arg(long, value_name = "ID", default_value = AccountId::DEFAULT)]
-    account: String,
-
-    /// Region of the topic
-    #[arg(long, value_name = "NAME", default_value = Region::DEFAULT)]
-    region: String,
+    Show(TopicNameArguments),
 }
 
 pub(crate) fn run(arguments: &TopicArguments) -> ExitCode {
@@ -92,21 +78,13 @@ fn topics_table(all: &TopicList) -> String {
 
 fn show(
     admin: &AdminClient,
-    arguments: &ShowArguments,
+    arguments: &TopicNameArguments,
     output: Output,
 ) -> Result<String, RequestError> {
-    let ShowArguments {
-        name,
-        account,
-        region,
-    } = arguments;
-    let path = format!(
-        "/topics/{}/{}?region={}",
-        percent_encode(account),
-        percent_encode(name),
-        percent_encode(region)
-    );
-    let topic: TopicDetails = admin.get(&path, TIMEOUT)?;
+    let (topic, scope): (TopicDetails, _) = arguments.inspect(admin, |topic| {
+        let scope = format!(":{}:{}:", topic.region, topic.account);
+        Ok((admin.get(&topic.path(""), TIMEOUT)?, scope))
+    })?;
     match output {
         Output::Json => json_line(&topic).map_err(RequestError::other),
         Output::Text if topic.subscriptions.is_empty() => {
@@ -114,7 +92,6 @@ fn show(
         }
         Output::Text => Ok(render(&topic, |topic| {
             // Queues in the topic's own account and region are shown by name instead of by ARN.
-            let scope = format!(":{region}:{account}:");
             let shorten = |arn: &str| arn.rsplit(&scope).next().unwrap_or(arn).to_owned();
             let tables = [
                 queues_table(topic, &shorten),

@@ -5,16 +5,20 @@ use std::process::ExitCode;
 use clap::{ArgGroup, Args};
 use squorum_admin_api::access::Authentication;
 use squorum_admin_api::policy::{DecidingStatement, Decision, Explanation};
-use squorum_types::{AccountId, Region};
+use squorum_types::AccountId;
 
 use crate::client::{AdminClient, RequestError, TIMEOUT, percent_encode};
 use crate::output::{Output, OutputArguments, complain, render, say};
+use crate::reference::{Kind, ScopeArguments};
 
 /// The exit code when the request could not be evaluated.
 const EXIT_ERROR: u8 = 2;
 
 #[derive(Debug, Args)]
 #[command(
+    mut_arg("account", |argument| argument.help(
+        "Account of the queue or topic, and of the user or role [default: 000000000000]"
+    )),
     group = ArgGroup::new("caller").required(true),
     after_help = "The exit code is 0 if the request is allowed, 1 if it is denied, and 2 if it could not be \
         evaluated."
@@ -40,21 +44,16 @@ pub(super) struct ExplainArguments {
     #[arg(long)]
     action: String,
 
-    /// Queue that the action applies to
-    #[arg(long, value_name = "NAME")]
+    /// Name, URL or ARN of the queue that the action applies to
+    #[arg(long, value_name = "QUEUE")]
     queue: Option<String>,
 
-    /// Topic that the action applies to
-    #[arg(long, value_name = "NAME", conflicts_with = "queue")]
+    /// Name or ARN of the topic that the action applies to
+    #[arg(long, value_name = "TOPIC", conflicts_with = "queue")]
     topic: Option<String>,
 
-    /// Account of the queue or topic, and of the user or role
-    #[arg(long, value_name = "ID", default_value = AccountId::DEFAULT)]
-    account: String,
-
-    /// Region of the queue or topic
-    #[arg(long, value_name = "NAME", default_value = Region::DEFAULT)]
-    region: String,
+    #[command(flatten)]
+    scope: ScopeArguments,
 
     /// Set a condition key, such as aws:SourceIp=192.0.2.7 (can be repeated)
     #[arg(long = "set", value_name = "KEY=VALUE", value_parser = parse_condition_key)]
@@ -82,7 +81,7 @@ pub(super) fn run(admin: &AdminClient, arguments: &ExplainArguments) -> ExitCode
 }
 
 fn explain(admin: &AdminClient, arguments: &ExplainArguments) -> Result<Decision, RequestError> {
-    let response = admin.get_raw(&path(arguments), TIMEOUT)?;
+    let response = admin.get_raw(&path(arguments)?, TIMEOUT)?;
     let explanation: Explanation = admin.parse(&response)?;
     let text = match arguments.format.output {
         Output::Text => render(&explanation, format),
@@ -92,19 +91,40 @@ fn explain(admin: &AdminClient, arguments: &ExplainArguments) -> Result<Decision
     Ok(explanation.decision)
 }
 
-fn path(arguments: &ExplainArguments) -> String {
+/// Returns the query parameters that select the account, the region and the queue or topic.
+fn resource_parameters(arguments: &ExplainArguments) -> Result<String, RequestError> {
+    let ScopeArguments { account, region } = &arguments.scope;
+    let (mut account, mut region) = (account.clone(), region.clone());
+    let mut resource = String::new();
+    for (kind, text) in [
+        (Kind::Queue, &arguments.queue),
+        (Kind::Topic, &arguments.topic),
+    ] {
+        if let Some(text) = text {
+            let reference = arguments.scope.parse(kind, text)?;
+            account = reference.account.map(|it| it.to_string());
+            region = reference.region.map(|it| it.to_string());
+            resource = format!("&{kind}={}", reference.name);
+        }
+    }
+    let region = region.unwrap_or_else(|| crate::credentials::region().to_string());
+    Ok(format!(
+        "account={}&region={}{resource}",
+        percent_encode(account.as_deref().unwrap_or(AccountId::DEFAULT)),
+        percent_encode(&region)
+    ))
+}
+
+fn path(arguments: &ExplainArguments) -> Result<String, RequestError> {
     let mut path = format!(
-        "/policy/explain?action={}&account={}&region={}",
+        "/policy/explain?action={}&{}",
         percent_encode(&arguments.action),
-        percent_encode(&arguments.account),
-        percent_encode(&arguments.region)
+        resource_parameters(arguments)?
     );
     let optional = [
         ("user", &arguments.user),
         ("role", &arguments.role),
         ("access-key", &arguments.access_key),
-        ("queue", &arguments.queue),
-        ("topic", &arguments.topic),
     ];
     for (name, value) in optional {
         if let Some(value) = value {
@@ -117,7 +137,7 @@ fn path(arguments: &ExplainArguments) -> String {
     for (name, value) in &arguments.keys {
         path += &format!("&set.{}={}", percent_encode(name), percent_encode(value));
     }
-    path
+    Ok(path)
 }
 
 fn format(explanation: &Explanation) -> String {

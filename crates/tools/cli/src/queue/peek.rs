@@ -9,6 +9,7 @@ use squorum_types::Timestamp;
 use super::{QueueNameArguments, messages_table};
 use crate::client::{AdminClient, RequestError, TIMEOUT, percent_encode};
 use crate::output::{Output, json_line, render};
+use crate::reference::Resource;
 
 /// Maximum time to spend fetching pages in search of matching messages.
 const SCAN_TIME_MAX: Duration = Duration::from_secs(60);
@@ -72,7 +73,9 @@ pub(super) fn run(
     arguments: &PeekArguments,
     output: Output,
 ) -> Result<String, RequestError> {
-    let page = fetch_messages(admin, arguments).map_err(|error| arguments.queue.explain(error))?;
+    let page = arguments
+        .queue
+        .inspect(admin, |queue| fetch_messages(admin, queue, arguments))?;
     match output {
         Output::Text => Ok(render(&page, |page| messages_table::text(page, now()))),
         Output::Json => json_line(&page).map_err(RequestError::other),
@@ -88,6 +91,7 @@ fn now() -> Timestamp {
 /// filtered search may need many pages, because most of them can be empty.
 fn fetch_messages(
     admin: &AdminClient,
+    queue: &Resource,
     arguments: &PeekArguments,
 ) -> Result<MessagesPage, RequestError> {
     let start = Instant::now();
@@ -97,7 +101,7 @@ fn fetch_messages(
     };
     loop {
         let limit = arguments.limit - result.messages.len();
-        let path = path(arguments, limit, result.next_token.as_deref());
+        let path = path(queue, arguments, limit, result.next_token.as_deref());
         let page: MessagesPage = admin.get(&path, TIMEOUT)?;
         result.messages.extend(page.messages);
         result.unreadable.extend(page.unreadable);
@@ -110,11 +114,10 @@ fn fetch_messages(
     }
 }
 
-fn path(arguments: &PeekArguments, limit: usize, token: Option<&str>) -> String {
+fn path(queue: &Resource, arguments: &PeekArguments, limit: usize, token: Option<&str>) -> String {
     let mut path = format!(
-        "{}/messages?region={}&state={}&limit={limit}",
-        arguments.queue.path(),
-        percent_encode(&arguments.queue.region),
+        "{}&state={}&limit={limit}",
+        queue.path("/messages"),
         arguments.state.name(),
     );
     let mut add = |name: &str, value: &str| {
@@ -144,11 +147,16 @@ mod tests {
 
     use super::*;
     use crate::client::tests::{http, serve};
+    use crate::reference::Kind;
 
     #[derive(Parser)]
     struct Cli {
         #[command(flatten)]
         arguments: PeekArguments,
+    }
+
+    fn jobs() -> Resource {
+        Resource::parse(Kind::Queue, "000000000000/us-east-1/jobs").unwrap()
     }
 
     fn arguments(extra: &[&str]) -> Result<PeekArguments, clap::Error> {
@@ -170,7 +178,7 @@ mod tests {
             &page(&format!("{message},{message}"), "\"C\""),
         ]);
         let extra = ["--limit", "3", "--body", "a b"];
-        let found = fetch_messages(&admin, &arguments(&extra).unwrap()).unwrap();
+        let found = fetch_messages(&admin, &jobs(), &arguments(&extra).unwrap()).unwrap();
         assert_eq!((found.messages.len(), found.scanned), (3, 15));
         assert_eq!(found.next_token.as_deref(), Some("C"));
         let prefix = "GET /queues/000000000000/jobs/messages?region=us-east-1&state=visible";
@@ -192,7 +200,7 @@ mod tests {
             ["--attribute", "MessageGroupId=g"],
         ];
         let arguments = arguments(extra.as_flattened()).unwrap();
-        let path = path(&arguments, 10, None);
+        let path = path(&jobs(), &arguments, 10, None);
         let conditions = "state=in-flight&limit=10&attribute.kind=a%3Db&attribute.MessageGroupId=g";
         assert!(path.ends_with(conditions), "{path}");
     }

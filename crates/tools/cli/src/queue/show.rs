@@ -4,7 +4,7 @@ use squorum_admin_api::queues::{Activity, QueueSummary};
 
 use super::duration::duration;
 use super::{QueueNameArguments, problem};
-use crate::client::{AdminClient, RequestError, TIMEOUT, percent_encode};
+use crate::client::{AdminClient, RequestError, TIMEOUT};
 use crate::output::{Output, count, json_line, render};
 
 pub(super) fn run(
@@ -12,10 +12,7 @@ pub(super) fn run(
     queue: &QueueNameArguments,
     output: Output,
 ) -> Result<String, RequestError> {
-    let path = format!("{}?region={}", queue.path(), percent_encode(&queue.region));
-    let queue: QueueSummary = admin
-        .get(&path, TIMEOUT)
-        .map_err(|error| queue.explain(error))?;
+    let queue: QueueSummary = queue.inspect(admin, |queue| admin.get(&queue.path(""), TIMEOUT))?;
     match output {
         Output::Text => Ok(render(&queue, format)),
         Output::Json => json_line(&queue).map_err(RequestError::other),

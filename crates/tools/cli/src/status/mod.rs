@@ -10,10 +10,10 @@ use std::time::Duration;
 use clap::Args;
 use serde::de::DeserializeOwned;
 use squorum_admin_api::status::{ClusterHealth, ClusterStatus};
-use squorum_types::{AccountId, Region};
 
 use crate::client::{AdminClient, RequestError};
 use crate::output::{Output, OutputArguments, render, write};
+use crate::reference::ScopeArguments;
 use crate::transport::CREDENTIALS_HINT;
 
 const TIMEOUT: Duration = Duration::from_secs(5);
@@ -26,6 +26,7 @@ Exit codes:
 
 #[derive(Debug, Args)]
 #[command(after_help = AFTER_HELP)]
+#[command(mut_group("ScopeArguments", |group| group.requires("queue")))]
 pub struct StatusArguments {
     #[command(flatten)]
     admin: AdminClient,
@@ -34,16 +35,13 @@ pub struct StatusArguments {
     format: OutputArguments,
 
     /// Show the shard and leader for each of this queue's partitions, instead of the cluster status
-    #[arg(long, value_name = "NAME")]
+    ///
+    /// QUEUE is a name, a URL, an ARN or ACCOUNT/REGION/NAME.
+    #[arg(long, value_name = "QUEUE")]
     queue: Option<String>,
 
-    /// Account that owns the queue
-    #[arg(long, requires = "queue", value_name = "ID", default_value = AccountId::DEFAULT)]
-    account: String,
-
-    /// Region of the queue
-    #[arg(long, requires = "queue", value_name = "NAME", default_value = Region::DEFAULT)]
-    region: String,
+    #[command(flatten)]
+    scope: ScopeArguments,
 }
 
 /// The outcome of the command. Each discriminant is the corresponding exit code.

@@ -3,36 +3,38 @@
 use squorum_admin_api::QueueLocation;
 
 use super::{Condition, StatusArguments, failure_report, get_with_body};
-use crate::client::{RequestError, percent_encode};
+use crate::client::RequestError;
 use crate::node_names::NodeNames;
-use crate::output::{Output, count, render};
+use crate::output::{Output, complain, count, render};
+use crate::reference::{Kind, Resource};
 use crate::table;
 
 pub(super) fn report(arguments: &StatusArguments, name: &str) -> (String, Condition) {
-    let StatusArguments {
-        admin,
-        account,
-        region,
-        ..
-    } = arguments;
-    let path = format!(
-        "/status/queue?name={}&account={}&region={}",
-        percent_encode(name),
-        percent_encode(account),
-        percent_encode(region)
-    );
-    match get_with_body::<QueueLocation>(admin, &path) {
-        Ok((body, queue)) => {
+    let admin = &arguments.admin;
+    let locate = |queue: &Resource| {
+        let (name, account, region) = (&queue.name, &queue.account, &queue.region);
+        let path = format!("/status/queue?name={name}&account={account}&region={region}");
+        get_with_body::<QueueLocation>(admin, &path)
+    };
+    match arguments.scope.inspect(admin, Kind::Queue, name, locate) {
+        Ok(Ok((body, queue))) => {
             let text = match arguments.format.output {
                 Output::Text => render(&queue, |queue| format(queue, &NodeNames::fetch(admin))),
                 Output::Json => body,
             };
             (text, condition(&queue))
         }
-        Err(RequestError::Rejected { status: 404, .. }) => (
-            format!("Queue {name} does not exist in account {account} and region {region}.\n"),
+        Ok(Err(queue)) => (
+            format!(
+                "Queue {} does not exist in account {} and region {}.\n",
+                queue.name, queue.account, queue.region
+            ),
             Condition::Unavailable,
         ),
+        Err(RequestError::Other(problem)) => {
+            complain(format!("squorum: {problem}"));
+            (String::new(), Condition::Unavailable)
+        }
         Err(error) => failure_report(arguments, &error),
     }
 }

@@ -139,8 +139,7 @@ fn report_for(response: &str, output: Output) -> (String, Condition) {
         admin,
         format: OutputArguments { output },
         queue: None,
-        account: String::new(),
-        region: String::new(),
+        scope: ScopeArguments::default(),
     };
     let result = report(&arguments);
     assert_eq!(server.join().unwrap(), ["GET /status HTTP/1.1"]);

@@ -26,7 +26,7 @@ pub(super) struct AddArguments {
     )]
     allow: Vec<GrantedAction>,
 
-    /// Queue name or pattern that --allow applies to, such as orders, orders-* or *
+    /// Queue or pattern that --allow applies to, such as orders, orders-*, *, a URL or an ARN
     #[arg(long, value_name = "PATTERN", requires = "allow")]
     queue: Option<QueuePattern>,
 

@@ -4,7 +4,10 @@ use std::str::FromStr;
 
 use serde_json::{Value, json};
 use squorum_policy::{QUEUE_PERMISSIONS, queue_permission};
+use squorum_types::{AccountId, Region};
 use thiserror::Error;
+
+use crate::reference::{Kind, Reference};
 
 /// Maximum length of a pattern, which equals the maximum length of a queue name.
 const PATTERN_BYTES_MAX: usize = 80;
@@ -17,7 +20,7 @@ pub(super) struct GrantedAction(String);
 pub(super) enum GrantError {
     #[error("must be * or one of these SQS actions: {}", names())]
     Action,
-    #[error("must be a queue name or a pattern such as orders-* or *.fifo, not a URL or an ARN")]
+    #[error("must be the name, URL or ARN of a queue, or a pattern such as orders-* or *.fifo")]
     Pattern,
 }
 
@@ -39,26 +42,29 @@ impl FromStr for GrantedAction {
     }
 }
 
-/// A queue name that may contain the wildcards `*` and `?`.
+/// A reference to a queue whose name may contain the wildcards `*` and `?`.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct QueuePattern(String);
+pub(super) struct QueuePattern(Reference);
 
 impl FromStr for QueuePattern {
     type Err = GrantError;
 
     fn from_str(text: &str) -> Result<QueuePattern, GrantError> {
+        let reference = Reference::parse_pattern(Kind::Queue, text);
+        let reference = reference.map_err(|_| GrantError::Pattern)?;
+        let text = reference.name.as_str();
         let stem = text.strip_suffix(".fifo").unwrap_or(text);
         let is_allowed =
             |byte: u8| byte.is_ascii_alphanumeric() || matches!(byte, b'-' | b'_' | b'*' | b'?');
         match !stem.is_empty() && text.len() <= PATTERN_BYTES_MAX && stem.bytes().all(is_allowed) {
-            true => Ok(QueuePattern(text.to_owned())),
+            true => Ok(QueuePattern(reference)),
             false => Err(GrantError::Pattern),
         }
     }
 }
 
-/// Builds a policy that allows the given actions on the account's queues whose names match
-/// `pattern`. The policy applies in every region.
+/// Builds a policy that allows the given actions on the queues that match `pattern`. Unless the
+/// pattern specifies otherwise, the policy applies to the given account in every region.
 pub(super) fn policy(actions: &[GrantedAction], pattern: &QueuePattern, account: &str) -> Value {
     // `ListQueues` does not apply to a particular queue, so it needs a separate statement that is
     // not restricted by the pattern.
@@ -66,15 +72,18 @@ pub(super) fn policy(actions: &[GrantedAction], pattern: &QueuePattern, account:
         .iter()
         .map(|GrantedAction(action)| action.as_str())
         .partition(|action| *action == "sqs:ListQueues");
-    let statement = |sid: &str, actions: Vec<&str>, names: &str| {
-        let resource = format!("arn:*:sqs:*:{account}:{names}");
+    let QueuePattern(queues) = pattern;
+    let region = queues.region.as_ref().map_or("*", Region::as_str);
+    let owner = queues.account.as_ref().map_or(account, AccountId::as_str);
+    let statement = |sid: &str, actions: Vec<&str>, account: &str, names: &str| {
+        let resource = format!("arn:*:sqs:{region}:{account}:{names}");
         (!actions.is_empty()).then(
             || json!({"Sid": sid, "Effect": "Allow", "Action": actions, "Resource": resource}),
         )
     };
     let statements = [
-        statement("Queues", others, &pattern.0),
-        statement("List", lists, "*"),
+        statement("Queues", others, owner, &queues.name),
+        statement("List", lists, account, "*"),
     ];
     let statements: Vec<Value> = statements.into_iter().flatten().collect();
     json!({"Version": "2012-10-17", "Statement": statements})
@@ -108,13 +117,20 @@ mod tests {
         for invalid in [
             "",
             ".fifo",
-            "arn:aws:sqs:us-east-1:000000000000:orders",
-            "http://localhost:9324/000000000000/orders",
+            "arn:aws:sns:us-east-1:000000000000:orders",
             "${aws:username}",
             "a b",
         ] {
             assert!(invalid.parse::<QueuePattern>().is_err(), "{invalid}");
         }
+    }
+
+    #[test]
+    fn an_arn_limits_the_grant_to_its_account_and_region() {
+        let pattern = "arn:aws:sqs:eu-west-1:111122223333:a-*".parse().unwrap();
+        let document = policy(&["*".parse().unwrap()], &pattern, "000000000000");
+        let resource = &document["Statement"][0]["Resource"];
+        assert_eq!(resource, "arn:*:sqs:eu-west-1:111122223333:a-*");
     }
 
     /// Checks the policy with the same evaluator that authorizes real requests.

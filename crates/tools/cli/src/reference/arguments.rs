@@ -1,0 +1,150 @@
+//! The arguments that identify a queue or a topic.
+
+use std::fmt::Display;
+
+use clap::Args;
+use squorum_types::{AccountId, Region};
+
+use super::{Kind, Reference, Resource, defaults};
+use crate::client::{AdminClient, RequestError};
+use crate::output::complain;
+
+#[derive(Debug, Args)]
+pub(crate) struct QueueNameArguments {
+    /// Name, URL or ARN of the queue, or ACCOUNT/REGION/NAME
+    queue: String,
+
+    #[command(flatten)]
+    scope: ScopeArguments,
+}
+
+impl QueueNameArguments {
+    /// See [`ScopeArguments::inspect`].
+    pub(crate) fn inspect<T>(
+        &self,
+        admin: &AdminClient,
+        read: impl Fn(&Resource) -> Result<T, RequestError>,
+    ) -> Result<T, RequestError> {
+        let result = self.scope.inspect(admin, Kind::Queue, &self.queue, read)?;
+        result.map_err(|queue| queue.missing(admin))
+    }
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct TopicNameArguments {
+    /// Name or ARN of the topic, or ACCOUNT/REGION/NAME
+    topic: String,
+
+    #[command(flatten)]
+    scope: ScopeArguments,
+}
+
+impl TopicNameArguments {
+    /// See [`ScopeArguments::inspect`].
+    pub(crate) fn inspect<T>(
+        &self,
+        admin: &AdminClient,
+        read: impl Fn(&Resource) -> Result<T, RequestError>,
+    ) -> Result<T, RequestError> {
+        let result = self.scope.inspect(admin, Kind::Topic, &self.topic, read)?;
+        result.map_err(|topic| topic.missing(admin))
+    }
+}
+
+/// The flags that supply the parts that a name leaves out.
+#[derive(Debug, Default, Args)]
+pub(crate) struct ScopeArguments {
+    /// Account that owns the resource [default: the account of your access key, or 000000000000]
+    #[arg(long, value_name = "ID")]
+    pub(crate) account: Option<String>,
+
+    /// Region of the resource [default: AWS_REGION, AWS_DEFAULT_REGION, the profile's region, or
+    /// us-east-1]
+    #[arg(long, value_name = "NAME")]
+    pub(crate) region: Option<String>,
+}
+
+impl ScopeArguments {
+    /// Parses `text`, and adds the account and region from the flags.
+    pub(crate) fn parse(&self, kind: Kind, text: &str) -> Result<Reference, RequestError> {
+        let mut reference = Reference::parse(kind, text).map_err(RequestError::other)?;
+        if let Some(flag) = &self.account {
+            let account = AccountId::parse(flag).ok_or("must consist of 12 digits");
+            merge(&mut reference.account, account, "account", flag)?;
+        }
+        if let Some(flag) = &self.region {
+            let region = Region::parse(flag).ok_or("must be a name such as us-east-1");
+            merge(&mut reference.region, region, "region", flag)?;
+        }
+        Ok(reference)
+    }
+
+    /// Like [`parse`](Self::parse), but also fills in the user's account and region.
+    pub(crate) fn resolve(
+        &self,
+        admin: &AdminClient,
+        kind: Kind,
+        text: &str,
+    ) -> Result<Resource, RequestError> {
+        let reference = self.parse(kind, text)?;
+        let own_account = defaults::account(admin)?;
+        Ok(Resource {
+            kind,
+            account: reference.account.unwrap_or(own_account),
+            region: reference.region.unwrap_or_else(defaults::region),
+            name: reference.name,
+        })
+    }
+
+    /// Runs a request that changes nothing. The inner error is the resource that does not exist.
+    ///
+    /// If the user's account and region have no such resource, this tries the default account and
+    /// region, because nodes and earlier releases use a bare name for the resources there.
+    pub(crate) fn inspect<T>(
+        &self,
+        admin: &AdminClient,
+        kind: Kind,
+        text: &str,
+        read: impl Fn(&Resource) -> Result<T, RequestError>,
+    ) -> Result<Result<T, Resource>, RequestError> {
+        let resource = self.resolve(admin, kind, text)?;
+        match read(&resource) {
+            Err(RequestError::Rejected { status: 404, .. }) => {}
+            result => return result.map(Ok),
+        }
+        let reference = self.parse(kind, text)?;
+        let fallback = Resource {
+            account: reference.account.unwrap_or_default(),
+            region: reference.region.unwrap_or_default(),
+            ..resource.clone()
+        };
+        let found = (fallback != resource).then(|| read(&fallback).ok());
+        let found = found.flatten().inspect(|_| {
+            complain(format!(
+                "Showing {fallback}, because there is no such {kind} in account {} and region {}.",
+                resource.account, resource.region
+            ));
+        });
+        Ok(found.ok_or(resource))
+    }
+}
+
+/// Sets a part of a reference from a flag, unless the two contradict each other.
+fn merge<T: PartialEq + Display>(
+    part: &mut Option<T>,
+    parsed: Result<T, &str>,
+    name: &str,
+    flag: &str,
+) -> Result<(), RequestError> {
+    let problem = match (parsed, part.as_ref()) {
+        (Err(rule), _) => format!("--{name} {rule}, but it is {flag:?}"),
+        (Ok(value), Some(named)) if value != *named => format!(
+            "--{name} is {value}, but the name specifies the {name} {named}; remove --{name}"
+        ),
+        (Ok(value), _) => {
+            *part = Some(value);
+            return Ok(());
+        }
+    };
+    Err(RequestError::Other(problem))
+}
