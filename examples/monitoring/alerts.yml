@@ -142,6 +142,66 @@ groups:
           summary: "A message from topic {{ $labels.topic }} has been waiting for {{ $value | humanizeDuration }}"
           description: "A subscribed URL or function is failing or too slow. Run `squorum topic show {{ $labels.topic }}` to see the backlog of each subscription."
 
+  # The nodes diagnose these problems themselves, so the rules fire without further delay. The value of
+  # each series is the time at which the problem began.
+  - name: squorum-problems
+    rules:
+      - alert: SquorumPoisonMessage
+        expr: min by (account, region, queue) (squorum_queue_problem_start_time_seconds{problem="poison-message"})
+        labels:
+          severity: critical
+        annotations:
+          summary: "A message in {{ $labels.queue }} has been failing since {{ $value | humanizeTimestamp }}"
+          description: "Consumers keep receiving the message without deleting it, and no dead-letter queue takes it. Fix the consumer or delete the message. Run `squorum queue show {{ $labels.account }}/{{ $labels.region }}/{{ $labels.queue }}` for details."
+
+      - alert: SquorumHungConsumer
+        expr: min by (account, region, queue) (squorum_queue_problem_start_time_seconds{problem="hung-consumer"})
+        labels:
+          severity: warning
+        annotations:
+          summary: "The consumers of {{ $labels.queue }} have been holding messages since {{ $value | humanizeTimestamp }}"
+          description: "Messages are in flight, but none are being deleted. Restart the consumer and release its messages. Run `squorum queue show {{ $labels.account }}/{{ $labels.region }}/{{ $labels.queue }}` for details."
+
+      - alert: SquorumMessagesExpiring
+        expr: min by (account, region, queue) (squorum_queue_problem_start_time_seconds{problem="expiring-messages"})
+        labels:
+          severity: critical
+        annotations:
+          summary: "Messages in {{ $labels.queue }} have been expiring or about to expire since {{ $value | humanizeTimestamp }}"
+          description: "The messages are not processed within the retention period. Add consumers, or increase MessageRetentionPeriod. Run `squorum queue show {{ $labels.account }}/{{ $labels.region }}/{{ $labels.queue }}` for details."
+
+      - alert: SquorumGroupBlocked
+        expr: min by (account, region, queue, group) (squorum_queue_problem_start_time_seconds{problem="blocked-group"})
+        labels:
+          severity: critical
+        annotations:
+          summary: "The group {{ $labels.group }} of {{ $labels.queue }} has been blocked since {{ $value | humanizeTimestamp }}"
+          description: "The first message of the group keeps failing or is overdue. Fix the consumer or delete the message. Run `squorum queue show {{ $labels.account }}/{{ $labels.region }}/{{ $labels.queue }}` for details."
+
+      - alert: SquorumRedrivePolicyBroken
+        expr: min by (account, region, queue) (squorum_queue_problem_start_time_seconds{problem=~"dead-letter-queue-missing|dead-letter-queue-denied"})
+        labels:
+          severity: critical
+        annotations:
+          summary: "The redrive policy of {{ $labels.queue }} has had no effect since {{ $value | humanizeTimestamp }}"
+          description: "The dead-letter queue does not exist, or does not allow this queue. Create it, or change its RedriveAllowPolicy. Run `squorum queue show {{ $labels.account }}/{{ $labels.region }}/{{ $labels.queue }}` for details."
+
+      - alert: SquorumMappingBroken
+        expr: min by (account, region, queue) (squorum_queue_problem_start_time_seconds{problem="failing-function"})
+        labels:
+          severity: info
+        annotations:
+          summary: "The function that consumes {{ $labels.queue }} has been failing since {{ $value | humanizeTimestamp }}"
+          description: "The function returns errors or cannot be called. Check that it is running, and read its log. Run `squorum queue show {{ $labels.account }}/{{ $labels.region }}/{{ $labels.queue }}` for details."
+
+      - alert: SquorumSubscriptionBroken
+        expr: min by (account, region, topic, subscription) (squorum_subscription_problem_start_time_seconds)
+        labels:
+          severity: warning
+        annotations:
+          summary: "A subscription of {{ $labels.topic }} has been failing since {{ $value | humanizeTimestamp }}"
+          description: "The endpoint returns errors, does not exist or rejects the topic. Run `squorum topic show {{ $labels.account }}/{{ $labels.region }}/{{ $labels.topic }}` for the cause and the next step."
+
   - name: squorum-nodes
     rules:
       # With authentication enabled, a node needs a quorum to verify the scraper's credentials. Losing the

@@ -320,3 +320,44 @@ tests:
         eval_time: 26h10m
         exp_samples:
           - {labels: '{alertname="SquorumNeverBackedUp"}', value: 1}
+
+  - name: problems that the nodes diagnose
+    interval: 1m
+    input_series:
+      - {series: 'squorum_ready{job="squorum", instance="a"}', values: '1x9'}
+      - {series: 'squorum_queue_problem_start_time_seconds{instance="a", queue="q", problem="poison-message"}', values: '_ 50x2 stale'}
+      - {series: 'squorum_queue_problem_start_time_seconds{instance="a", queue="q", problem="hung-consumer"}', values: '_ 50x2 stale'}
+      - {series: 'squorum_queue_problem_start_time_seconds{instance="a", queue="q", problem="expiring-messages"}', values: '_ 50x2 stale'}
+      - {series: 'squorum_queue_problem_start_time_seconds{instance="a", queue="q", problem="blocked-group"}', values: '_ 50x2 stale'}
+      - {series: 'squorum_queue_problem_start_time_seconds{instance="a", queue="q", problem="dead-letter-queue-missing"}', values: '_ 50x2 stale'}
+      - {series: 'squorum_queue_problem_start_time_seconds{instance="a", queue="q", problem="failing-function"}', values: '_ 50x2 stale'}
+      - {series: 'squorum_queue_problem_start_time_seconds{instance="a", queue="slow", problem="backlog"}', values: '50x9'}
+      - {series: 'squorum_subscription_problem_start_time_seconds{instance="a", topic="t"}', values: '_ 50x2 stale'}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 1m
+        exp_samples:
+          - {labels: '{alertname="SquorumPoisonMessage", queue="q"}', value: 1}
+          - {labels: '{alertname="SquorumHungConsumer", queue="q"}', value: 1}
+          - {labels: '{alertname="SquorumMessagesExpiring", queue="q"}', value: 1}
+          - {labels: '{alertname="SquorumGroupBlocked", queue="q"}', value: 1}
+          - {labels: '{alertname="SquorumRedrivePolicyBroken", queue="q"}', value: 1}
+          - {labels: '{alertname="SquorumMappingBroken", queue="q"}', value: 1}
+          - {labels: '{alertname="SquorumSubscriptionBroken", topic="t"}', value: 1}
+      - expr: *firing
+        eval_time: 5m
+        exp_samples: []
+
+  - name: a blocked group is named with its start time
+    interval: 1m
+    input_series:
+      - {series: 'squorum_queue_problem_start_time_seconds{instance="a", account="1", region="r", queue="q.fifo", problem="blocked-group", group="g7"}', values: '60x3'}
+      - {series: 'squorum_queue_problem_start_time_seconds{instance="b", account="1", region="r", queue="q.fifo", problem="blocked-group", group="g7"}', values: '61x3'}
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: SquorumGroupBlocked
+        exp_alerts:
+          - exp_labels: {severity: critical, account: "1", region: r, queue: q.fifo, group: g7}
+            exp_annotations:
+              summary: The group g7 of q.fifo has been blocked since 1970-01-01 00:01:00 +0000 UTC
+              description: The first message of the group keeps failing or is overdue. Fix the consumer or delete the message. Run `squorum queue show 1/r/q.fifo` for details.

@@ -63,6 +63,7 @@ def test_the_one_queue_of_many_without_a_consumer_comes_first(sqs_of_own, squoru
     assert cells[2].startswith("1m")
     assert cells[-1].startswith("127.0.0.1 1m")
     assert "Showing 5 of 31 queues. 1 has a problem." in listed
+    assert "Next step: Check that the consumers are running." in listed
 
     shown = json.loads(squorum("show", "stuck", "-o", "json"))
     assert shown["problem"] == shown["trouble"] == "no-consumer"

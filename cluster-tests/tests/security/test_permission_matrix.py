@@ -292,7 +292,12 @@ ADMIN = {
     ("GET", "/status"): "GetStatus",
     ("GET", "/status/queue"): "GetStatus",
     ("GET", "/queues"): "GetStatus",
+    ("GET", "/problems"): "GetStatus",
+    ("GET", "/history"): "GetStatus",
     ("GET", "/queues/{account}/{name}"): "GetStatus",
+    ("GET", "/queues/{account}/{name}/history"): "GetStatus",
+    ("GET", "/queues/{account}/{name}/clients"): "GetStatus",
+    ("GET", "/queues/{account}/{name}/links"): "GetStatus",
     ("GET", "/queues/{account}/{name}/messages"): "PeekMessages",
     ("POST", "/queues/{account}/{name}/messages/delete"): "PeekMessages",
     ("POST", "/queues/{account}/{name}/messages/release"): "PeekMessages",
@@ -342,3 +347,18 @@ def test_admin_routes(matrix):
             case.is_tagged, case.set_resource_policy = True, m.queue_policy(url)
         m.check(case)
     assert m.wrong == []
+
+
+def test_a_list_shows_only_the_queues_that_the_caller_may_see(matrix):
+    m = matrix("squorum")
+    for name in ("team-a", "team-b", "other"):
+        url = m.sqs.create_queue(QueueName=name)["QueueUrl"]
+        m.sqs.send_message(QueueUrl=url, MessageBody="x")
+    request = Request("GET", f"{m.node.place.host}:{m.node.admin_port}", "/queues")
+    own = allow("squorum:GetStatus", "arn:aws:sqs:*:*:team-*")
+    set_policy(m.iam, "caller", own, deny("squorum:GetStatus", "arn:aws:sqs:*:*:team-b"))
+    listed = json.loads(m.signer.sign(request).send().body)
+    assert [queue["name"] for queue in listed["queues"]] == ["team-a"]
+    assert listed["queue_count"] == listed["totals"]["visible"] == 1
+    set_policy(m.iam, "caller", own, deny("squorum:GetStatus", "arn:aws:squorum:*:*:cluster"))
+    assert m.signer.sign(request).send().status == 403

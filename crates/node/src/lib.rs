@@ -30,6 +30,7 @@ mod encryption;
 mod error;
 mod health;
 mod metrics;
+pub mod monitor;
 mod node;
 mod observe;
 mod operations;
@@ -63,18 +64,17 @@ pub use self::encryption::KmsOptions;
 pub use self::error::NodeError;
 pub use self::health::Health;
 pub use self::metrics::{AdmissionObservation, CommandCounts};
+pub use self::monitor::{QueueMessages, QueueOverview, QueuesOverview};
 pub use self::node::{Node, NodeParts, Removal};
 pub use self::observe::{
     DeliveryCounts, EncryptionObservation, GroupObservation, LogObservation, MemberCounts,
     MessageTotals, NamedQueue, Observation, PushObservation, QueuesByName, ReplicaLag,
 };
-pub use self::operations::{
-    Gateway, PartitionPlacement, QueueMessages, QueueOverview, QueuesOverview,
-};
+pub use self::operations::{Gateway, PartitionPlacement};
 pub use self::operations::{
     GroupOverview, GroupPosition, GroupsOverview, MessageAddress, Selection, SelectionResults,
 };
 pub use self::options::{BootstrapKeys, CheckpointOptions, NodeOptions};
 pub use self::quotas::{QuotaObservation, QuotaOptions};
 pub use self::records::{is_bootstrapped, requires_peer_tls};
-pub use self::traffic::{LastCall, QueueCounters, QueueCounts, QueueTraffic, RecentCalls};
+pub use self::traffic::{Client, LastCall, QueueCounters, QueueCounts, QueueTraffic, RecentCalls};

@@ -116,6 +116,7 @@ async fn serve(configuration: &Configuration, raft: &Runtime) -> anyhow::Result<
         port: admin.handle(),
         certificate: certificate.clone(),
         declared: declared.subscribe(),
+        subscriptions: Arc::default(),
     };
     let banner = Banner::new(admin.local_address(), configuration);
     let startup = tokio::spawn(announce(banner, declared, state.clone()));

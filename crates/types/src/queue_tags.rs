@@ -1,4 +1,4 @@
 use std::collections::BTreeMap;
 
-/// A queue's tags, as a map from key to value. Tags do not affect how the queue behaves.
+/// A queue's tags, as a map from key to value. Tags do not affect how messages are delivered.
 pub type QueueTags = BTreeMap<String, String>;

@@ -91,6 +91,9 @@ pub struct Delivery {
     pub last_error: Option<String>,
     /// The time of `last_error`, in milliseconds since the Unix epoch.
     pub last_error_at_ms: Option<u64>,
+    /// The time of the first failure since the last success, in milliseconds since the Unix epoch.
+    /// Null if the most recent call succeeded.
+    pub failing_since_ms: Option<u64>,
     /// The reason that no calls are made. Null unless the state is `idle`.
     pub idle_reason: Option<String>,
 }

@@ -7,6 +7,9 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use squorum_types::{AccountId, Region};
 
+use crate::functions::TriggerDetails;
+use crate::problems::{Diagnosis, Problem};
+
 /// Valid values of the `limit` parameter.
 pub const LIMIT: RangeInclusive<usize> = 1..=10_000;
 /// Default value of the `limit` parameter.
@@ -28,6 +31,26 @@ pub struct QueueList {
     #[serde(flatten, with = "crate::renamed::unreachable_nodes")]
     #[schemars(!flatten, with = "Vec<String>")]
     pub unreachable_nodes: Vec<String>,
+    /// The sums over all matching queues.
+    #[serde(default)]
+    pub totals: QueueTotals,
+}
+
+/// The message counts and rates of several queues together.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct QueueTotals {
+    /// The number of visible messages.
+    pub visible: u64,
+    /// The number of messages in flight.
+    pub in_flight: u64,
+    /// The number of delayed messages.
+    pub delayed: u64,
+    /// The number of messages sent in the last minute.
+    pub sent_last_minute: u64,
+    /// The number of messages received in the last minute.
+    pub received_last_minute: u64,
+    /// The number of messages deleted in the last minute.
+    pub deleted_last_minute: u64,
 }
 
 /// The message counts and recent activity of a queue.
@@ -40,9 +63,14 @@ pub struct QueueSummary {
     /// The region of the queue.
     pub region: String,
     /// The queue's most serious problem. Null if the queue is healthy.
-    #[serde(flatten, with = "crate::renamed::problem")]
-    #[schemars(!flatten, with = "Option<QueueProblem>")]
-    pub problem: Option<QueueProblem>,
+    pub problem: Option<Problem>,
+    /// The most serious of the problems that version 0.2 knows. That version sends only this field,
+    /// and its programs fail on any other value.
+    #[schemars(skip)]
+    pub trouble: Option<Problem>,
+    /// All problems of the queue, most serious first.
+    #[serde(default)]
+    pub problems: Vec<Diagnosis>,
     /// The number of messages that are available to be received.
     pub visible: u64,
     /// The number of messages that have been received but not yet deleted.
@@ -65,6 +93,10 @@ pub struct QueueSummary {
     #[serde(flatten, with = "crate::renamed::is_dead_letter_queue")]
     #[schemars(!flatten, with = "bool")]
     pub is_dead_letter_queue: bool,
+    /// The number of messages in the queue at up to 60 regular intervals during the last hour, oldest
+    /// first. An element is null if nothing was recorded. Omitted unless the request sets `trends`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub trend: Option<Vec<Option<u64>>>,
 }
 
 impl QueueSummary {
@@ -75,6 +107,8 @@ impl QueueSummary {
             account: account.to_owned(),
             region: region.to_owned(),
             problem: None,
+            trouble: None,
+            problems: Vec::new(),
             visible: 0,
             in_flight: 0,
             delayed: 0,
@@ -85,7 +119,13 @@ impl QueueSummary {
             dead_letters_last_hour: 0,
             dead_letter_queue: None,
             is_dead_letter_queue: false,
+            trend: None,
         }
+    }
+
+    /// Fills in `problem` if the summary came from a node that runs version 0.2.
+    pub fn upgrade(&mut self) {
+        self.problem = self.problem.or(self.trouble);
     }
 
     /// Returns `true` if the queue contains a message in any state.
@@ -123,33 +163,48 @@ pub struct LastRequest {
     pub principal: String,
 }
 
-/// A problem inferred from a queue's counters. The variants are ordered from most to least serious.
-#[derive(
-    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
-)]
-#[serde(rename_all = "kebab-case")]
-pub enum QueueProblem {
-    /// Messages have been waiting for at least a minute, no consumer has polled in that time, and
-    /// no message is in flight.
-    NoConsumer,
-    /// Messages have been waiting for at least a minute even though consumers are active.
-    Backlog,
-    /// Messages were moved to the dead-letter queue in the last hour.
-    DeadLetters,
-    /// The queue is a dead-letter queue and contains visible messages.
-    HoldsDeadLetters,
+/// The response to `GET /queues/{account}/{name}/clients`.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct QueueClients {
+    /// The clients that send messages, busiest first.
+    pub senders: Vec<Client>,
+    /// The clients that receive messages, busiest first.
+    pub receivers: Vec<Client>,
 }
 
-impl QueueProblem {
-    /// Returns a short description for use in a table.
-    pub fn text(self) -> &'static str {
-        match self {
-            QueueProblem::NoConsumer => "no consumer",
-            QueueProblem::Backlog => "backlog",
-            QueueProblem::DeadLetters => "dead letters",
-            QueueProblem::HoldsDeadLetters => "holds dead letters",
-        }
-    }
+/// The recent activity of one principal at one address.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Client {
+    /// The principal that made the requests.
+    pub principal: String,
+    /// The client's IP address.
+    pub address: String,
+    /// The approximate number of messages in the last minute.
+    pub messages_last_minute: u64,
+    /// The number of seconds since the client's most recent request.
+    pub last_seconds_ago: u64,
+}
+
+/// The response to `GET /queues/{account}/{name}/links`.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct QueueLinks {
+    /// The ARN of the queue's dead-letter queue. Null if the queue has no redrive policy.
+    pub dead_letter_queue: Option<String>,
+    /// The ARNs of up to 1,000 queues that use this queue as their dead-letter queue.
+    pub dead_letter_sources: Vec<String>,
+    /// Up to 1,000 subscriptions that deliver to the queue.
+    pub subscriptions: Vec<QueueSubscription>,
+    /// The event source mappings that receive from the queue.
+    pub mappings: Vec<TriggerDetails>,
+}
+
+/// A subscription that delivers to a queue.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct QueueSubscription {
+    /// The ARN of the subscription.
+    pub arn: String,
+    /// The ARN of the topic.
+    pub topic: String,
 }
 
 /// The sort order of `GET /queues`.

@@ -128,7 +128,7 @@ mod tests {
                 "visible": 1, "in_flight": 0, "delayed": 0, "oldest_age_seconds": 70,
                 "sent": activity, "received": activity, "deleted": activity,
                 "dead_letters_last_hour": 0, "dead_letter_queue": null, "takes_dead_letters": true}),
-            json!({"problem": "backlog", "is_dead_letter_queue": true}),
+            json!({"problems": [], "is_dead_letter_queue": true}),
         );
         assert_compatible::<QueueList>(
             json!({"queues": [], "queue_count": 2, "troubled_count": 1, "silent_nodes": ["b2"]}),

@@ -4,6 +4,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::functions::Delivery;
+use crate::problems::Diagnosis;
 
 /// The response to `GET /topics`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -61,6 +62,8 @@ pub struct SubscriptionDetails {
     #[serde(flatten, with = "crate::renamed::problem")]
     #[schemars(!flatten, with = "Option<SubscriptionProblem>")]
     pub problem: Option<SubscriptionProblem>,
+    /// The cause, the start time and the next step if the subscription is failing. Otherwise null.
+    pub diagnosis: Option<Diagnosis>,
     /// The progress of the deliveries to a URL or a function. Null for a subscribed queue.
     pub delivery: Option<Delivery>,
 }

@@ -8,11 +8,13 @@
 //!   │
 //! routes     the route table, with each route's permission and handler
 //!   │
+//! diagnosis  explains the problems of queues and subscriptions
 //! metrics    encodes metrics for Prometheus
 //! ```
 //!
 //! The request and response types are defined in `squorum-admin-api`.
 
+mod diagnosis;
 mod handler;
 mod handover;
 mod metrics;
@@ -25,8 +27,11 @@ mod reply;
 mod router;
 mod routes;
 mod state;
+mod subscription_watch;
+mod visible_queues;
 
 pub use self::metrics::LostLines;
 pub use self::owner::OwnerToken;
 pub use self::port::AdminPort;
 pub use self::state::{AdminState, DeclaredResources, Running};
+pub use self::subscription_watch::SubscriptionWatch;

@@ -26,6 +26,7 @@ use crate::reply::Reply;
 use crate::router::Matched;
 use crate::routes::{RouteHandler, Rule, Target};
 use crate::state::AdminState;
+use crate::visible_queues::visible_queues;
 
 /// A request to the admin port, together with its matched route.
 pub(crate) struct RouteCall<'a, S> {
@@ -247,8 +248,18 @@ impl<S: Store> Operation<Gateway<S>> for RouteCall<'_, S> {
         &self,
         call: &Call<'_, Gateway<S>>,
         (): (),
-        loaded: Authorized<Loaded>,
+        mut loaded: Authorized<Loaded>,
     ) -> Result<Reply, RouteError> {
+        if let (Rule::Queues(permission), Some(running)) =
+            (self.matched.route.rule, self.state.running())
+        {
+            let cluster = self.describe(call, &(), &loaded)?;
+            let visible = visible_queues(call, running.node.gateway(), permission, cluster).await?;
+            loaded = loaded.map(|mut loaded| {
+                loaded.target.visible_queues = visible;
+                loaded
+            });
+        }
         Ok(self
             .handle(Some(call), loaded.map(|loaded| loaded.target))
             .await)

@@ -63,9 +63,13 @@ impl AdminPort {
         self.0.handle().local_address()
     }
 
-    /// Serves requests until the `shutdown` future completes.
+    /// Serves requests, and collects the data that they need, until the `shutdown` future completes.
     pub async fn serve<S: Store>(self, state: AdminState<S>, shutdown: impl Future<Output = ()>) {
+        let monitor = Box::pin(state.clone().monitor());
         let handler = AdminHandler::new(state, self.local_address().ip().is_loopback());
-        self.0.run(Arc::new(handler), shutdown).await;
+        tokio::select! {
+            () = self.0.run(Arc::new(handler), shutdown) => {}
+            () = monitor => {}
+        }
     }
 }

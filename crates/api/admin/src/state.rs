@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use squorum_admin_api::problems::ResourceProblem;
 use squorum_aws::ServerHandle;
 use squorum_node::{Finding, Health, Node};
 use squorum_pipeline::Pipeline;
@@ -12,6 +13,7 @@ use tokio::sync::watch;
 use crate::metrics::{
     CertificateMetrics, LimitMetrics, LostLines, ProcessMetrics, Requests, Scrape,
 };
+use crate::subscription_watch::SubscriptionWatch;
 use crate::{OwnerToken, handover};
 
 /// Handles to the components that exist only while the node is running.
@@ -47,6 +49,7 @@ pub struct AdminState<S> {
     /// The certificate presented to clients, if TLS is configured.
     pub certificate: Option<Arc<ServedCertificate>>,
     pub declared: watch::Receiver<DeclaredResources>,
+    pub subscriptions: Arc<SubscriptionWatch>,
 }
 
 impl<S: Store> AdminState<S> {
@@ -100,9 +103,27 @@ impl<S: Store> AdminState<S> {
         self.running.borrow().is_none() && self.progress.borrow().is_none()
     }
 
-    pub fn scrape(&self) -> Scrape {
+    /// Records the history of the queues and watches the subscriptions while the node is running.
+    pub(crate) async fn monitor(mut self) {
+        let running = self
+            .running
+            .wait_for(Option::is_some)
+            .await
+            .ok()
+            .and_then(|it| it.clone());
+        if let Some(running) = running {
+            tokio::join!(
+                running.node.gateway().record_history(),
+                self.subscriptions.run(&running)
+            );
+        }
+        std::future::pending().await
+    }
+
+    pub fn scrape(&self, problems: Vec<ResourceProblem>) -> Scrape {
         let running = self.running();
         Scrape {
+            problems,
             version: self.version,
             ready: self.health().ready,
             process: ProcessMetrics::read(),

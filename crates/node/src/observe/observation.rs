@@ -11,7 +11,7 @@ use squorum_types::measure::DurationCounts;
 
 use super::PushObservation;
 use crate::metrics::{AdmissionObservation, CommandCounts};
-use crate::operations::QueueMessages;
+use crate::monitor::QueueMessages;
 use crate::traffic::QueueCounters;
 
 /// A snapshot of all metrics of a node. Counters start at zero when the process starts.

@@ -10,7 +10,8 @@ use squorum_topics::{SubscriptionArn, TopicArn};
 use squorum_types::QueueId;
 use squorum_types::measure::DurationCounts;
 
-use crate::operations::{Gateway, QueueMessages};
+use crate::monitor::QueueMessages;
+use crate::operations::Gateway;
 
 /// The metrics of this node's outgoing calls. A `lambda` subscription counts for both its function
 /// and its topic.

@@ -10,8 +10,8 @@ use squorum_types::service::Page;
 
 use super::collect::leads;
 use super::observation::{NamedQueue, QueuesByName};
+use crate::monitor::QueueMessages;
 use crate::node::Inner;
-use crate::operations::QueueMessages;
 
 /// Metrics are reported for this many of the largest queues, and for this many of the queues with
 /// the oldest messages.

@@ -18,6 +18,7 @@ use crate::cluster_keys::ClusterKeys;
 use crate::disk_admission::DiskAdmission;
 use crate::encryption::Encryptor;
 use crate::metrics::NodeMetrics;
+use crate::monitor::Monitor;
 use crate::proposals::{LeaderClient, MetaHandle, ShardHandle, WorkDriver};
 use crate::quotas::AccountQuotas;
 use crate::records::RecordStore;
@@ -38,6 +39,7 @@ pub struct Gateway<S> {
     pub(crate) limits: Limits,
     pub(crate) dispatch: Dispatch,
     pub(crate) activity: Activity,
+    pub(crate) monitor: Monitor,
     pub(crate) push: PushState,
     pub(crate) snapshots: Arc<HeldSnapshots>,
     pub(crate) entropy: Arc<dyn Entropy>,

@@ -25,7 +25,6 @@ use super::{Gateway, WeakGateway};
 use crate::proposals::leader::convert::{self, not_leader_message};
 use crate::proposals::leader::peek;
 use crate::proposals::{MetaHandle, SubmitError};
-use crate::traffic;
 
 /// Timeout for RPCs that do not specify their own deadline.
 const TIMEOUT: Duration = Duration::from_secs(2);
@@ -195,13 +194,18 @@ impl<S: Store> GatewayRpc for LeaderService<S> {
 
     async fn read_traffic(
         &self,
-        _request: Request<ReadTrafficRequest>,
+        request: Request<ReadTrafficRequest>,
     ) -> Result<Response<ReadTrafficResponse>, Status> {
-        let queues = self.gateway()?.activity.traffic.read().into_iter();
-        let queues = queues.map(|(queue, traffic)| traffic::to_proto(queue, traffic));
-        Ok(Response::new(ReadTrafficResponse {
-            queues: queues.collect(),
-        }))
+        let report = self.gateway()?.local_report(request.get_ref());
+        Ok(Response::new(report.into()))
+    }
+
+    async fn read_history(
+        &self,
+        request: Request<proto::ReadHistoryRequest>,
+    ) -> Result<Response<proto::ReadHistoryResponse>, Status> {
+        let page = self.gateway()?.monitor.history_page(request.get_ref());
+        Ok(Response::new(page))
     }
 
     async fn read_jobs(

@@ -26,7 +26,7 @@ mod work;
 use std::time::Duration;
 
 pub(crate) use self::batch::SubmitError;
-pub(crate) use self::leader::{LeaderClient, PeekQuery};
+pub(crate) use self::leader::{Client, LeaderClient, PeekQuery};
 pub(crate) use self::levels::feature_levels;
 pub(crate) use self::meta::MetaHandle;
 pub(crate) use self::outcome::{CommandResult, OperationError, unexpected};

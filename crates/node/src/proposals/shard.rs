@@ -15,7 +15,9 @@ use super::pending_sends::PendingSends;
 use super::proposer::{Proposer, ProposerHandle};
 use super::route::Route;
 use super::session::{GatewaySession, SessionHandle};
-use crate::replicas::{Arrivals, Digests, GroupParts, Outcomes, ReadinessIndex, ShardState};
+use crate::replicas::{
+    Arrivals, Digests, GroupParts, Incidents, Outcomes, ReadinessIndex, ShardState,
+};
 
 /// A handle for proposing operations to a shard and inspecting its local replica. Cheap to clone.
 #[derive(Clone, Debug)]
@@ -28,6 +30,7 @@ pub(crate) struct ShardHandle {
     /// shards.
     pub(crate) transfers: watch::Receiver<u64>,
     pub(crate) arrivals: Arrivals,
+    pub(crate) incidents: Incidents,
     /// The feature level of the local replica. It is safe to propose any command that this level
     /// enables, regardless of which node is the leader.
     pub(crate) feature_level: watch::Receiver<u32>,
@@ -65,7 +68,7 @@ impl ShardHandle {
         )?
         .metered(&parts.store, &parts.quotas)?;
         let (transfers, feature_level) = (state.watch_transfers(), state.watch_feature_level());
-        let arrivals = state.arrivals();
+        let (arrivals, incidents) = (state.arrivals(), state.incidents());
         let group = parts.start_group(GroupId::for_shard(id), state).await?;
         let (run, proposer) = Proposer::new(
             group.clone(),
@@ -99,6 +102,7 @@ impl ShardHandle {
             digests,
             transfers,
             arrivals,
+            incidents,
             feature_level,
             proposer,
             session: start_session(),

@@ -4,6 +4,7 @@
 //! ```text
 //!  entries ──► ShardState ──► ReadinessIndex: message counts and waiting long polls
 //!              │              Digests: state digests for comparing replicas
+//!              │              Incidents: redelivered and expired messages
 //!          ──► MetaState  ──► Directory: queues by name
 //!                             IdentityCache: credentials by access key ID
 //!                             RecentOutcomes: outcomes of the latest commands
@@ -13,6 +14,7 @@ mod arrivals;
 mod digests;
 mod directory;
 mod identities;
+mod incidents;
 mod meta_state;
 mod parts;
 mod readiness;
@@ -25,6 +27,8 @@ pub(crate) use self::arrivals::Arrivals;
 pub(crate) use self::digests::Digests;
 pub(crate) use self::directory::Directory;
 pub(crate) use self::identities::IdentityCache;
+pub use self::incidents::Expiry;
+pub(crate) use self::incidents::{Incidents, SUSPECT_RECEIVES};
 pub(crate) use self::meta_state::{AppliedCommand, MetaState, TaskNotifiers};
 pub(crate) use self::parts::GroupParts;
 pub(crate) use self::readiness::{ReadinessIndex, ReadinessTotals, ReceivePermit};

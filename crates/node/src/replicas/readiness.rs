@@ -56,7 +56,7 @@ pub(crate) struct ReadinessTotals {
 }
 
 impl ReadinessTotals {
-    fn add(&mut self, status: &PartitionStatus) {
+    pub(crate) fn add(&mut self, status: &PartitionStatus) {
         self.visible += status.visible;
         self.in_flight += status.in_flight;
         self.delayed += status.delayed;

@@ -12,11 +12,12 @@ use squorum_queue::{
     read_scheduled_message_statuses, read_statuses,
 };
 use squorum_store::{Overlay, Store, StoreError, View};
-use squorum_types::{Feature, PartitionId, ShardId};
+use squorum_types::{Feature, PartitionId, ShardId, Timestamp};
 use tokio::sync::watch;
 
 use super::arrivals::Arrivals;
 use super::digests::Digests;
+use super::incidents::Incidents;
 use super::readiness::ReadinessIndex;
 use crate::metrics::NodeMetrics;
 use crate::quotas::{AccountQuotas, Meter};
@@ -39,6 +40,7 @@ pub(crate) struct ShardState {
     /// Number of messages in the outbox.
     transfers: watch::Sender<u64>,
     arrivals: Arrivals,
+    incidents: Incidents,
     feature_level: watch::Sender<u32>,
     /// The partition status changes that result from entries that have been applied but not yet
     /// committed to the state store.
@@ -63,6 +65,7 @@ impl ShardState {
         Ok(ShardState {
             transfers: watch::Sender::new(shard.pending_transfers()),
             arrivals: Arrivals::default(),
+            incidents: Incidents::default(),
             feature_level: watch::Sender::new(shard.feature_level()),
             id,
             limits,
@@ -91,6 +94,10 @@ impl ShardState {
 
     pub(crate) fn watch_transfers(&self) -> watch::Receiver<u64> {
         self.transfers.subscribe()
+    }
+
+    pub(crate) fn incidents(&self) -> Incidents {
+        self.incidents.clone()
     }
 
     pub(crate) fn arrivals(&self) -> Arrivals {
@@ -164,11 +171,13 @@ impl<S: Store> ReplicatedState<S> for ShardState {
             outcomes,
             statuses,
             discards,
+            expired,
             is_replaced,
             ..
         } = self.shard.apply(txn, &entry, wants_outcome)?;
         if is_replaced {
             self.statuses.clear();
+            self.incidents.clear();
             self.replaced = Some(stored_statuses(txn, self.id, &self.shard)?);
         } else if self.shard.wall_ahead_ms() != wall_ahead_ms && !self.shard.is_incomplete() {
             // The offset between the log clock and the wall clock has changed. Scheduled messages
@@ -181,6 +190,13 @@ impl<S: Store> ReplicatedState<S> for ShardState {
         if wants_outcome && discards != Discards::default() {
             *self.metrics.discards.lock() += discards;
         }
+        let wall = self
+            .shard
+            .clock()
+            .0
+            .saturating_add_signed(self.shard.wall_ahead_ms());
+        self.incidents.record_expiries(&expired, Timestamp(wall));
+        self.incidents.record_deliveries(&outcomes);
         self.statuses.extend(statuses);
         self.metrics.commands_applied.add(outcomes.len() as u64);
         let digest = self.shard.digest();

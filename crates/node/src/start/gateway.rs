@@ -11,6 +11,7 @@ use crate::backup::HeldSnapshots;
 use crate::cluster_keys::ClusterKeys;
 use crate::disk_admission::DiskAdmission;
 use crate::encryption::Encryptor;
+use crate::monitor::Monitor;
 use crate::operations::{
     Activity, ClusterContext, Dispatch, Gateway, Limits, LocalGroups, PushState,
 };
@@ -71,6 +72,7 @@ pub(super) fn new_gateway<S: Store>(
             traffic: Arc::default(),
             denials: Arc::default(),
         },
+        monitor: Monitor::default(),
         push: PushState::new(Arc::clone(&options.push)),
         snapshots: Arc::new(HeldSnapshots::new(options.apply_on)),
         entropy: Arc::clone(&parts.entropy),

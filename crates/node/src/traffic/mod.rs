@@ -4,12 +4,12 @@
 //! statistics cover only the requests that this node has handled since the process started.
 //! [`Gateway::queues`](crate::Gateway::queues) combines them with those of the other members.
 
+mod calls;
 mod counters;
 mod sliding_window;
 mod wire;
 
 use std::collections::BTreeMap;
-use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -19,6 +19,8 @@ use squorum_types::service::QueueInfo;
 use squorum_types::{Caller, QueueId};
 use tokio::time::Instant;
 
+use self::calls::Calls;
+pub use self::calls::{Client, LastCall, RecentCalls};
 use self::counters::Counters;
 pub use self::counters::{QueueCounters, QueueCounts};
 use self::sliding_window::SlidingWindow;
@@ -27,6 +29,8 @@ pub(crate) use self::wire::{from_proto, to_proto};
 /// Maximum number of queues for which statistics are kept. The least recently used queues are
 /// evicted first.
 const QUEUES_MAX: usize = 16 * 1024;
+/// The time after a queue's last request until its rates have decayed to zero.
+const DECAY_TIME: Duration = Duration::from_secs(2 * 60);
 
 #[derive(Debug)]
 pub(crate) struct Traffic {
@@ -55,20 +59,6 @@ struct QueueActivity {
     used_at: Duration,
 }
 
-/// Statistics for one type of request: send, receive or delete.
-#[derive(Debug, Default)]
-struct Calls {
-    messages: SlidingWindow<60>,
-    last: Option<Call>,
-}
-
-#[derive(Clone, Debug)]
-struct Call {
-    at: Duration,
-    principal: String,
-    address: IpAddr,
-}
-
 /// The recent activity and clients of a queue.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QueueTraffic {
@@ -77,22 +67,6 @@ pub struct QueueTraffic {
     pub deleted: RecentCalls,
     /// Approximate number of messages that were moved to the dead-letter queue in the last hour.
     pub dead_letters_last_hour: u64,
-}
-
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct RecentCalls {
-    /// Approximate number of messages in the last minute.
-    pub messages_last_minute: u64,
-    /// The most recent request, or `None` if no request has been made since the nodes started.
-    pub last: Option<LastCall>,
-}
-
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct LastCall {
-    pub ago: Duration,
-    /// The principal that signed the request.
-    pub principal: String,
-    pub address: IpAddr,
 }
 
 impl Default for Traffic {
@@ -154,14 +128,32 @@ impl Traffic {
         activity.used_at = now;
     }
 
-    /// Returns the statistics of every queue that this node tracks.
-    pub(crate) fn read(&self) -> Vec<(QueueId, QueueTraffic)> {
+    /// Returns the statistics of every queue that this node tracks, or only of those whose
+    /// statistics may have changed within the given time.
+    pub(crate) fn read(&self, changed_within: Option<Duration>) -> Vec<(QueueId, QueueTraffic)> {
         let now = self.started_at.elapsed();
+        let since = changed_within.map_or(Duration::ZERO, |time| now.saturating_sub(time));
         let queues = self.queues.read();
-        let queues = queues.iter();
-        queues
-            .map(|(queue, activity)| (*queue, activity.lock().read(now)))
-            .collect()
+        let changed = queues.iter().filter_map(|(queue, activity)| {
+            let activity = activity.lock();
+            let has_changed =
+                activity.used_at + DECAY_TIME >= since || activity.dead_letters.estimate(since) > 0;
+            has_changed.then(|| (*queue, activity.read(now)))
+        });
+        changed.collect()
+    }
+
+    /// Returns the statistics of one queue, including its senders and receivers.
+    pub(crate) fn read_clients(&self, queue: QueueId) -> Option<QueueTraffic> {
+        let (now, activity) = (
+            self.started_at.elapsed(),
+            self.queues.read().get(&queue).cloned()?,
+        );
+        let activity = activity.lock();
+        let mut traffic = activity.read(now);
+        traffic.sent.clients = activity.sent.clients(now);
+        traffic.received.clients = activity.received.clients(now);
+        Some(traffic)
     }
 
     /// Returns the per-queue counters that are exported as metrics.
@@ -220,7 +212,10 @@ impl QueueActivity {
 
     fn messages_last_minute(&self, now: Duration) -> u64 {
         let calls = [&self.sent, &self.received, &self.deleted];
-        calls.iter().map(|calls| calls.messages.estimate(now)).sum()
+        calls
+            .iter()
+            .map(|calls| calls.messages_last_minute(now))
+            .sum()
     }
 
     fn read(&self, now: Duration) -> QueueTraffic {
@@ -233,55 +228,15 @@ impl QueueActivity {
     }
 }
 
-impl Calls {
-    fn record(&mut self, caller: &Caller, messages: usize, at: Duration) {
-        self.messages.add(messages as u64, at);
-        match &mut self.last {
-            // The caller is usually the same as last time, so avoid allocating a new copy of its
-            // name.
-            Some(last) if last.principal == caller.principal => {
-                last.at = at;
-                last.address = caller.source_address;
-            }
-            last => {
-                *last = Some(Call {
-                    at,
-                    principal: caller.principal.clone(),
-                    address: caller.source_address,
-                });
-            }
-        }
-    }
-
-    fn read(&self, now: Duration) -> RecentCalls {
-        RecentCalls {
-            messages_last_minute: self.messages.estimate(now),
-            last: self.last.as_ref().map(|last| LastCall {
-                ago: now.saturating_sub(last.at),
-                principal: last.principal.clone(),
-                address: last.address,
-            }),
-        }
-    }
-}
-
 impl QueueTraffic {
-    /// Merges in another node's statistics for the same queue.
-    pub(crate) fn add(&mut self, other: QueueTraffic) {
-        self.sent.add(other.sent);
-        self.received.add(other.received);
-        self.deleted.add(other.deleted);
+    /// Merges in another node's statistics for the same queue, which were read `age` ago.
+    pub(crate) fn add(&mut self, other: &QueueTraffic, age: Duration) {
+        self.sent.add(&other.sent, age);
+        self.received.add(&other.received, age);
+        self.deleted.add(&other.deleted, age);
         self.dead_letters_last_hour += other.dead_letters_last_hour;
     }
 }
 
-impl RecentCalls {
-    fn add(&mut self, other: RecentCalls) {
-        self.messages_last_minute += other.messages_last_minute;
-        let last = [self.last.take(), other.last].into_iter().flatten();
-        self.last = last.min_by_key(|last| last.ago);
-    }
-}
-
 #[cfg(test)]
-mod tests;
+pub(crate) mod tests;

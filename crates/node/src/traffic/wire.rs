@@ -5,7 +5,7 @@ use std::time::Duration;
 use squorum_proto::gateway as proto;
 use squorum_types::QueueId;
 
-use super::{LastCall, QueueTraffic, RecentCalls};
+use super::{Client, LastCall, QueueTraffic, RecentCalls};
 
 pub(crate) fn to_proto(queue: QueueId, traffic: QueueTraffic) -> proto::QueueTraffic {
     proto::QueueTraffic {
@@ -28,26 +28,45 @@ pub(crate) fn from_proto(message: proto::QueueTraffic) -> (QueueId, QueueTraffic
 }
 
 fn calls_message(calls: RecentCalls) -> proto::RecentCalls {
+    let clients = calls.clients.into_iter().map(|client| proto::Client {
+        last: Some(last_call_message(&client.last)),
+        messages_last_minute: client.messages_last_minute,
+    });
     proto::RecentCalls {
         messages_last_minute: calls.messages_last_minute,
-        last: calls.last.map(|last| proto::LastCall {
-            ago_ms: u64::try_from(last.ago.as_millis()).unwrap_or(u64::MAX),
-            principal: last.principal,
-            address: last.address.to_string(),
-        }),
+        messages_total: calls.messages_total,
+        last: calls.last.as_ref().map(last_call_message),
+        clients: clients.collect(),
     }
 }
 
 fn calls(message: proto::RecentCalls) -> RecentCalls {
-    let last = message.last.and_then(|last| {
-        Some(LastCall {
-            ago: Duration::from_millis(last.ago_ms),
-            principal: last.principal,
-            address: last.address.parse().ok()?,
+    let clients = message.clients.into_iter().filter_map(|client| {
+        Some(Client {
+            last: last_call(client.last?)?,
+            messages_last_minute: client.messages_last_minute,
         })
     });
     RecentCalls {
         messages_last_minute: message.messages_last_minute,
-        last,
+        messages_total: message.messages_total,
+        last: message.last.and_then(last_call),
+        clients: clients.collect(),
     }
+}
+
+fn last_call_message(last: &LastCall) -> proto::LastCall {
+    proto::LastCall {
+        ago_ms: u64::try_from(last.ago.as_millis()).unwrap_or(u64::MAX),
+        principal: last.principal.to_string(),
+        address: last.address.to_string(),
+    }
+}
+
+fn last_call(message: proto::LastCall) -> Option<LastCall> {
+    Some(LastCall {
+        ago: Duration::from_millis(message.ago_ms),
+        principal: message.principal.into(),
+        address: message.address.parse().ok()?,
+    })
 }

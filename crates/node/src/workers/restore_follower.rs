@@ -39,6 +39,7 @@ async fn adopt_next_restore<S: Store>(gateway: &Gateway<S>) {
     gateway.encryptor.forget_keys(kms_cluster_id).await;
     gateway.cluster_keys.forget_cached();
     gateway.activity.traffic.forget_queues();
+    gateway.monitor.forget_queues().await;
     if let Some(stored_bytes) = &gateway.quotas.stored_bytes {
         stored_bytes.forget_owners();
     }

@@ -4,7 +4,7 @@ use squorum_proto::queue::command::Operation;
 use squorum_proto::queue::outcome::Kind;
 use squorum_proto::queue::{Command, Entry, Outcome, RejectionReason, SessionBatch};
 use squorum_store::{Overlay, StoreError, Txn, View, chain_digest};
-use squorum_types::{Feature, PartitionId, Timestamp, log_clock_after};
+use squorum_types::{Feature, PartitionId, QueueId, Timestamp, log_clock_after};
 
 use crate::commands::{self, rejected};
 use crate::discards::Discards;
@@ -31,6 +31,8 @@ pub struct ShardApplyResult {
     /// shards.
     pub pending_transfers: u64,
     pub discards: Discards,
+    /// The queues in which messages reached their retention period, with the number of messages.
+    pub expired: Vec<(QueueId, u64)>,
     /// Whether a restore has removed or replaced all partitions. If so, every status that earlier
     /// entries reported is out of date.
     pub is_replaced: bool,
@@ -97,6 +99,7 @@ impl Shard {
             background_work: self.has_background_work(),
             pending_transfers: self.pending_transfers(),
             discards: std::mem::take(&mut self.discards),
+            expired: std::mem::take(&mut self.expired),
             is_replaced: self.is_replaced,
         })
     }

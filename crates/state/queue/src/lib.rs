@@ -24,7 +24,7 @@
 //! - `session` makes proposals exactly-once, and `sessions` tracks the session of each gateway.
 //! - `outbox` and `inbox` handle transfers to and from other shards.
 //! - `publications` deduplicates messages published to FIFO topics.
-//! - `peek` reads messages without receiving them.
+//! - `peek` reads messages without receiving them, and `inspect` finds those that may be stuck.
 //! - `backup` selects and checks the rows of a backup, and `restore` loads them.
 //! - `keys` defines the key layout.
 
@@ -36,6 +36,7 @@ mod envelopes;
 mod garbage;
 mod inbox;
 mod index;
+mod inspect;
 mod keys;
 mod limits;
 mod outbox;
@@ -56,6 +57,7 @@ mod stored_message;
 pub use apply::{CommandOutcome, ShardApplyResult};
 pub use discards::Discards;
 pub use envelopes::scan_envelopes;
+pub use inspect::{UnfinishedMessage, inspect};
 pub use keys::{messages_range, shard_range};
 pub use limits::{Limits, RESPONSE_BYTES, SELECTED_MESSAGES_MAX};
 pub use outbox::{read_outbox, read_outbox_targets, targets_of};

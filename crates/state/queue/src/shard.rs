@@ -2,7 +2,7 @@
 
 use squorum_proto::queue::{Outcome, ShardRow};
 use squorum_store::{StoreError, Txn, View};
-use squorum_types::{FEATURE_LEVEL, Feature, PartitionId, ShardId, Timestamp};
+use squorum_types::{FEATURE_LEVEL, Feature, PartitionId, QueueId, ShardId, Timestamp};
 
 use crate::garbage::Garbage;
 use crate::keys::ShardKeys;
@@ -54,6 +54,8 @@ pub struct Shard {
     pub(crate) moved_bytes: usize,
     /// Counts of the messages discarded by the current entry.
     pub(crate) discards: Discards,
+    /// The queues that the expired messages in `discards` belonged to.
+    pub(crate) expired: Vec<(QueueId, u64)>,
     /// Whether the current entry has removed or replaced all partitions as part of a restore.
     pub(crate) is_replaced: bool,
 }
@@ -87,6 +89,7 @@ impl Shard {
             outbox: Outbox::empty(keys),
             moved_bytes: 0,
             discards: Discards::default(),
+            expired: Vec::new(),
             is_replaced: false,
         };
         if !shard.is_incomplete() {
@@ -191,6 +194,7 @@ impl Shard {
     ) -> Result<CommandResult, StoreError> {
         let (now, feature_level) = (self.clock(), self.feature_level());
         let partition = self.partitions.touch(txn, id, &self.limits)?;
+        let expired_before = self.discards.retention;
         let mut step = Step {
             txn,
             now,
@@ -210,6 +214,10 @@ impl Shard {
             messages: Vec::new(),
         };
         let outcome = operation(partition, &mut step)?;
+        let expired = step.discards.retention - expired_before;
+        if expired > 0 {
+            self.expired.push((id.queue, expired));
+        }
         Ok(CommandResult {
             outcome,
             messages: step.messages,

@@ -97,7 +97,13 @@ fn show(
                 queues_table(topic, &shorten),
                 endpoints_table(topic, &shorten),
             ];
-            Vec::from_iter(tables.into_iter().flatten()).join("\n")
+            let problems = topic.subscriptions.iter().filter_map(|it| {
+                Some(crate::queue::explain_problem(
+                    &it.endpoint,
+                    it.diagnosis.as_ref()?,
+                ))
+            });
+            Vec::from_iter(tables.into_iter().flatten()).join("\n") + &problems.collect::<String>()
         })),
     }
 }

@@ -9,7 +9,7 @@ use std::fmt;
 
 use prometheus_client::collector::Collector;
 use prometheus_client::encoding::DescriptorEncoder;
-use squorum_node::{QueueOverview, QueuesOverview};
+use squorum_node::QueueOverview;
 
 use super::encoder::MetricsEncoder;
 
@@ -69,11 +69,10 @@ const SUMS: [Gauge; 3] = [
 pub(super) struct CloudWatchNames(Vec<QueueOverview>);
 
 impl CloudWatchNames {
-    pub(super) fn new(overview: QueuesOverview) -> CloudWatchNames {
-        let mut queues = overview.queues;
+    pub(super) fn new(queues: &[QueueOverview]) -> CloudWatchNames {
+        let mut queues = Vec::from_iter(queues);
         queues.sort_by_key(|queue| std::cmp::Reverse(queue.messages.oldest_age));
-        queues.truncate(QUEUES_MAX);
-        CloudWatchNames(queues)
+        CloudWatchNames(queues.into_iter().take(QUEUES_MAX).cloned().collect())
     }
 
     fn gauges(&self, encoder: &mut MetricsEncoder<'_>, name: &str, gauge: &Gauge) -> fmt::Result {

@@ -16,6 +16,7 @@ mod groups;
 mod limits;
 mod log;
 mod lost_lines;
+mod problems;
 mod process;
 mod push;
 mod queues;
@@ -27,8 +28,9 @@ use std::time::Duration;
 use prometheus_client::collector::Collector;
 use prometheus_client::encoding::{DescriptorEncoder, text};
 use prometheus_client::registry::Registry;
+use squorum_admin_api::problems::ResourceProblem;
 use squorum_aws::{ActionCounts, TopicCounters};
-use squorum_node::{Observation, QueuesOverview};
+use squorum_node::{Observation, QueueOverview};
 use squorum_pipeline::RejectionCounts;
 
 pub(crate) use self::certificate::CertificateMetrics;
@@ -58,6 +60,7 @@ pub struct Scrape {
     pub backup_age: Option<Duration>,
     pub rejections: Option<RejectionCounts>,
     pub limits: Option<LimitMetrics>,
+    pub problems: Vec<ResourceProblem>,
 }
 
 /// Connection and request metrics of the SQS port.
@@ -76,10 +79,10 @@ pub(crate) fn text(metrics: Scrape, format: Format) -> Result<String, fmt::Error
 
 /// Returns the body of a scrape response that uses CloudWatch metric names.
 pub(crate) fn cloud_watch_text(
-    overview: QueuesOverview,
+    queues: &[QueueOverview],
     format: Format,
 ) -> Result<String, fmt::Error> {
-    encoded(Box::new(CloudWatchNames::new(overview)), format)
+    encoded(Box::new(CloudWatchNames::new(queues)), format)
 }
 
 fn encoded(collector: Box<dyn Collector>, format: Format) -> Result<String, fmt::Error> {
@@ -131,6 +134,7 @@ impl Collector for Scrape {
             queues::write(&mut encoder, node)?;
             encryption::write(&mut encoder, &node.encryption)?;
             by_queue::write(&mut encoder, &node.queues)?;
+            problems::write(&mut encoder, &self.problems)?;
         }
         if let Some(requests) = &self.requests {
             requests::write(&mut encoder, requests)?;

@@ -57,6 +57,10 @@ const SECTIONS: &[(&str, &str, &str)] = &[
          counter is not exported until its queue or topic has been used, so its first \
          sample is often greater than zero. The Prometheus `increase()` function does not \
          count this initial value. The example alert rules show how to account for it."),
+    ("squorum_queue_problem_start_time_seconds", "Problems",
+        "A series exists for as long as its [problem](../operate/inspecting-queues.md#problems) \
+         does. Every node reports the 500 most serious problems of the whole cluster, so take the \
+         minimum over all nodes. The `group` label is the affected FIFO message group, if any."),
     ("squorum_connections", "Connections and requests",
         "These metrics cover the SQS port. The `answer` label is the outcome of the request."),
     ("squorum_topic_messages_published_total", "Topics",
@@ -164,12 +168,8 @@ fn labels<'a>(series: impl Iterator<Item = &'a str>) -> String {
 
 #[test]
 fn the_metrics_reference_is_current() {
-    let no_queues = QueuesOverview {
-        queues: Vec::new(),
-        unresponsive: Vec::new(),
-    };
     let scrape = text(complete_scrape(), Format::Text).unwrap()
-        + &cloud_watch_text(no_queues, Format::Text).unwrap();
+        + &cloud_watch_text(&[], Format::Text).unwrap();
     let mut page = INTRODUCTION.to_owned();
     let mut sections = SECTIONS.iter().peekable();
     for metric in scrape.split("# HELP ").skip(1) {

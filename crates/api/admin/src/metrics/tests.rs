@@ -128,8 +128,22 @@ fn requests() -> Requests {
     }
 }
 
+fn sample_problems() -> Vec<ResourceProblem> {
+    let resources = [
+        "arn:aws:sqs:us-east-1:000000000000:jobs",
+        "arn:aws:sns:us-east-1:000000000000:events:11111111-1111-1111-1111-111111111111",
+    ];
+    let diagnosis = crate::diagnosis::of_job(&Default::default());
+    let problem = |resource: &str| ResourceProblem {
+        resource: resource.to_owned(),
+        diagnosis: diagnosis.clone(),
+    };
+    resources.map(problem).into()
+}
+
 pub(super) fn sample_scrape() -> Scrape {
     Scrape {
+        problems: sample_problems(),
         certificate: None,
         cluster_certificate: None,
         lost_lines: LostLines::default(),

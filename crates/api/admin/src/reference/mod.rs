@@ -101,6 +101,7 @@ fn permission(route: &Route<MemoryStore>) -> String {
         Rule::Public => "None".to_owned(),
         Rule::Owner => "Owner token".to_owned(),
         Rule::Cluster(name) | Rule::Status(name) | Rule::Metrics(name) => format!("`{name}`"),
+        Rule::Queues(name) => format!("`{name}` on the cluster or on some queues"),
         Rule::Queue(name) | Rule::Messages(name) => format!("`{name}`{further} on the queue"),
     }
 }

@@ -5,9 +5,11 @@ use serde_json::Value;
 use squorum_admin_api::access::{AccessReport, AccessStep, RootKeys};
 use squorum_admin_api::backup::{BackupBegun, BackupEnded, BackupStep, ChunkList};
 use squorum_admin_api::functions::FunctionList;
+use squorum_admin_api::history::History;
 use squorum_admin_api::keys::{ClusterKeysRotated, KeyReport, KeyRotated, KeyRotation};
 use squorum_admin_api::policy::Explanation;
-use squorum_admin_api::queues::{QueueList, QueueSummary};
+use squorum_admin_api::problems::ProblemList;
+use squorum_admin_api::queues::{QueueClients, QueueLinks, QueueList, QueueSummary};
 use squorum_admin_api::restore::{
     GroupProgress, RestoreFinished, RestoreNumber, RestoreStatus, RestoreStep,
 };
@@ -114,11 +116,28 @@ fn monitoring() -> Vec<RouteDoc> {
 #[rustfmt::skip]
 fn queues() -> Vec<RouteDoc> {
     vec![
+        route("GET /problems", "Lists the problems of all queues and subscriptions.")
+            .details("See [Problems](../operate/inspecting-queues.md#problems). The response can be \
+                      up to four seconds old.")
+            .parameters(&[("limit", "The maximum number of problems to return, from 1 to 10,000. Defaults to 100.")])
+            .response::<ProblemList>(),
+        route("GET /history", "Returns the last hour of all queues together.")
+            .details("Each node keeps the history of the whole cluster in memory. A node that \
+                      restarts copies the history from another member.")
+            .response::<History>(),
         route("GET /queues", "Lists queues with their message counts, activity and problems.")
             .details("The response covers the whole cluster. Each node tracks activity for the \
                  16,384 queues that it has served most recently. These counts are kept in \
-                 memory, so they are reset when the node restarts.")
+                 memory, so they are reset when the node restarts. If there are more than 250 \
+                      queues, or if `trends` is set, the figures can be up to four seconds old.\n\nA \
+                      caller who does not have the permission on the cluster sees only the queues \
+                      on which it has the permission.")
             .parameters(&[
+                ("search", "Lists only the queues whose name contains this text, ignoring case."),
+                ("problems", "Set to `true` to list only the queues that have a problem."),
+                ("trends", "Set to `true` to include `trend`. In this case, `limit` must not exceed 1,000."),
+                ("reverse", "Set to `true` to reverse the sort order."),
+                ("offset", "The number of queues to skip. Defaults to 0."),
                 ("order", "The sort order: `problem` (the default), `age`, `size`, `traffic` or `name`."),
                 ("limit", "The maximum number of queues to return, from 1 to 10,000. Defaults to 20."),
                 ("account", "Lists only the queues of this account."),
@@ -129,6 +148,19 @@ fn queues() -> Vec<RouteDoc> {
              a problem.")
             .parameters(&[ACCOUNT, QUEUE, REGION])
             .response::<QueueSummary>(),
+        route("GET /queues/{account}/{name}/history", "Returns the last hour of a queue.")
+            .details("The 256 queues that are busiest or have problems have a sample every ten \
+                      seconds. Other queues have one every minute, up to a limit of 12,000 queues \
+                      that have had messages in the last hour.")
+            .parameters(&[ACCOUNT, QUEUE, REGION])
+            .response::<History>(),
+        route("GET /queues/{account}/{name}/clients", "Lists a queue's ten busiest senders and receivers.")
+            .parameters(&[ACCOUNT, QUEUE, REGION])
+            .response::<QueueClients>(),
+        route("GET /queues/{account}/{name}/links",
+              "Lists the queues, topics and functions that are connected to a queue.")
+            .parameters(&[ACCOUNT, QUEUE, REGION])
+            .response::<QueueLinks>(),
     ]
 }
 

@@ -2,6 +2,7 @@
 //! authentication, and check which clients would be denied.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use axum::extract::State;
 use axum::http::StatusCode;
@@ -12,6 +13,7 @@ use squorum_admin_api::access::{
 use squorum_identities::{
     AccessState, AuthSetupError, Identities, enable_authentication, new_root_key, prepare,
 };
+use squorum_node::monitor::Freshness;
 use squorum_node::{Gateway, QueuesOverview};
 use squorum_policy::Policy;
 use squorum_records::{ChangeError, RecordError};
@@ -69,14 +71,15 @@ impl<E: Into<AuthSetupError>> From<E> for AccessChangeError {
 }
 
 async fn apply_step<S: Store>(
-    gateway: &Gateway<S>,
+    shared: &Arc<Gateway<S>>,
     step: AccessStep,
 ) -> Result<Vec<squorum_identities::RootKey>, AccessChangeError> {
+    let gateway = &**shared;
     // Wait for the local replica to catch up with changes that were made through other nodes.
     gateway.access().await?;
     match step {
         AccessStep::Prepare => {
-            let accounts = accounts(gateway).await?;
+            let accounts = accounts(shared).await?;
             Ok(prepare(gateway, accounts).await?)
         }
         AccessStep::Enable => Ok(enable_authentication(gateway).await.map(|()| Vec::new())?),
@@ -97,15 +100,14 @@ fn internal_error(error: ServiceError) -> RecordError {
 }
 
 /// Returns the accounts that own queues or topics.
-async fn accounts<S: Store>(gateway: &Gateway<S>) -> Result<BTreeSet<AccountId>, RecordError> {
-    let queues = gateway
-        .queues()
+async fn accounts<S: Store>(gateway: &Arc<Gateway<S>>) -> Result<BTreeSet<AccountId>, RecordError> {
+    let overview = gateway
+        .queues(Freshness::Current)
         .await
-        .map_err(internal_error)?
-        .queues
-        .into_iter();
+        .map_err(internal_error)?;
+    let queues = overview.queues.iter();
     let mut accounts: BTreeSet<_> = queues.map(|queue| queue.queue.account.clone()).collect();
-    for topic in topic_access::all_topics(gateway) {
+    for topic in topic_access::all_topics(&**gateway) {
         accounts.extend(TopicArn::parse(&topic?.arn).map(|arn| arn.account));
     }
     Ok(accounts)
@@ -124,7 +126,10 @@ pub(crate) async fn report<S: Store>(State(state): State<AdminState<S>>) -> Resp
         return rejection(StatusCode::SERVICE_UNAVAILABLE, &state.startup_status());
     };
     let gateway = running.node.gateway();
-    let (access, overview) = match (gateway.access().await, gateway.queues().await) {
+    let (access, overview) = match (
+        gateway.access().await,
+        gateway.queues(Freshness::Current).await,
+    ) {
         (Ok(access), Ok(overview)) => (access, overview),
         (Err(error), _) => return rejection(StatusCode::SERVICE_UNAVAILABLE, &error.to_string()),
         (_, Err(error)) => return rejection(StatusCode::SERVICE_UNAVAILABLE, &error.to_string()),

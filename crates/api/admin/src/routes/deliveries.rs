@@ -75,6 +75,7 @@ fn describe(job: Option<&(NodeId, JobReport)>, messages: QueueMessages) -> Deliv
         calls: job.calls,
         errors: job.errors,
         throttles: job.throttles,
+        failing_since_ms: (job.consecutive_failures > 0).then_some(job.failing_since_ms),
         last_error_at_ms: (!job.last_error.is_empty()).then_some(job.last_error_at_ms),
         last_error: Some(job.last_error).filter(|text| !text.is_empty()),
         idle_reason: Some(job.idle_reason).filter(|text| !text.is_empty()),

@@ -92,7 +92,7 @@ pub(super) async fn triggers(store: &impl Records) -> Result<Vec<Trigger>, Unava
     Ok(triggers)
 }
 
-async fn mappings(store: &impl Records) -> Result<Vec<Trigger>, Unavailable> {
+pub(super) async fn mappings(store: &impl Records) -> Result<Vec<Trigger>, Unavailable> {
     use squorum_functions::records::{all_mappings, arn_of, mapping};
     let (mut triggers, mut after) = (Vec::new(), None);
     loop {

@@ -4,12 +4,17 @@ use axum::extract::{Query, State};
 use axum::http::{HeaderMap, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use serde::Deserialize;
+use squorum_node::monitor::Freshness;
 use squorum_store::Store;
 
 use super::queues::overview;
 use super::response::rejection;
+use crate::diagnosis;
 use crate::metrics::{self, Format};
 use crate::state::AdminState;
+
+/// Maximum number of problems in a scrape. The most serious ones are exported.
+const PROBLEMS_MAX: usize = 500;
 
 #[derive(Debug, Deserialize)]
 pub(crate) struct Parameters {
@@ -25,9 +30,14 @@ pub(crate) async fn metrics<S: Store>(
     let accept = accept.and_then(|accept| accept.to_str().ok());
     let format = Format::accepted(accept.unwrap_or_default());
     let text = match parameters.names.as_deref() {
-        None => metrics::text(state.scrape(), format),
-        Some("cloudwatch") => match overview(&state).await {
-            Ok(overview) => metrics::cloud_watch_text(overview, format),
+        None => {
+            // The other metrics are still useful if the node is starting or cannot read its queues.
+            let overview = overview(&state, Freshness::Recent).await.ok();
+            let list = overview.map(|it| diagnosis::all(&it, &state.subscriptions, PROBLEMS_MAX));
+            metrics::text(state.scrape(list.unwrap_or_default().problems), format)
+        }
+        Some("cloudwatch") => match overview(&state, Freshness::Current).await {
+            Ok(overview) => metrics::cloud_watch_text(&overview.queues, format),
             Err(rejection) => return rejection,
         },
         Some(_) => {

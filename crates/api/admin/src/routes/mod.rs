@@ -6,11 +6,13 @@ mod cluster_keys;
 mod deliveries;
 mod functions;
 mod health;
+mod history;
 mod keys;
 mod messages;
 mod metrics;
 mod nodes;
 mod policy;
+mod problems;
 mod queues;
 mod request;
 mod response;
@@ -25,6 +27,7 @@ use squorum_proto::queue::MessageAction;
 use squorum_store::Store;
 
 pub(crate) use self::route::{Route, RouteHandler, Rule, Target};
+pub(crate) use self::topic_access::all_topics;
 use squorum_admin_api::access::AccessStep;
 use squorum_admin_api::backup::BackupStep;
 use squorum_admin_api::keys::KeyRotation;
@@ -48,8 +51,13 @@ pub(crate) fn all<S: Store>() -> Vec<Route<S>> {
         Route::get("/metrics", Metrics("squorum:GetMetrics"), metrics::metrics),
         Route::get("/status", Status(GET_STATUS), status::status),
         Route::get("/status/queue", Cluster(GET_STATUS), status::queue),
-        Route::get("/queues", Cluster(GET_STATUS), queues::list),
+        Route::get("/problems", Cluster(GET_STATUS), problems::list),
+        Route::get("/history", Cluster(GET_STATUS), history::of_cluster),
+        Route::get("/queues", Rule::Queues(GET_STATUS), queues::list),
         Route::get("/queues/{account}/{name}", Queue(GET_STATUS), queues::show),
+        Route::get("/queues/{account}/{name}/history", Queue(GET_STATUS), history::of_queue),
+        Route::get("/queues/{account}/{name}/clients", Queue(GET_STATUS), queues::clients),
+        Route::get("/queues/{account}/{name}/links", Queue(GET_STATUS), queues::links),
         Route::get("/queues/{account}/{name}/messages", Messages(PEEK_MESSAGES), messages::messages),
         Route::on_messages("/queues/{account}/{name}/messages/delete", &["sqs:DeleteMessage"], |call, request| Box::pin(messages::act(call, request, MessageAction::Delete))),
         Route::on_messages("/queues/{account}/{name}/messages/release", &["sqs:ChangeMessageVisibility"], |call, request| Box::pin(messages::act(call, request, MessageAction::Release))),

@@ -1,5 +1,6 @@
 //! Types for declaring a route and its access rule.
 
+use std::collections::HashSet;
 use std::pin::Pin;
 use std::sync::Arc;
 
@@ -15,6 +16,7 @@ use squorum_admin_api::message_actions::MessageSelection;
 use squorum_node::Gateway;
 use squorum_pipeline::{AccessError, Action, Call, Category, Permission, Signature};
 use squorum_store::Store;
+use squorum_types::QueueId;
 use squorum_types::service::QueueInfo;
 
 use crate::state::AdminState;
@@ -35,6 +37,8 @@ pub(crate) enum Rule {
     Status(&'static str),
     /// Like `Status`, but the route also accepts HTTP Basic authentication.
     Metrics(&'static str),
+    /// Like `Cluster`, but a caller who has the permission only for some queues sees those queues.
+    Queues(&'static str),
     /// The caller must have the given permission for the queue that is named in the path.
     Queue(&'static str),
     /// Like `Queue`, but used for a route that returns the contents of messages or acts on them.
@@ -52,6 +56,8 @@ pub(crate) struct Target {
     /// The queue that is named in the path. This is `None` if the route does not operate on a queue
     /// or if the queue does not exist.
     pub(crate) queue: Option<Arc<QueueInfo>>,
+    /// The only queues that the caller may see, if the rule is `Queues` and it may not see them all.
+    pub(crate) visible_queues: Option<HashSet<QueueId>>,
 }
 
 type Reply = Pin<Box<dyn Future<Output = Response> + Send>>;
@@ -140,6 +146,8 @@ impl<S: Store> Route<S> {
             name,
             permission: match self.rule {
                 Public => Permission::None,
+                // `visible_queues` evaluates the policies instead of the pipeline.
+                Rule::Queues(_) => Permission::None,
                 Owner => Permission::Owner,
                 Cluster(it) | Status(it) | Metrics(it) | Queue(it) | Messages(it) => {
                     Permission::Policy(it)

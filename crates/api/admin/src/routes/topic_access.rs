@@ -25,7 +25,7 @@ pub(super) struct TopicFindings {
 }
 
 /// Returns all topics, reading one page at a time.
-pub(super) fn all_topics(store: &impl Records) -> impl Iterator<Item = Result<Topic, RecordError>> {
+pub(crate) fn all_topics(store: &impl Records) -> impl Iterator<Item = Result<Topic, RecordError>> {
     let (mut page, mut after, mut is_last) = (Vec::new().into_iter(), None, false);
     std::iter::from_fn(move || {
         if page.len() == 0 && !is_last {

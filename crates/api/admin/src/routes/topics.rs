@@ -12,8 +12,7 @@ use squorum_admin_api::functions::{Delivery, DeliveryState};
 use squorum_admin_api::topics::{
     SubscriptionDetails, SubscriptionProblem, TopicDetails, TopicList, TopicSummary,
 };
-use squorum_aws::may_deliver;
-use squorum_identities::AccessState;
+use squorum_node::monitor::Freshness;
 use squorum_proto::topic::{Protocol, Subscription, Topic};
 use squorum_records::Records;
 use squorum_store::Store;
@@ -25,7 +24,9 @@ use squorum_types::{AccountId, QueueArn, Region};
 use super::Target;
 use super::deliveries::Deliveries;
 use super::response::{json, rejection};
+use crate::diagnosis;
 use crate::state::{AdminState, Running};
+use crate::subscription_watch::check_queue;
 
 const PAGE_LENGTH: usize = 100;
 
@@ -117,7 +118,19 @@ async fn topic<S: Store>(
     let (running, arn) = (synchronized_node(state).await?, topic.to_string());
     let found = running.node.gateway().read(&records::topic(&arn))?;
     let deliveries = deliveries(&running, &format!("{arn}:")).await?;
-    let subscriptions = subscriptions(&running, topic, &deliveries).await?;
+    let mut subscriptions = subscriptions(&running, topic, &deliveries).await?;
+    if subscriptions.iter().any(|it| it.problem.is_some()) {
+        let overview = running.node.gateway().queues(Freshness::Current).await?;
+        for it in &mut subscriptions {
+            let since = state.subscriptions.since(&it.arn).unwrap_or(overview.at);
+            it.diagnosis = match overview.failing_jobs.iter().find(|job| job.id == it.arn) {
+                Some(job) => Some(diagnosis::of_job(job)),
+                None => it.problem.and_then(|problem| {
+                    diagnosis::of_subscribed_queue(&it.arn, &it.endpoint, problem, since)
+                }),
+            };
+        }
+    }
     Ok(found.map(|_| TopicDetails { arn, subscriptions }))
 }
 
@@ -158,6 +171,7 @@ async fn subscriptions<S: Store>(
             _ => Some(deliveries.of_subscription(gateway, &it.arn).await?),
         };
         details.push(SubscriptionDetails {
+            diagnosis: None,
             problem: problem(running, topic, &it, delivery.as_ref()).await?,
             delivery,
             protocol: records::protocol_name(it.protocol()).to_owned(),
@@ -191,18 +205,13 @@ async fn problem<S: Store>(
     let gateway = &**running.node.gateway();
     let queue = QueueArn::parse(&subscription.endpoint)
         .ok_or("a stored subscription has an invalid queue ARN")?;
-    let queue = match gateway.recipient(&queue).await {
-        Err(ServiceError::QueueDoesNotExist) => return Ok(Some(SubscriptionProblem::NoQueue)),
-        found => found?,
-    };
-    match gateway.check_key(&queue).await {
-        Err(ServiceError::KeyDenied { .. } | ServiceError::KeyUnavailable { .. }) => {
-            return Ok(Some(SubscriptionProblem::NoKey));
-        }
-        checked => checked?,
+    if let Some(problem) = check_queue(running, topic, &queue).await? {
+        return Ok(Some(problem));
     }
-    let access = gateway.access_now()?;
-    let is_forbidden = access.state == AccessState::Closed
-        && !may_deliver(&running.pipeline, gateway, access.revision, topic, &queue)?;
-    Ok(is_forbidden.then_some(SubscriptionProblem::Forbidden))
+    match gateway.check_key(&*gateway.recipient(&queue).await?).await {
+        Err(ServiceError::KeyDenied { .. } | ServiceError::KeyUnavailable { .. }) => {
+            Ok(Some(SubscriptionProblem::NoKey))
+        }
+        checked => Ok(checked.map(|()| None)?),
+    }
 }

@@ -7,20 +7,19 @@ use squorum_peer::{CallError, Connection, Lane, MESSAGE_BYTES_MAX, Peers, call};
 use squorum_proto::gateway::gateway_client::GatewayClient;
 use squorum_proto::gateway::{
     ConfirmMetaRequest, CountRequest, Counts, ObservedDenial, ProposeMetaRequest, ReadJobsRequest,
-    ReadRefusalsRequest, ReadTrafficRequest, SubmitRequest, confirm_meta_response, count_response,
-    propose_meta_response,
+    ReadRefusalsRequest, ReadTrafficRequest, ReadTrafficResponse, SubmitRequest,
+    confirm_meta_response, count_response, propose_meta_response,
 };
 use squorum_proto::push::JobReport;
 use squorum_queue::RESPONSE_BYTES;
 use squorum_types::limits::{self, RECEIVE_MESSAGES};
-use squorum_types::{NodeId, PartitionId, QueueId, ShardId};
+use squorum_types::{NodeId, PartitionId, ShardId};
 use tokio::time::Instant;
 use tonic::{Response, Status};
 
 use super::convert::{decode_responses, not_leader};
 use crate::proposals::PROPOSAL_TIMEOUT;
 use crate::proposals::batch::{Batch, SubmitError, SubmittedBatch};
-use crate::traffic::{self, QueueTraffic};
 
 pub(crate) type Client = GatewayClient<Connection>;
 
@@ -131,16 +130,11 @@ impl LeaderClient {
     pub(crate) async fn traffic(
         &self,
         node: NodeId,
+        request: ReadTrafficRequest,
         deadline: Instant,
-    ) -> Result<Vec<(QueueId, QueueTraffic)>, SubmitError> {
-        let rpc =
-            |mut client: Client| async move { client.read_traffic(ReadTrafficRequest {}).await };
-        let response = self.send_rpc(node, deadline, rpc).await?;
-        Ok(response
-            .queues
-            .into_iter()
-            .map(traffic::from_proto)
-            .collect())
+    ) -> Result<ReadTrafficResponse, SubmitError> {
+        let rpc = |mut client: Client| async move { client.read_traffic(request).await };
+        self.send_rpc(node, deadline, rpc).await
     }
 
     /// Fetches the requests that another node would have denied if authentication were enabled.

@@ -1,8 +1,7 @@
 //! `squorum queue list`: lists queues, starting with those that have a problem.
 
-use std::collections::BTreeSet;
-
 use clap::Args;
+use squorum_admin_api::problems::{Problem, ProblemList};
 use squorum_admin_api::queues::{LIMIT, LIMIT_DEFAULT, Order, QueueList, QueueSummary};
 
 use super::duration::duration;
@@ -12,8 +11,17 @@ use crate::node_names::NodeNames;
 use crate::output::{Output, count, json_line, render};
 use crate::table;
 
+/// Maximum number of queues, and of subscriptions, whose problems are explained below the table.
+const EXPLAINED_MAX: usize = 5;
+
 #[derive(Debug, Args)]
 pub(super) struct ListArguments {
+    /// Show only the queues whose name contains this text
+    #[arg(long, value_name = "TEXT")]
+    search: Option<String>,
+    /// Show only the queues that have a problem
+    #[arg(long)]
+    problems: bool,
     /// Maximum number of queues to show, up to 10,000
     #[arg(long, value_name = "N", default_value_t = LIMIT_DEFAULT, value_parser = parse_limit)]
     limit: usize,
@@ -47,6 +55,8 @@ pub(super) fn run(
         arguments.limit
     );
     for (name, value) in [
+        ("search", &arguments.search),
+        ("problems", &arguments.problems.then(|| "true".to_owned())),
         ("account", &arguments.account),
         ("region", &arguments.region),
     ] {
@@ -54,7 +64,8 @@ pub(super) fn run(
             path.push_str(&format!("&{name}={}", percent_encode(value)));
         }
     }
-    let list: QueueList = admin.get(&path, TIMEOUT)?;
+    let mut list: QueueList = admin.get(&path, TIMEOUT)?;
+    list.queues.iter_mut().for_each(QueueSummary::upgrade);
     if output == Output::Json {
         return json_line(&list).map_err(RequestError::other);
     }
@@ -62,7 +73,27 @@ pub(super) fn run(
         true => NodeNames::default(),
         false => NodeNames::fetch(admin),
     };
-    Ok(render(&list, |list| format(list, &names)))
+    let is_filtered = [&arguments.search, &arguments.account, &arguments.region]
+        .into_iter()
+        .any(Option::is_some);
+    let text = match list.queue_count {
+        0 if is_filtered || arguments.problems => "No queues match.\n".to_owned(),
+        _ => render(&list, |list| format(list, &names)),
+    };
+    // An older node does not have this route, and the caller may lack the permission for it.
+    let others = (!is_filtered).then(|| admin.get::<ProblemList>("/problems", TIMEOUT).ok());
+    Ok(text + &render(&others.flatten().unwrap_or_default(), failing_subscriptions))
+}
+
+fn failing_subscriptions(list: &ProblemList) -> String {
+    let failing = list
+        .problems
+        .iter()
+        .filter(|it| it.diagnosis.problem == Problem::FailingSubscription);
+    failing
+        .take(EXPLAINED_MAX)
+        .map(|it| problem::explain(&it.resource, &it.diagnosis))
+        .collect()
 }
 
 fn format(list: &QueueList, names: &NodeNames) -> String {
@@ -86,8 +117,20 @@ fn format(list: &QueueList, names: &NodeNames) -> String {
         text = table::text(&table) + "\n";
     }
     text += &summary(list);
-    for problem in BTreeSet::from_iter(list.queues.iter().filter_map(|queue| queue.problem)) {
-        text += &format!("  {}: {}\n", problem.text(), problem::explain(problem));
+    let with_problems = list
+        .queues
+        .iter()
+        .filter(|queue| !queue.problems.is_empty());
+    for queue in with_problems.clone().take(EXPLAINED_MAX) {
+        text.extend(
+            queue
+                .problems
+                .iter()
+                .map(|it| problem::explain(&queue.display_name(), it)),
+        );
+    }
+    if with_problems.count() > EXPLAINED_MAX {
+        text += "\nRun `squorum queue show QUEUE` to explain the problems of the other queues.\n";
     }
     if !list.unreachable_nodes.is_empty() {
         let nodes = names.list(&list.unreachable_nodes);
@@ -143,7 +186,8 @@ fn row(queue: &QueueSummary) -> [String; 10] {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use squorum_admin_api::queues::{Activity, LastRequest, QueueProblem};
+    use squorum_admin_api::problems::Diagnosis;
+    use squorum_admin_api::queues::{Activity, LastRequest};
 
     #[test]
     fn the_table_shows_each_problem_with_its_age_and_last_sender() {
@@ -156,7 +200,18 @@ mod tests {
             }),
         };
         let jobs = QueueSummary {
-            problem: Some(QueueProblem::NoConsumer),
+            problem: Some(Problem::NoConsumer),
+            problems: vec![Diagnosis {
+                problem: Problem::NoConsumer,
+                title: "no consumer".to_owned(),
+                severity: Problem::NoConsumer.severity(),
+                cause: "No client has polled the queue.".to_owned(),
+                since_ms: 1_700_000_000_000,
+                next_step: "Check that the consumers are running.".to_owned(),
+                command: None,
+                message_id: None,
+                group_id: None,
+            }],
             visible: 400,
             oldest_age_seconds: Some(725),
             sent,
@@ -168,6 +223,7 @@ mod tests {
             queue_count: 200,
             problem_count: 1,
             unreachable_nodes: vec!["b2".to_owned()],
+            ..QueueList::default()
         };
         let text = format(&list, &NodeNames::default());
         let lines: Vec<Vec<&str>> = text.lines().map(|it| it.split("  ").collect()).collect();
@@ -196,6 +252,10 @@ mod tests {
         assert_eq!(
             text.matches("Check that the consumers are running").count(),
             1
+        );
+        assert!(
+            text.contains("jobs: no consumer since 2023-11-14T22:13:20Z ("),
+            "{text}"
         );
         assert!(text.ends_with("Unreachable nodes: b2\n"), "{text}");
     }

@@ -14,6 +14,7 @@ use clap::{Args, Subcommand};
 pub(crate) use self::duration::duration;
 use self::list::ListArguments;
 use self::peek::PeekArguments;
+pub(crate) use self::problem::explain as explain_problem;
 use crate::client::AdminClient;
 use crate::output::{OutputArguments, print_result};
 use crate::reference::QueueNameArguments;

@@ -1,21 +1,32 @@
-//! Explains queue problems to the user.
+//! Formats the diagnosis of a queue or a subscription.
 
-use squorum_admin_api::queues::QueueProblem;
+use std::time::{SystemTime, UNIX_EPOCH};
 
-/// Returns a description of the problem, followed by advice.
-pub(super) fn explain(problem: QueueProblem) -> &'static str {
-    match problem {
-        QueueProblem::NoConsumer => {
-            "Messages are waiting, but no client has polled for a minute. Check that the consumers are running."
-        }
-        QueueProblem::Backlog => {
-            "Messages have been waiting for over a minute. Add consumers, or check why they are slow."
-        }
-        QueueProblem::DeadLetters => {
-            "Messages were moved to the dead-letter queue in the last hour. Check the consumers for errors."
-        }
-        QueueProblem::HoldsDeadLetters => {
-            "This dead-letter queue is not empty. Inspect its messages with `squorum queue peek`."
-        }
-    }
+use squorum_admin_api::problems::Diagnosis;
+use squorum_types::Timestamp;
+use squorum_types::calendar::iso_8601;
+
+use super::duration::duration;
+
+/// Returns a paragraph with the problem of `subject`, its start time, its cause and the next step.
+pub(crate) fn explain(subject: &str, diagnosis: &Diagnosis) -> String {
+    let now = SystemTime::now()
+        .duration_since(UNIX_EPOCH)
+        .unwrap_or_default();
+    let ago = duration((now.as_millis() as u64).saturating_sub(diagnosis.since_ms));
+    let since = iso_8601(Timestamp(diagnosis.since_ms).to_utc_or_epoch());
+    let Diagnosis {
+        title,
+        cause,
+        next_step,
+        command,
+        ..
+    } = diagnosis;
+    let command = command
+        .as_ref()
+        .map(|command| format!("  Command:   {command}\n"));
+    format!(
+        "\n{subject}: {title} since {since} ({ago} ago)\n  Cause:     {cause}\n  Next step: {next_step}\n{}",
+        command.unwrap_or_default()
+    )
 }

@@ -1,6 +1,7 @@
 //! `squorum queue show`: prints the details of one queue.
 
-use squorum_admin_api::queues::{Activity, QueueSummary};
+use squorum_admin_api::functions::TriggerDetails;
+use squorum_admin_api::queues::{Activity, Client, QueueClients, QueueLinks, QueueSummary};
 
 use super::duration::duration;
 use super::{QueueNameArguments, problem};
@@ -12,17 +13,77 @@ pub(super) fn run(
     queue: &QueueNameArguments,
     output: Output,
 ) -> Result<String, RequestError> {
-    let queue: QueueSummary = queue.inspect(admin, |queue| admin.get(&queue.path(""), TIMEOUT))?;
-    match output {
-        Output::Text => Ok(render(&queue, format)),
-        Output::Json => json_line(&queue).map_err(RequestError::other),
+    let (mut summary, reference) = queue.inspect(admin, |queue| {
+        Ok((
+            admin.get::<QueueSummary>(&queue.path(""), TIMEOUT)?,
+            queue.clone(),
+        ))
+    })?;
+    summary.upgrade();
+    if output == Output::Json {
+        return json_line(&summary).map_err(RequestError::other);
     }
+    // An older node does not have these routes.
+    let clients = admin
+        .get::<QueueClients>(&reference.path("/clients"), TIMEOUT)
+        .unwrap_or_default();
+    let links = admin
+        .get::<QueueLinks>(&reference.path("/links"), TIMEOUT)
+        .unwrap_or_default();
+    Ok(render(
+        &(summary, clients, links),
+        |(queue, clients, links)| {
+            let problems = queue
+                .problems
+                .iter()
+                .map(|it| problem::explain(&queue.display_name(), it));
+            format(queue) + &connections(clients, links) + &problems.collect::<String>()
+        },
+    ))
+}
+
+/// Lists the clients, queues, topics and functions that use a queue.
+fn connections(clients: &QueueClients, links: &QueueLinks) -> String {
+    let client = |it: &Client| {
+        format!(
+            "{} at {}, {} in the last minute",
+            it.principal,
+            it.address,
+            count(it.messages_last_minute as usize, "message")
+        )
+    };
+    let function =
+        |it: &TriggerDetails| format!("{} ({})", it.trigger.function, it.delivery.state.as_str());
+    // With a single client, the activity lines already say everything.
+    let busiest = |all: &[Client]| all.iter().filter(|_| all.len() > 1).map(client).collect();
+    let fields: [(&str, Vec<String>); 5] = [
+        ("Source queues:", links.dead_letter_sources.clone()),
+        (
+            "Topics:",
+            links
+                .subscriptions
+                .iter()
+                .map(|it| it.topic.clone())
+                .collect(),
+        ),
+        ("Functions:", links.mappings.iter().map(function).collect()),
+        ("Top senders:", busiest(&clients.senders)),
+        ("Top receivers:", busiest(&clients.receivers)),
+    ];
+    let lines = fields.iter().flat_map(|(label, values)| {
+        let labels = std::iter::once(*label).chain(std::iter::repeat(""));
+        labels
+            .zip(values)
+            .map(|(label, value)| format!("{label:<17}{value}\n"))
+    });
+    lines.collect()
 }
 
 fn format(queue: &QueueSummary) -> String {
-    let problem = queue.problem.map_or("none".to_owned(), |problem| {
-        format!("{}. {}", problem.text(), problem::explain(problem))
-    });
+    let problem = queue
+        .problem
+        .map_or("none", |problem| problem.text())
+        .to_owned();
     let dead_letters = match &queue.dead_letter_queue {
         Some(target) => format!(
             "{} moved to {target} in the last hour",

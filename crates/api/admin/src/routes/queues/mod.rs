@@ -1,93 +1,114 @@
-//! Handlers for `GET /queues` and `GET /queues/{account}/{name}`, which summarize queues.
+//! Handlers for the routes that describe queues.
 
+mod links;
+mod list;
 mod summary;
+
+use std::sync::Arc;
 
 use axum::Extension;
 use axum::extract::{Query, State};
 use axum::http::StatusCode;
 use axum::response::Response;
-use clap::ValueEnum;
 use serde::Deserialize;
-use squorum_admin_api::queues::{LIMIT, LIMIT_DEFAULT, Order};
-use squorum_node::{QueueOverview, QueuesOverview};
+use squorum_admin_api::queues::{Client, QueueClients};
+use squorum_node::monitor::Freshness;
+use squorum_node::{QueueOverview, QueuesOverview, RecentCalls};
 use squorum_store::Store;
-use squorum_types::service::Authorized;
+use squorum_types::service::{Authorized, QueueInfo};
 
+pub(crate) use self::links::links;
+pub(crate) use self::list::list;
 use super::Target;
 use super::response::{json, rejection};
-use crate::state::AdminState;
+use crate::state::{AdminState, Running};
+
+/// Maximum number of senders and of receivers in a response.
+const CLIENTS_MAX: usize = 10;
 
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct ListParameters {
-    order: Option<String>,
-    limit: Option<usize>,
-    account: Option<String>,
-    region: Option<String>,
-}
-
-#[derive(Debug, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub(crate) struct ShowParameters {
-    /// The handler accepts this parameter but does not read it, because the request pipeline has
+pub(crate) struct QueueParameters {
+    /// The handlers accept this parameter but do not read it, because the request pipeline has
     /// already used it to look up the queue.
     #[serde(rename = "region")]
     _region: Option<String>,
 }
 
-pub(crate) async fn list<S: Store>(
-    State(state): State<AdminState<S>>,
-    Query(parameters): Query<ListParameters>,
-) -> Response {
-    let order = parameters.order.as_deref().unwrap_or("problem");
-    let Ok(order) = Order::from_str(order, false) else {
-        let reason = "order must be problem, age, size, traffic or name";
-        return rejection(StatusCode::BAD_REQUEST, reason);
-    };
-    let limit = parameters.limit.unwrap_or(LIMIT_DEFAULT);
-    if !LIMIT.contains(&limit) {
-        return rejection(
-            StatusCode::BAD_REQUEST,
-            "limit must be a number from 1 to 10000",
-        );
-    }
-    let is =
-        |selected: &Option<String>, found: &str| selected.as_ref().is_none_or(|it| it == found);
-    let is_selected = |overview: &QueueOverview| {
-        let queue = &overview.queue;
-        is(&parameters.account, queue.account.as_str())
-            && is(&parameters.region, queue.region.as_str())
-    };
-    match overview(&state).await {
-        Ok(overview) => json(&summary::to_list(overview, is_selected, order, limit)),
-        Err(rejection) => rejection,
-    }
-}
-
 pub(crate) async fn show<S: Store>(
     State(state): State<AdminState<S>>,
     Extension(target): Extension<Authorized<Target>>,
-    _: Query<ShowParameters>,
-) -> Response {
-    let overview = match overview(&state).await {
-        Ok(overview) => overview,
-        Err(rejection) => return rejection,
-    };
-    let id = target.queue.as_ref().map(|queue| queue.id);
-    let found = overview.queues.iter().find(|it| Some(it.queue.id) == id);
-    match found {
-        Some(queue) => json(&summary::to_summary(queue)),
-        None => rejection(StatusCode::NOT_FOUND, "the queue does not exist"),
-    }
+    _: Query<QueueParameters>,
+) -> Result<Response, Response> {
+    let (running, queue) = existing(&state, &target).map_err(|response| *response)?;
+    let overview = overview(&state, Freshness::Current).await?;
+    let found = overview.find(&queue).ok_or_else(not_found)?;
+    // The overview of a large cluster may be a few seconds old, but one queue is cheap to count.
+    let messages = running.node.gateway().messages_of(&queue);
+    Ok(json(&summary::to_summary(
+        &QueueOverview {
+            messages,
+            ..found.clone()
+        },
+        overview.at,
+    )))
 }
 
-pub(crate) async fn overview<S: Store>(state: &AdminState<S>) -> Result<QueuesOverview, Response> {
-    let Some(running) = state.running() else {
-        let reason = state.startup_status();
-        return Err(rejection(StatusCode::SERVICE_UNAVAILABLE, &reason));
+pub(crate) async fn clients<S: Store>(
+    State(state): State<AdminState<S>>,
+    Extension(target): Extension<Authorized<Target>>,
+    _: Query<QueueParameters>,
+) -> Result<Response, Response> {
+    let (running, queue) = existing(&state, &target).map_err(|response| *response)?;
+    let traffic = running.node.gateway().clients(queue.id).await;
+    let busiest = |calls: RecentCalls| {
+        let clients = calls
+            .clients
+            .into_iter()
+            .take(CLIENTS_MAX)
+            .map(|client| Client {
+                principal: client.last.principal.to_string(),
+                address: client.last.address.to_string(),
+                messages_last_minute: client.messages_last_minute,
+                last_seconds_ago: client.last.ago.as_secs(),
+            });
+        clients.collect()
     };
-    running.node.gateway().queues().await.map_err(|error| {
-        tracing::error!(%error, "could not collect queue statistics");
-        rejection(StatusCode::INTERNAL_SERVER_ERROR, &error.to_string())
-    })
+    Ok(json(&QueueClients {
+        senders: busiest(traffic.sent),
+        receivers: busiest(traffic.received),
+    }))
+}
+
+/// Returns the running node and the queue that the request names.
+pub(super) fn existing<S: Store>(
+    state: &AdminState<S>,
+    target: &Target,
+) -> Result<(Running<S>, Arc<QueueInfo>), Box<Response>> {
+    let running = state.running().ok_or_else(|| starting(state))?;
+    Ok((running, target.queue.clone().ok_or_else(not_found)?))
+}
+
+pub(super) async fn overview<S: Store>(
+    state: &AdminState<S>,
+    freshness: Freshness,
+) -> Result<Arc<QueuesOverview>, Response> {
+    let running = state.running().ok_or_else(|| starting(state))?;
+    running
+        .node
+        .gateway()
+        .queues(freshness)
+        .await
+        .map_err(|error| {
+            tracing::error!(%error, "could not collect queue statistics");
+            rejection(StatusCode::INTERNAL_SERVER_ERROR, &error.to_string())
+        })
+}
+
+pub(super) fn starting<S: Store>(state: &AdminState<S>) -> Response {
+    rejection(StatusCode::SERVICE_UNAVAILABLE, &state.startup_status())
+}
+
+fn not_found() -> Response {
+    rejection(StatusCode::NOT_FOUND, "the queue does not exist")
 }

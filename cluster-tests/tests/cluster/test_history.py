@@ -1,0 +1,75 @@
+"""The routes that feed the console's lists and charts."""
+
+import json
+import urllib.parse
+
+import pytest
+
+from squorum_tests.programs.background import wait_for
+from squorum_tests.sqs import client
+from squorum_tests.sqs.topic import queue_at
+
+JOBS = f"/queues/{client.ACCOUNT}/jobs"
+
+
+def get(node, path, **parameters):
+    status, text = node.admin_get(f"{path}?{urllib.parse.urlencode(parameters)}", 30)
+    assert status == 200, text
+    return json.loads(text)
+
+
+def sent(node, path=JOBS):
+    return sum(filter(None, get(node, f"{path}/history")["sent"]))
+
+
+def test_history_counts_all_nodes_and_survives_their_failures(make_cluster):
+    cluster = make_cluster()
+    cluster.start()
+    cluster.wait_until_well()
+    first, second, third = cluster.nodes
+    queues = [queue_at(endpoint, "jobs") for endpoint in cluster.endpoints]
+    dead = queue_at(first.endpoint, "dead")
+    queues[0].set(RedrivePolicy=json.dumps({"deadLetterTargetArn": dead.arn, "maxReceiveCount": 1}))
+    dead.delete_queue()
+    # A node counts a member's messages from the first report that it gets from that member.
+    wait_for(lambda: all(not get(it, "/queues")["unreachable_nodes"] for it in cluster.nodes))
+    for count, queue in enumerate(queues, start=1):
+        for _ in range(count):
+            queue.send()
+    [sender] = get(first, f"{JOBS}/clients")["senders"]
+    assert sender["messages_last_minute"] in range(1, 7)
+    wait_for(lambda: all(get(it, f"{JOBS}/history")["visible"][-1:] == [6] for it in cluster.nodes))
+    wait_for(lambda: all(sent(node) == sent(node, "") == 6 for node in cluster.nodes))
+    starts = {get(node, JOBS)["problems"][0]["since_ms"] for node in (first, second)}
+
+    cluster.kill(2)
+    cluster.start_node(2)
+    wait_for(lambda: sent(third) == 6)
+    wait_for(lambda: get(third, JOBS)["problems"][0]["since_ms"] in starts)
+
+    cluster.kill(0, 1)
+    wait_for(lambda: not third.is_ready())
+    assert sent(third) == 6
+    listed = get(third, "/queues", trends="true")
+    assert listed["queues"][0]["trend"][-1] == listed["totals"]["visible"] == 6
+
+
+def test_queues_are_searched_sorted_and_paged(own_node):
+    for size, name in enumerate(["Orders-eu", "emails", "orders-us", "reorder"]):
+        queue = queue_at(own_node.endpoint, name)
+        for _ in range(size):
+            queue.send()
+
+    def names(**parameters):
+        return [queue["name"] for queue in get(own_node, "/queues", **parameters)["queues"]]
+
+    assert names(search="ORDER", order="size") == ["reorder", "orders-us", "Orders-eu"]
+    assert names(order="size", reverse="true", offset=1, limit=2) == ["emails", "orders-us"]
+    assert names(offset=4) == names(problems="true") == names(search="é" * 99) == []
+    page = get(own_node, "/queues", search="order", limit=1)
+    assert (page["queue_count"], page["totals"]["visible"]) == (3, 5)
+
+
+@pytest.mark.parametrize("query", ["offset=-1", "trends=yes", "trends=true&limit=1001", "page=2"])
+def test_invalid_list_parameters_are_rejected(node, query):
+    assert node.admin_get(f"/queues?{query}", 30)[0] == 400

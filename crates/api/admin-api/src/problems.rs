@@ -1,0 +1,125 @@
+//! Types that describe the problems of queues and subscriptions.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+/// The response to `GET /problems`.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct ProblemList {
+    /// The first `limit` problems, most serious first.
+    pub problems: Vec<ResourceProblem>,
+    /// The total number of problems, including any that are not listed.
+    pub problem_count: usize,
+}
+
+/// A problem and the resource that has it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct ResourceProblem {
+    /// The ARN of the queue or subscription.
+    pub resource: String,
+    #[serde(flatten)]
+    pub diagnosis: Diagnosis,
+}
+
+/// A problem with its cause, its start time and the next step.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Diagnosis {
+    /// The kind of problem.
+    pub problem: Problem,
+    /// A short name for the kind of problem, such as `poison message`.
+    pub title: String,
+    /// The urgency of the problem.
+    pub severity: ProblemSeverity,
+    /// An explanation of what is wrong.
+    pub cause: String,
+    /// The time at which the problem began, in milliseconds since the Unix epoch.
+    pub since_ms: u64,
+    /// Advice on what to do.
+    pub next_step: String,
+    /// A shell command that helps with the next step, if there is one.
+    pub command: Option<String>,
+    /// The ID of the message that causes the problem, if there is one.
+    pub message_id: Option<String>,
+    /// The ID of the affected FIFO message group, if there is one.
+    pub group_id: Option<String>,
+}
+
+/// The urgency of a problem.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum ProblemSeverity {
+    /// Messages are being lost, or cannot be delivered until someone intervenes.
+    Critical,
+    /// The problem may resolve itself, or may be intentional.
+    Warning,
+}
+
+/// A kind of problem. The variants are ordered from most to least serious.
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
+)]
+#[serde(rename_all = "kebab-case")]
+pub enum Problem {
+    /// The redrive policy names a queue that does not exist.
+    DeadLetterQueueMissing,
+    /// The dead-letter queue does not allow this queue as a source.
+    DeadLetterQueueDenied,
+    /// The function of an event source mapping keeps failing or cannot be called.
+    FailingFunction,
+    /// A subscription cannot deliver messages.
+    FailingSubscription,
+    /// Messages in a FIFO group are waiting behind one that keeps failing or is overdue.
+    BlockedGroup,
+    /// A message has been received at least 10 times, and no dead-letter queue will take it.
+    PoisonMessage,
+    /// A message has been in flight for a minute, and no message was deleted in that time.
+    HungConsumer,
+    /// Messages have expired in the last hour, or are in the last fifth of their retention period.
+    ExpiringMessages,
+    /// Messages have been waiting for at least a minute, no consumer has polled in that time, and
+    /// no message is in flight.
+    NoConsumer,
+    /// Messages have been waiting for at least a minute even though consumers are active.
+    Backlog,
+    /// Messages were moved to the dead-letter queue in the last hour.
+    DeadLetters,
+    /// The queue is a dead-letter queue and contains visible messages.
+    HoldsDeadLetters,
+}
+
+impl Problem {
+    /// Returns the name used in JSON and in metrics.
+    pub fn name(self) -> String {
+        self.text().replace(' ', "-")
+    }
+
+    /// Returns a short description for use in a table.
+    pub fn text(self) -> &'static str {
+        match self {
+            Problem::DeadLetterQueueMissing => "dead-letter queue missing",
+            Problem::DeadLetterQueueDenied => "dead-letter queue denied",
+            Problem::FailingFunction => "failing function",
+            Problem::FailingSubscription => "failing subscription",
+            Problem::BlockedGroup => "blocked group",
+            Problem::PoisonMessage => "poison message",
+            Problem::HungConsumer => "hung consumer",
+            Problem::ExpiringMessages => "expiring messages",
+            Problem::NoConsumer => "no consumer",
+            Problem::Backlog => "backlog",
+            Problem::DeadLetters => "dead letters",
+            Problem::HoldsDeadLetters => "holds dead letters",
+        }
+    }
+
+    pub fn severity(self) -> ProblemSeverity {
+        match self <= Problem::PoisonMessage || self == Problem::ExpiringMessages {
+            true => ProblemSeverity::Critical,
+            false => ProblemSeverity::Warning,
+        }
+    }
+
+    /// Returns `true` if programs written for version 0.2 know this problem.
+    pub fn is_released(self) -> bool {
+        self >= Problem::NoConsumer
+    }
+}

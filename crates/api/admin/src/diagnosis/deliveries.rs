@@ -1,0 +1,73 @@
+//! Explains the problems of mappings and subscriptions.
+
+use squorum_admin_api::problems::{Diagnosis, Problem};
+use squorum_admin_api::topics::SubscriptionProblem;
+use squorum_proto::push::JobReport;
+use squorum_topics::SubscriptionArn;
+use squorum_types::Timestamp;
+
+use super::new;
+
+/// Explains why a mapping, or a subscription to a URL or a function, is idle or failing.
+pub(crate) fn of_job(job: &JobReport) -> Diagnosis {
+    let endpoint = match job.function.as_str() {
+        "" => "the subscribed URL".to_owned(),
+        name => format!("the function {name}"),
+    };
+    let (cause, next_step) = match job.idle_reason.as_str() {
+        "" => (
+            format!(
+                "The last {} calls to {endpoint} have failed. The most recent error was: {}",
+                job.consecutive_failures, job.last_error
+            ),
+            "Check that the endpoint is running, and read its log. Calls are retried automatically.",
+        ),
+        reason => (
+            format!("No calls are made to {endpoint}: {reason}"),
+            "Restore what is missing, or delete the mapping or subscription if it is no longer needed.",
+        ),
+    };
+    let (problem, command) = match show_topic(&job.id) {
+        Some(command) => (Problem::FailingSubscription, command),
+        None => (Problem::FailingFunction, "squorum function list".to_owned()),
+    };
+    Diagnosis {
+        command: Some(command),
+        ..new(problem, Timestamp(job.failing_since_ms), cause, next_step)
+    }
+}
+
+/// Explains why a subscription cannot deliver to its queue. Returns `None` for other problems.
+pub(crate) fn of_subscribed_queue(
+    subscription: &str,
+    queue: &str,
+    problem: SubscriptionProblem,
+    since: Timestamp,
+) -> Option<Diagnosis> {
+    let (reason, next_step) = match problem {
+        SubscriptionProblem::NoQueue => (
+            "the queue does not exist",
+            "Create the queue again, or delete the subscription.",
+        ),
+        SubscriptionProblem::Forbidden => (
+            "the queue's policy does not allow the topic to send messages",
+            "Allow sqs:SendMessage for this topic in the queue's policy.",
+        ),
+        SubscriptionProblem::NoKey => (
+            "the queue's KMS key is unavailable",
+            "Read the node's log to see the KMS error, and restore access to the key.",
+        ),
+        SubscriptionProblem::Unconfirmed
+        | SubscriptionProblem::Failing
+        | SubscriptionProblem::Idle => return None,
+    };
+    let cause = format!("Messages cannot be delivered to {queue}, because {reason}.");
+    Some(Diagnosis {
+        command: show_topic(subscription),
+        ..new(Problem::FailingSubscription, since, cause, next_step)
+    })
+}
+
+fn show_topic(subscription: &str) -> Option<String> {
+    SubscriptionArn::parse(subscription).map(|arn| format!("squorum topic show {}", arn.topic))
+}

@@ -1,0 +1,85 @@
+//! Explains problems to operators: what is wrong, since when, and what to do next.
+//!
+//! The suggested commands contain only names and IDs, which never need quoting in a shell. Other
+//! text from clients, such as a message group ID, appears only in the explanations.
+
+mod deliveries;
+mod queues;
+mod text;
+
+use std::cmp::Reverse;
+
+use squorum_admin_api::problems::{Diagnosis, Problem, ProblemList, ResourceProblem};
+use squorum_node::QueuesOverview;
+use squorum_types::Timestamp;
+
+pub(crate) use self::deliveries::{of_job, of_subscribed_queue};
+pub(crate) use self::queues::{explain, kind_of, reported};
+use crate::subscription_watch::SubscriptionWatch;
+
+fn new(problem: Problem, since: Timestamp, cause: String, next_step: &str) -> Diagnosis {
+    Diagnosis {
+        problem,
+        title: problem.text().to_owned(),
+        severity: problem.severity(),
+        cause,
+        since_ms: since.0,
+        next_step: next_step.to_owned(),
+        command: None,
+        message_id: None,
+        group_id: None,
+    }
+}
+
+/// Returns the `limit` most serious problems of all queues and subscriptions. Among problems of
+/// the same kind, the most recent come first.
+pub(crate) fn all(
+    overview: &QueuesOverview,
+    subscriptions: &SubscriptionWatch,
+    limit: usize,
+) -> ProblemList {
+    let rank = |problem, since_ms| (problem, Reverse(since_ms));
+    let of_queues = overview
+        .queues
+        .iter()
+        .flat_map(|queue| reported(queue).map(move |it| (queue, it)));
+    let mut of_queues = Vec::from_iter(of_queues);
+    of_queues.sort_by_key(|(_, it)| rank(kind_of(&it.problem), it.since.0));
+
+    // A mapping whose queue exists has already been reported as a problem of that queue.
+    let jobs = overview
+        .failing_jobs
+        .iter()
+        .filter(|job| job.queue_arn.is_empty() || job.queue == 0);
+    let jobs = jobs.map(|job| {
+        let resource = if job.queue_arn.is_empty() {
+            &job.id
+        } else {
+            &job.queue_arn
+        };
+        (resource.clone(), of_job(job))
+    });
+    let broken = subscriptions.all().into_iter().filter_map(|(arn, it)| {
+        let diagnosis = of_subscribed_queue(&arn, &it.queue, it.problem, it.since)?;
+        Some((arn, diagnosis))
+    });
+    let mut problems = Vec::from_iter(jobs.chain(broken));
+    let problem_count = problems.len() + of_queues.len();
+    let of_queues = of_queues.into_iter().take(limit);
+    problems.extend(of_queues.map(|(queue, it)| {
+        (
+            queue.queue.arn().to_string(),
+            explain(queue, it, overview.at),
+        )
+    }));
+    problems.sort_by_key(|(_, it)| rank(it.problem, it.since_ms));
+    let problems = problems.into_iter().take(limit);
+    let problems = problems.map(|(resource, diagnosis)| ResourceProblem {
+        resource,
+        diagnosis,
+    });
+    ProblemList {
+        problems: problems.collect(),
+        problem_count,
+    }
+}

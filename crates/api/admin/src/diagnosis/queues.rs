@@ -1,0 +1,258 @@
+//! Explains the problems of queues.
+
+use std::time::Duration;
+
+use squorum_admin_api::problems::{Diagnosis, Problem as Kind};
+use squorum_node::QueueOverview;
+use squorum_node::monitor::{self, Expiry, PROCESSING_TIME_TAG, Problem, StuckMessage};
+use squorum_types::Timestamp;
+
+use super::text::{argument, count, duration};
+use super::{new, of_job};
+
+pub(crate) fn kind_of(problem: &Problem) -> Kind {
+    match problem {
+        Problem::DeadLetterQueueMissing => Kind::DeadLetterQueueMissing,
+        Problem::DeadLetterQueueDenied => Kind::DeadLetterQueueDenied,
+        Problem::FailingFunction(_) => Kind::FailingFunction,
+        Problem::BlockedGroup(_) => Kind::BlockedGroup,
+        Problem::PoisonMessage(_) => Kind::PoisonMessage,
+        Problem::HungConsumer(_) => Kind::HungConsumer,
+        Problem::Expiring { .. } => Kind::ExpiringMessages,
+        Problem::NoConsumer => Kind::NoConsumer,
+        Problem::Backlog => Kind::Backlog,
+        Problem::DeadLetters => Kind::DeadLetters,
+        Problem::HoldsDeadLetters => Kind::HoldsDeadLetters,
+    }
+}
+
+/// Returns a queue's problems. Waiting messages are left out if another problem explains them.
+pub(crate) fn reported(queue: &QueueOverview) -> impl Iterator<Item = &monitor::Diagnosis> {
+    let is_explained = queue.problems.iter().any(|it| {
+        matches!(
+            it.problem,
+            Problem::FailingFunction(_) | Problem::BlockedGroup(_) | Problem::HungConsumer(_)
+        )
+    });
+    queue
+        .problems
+        .iter()
+        .filter(move |it| !(is_explained && it.problem == Problem::Backlog))
+}
+
+pub(crate) fn explain(
+    queue: &QueueOverview,
+    found: &monitor::Diagnosis,
+    now: Timestamp,
+) -> Diagnosis {
+    let policy = queue.queue.attributes.redrive_policy.as_ref();
+    let target = policy
+        .map(|policy| argument(&policy.target))
+        .unwrap_or_default();
+    let subject = Subject {
+        queue,
+        name: argument(&queue.queue.arn()),
+        target,
+        found,
+        now,
+    };
+    match &found.problem {
+        Problem::DeadLetterQueueMissing => subject.missing_target(),
+        Problem::DeadLetterQueueDenied => subject.denied_target(),
+        Problem::FailingFunction(job) => of_job(job),
+        Problem::BlockedGroup(message) => subject.blocked_group(message),
+        Problem::PoisonMessage(message) => subject.poison_message(message),
+        Problem::HungConsumer(message) => subject.hung_consumer(message),
+        Problem::Expiring { expired, time_left } => {
+            subject.expiring(expired.as_deref(), *time_left)
+        }
+        Problem::NoConsumer | Problem::Backlog => subject.waiting(),
+        Problem::DeadLetters | Problem::HoldsDeadLetters => subject.dead_letters(),
+    }
+}
+
+struct Subject<'a> {
+    queue: &'a QueueOverview,
+    name: String,
+    /// The dead-letter queue, or an empty string if there is no redrive policy.
+    target: String,
+    found: &'a monitor::Diagnosis,
+    now: Timestamp,
+}
+
+impl Subject<'_> {
+    fn missing_target(&self) -> Diagnosis {
+        let cause = format!(
+            "The redrive policy names the queue {}, which does not exist. Messages that keep \
+             failing are retried until they expire.",
+            self.target
+        );
+        let next_step = "Create the dead-letter queue, or change the redrive policy.";
+        self.diagnosis(
+            cause,
+            next_step,
+            Some(format!("queue create {}", self.target)),
+        )
+    }
+
+    fn denied_target(&self) -> Diagnosis {
+        let cause = format!(
+            "The RedriveAllowPolicy of {} does not allow this queue. Messages that keep failing \
+             are retried until they expire.",
+            self.target
+        );
+        self.diagnosis(
+            cause,
+            "Add this queue to that policy, or choose another dead-letter queue.",
+            None,
+        )
+    }
+
+    fn blocked_group(&self, message: &StuckMessage) -> Diagnosis {
+        let cause = format!(
+            "The group {} has {} waiting behind {}, which has been received {} in {} without being \
+             deleted.",
+            message.delivery.group_id,
+            count(message.delivery.blocked_messages, "message"),
+            name_of(message),
+            count(message.delivery.receive_count, "time"),
+            self.elapsed(),
+        );
+        let next_step = "Inspect that message, and then fix the consumer or delete the message.";
+        self.about(message, cause, next_step)
+    }
+
+    fn poison_message(&self, message: &StuckMessage) -> Diagnosis {
+        let cause = format!(
+            "Consumers have received {} {} times without deleting it, and the queue has no working \
+             dead-letter queue.",
+            name_of(message),
+            message.delivery.receive_count,
+        );
+        let next_step = "Inspect the message, and then fix the consumer or delete the message. Add a \
+                         dead-letter queue to catch such messages in the future.";
+        self.about(message, cause, next_step)
+    }
+
+    fn hung_consumer(&self, message: &StuckMessage) -> Diagnosis {
+        let last = self.queue.traffic.received.last.as_ref();
+        let client = last.map(|it| format!(" The last receive request came from {}.", it.address));
+        let cause = format!(
+            "Consumers hold {} and have stopped deleting messages. One message has been in flight \
+             for {}.{}",
+            count(self.queue.messages.in_flight, "message"),
+            self.elapsed(),
+            client.unwrap_or_default(),
+        );
+        let next_step = format!(
+            "Restart the consumer and release its messages. If messages normally take this long, set \
+             the queue tag {PROCESSING_TIME_TAG} to the longest expected time."
+        );
+        let command = format!("squorum queue peek {} --state in-flight", self.name);
+        Diagnosis {
+            command: Some(command),
+            ..self.about(message, cause, &next_step)
+        }
+    }
+
+    fn expiring(&self, expired: Option<&Expiry>, time_left: Option<Duration>) -> Diagnosis {
+        let retention = self.queue.queue.attributes.message_retention_seconds;
+        let sentences = [
+            expired.map(|it| {
+                let ago = duration(Duration::from_millis(self.now.ms_since(it.last_at)));
+                format!(
+                    "{} expired without being processed, most recently {ago} ago.",
+                    count(it.messages, "message")
+                )
+            }),
+            time_left.map(|left| format!("The oldest message expires in {}.", duration(left))),
+            Some(format!(
+                "The retention period is {}.",
+                duration(Duration::from_secs(retention.into()))
+            )),
+        ];
+        let cause = Vec::from_iter(sentences.into_iter().flatten()).join(" ");
+        let next_step = match self.queue.is_dead_letter_queue {
+            true => "Redrive the messages, or increase MessageRetentionPeriod.",
+            false => "Start or add consumers, or increase MessageRetentionPeriod.",
+        };
+        self.diagnosis(cause, next_step, None)
+    }
+
+    fn waiting(&self) -> Diagnosis {
+        let (messages, traffic) = (&self.queue.messages, &self.queue.traffic);
+        let waiting = format!(
+            "The queue has {} waiting, the oldest for {}.",
+            count(messages.visible, "message"),
+            duration(messages.oldest_age.unwrap_or_default()),
+        );
+        if self.found.problem == Problem::NoConsumer {
+            let cause = format!("{waiting} No client has polled the queue in the last minute.");
+            return self.diagnosis(cause, "Check that the consumers are running.", None);
+        }
+        let (sent, deleted) = (
+            traffic.sent.messages_last_minute,
+            traffic.deleted.messages_last_minute,
+        );
+        let cause = format!(
+            "{waiting} In the last minute, producers sent {sent} and consumers deleted {deleted}."
+        );
+        self.diagnosis(cause, "Add consumers, or check why they are slow.", None)
+    }
+
+    fn dead_letters(&self) -> Diagnosis {
+        let (cause, queue) = if self.queue.is_dead_letter_queue {
+            let messages = count(self.queue.messages.visible, "message");
+            (
+                format!(
+                    "This dead-letter queue holds {messages} that consumers could not process."
+                ),
+                &self.name,
+            )
+        } else {
+            let messages = count(self.queue.traffic.dead_letters_last_hour, "message");
+            (
+                format!(
+                    "{messages} moved to the dead-letter queue {} in the last hour.",
+                    self.target
+                ),
+                &self.target,
+            )
+        };
+        let next_step = "Inspect the dead letters and fix the consumer. Then redrive them to their source queue.";
+        self.diagnosis(cause, next_step, Some(format!("queue redrive {queue}")))
+    }
+
+    fn about(&self, message: &StuckMessage, cause: String, next_step: &str) -> Diagnosis {
+        let command = message
+            .id
+            .map(|id| format!("queue peek {} --id {id}", self.name));
+        Diagnosis {
+            message_id: message.id.map(|id| id.to_string()),
+            group_id: Some(message.delivery.group_id.clone()).filter(|id| !id.is_empty()),
+            ..self.diagnosis(cause, next_step, command)
+        }
+    }
+
+    fn diagnosis(&self, cause: String, next_step: &str, arguments: Option<String>) -> Diagnosis {
+        Diagnosis {
+            command: arguments.map(|arguments| format!("squorum {arguments}")),
+            ..new(
+                kind_of(&self.found.problem),
+                self.found.since,
+                cause,
+                next_step,
+            )
+        }
+    }
+
+    fn elapsed(&self) -> String {
+        duration(Duration::from_millis(self.now.ms_since(self.found.since)))
+    }
+}
+
+fn name_of(message: &StuckMessage) -> String {
+    message
+        .id
+        .map_or("a corrupt message".to_owned(), |id| format!("message {id}"))
+}

@@ -1,0 +1,56 @@
+//! Exports the problems of queues and subscriptions, so that alerts agree with the console and the
+//! command line.
+
+use std::collections::BTreeMap;
+use std::fmt;
+
+use squorum_admin_api::problems::ResourceProblem;
+use squorum_topics::SubscriptionArn;
+use squorum_types::QueueArn;
+
+use super::encoder::MetricsEncoder;
+
+type Labels = Vec<(&'static str, String)>;
+
+pub(super) fn write(encoder: &mut MetricsEncoder<'_>, problems: &[ResourceProblem]) -> fmt::Result {
+    // Several mappings of a deleted queue would have the same labels, so collect the series in maps.
+    let (mut queues, mut subscriptions) = (
+        BTreeMap::<Labels, u64>::new(),
+        BTreeMap::<Labels, u64>::new(),
+    );
+    for ResourceProblem {
+        resource,
+        diagnosis,
+    } in problems
+    {
+        let since = diagnosis.since_ms / 1_000;
+        if let Some(queue) = QueueArn::parse(resource) {
+            let labels = vec![
+                ("account", queue.account.to_string()),
+                ("region", queue.region.to_string()),
+                ("queue", queue.name.to_string()),
+                ("problem", diagnosis.problem.name()),
+                ("group", diagnosis.group_id.clone().unwrap_or_default()),
+            ];
+            queues.insert(labels, since);
+        } else if let Some(arn) = SubscriptionArn::parse(resource) {
+            let labels = vec![
+                ("account", arn.topic.account.to_string()),
+                ("region", arn.topic.region.to_string()),
+                ("topic", arn.topic.name().to_owned()),
+                ("subscription", arn.id.to_string()),
+            ];
+            subscriptions.insert(labels, since);
+        }
+    }
+    encoder.gauges(
+        "squorum_queue_problem_start_time_seconds",
+        "Time at which a problem of the queue began, in seconds since the Unix epoch",
+        queues,
+    )?;
+    encoder.gauges(
+        "squorum_subscription_problem_start_time_seconds",
+        "Time at which the subscription began to fail, in seconds since the Unix epoch",
+        subscriptions,
+    )
+}

@@ -1,0 +1,41 @@
+//! The handler for `GET /problems`, which lists the problems of all queues and subscriptions.
+
+use axum::extract::{Query, State};
+use axum::http::StatusCode;
+use axum::response::Response;
+use serde::Deserialize;
+use squorum_admin_api::queues::LIMIT;
+use squorum_node::monitor::Freshness;
+use squorum_store::Store;
+
+use super::queues::overview;
+use super::response::{json, rejection};
+use crate::diagnosis;
+use crate::state::AdminState;
+
+const LIMIT_DEFAULT: usize = 100;
+
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct Parameters {
+    limit: Option<usize>,
+}
+
+pub(crate) async fn list<S: Store>(
+    State(state): State<AdminState<S>>,
+    Query(parameters): Query<Parameters>,
+) -> Result<Response, Response> {
+    let limit = parameters.limit.unwrap_or(LIMIT_DEFAULT);
+    if !LIMIT.contains(&limit) {
+        return Err(rejection(
+            StatusCode::BAD_REQUEST,
+            "limit must be a number from 1 to 10000",
+        ));
+    }
+    let overview = overview(&state, Freshness::Recent).await?;
+    Ok(json(&diagnosis::all(
+        &overview,
+        &state.subscriptions,
+        limit,
+    )))
+}

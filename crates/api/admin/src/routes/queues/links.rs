@@ -1,0 +1,114 @@
+//! The handler for `GET /queues/{account}/{name}/links`, which lists the queues, topics and
+//! functions that are connected to a queue.
+
+use axum::Extension;
+use axum::extract::{Query, State};
+use axum::http::StatusCode;
+use axum::response::Response;
+use squorum_admin_api::functions::{DeliveryState, TriggerDetails};
+use squorum_admin_api::queues::{QueueLinks, QueueSubscription};
+use squorum_node::monitor::Freshness;
+use squorum_node::{Gateway, QueuesOverview};
+use squorum_proto::topic::Subscription;
+use squorum_records::Records;
+use squorum_store::Store;
+use squorum_topics::{SubscriptionArn, records};
+use squorum_types::QueueArn;
+use squorum_types::service::{Authorized, QueueInfo};
+
+use super::{QueueParameters, existing, overview};
+use crate::routes::deliveries::Deliveries;
+use crate::routes::response::{json, rejection};
+use crate::routes::topics::Unavailable;
+use crate::routes::{Target, functions};
+use crate::state::AdminState;
+
+const LINKS_MAX: usize = 1_000;
+const PAGE_LENGTH: usize = 100;
+
+pub(crate) async fn links<S: Store>(
+    State(state): State<AdminState<S>>,
+    Extension(target): Extension<Authorized<Target>>,
+    _: Query<QueueParameters>,
+) -> Result<Response, Response> {
+    let (running, queue) = existing(&state, &target).map_err(|response| *response)?;
+    let overview = overview(&state, Freshness::Recent).await?;
+    match collect(running.node.gateway(), &overview, &queue).await {
+        Ok(links) => Ok(json(&links)),
+        Err(error) => Err(rejection(
+            StatusCode::SERVICE_UNAVAILABLE,
+            &error.to_string(),
+        )),
+    }
+}
+
+async fn collect<S: Store>(
+    gateway: &Gateway<S>,
+    overview: &QueuesOverview,
+    queue: &QueueInfo,
+) -> Result<QueueLinks, Unavailable> {
+    let arn = queue.arn();
+    let sources = overview
+        .queues
+        .iter()
+        .filter(|it| target_of(&it.queue) == Some(&arn));
+    let sources = sources.take(LINKS_MAX).map(|it| it.queue.arn().to_string());
+    Ok(QueueLinks {
+        dead_letter_queue: target_of(queue).map(ToString::to_string),
+        dead_letter_sources: sources.collect(),
+        subscriptions: subscriptions(gateway, &arn.to_string()).await?,
+        mappings: mappings(gateway, &arn).await?,
+    })
+}
+
+fn target_of(queue: &QueueInfo) -> Option<&QueueArn> {
+    queue
+        .attributes
+        .redrive_policy
+        .as_ref()
+        .map(|policy| &policy.target)
+}
+
+/// Finds the subscriptions of a queue. They are stored by topic, so this reads all of them.
+async fn subscriptions(
+    store: &impl Records,
+    queue: &str,
+) -> Result<Vec<QueueSubscription>, Unavailable> {
+    let (mut found, mut after, all) = (Vec::new(), None, records::subscription(""));
+    while found.len() < LINKS_MAX {
+        let page = store.list::<Subscription>(&all, after.as_ref(), PAGE_LENGTH)?;
+        let Some(last) = page.last() else { break };
+        after = Some(records::subscription(&last.value.arn));
+        let own = page
+            .into_iter()
+            .map(|record| record.value)
+            .filter(|it| it.endpoint == queue);
+        found.extend(own.filter_map(|it| {
+            let topic = SubscriptionArn::parse(&it.arn)?.topic.to_string();
+            Some(QueueSubscription { arn: it.arn, topic })
+        }));
+        tokio::task::yield_now().await;
+    }
+    found.truncate(LINKS_MAX);
+    Ok(found)
+}
+
+async fn mappings<S: Store>(
+    gateway: &Gateway<S>,
+    queue: &QueueArn,
+) -> Result<Vec<TriggerDetails>, Unavailable> {
+    let (source, mut found) = (queue.to_string(), Vec::new());
+    let mut triggers = functions::mappings(gateway).await?;
+    triggers.retain(|trigger| trigger.source == source);
+    for trigger in triggers {
+        let deliveries = Deliveries::collect(gateway, &trigger.id).await;
+        let mut delivery = deliveries
+            .of_job(gateway, &trigger.id, Some(queue.clone()))
+            .await?;
+        if !trigger.is_enabled {
+            (delivery.state, delivery.idle_reason) = (DeliveryState::Disabled, None);
+        }
+        found.push(TriggerDetails { trigger, delivery });
+    }
+    Ok(found)
+}

@@ -1,0 +1,154 @@
+//! The handler for `GET /queues`, which searches, sorts and pages the queues.
+
+use std::cmp::Reverse;
+
+use axum::Extension;
+use axum::extract::{Query, State};
+use axum::http::StatusCode;
+use axum::response::Response;
+use clap::ValueEnum;
+use serde::Deserialize;
+use squorum_admin_api::queues::{LIMIT, LIMIT_DEFAULT, Order, QueueList, QueueTotals};
+use squorum_node::QueueOverview;
+use squorum_node::monitor::Freshness;
+use squorum_store::Store;
+use squorum_types::service::Authorized;
+
+use super::summary::to_summary;
+use super::{overview, starting};
+use crate::diagnosis::kind_of;
+use crate::routes::response::{json, rejection};
+use crate::routes::{Target, history};
+use crate::state::AdminState;
+
+/// Maximum value of `limit` if the response includes trends.
+const TRENDS_MAX: usize = 1_000;
+
+#[derive(Debug, Default, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub(crate) struct Parameters {
+    order: Option<String>,
+    reverse: bool,
+    limit: Option<usize>,
+    offset: usize,
+    search: String,
+    problems: bool,
+    trends: bool,
+    account: Option<String>,
+    region: Option<String>,
+}
+
+pub(crate) async fn list<S: Store>(
+    State(state): State<AdminState<S>>,
+    Extension(target): Extension<Authorized<Target>>,
+    Query(parameters): Query<Parameters>,
+) -> Result<Response, Response> {
+    let (order, limit) = parameters
+        .validate()
+        .map_err(|reason| rejection(StatusCode::BAD_REQUEST, reason))?;
+    let running = state.running().ok_or_else(|| starting(&state))?;
+    // Only clients that poll ask for trends.
+    let freshness = if parameters.trends {
+        Freshness::Recent
+    } else {
+        Freshness::Current
+    };
+    let overview = overview(&state, freshness).await?;
+    let visible = target.visible_queues.as_ref();
+    let mut selected = Vec::from_iter(overview.queues.iter().filter(|it| {
+        parameters.matches(it) && visible.is_none_or(|ids| ids.contains(&it.queue.id))
+    }));
+    let (totals, problem_count) = totals(&selected);
+    sort(&mut selected, order);
+    if parameters.reverse {
+        selected.reverse();
+    }
+    let page = selected
+        .iter()
+        .skip(parameters.offset)
+        .take(limit)
+        .map(|queue| {
+            let mut summary = to_summary(queue, overview.at);
+            let history = parameters
+                .trends
+                .then(|| running.node.gateway().history(Some(queue.queue.id)));
+            summary.trend = history.map(|series| history::trend(&series, queue.messages.total()));
+            summary
+        });
+    Ok(json(&QueueList {
+        queues: page.collect(),
+        queue_count: selected.len(),
+        problem_count,
+        unreachable_nodes: overview
+            .unresponsive
+            .iter()
+            .map(ToString::to_string)
+            .collect(),
+        totals,
+    }))
+}
+
+impl Parameters {
+    fn validate(&self) -> Result<(Order, usize), &'static str> {
+        let order = Order::from_str(self.order.as_deref().unwrap_or("problem"), false);
+        let order = order.map_err(|_| "order must be problem, age, size, traffic or name")?;
+        match self.limit.unwrap_or(LIMIT_DEFAULT) {
+            limit if !LIMIT.contains(&limit) => Err("limit must be a number from 1 to 10000"),
+            limit if self.trends && limit > TRENDS_MAX => {
+                Err("limit must not exceed 1000 if trends is set")
+            }
+            limit => Ok((order, limit)),
+        }
+    }
+
+    fn matches(&self, overview: &QueueOverview) -> bool {
+        let is =
+            |selected: &Option<String>, found: &str| selected.as_ref().is_none_or(|it| it == found);
+        let (queue, search) = (&overview.queue, self.search.trim().as_bytes());
+        let contains = |name: &str| {
+            name.as_bytes()
+                .windows(search.len())
+                .any(|it| it.eq_ignore_ascii_case(search))
+        };
+        (!self.problems || !overview.problems.is_empty())
+            && is(&self.account, queue.account.as_str())
+            && is(&self.region, queue.region.as_str())
+            && (search.is_empty() || contains(queue.name.as_str()))
+    }
+}
+
+/// Returns the sums over the queues, and the number of queues that have a problem.
+fn totals(queues: &[&QueueOverview]) -> (QueueTotals, usize) {
+    let (mut totals, mut problem_count) = (QueueTotals::default(), 0);
+    for QueueOverview {
+        messages,
+        traffic,
+        problems,
+        ..
+    } in queues
+    {
+        totals.visible += messages.visible;
+        totals.in_flight += messages.in_flight;
+        totals.delayed += messages.delayed;
+        totals.sent_last_minute += traffic.sent.messages_last_minute;
+        totals.received_last_minute += traffic.received.messages_last_minute;
+        totals.deleted_last_minute += traffic.deleted.messages_last_minute;
+        problem_count += usize::from(!problems.is_empty());
+    }
+    (totals, problem_count)
+}
+
+/// Sorts queues that are already ordered by name. The sort is stable, so names break ties.
+fn sort(queues: &mut [&QueueOverview], order: Order) {
+    let age = |queue: &QueueOverview| Reverse(queue.messages.oldest_age.map(|age| age.as_secs()));
+    match order {
+        Order::Problem => queues.sort_by_cached_key(|queue| {
+            let worst = queue.problems.first().map(|it| kind_of(&it.problem));
+            (worst.is_none(), worst, age(queue))
+        }),
+        Order::Age => queues.sort_by_cached_key(|queue| age(queue)),
+        Order::Size => queues.sort_by_cached_key(|queue| Reverse(queue.messages.total())),
+        Order::Traffic => queues.sort_by_cached_key(|queue| Reverse(queue.messages_last_minute())),
+        Order::Name => {}
+    }
+}

@@ -1,0 +1,112 @@
+//! Finds the subscriptions that cannot deliver to their queue, and remembers since when.
+//!
+//! Whether a queue exists and admits a topic depends only on the metadata, so the subscriptions are
+//! examined again only after the metadata has changed.
+
+use std::collections::BTreeMap;
+use std::error::Error;
+use std::time::Duration;
+
+use squorum_admin_api::topics::SubscriptionProblem;
+use squorum_aws::may_deliver;
+use squorum_identities::AccessState;
+use squorum_records::Records;
+use squorum_store::Store;
+use squorum_topics::{TopicArn, Topics, records};
+use squorum_types::service::ServiceError;
+use squorum_types::{QueueArn, Timestamp};
+use tokio::sync::watch;
+use tokio::time::{Instant, sleep};
+
+use crate::routes::all_topics;
+use crate::state::Running;
+
+const INTERVAL: Duration = Duration::from_secs(2);
+/// After a scan, we pause for this multiple of its duration, which limits the CPU time used.
+const PAUSE_FACTOR: u32 = 100;
+const PAUSE_MAX: Duration = Duration::from_secs(60);
+const SUBSCRIPTIONS_MAX: usize = 1_000;
+
+type Failure = Box<dyn Error + Send + Sync>;
+
+#[derive(Debug, Default)]
+pub struct SubscriptionWatch(watch::Sender<BTreeMap<String, BrokenSubscription>>);
+
+#[derive(Clone, Debug)]
+pub(crate) struct BrokenSubscription {
+    pub(crate) queue: String,
+    pub(crate) problem: SubscriptionProblem,
+    pub(crate) since: Timestamp,
+}
+
+impl SubscriptionWatch {
+    /// Returns the broken subscriptions, keyed by ARN.
+    pub(crate) fn all(&self) -> BTreeMap<String, BrokenSubscription> {
+        self.0.borrow().clone()
+    }
+
+    pub(crate) fn since(&self, subscription: &str) -> Option<Timestamp> {
+        self.0.borrow().get(subscription).map(|broken| broken.since)
+    }
+
+    /// Keeps the list current. The future never completes.
+    pub(crate) async fn run<S: Store>(&self, running: &Running<S>) {
+        let mut scanned = None;
+        loop {
+            let (version, started_at) = (running.node.gateway().metadata_version(), Instant::now());
+            if scanned != Some(version) {
+                match self.scan(running).await {
+                    Ok(()) => scanned = Some(version),
+                    Err(error) => tracing::debug!(%error, "could not examine the subscriptions"),
+                }
+            }
+            sleep((started_at.elapsed() * PAUSE_FACTOR).clamp(INTERVAL, PAUSE_MAX)).await;
+        }
+    }
+
+    async fn scan<S: Store>(&self, running: &Running<S>) -> Result<(), Failure> {
+        let (gateway, mut broken) = (&**running.node.gateway(), BTreeMap::new());
+        for topic in all_topics(gateway) {
+            let topic = TopicArn::parse(&topic?.arn).ok_or("a stored topic has an invalid ARN")?;
+            for subscription in records::subscriptions_of(gateway, &topic)? {
+                let queue = QueueArn::parse(&subscription.endpoint);
+                if let Some(queue) = queue.filter(|_| !records::is_pending(&subscription))
+                    && broken.len() < SUBSCRIPTIONS_MAX
+                    && let Some(problem) = check_queue(running, &topic, &queue).await?
+                {
+                    let since = self.since(&subscription.arn).unwrap_or(gateway.now());
+                    let queue = subscription.endpoint;
+                    broken.insert(
+                        subscription.arn,
+                        BrokenSubscription {
+                            queue,
+                            problem,
+                            since,
+                        },
+                    );
+                }
+                tokio::task::consume_budget().await;
+            }
+            tokio::task::consume_budget().await;
+        }
+        self.0.send_replace(broken);
+        Ok(())
+    }
+}
+
+/// Checks that a queue exists, and that its policy allows a topic to send messages.
+pub(crate) async fn check_queue<S: Store>(
+    running: &Running<S>,
+    topic: &TopicArn,
+    queue: &QueueArn,
+) -> Result<Option<SubscriptionProblem>, Failure> {
+    let gateway = &**running.node.gateway();
+    let queue = match gateway.recipient(queue).await {
+        Err(ServiceError::QueueDoesNotExist) => return Ok(Some(SubscriptionProblem::NoQueue)),
+        found => found?,
+    };
+    let access = gateway.access_now()?;
+    let is_forbidden = access.state == AccessState::Closed
+        && !may_deliver(&running.pipeline, gateway, access.revision, topic, &queue)?;
+    Ok(is_forbidden.then_some(SubscriptionProblem::Forbidden))
+}

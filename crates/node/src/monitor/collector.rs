@@ -1,0 +1,166 @@
+//! Combines the catalog, the message counts, the members' reports and the inspections into an
+//! overview.
+
+use std::collections::{BTreeMap, HashMap};
+use std::sync::Arc;
+
+use squorum_proto::push::JobReport;
+use squorum_store::Store;
+use squorum_types::service::ServiceError;
+use squorum_types::{QueueId, Timestamp};
+use tokio::time::Instant;
+
+use super::catalog::Catalog;
+use super::diagnosis::{Evidence, WAIT_MAX, diagnose};
+use super::inspection::Inspections;
+use super::members::Members;
+use super::reports::Responses;
+use super::{
+    Diagnosis, Expiry, FEW_QUEUES, Freshness, QueueMessages, QueueOverview, QueuesOverview,
+};
+use crate::error::failed_read;
+use crate::operations::Gateway;
+
+/// The start time of each current problem, keyed by queue and `Problem::onset_number`.
+pub(super) type Onsets = HashMap<(QueueId, u32), Timestamp>;
+
+/// The state that is carried from one overview to the next.
+#[derive(Debug, Default)]
+pub(super) struct Collector {
+    pub(super) members: Members,
+    pub(super) onsets: Onsets,
+    catalog: Catalog,
+    inspections: Inspections,
+    /// The time at which each failing job was first reported. It outlives a change of runner only
+    /// if the new runner fails before the next overview.
+    job_onsets: BTreeMap<String, u64>,
+    previous: Timestamp,
+}
+
+impl Collector {
+    pub(super) fn collect<S: Store>(
+        &mut self,
+        gateway: &Gateway<S>,
+        started_at: Instant,
+        responses: Responses,
+        freshness: Freshness,
+    ) -> Result<QueuesOverview, ServiceError> {
+        let silent = responses.iter().filter(|(_, report)| report.is_none());
+        let unresponsive = silent.map(|(node, _)| *node).collect();
+        self.members.update(responses, started_at);
+        self.update_catalog(gateway, freshness)?;
+        let (now, messages) = (gateway.groups.meta.wall(), gateway.backlogs());
+        self.inspections.update(gateway, &messages)?;
+        let (expiries, failing_jobs) = (expiries(gateway, now), self.failing_jobs(&messages, now));
+        let mappings = failing_jobs.iter().filter(|job| !job.queue_arn.is_empty());
+        let mappings = BTreeMap::from_iter(mappings.map(|job| (QueueId(job.queue), job)));
+
+        let mut onsets = Onsets::with_capacity(self.onsets.len());
+        let queues = self.catalog.entries.iter().map(|entry| {
+            let id = entry.queue.id;
+            let messages = messages.get(&id).copied().unwrap_or_default();
+            let (traffic, inspection) = (
+                self.members.traffic(id, started_at),
+                self.inspections.get(id),
+            );
+            let mut problems = diagnose(&Evidence {
+                entry,
+                messages: &messages,
+                traffic: &traffic,
+                unfinished: inspection.map_or(&[], |it| &it.unfinished),
+                processing_time: inspection.map_or(WAIT_MAX, |it| it.processing_time),
+                expired: expiries.get(&id).copied(),
+                failing_mapping: mappings.get(&id).copied(),
+                previous: self.previous,
+                now,
+            });
+            carry_onsets(id, &mut problems, &self.onsets, &mut onsets);
+            QueueOverview {
+                queue: Arc::clone(&entry.queue),
+                messages,
+                traffic,
+                is_dead_letter_queue: entry.is_dead_letter_queue,
+                problems,
+            }
+        });
+        let queues = queues.collect();
+        (self.onsets, self.previous) = (onsets, now);
+        Ok(QueuesOverview {
+            queues,
+            failing_jobs,
+            unresponsive,
+            at: now,
+            started_at,
+            metadata_version: self.catalog.version,
+        })
+    }
+
+    fn update_catalog<S: Store>(
+        &mut self,
+        gateway: &Gateway<S>,
+        freshness: Freshness,
+    ) -> Result<(), ServiceError> {
+        let version = gateway.metadata_version();
+        // A client can be told about its change shortly before the version advances.
+        let is_exact = freshness == Freshness::Current && self.catalog.entries.len() <= FEW_QUEUES;
+        if is_exact || version != self.catalog.version {
+            self.catalog = Catalog::read(&gateway.groups.store, version).map_err(failed_read)?;
+            self.members.retain(&self.catalog.ids);
+        }
+        Ok(())
+    }
+
+    /// Returns the jobs that have a problem. A job keeps its failures until a call succeeds, so they
+    /// count only while messages are waiting.
+    fn failing_jobs(
+        &mut self,
+        messages: &BTreeMap<QueueId, QueueMessages>,
+        now: Timestamp,
+    ) -> Vec<JobReport> {
+        let has_messages = |job: &JobReport| {
+            messages
+                .get(&QueueId(job.queue))
+                .is_some_and(|it| it.total() > 0)
+        };
+        let jobs = self.members.failing_jobs();
+        let jobs = jobs.filter(|job| !job.idle_reason.is_empty() || has_messages(job));
+        let mut jobs = Vec::from_iter(jobs.cloned());
+        jobs.sort_by(|one, other| one.id.cmp(&other.id));
+        jobs.dedup_by(|one, other| one.id == other.id);
+        for job in &mut jobs {
+            let starts = [
+                Some(job.failing_since_ms),
+                self.job_onsets.get(&job.id).copied(),
+            ];
+            let starts = starts.into_iter().flatten().filter(|at| *at > 0);
+            job.failing_since_ms = starts.min().unwrap_or(now.0);
+        }
+        self.job_onsets = jobs
+            .iter()
+            .map(|job| (job.id.clone(), job.failing_since_ms))
+            .collect();
+        jobs
+    }
+}
+
+/// Gives the problems that were already known their earlier start times, and records all start times.
+fn carry_onsets(queue: QueueId, problems: &mut [Diagnosis], known: &Onsets, next: &mut Onsets) {
+    for diagnosis in problems {
+        if let Some(number) = diagnosis.problem.onset_number() {
+            diagnosis.since = *known.get(&(queue, number)).unwrap_or(&diagnosis.since);
+            next.insert((queue, number), diagnosis.since);
+        }
+    }
+}
+
+fn expiries<S: Store>(gateway: &Gateway<S>, now: Timestamp) -> BTreeMap<QueueId, Expiry> {
+    let mut all = BTreeMap::<QueueId, Expiry>::new();
+    for shard in gateway.groups.shards.iter() {
+        for (queue, expiry) in shard.incidents.expiries(now) {
+            all.entry(queue)
+                .and_modify(|sum| sum.add(expiry))
+                .or_insert(expiry);
+        }
+    }
+    all
+}

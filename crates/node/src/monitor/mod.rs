@@ -1,0 +1,153 @@
+//! Watches all queues on behalf of operators: what they contain, who uses them, what is wrong with
+//! them, and how they have changed during the last hour.
+//!
+//! ```text
+//!  catalog      the queue definitions, from the local replica
+//!  messages     the message counts, from the local replicas
+//!  reports      the traffic and the failing jobs of every member, accumulated in `members`
+//!  inspection   the messages that consumers do not finish
+//!      │
+//!  diagnosis    decides which problems a queue has
+//!  collector    combines all of the above into an overview
+//!      │
+//!  history      keeps a sample of the overview for every ten seconds
+//! ```
+//!
+//! Nothing here is replicated, and nothing needs a quorum. Every node reaches its own conclusions.
+
+mod catalog;
+mod collector;
+mod diagnosis;
+mod history;
+mod inspection;
+mod members;
+mod messages;
+mod overview;
+mod problem;
+mod recorder;
+mod reports;
+
+use std::sync::{Arc, OnceLock};
+use std::time::Duration;
+
+use parking_lot::Mutex;
+use squorum_store::Store;
+use squorum_types::QueueId;
+use squorum_types::service::ServiceError;
+use tokio::sync::OwnedMutexGuard;
+use tokio::time::Instant;
+
+use self::collector::Collector;
+pub use self::diagnosis::PROCESSING_TIME_TAG;
+use self::history::History;
+pub use self::history::{Sample, Series};
+pub use self::messages::QueueMessages;
+pub use self::overview::{QueueOverview, QueuesOverview};
+pub use self::problem::{Diagnosis, Problem, StuckMessage};
+use crate::error::internal;
+use crate::operations::Gateway;
+pub use crate::replicas::Expiry;
+
+/// With up to this many queues, an overview is cheap enough to build for every request.
+const FEW_QUEUES: usize = 250;
+/// With more queues, an overview is shared for this long per queue. This keeps the cost to a small
+/// and constant fraction of one core, regardless of the number of readers.
+const SHARED_PER_QUEUE: Duration = Duration::from_micros(400);
+const SHARED_MIN: Duration = Duration::from_secs(1);
+const SHARED_MAX: Duration = Duration::from_secs(4);
+
+/// How recent an overview must be.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Freshness {
+    /// The overview reflects the moment of the call, unless the cluster has many queues.
+    Current,
+    /// The overview may be a few seconds old. This suits readers that poll.
+    Recent,
+}
+
+#[derive(Debug, Default)]
+pub(crate) struct Monitor {
+    /// Holding this lock is the permission to build an overview.
+    collector: Arc<tokio::sync::Mutex<Collector>>,
+    /// A random number that identifies this process in its reports.
+    process: OnceLock<u64>,
+    // The remaining locks are never held across an await.
+    latest: Mutex<Option<Arc<QueuesOverview>>>,
+    history: Mutex<History>,
+}
+
+impl Monitor {
+    /// Forgets which queue each ID belongs to.
+    pub(crate) async fn forget_queues(&self) {
+        let mut collector = self.collector.lock().await;
+        *collector = Collector::default();
+        *self.latest.lock() = None;
+        *self.history.lock() = History::default();
+    }
+}
+
+impl<S: Store> Gateway<S> {
+    /// Returns an overview of all queues. It always lists the queues that the local replica has at
+    /// the time of the call, but its figures are only as recent as `freshness` requires.
+    pub async fn queues(
+        self: &Arc<Self>,
+        freshness: Freshness,
+    ) -> Result<Arc<QueuesOverview>, ServiceError> {
+        let (called_at, version) = (Instant::now(), self.metadata_version());
+        let shared = || {
+            self.monitor.latest.lock().clone().filter(|overview| {
+                let age_max = age_max(freshness, overview.queues.len());
+                overview.started_at + age_max > called_at && overview.metadata_version >= version
+            })
+        };
+        if let Some(overview) = shared() {
+            return Ok(overview);
+        }
+        let collector = Arc::clone(&self.monitor.collector).lock_owned().await;
+        match shared() {
+            Some(overview) => Ok(overview),
+            None => Ok(self.collect(collector, freshness).await?.0),
+        }
+    }
+
+    /// Returns the recorded history of a queue, or of all queues together if `queue` is `None`.
+    pub fn history(&self, queue: Option<QueueId>) -> Series {
+        self.monitor.history.lock().series(queue)
+    }
+
+    /// Returns the log index of the last change to the metadata that this node has applied.
+    pub fn metadata_version(&self) -> u64 {
+        self.groups.meta.group.applied_index().unwrap_or_default()
+    }
+
+    /// Builds and publishes a new overview.
+    async fn collect(
+        self: &Arc<Self>,
+        mut collector: OwnedMutexGuard<Collector>,
+        freshness: Freshness,
+    ) -> Result<(Arc<QueuesOverview>, OwnedMutexGuard<Collector>), ServiceError> {
+        let (gateway, started_at) = (Arc::clone(self), Instant::now());
+        let responses = self
+            .ask_members(|node| collector.members.request_for(node))
+            .await;
+        // Use a blocking thread, because this reads from the state store and can take several
+        // milliseconds.
+        let collected = tokio::task::spawn_blocking(move || {
+            let overview = Arc::new(collector.collect(&gateway, started_at, responses, freshness)?);
+            let _previous = gateway.monitor.latest.lock().replace(Arc::clone(&overview));
+            Ok((overview, collector))
+        });
+        collected
+            .await
+            .map_err(|error| internal(&error.to_string()))?
+    }
+}
+
+/// Returns the time for which an overview of this many queues is shared.
+fn age_max(freshness: Freshness, queues: usize) -> Duration {
+    if freshness == Freshness::Current && queues <= FEW_QUEUES {
+        return Duration::ZERO;
+    }
+    let queues = u32::try_from(queues).unwrap_or(u32::MAX);
+    (SHARED_PER_QUEUE * queues).clamp(SHARED_MIN, SHARED_MAX)
+}
