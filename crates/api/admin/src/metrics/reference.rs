@@ -120,6 +120,7 @@ fn complete_scrape() -> Scrape {
     // List every field explicitly. That way, if someone adds a new group of metrics, this code
     // fails to compile until the group is added to the reference page.
     Scrape {
+        problems: sample.problems,
         version: "",
         ready: true,
         process: ProcessMetrics::read(),
