@@ -4,7 +4,7 @@ import { now, observeDate } from "./clock";
 import { ApiError } from "./errors";
 import { type Credentials, encodeQuery, type Query, sign } from "./sigv4";
 
-const DEADLINE_MS = 15_000;
+const DEADLINES_MS = { GET: 8000, POST: 20_000 };
 
 /** Counts the responses with status 401 or 403, each of which can mean that the session has ended. */
 export const denials = new Store(0);
@@ -33,7 +33,7 @@ export async function exchange(call: Call): Promise<Reply> {
   const method = body === undefined ? "GET" : "POST";
   const query = encodeQuery(call.query ?? {});
   const request = { method, host: location.host, path, query, headers: call.headers ?? {}, service, region };
-  const deadline = AbortSignal.timeout(DEADLINE_MS);
+  const deadline = AbortSignal.timeout(DEADLINES_MS[method]);
   const headers = credentials ? sign({ ...request, body: body ?? "" }, credentials, now()) : request.headers;
   try {
     const response = await fetch(`..${path}${query && `?${query}`}`, {

@@ -1,11 +1,12 @@
 const WHOLE = new Intl.NumberFormat("en-US", { maximumFractionDigits: 0 });
 const COMPACT = new Intl.NumberFormat("en-US", { notation: "compact", maximumSignificantDigits: 3 });
-const SMALL = new Intl.NumberFormat("en-US", { maximumSignificantDigits: 2 });
+const SMALL = new Intl.NumberFormat("en-US", { maximumFractionDigits: 2 });
 export const NONE = "–";
 
 export const count = (value: number) => WHOLE.format(value);
 export const compact = (value: number) => COMPACT.format(value);
-export const rate = (value: number) => (value < 10 ? SMALL : WHOLE).format(value);
+export const rate = (value: number) =>
+  value < 10 ? SMALL.format(Number(value.toPrecision(2))) : count(value);
 
 export function plural(value: number, noun: string, nouns = `${noun}s`): string {
   return `${count(value)} ${value === 1 ? noun : nouns}`;

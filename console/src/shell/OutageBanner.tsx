@@ -1,5 +1,6 @@
 import { useEffect } from "preact/hooks";
 import { exchange, isOutageSuspected, plainError } from "../api/http";
+import { session } from "../api/session";
 import { sentence } from "../lib/format";
 import { usePoll } from "../lib/poll";
 import { useStore } from "../lib/store";
@@ -28,13 +29,19 @@ function Reason() {
     );
   }
   if (!ready.data) return null;
-  const isStarting = /\bstarting\b/.test(ready.data);
+  const hasNoQuorum = /majority|quorum/.test(ready.data);
+  // A node describes the session as soon as it has started, even without a quorum.
+  const isStarting = !hasNoQuorum && (!session.value || /\bstarting\b/.test(ready.data));
+  const title = hasNoQuorum
+    ? "There is no quorum."
+    : isStarting
+      ? "The node is starting."
+      : "The node is not ready.";
   return (
     <Notice tone={isStarting ? "info" : "critical"}>
-      <strong>{isStarting ? "The node is starting." : "The node is not ready."}</strong>{" "}
-      <Prose value={sentence(ready.data)} />{" "}
-      {!isStarting && "A node needs a quorum, which is a majority of the members, to serve requests. "}The
-      console resumes automatically.
+      <strong>{title}</strong> <Prose value={sentence(ready.data)} />{" "}
+      {hasNoQuorum && "Start the stopped nodes, or restore the network between them. "}The console resumes
+      automatically.
     </Notice>
   );
 }

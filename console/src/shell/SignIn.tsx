@@ -1,4 +1,5 @@
 import { useEffect, useRef, useState } from "preact/hooks";
+import { toError } from "../api/errors";
 import { hasExpired, signIn } from "../api/session";
 import { useStore } from "../lib/store";
 import { Button } from "../ui/Button";
@@ -6,6 +7,11 @@ import { ErrorNotice } from "../ui/Dialog";
 import { Field, useForm } from "../ui/form";
 import { Notice } from "../ui/parts";
 import { OutageBanner } from "./OutageBanner";
+
+const EXPLANATIONS: Record<string, string> = {
+  InvalidClientTokenId: "The access key ID is not valid. The key may have been deleted or deactivated.",
+  SignatureDoesNotMatch: "The secret access key is not correct, or a proxy has changed the Host header.",
+};
 
 export function SignIn({ isOptional }: { isOptional: boolean }) {
   const [values, bind] = useForm({ id: "", secret: "", token: "" });
@@ -26,7 +32,8 @@ export function SignIn({ isOptional }: { isOptional: boolean }) {
       secretAccessKey: values.secret.trim(),
       sessionToken: values.token.trim(),
     };
-    if (/^[\w-]+$/.test(key.accessKeyId)) await signIn(key).catch(setError);
+    if (/^[\w-]+$/.test(key.accessKeyId))
+      await signIn(key).catch((cause) => setError(EXPLANATIONS[toError(cause).code] ?? cause));
     else setError("An access key ID consists of letters and digits.");
     setBusy(false);
   };
@@ -62,8 +69,8 @@ export function SignIn({ isOptional }: { isOptional: boolean }) {
         </Button>
       </form>
       <p class="muted">
-        The secret key never leaves this browser. It is exchanged for a session that ends when you close the
-        tab.
+        The secret key never leaves this browser. It is exchanged for a temporary session, which is kept only
+        in this tab.
       </p>
       {isOptional && <a href="#/">Continue without signing in</a>}
     </main>

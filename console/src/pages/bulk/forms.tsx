@@ -64,6 +64,7 @@ export function ReleaseForm({ queue, messages, scope, start }: FormProps) {
 export function RedriveForm({ queue, messages, scope, start }: FormProps) {
   const [options, control] = useInFlightOption(messages);
   const [name, setName] = useState("");
+  const hasSource = messages.some((message) => message.Attributes.DeadLetterQueueSourceArn);
   const destination = name.trim() ? arnOf("sqs", resolveQueue(name, queue)) : undefined;
   return (
     <DialogForm
@@ -76,8 +77,13 @@ export function RedriveForm({ queue, messages, scope, start }: FormProps) {
       {scope}
       <QueueField
         label="Destination"
-        placeholder="The source queue"
-        hint="By default, a message returns to the queue from which it was dead-lettered."
+        required={!hasSource}
+        placeholder={hasSource ? "The source queue" : undefined}
+        hint={
+          hasSource
+            ? "By default, a message returns to the queue from which it was dead-lettered."
+            : "These messages are not dead letters, so they need a destination."
+        }
         scope={queue}
         value={name}
         onChange={setName}

@@ -43,11 +43,7 @@ export async function collect(
     );
     for (const message of page.messages) {
       if (needsContent) characters += JSON.stringify(message).length;
-      messages.push(
-        needsContent
-          ? message
-          : { ...message, Body: "", BodyBase64: "", MessageAttributes: {}, Attributes: {} },
-      );
+      messages.push(needsContent ? message : { ...message, Body: "", BodyBase64: "", MessageAttributes: {} });
     }
     token = page.next_token ?? null;
     scanned += page.scanned;

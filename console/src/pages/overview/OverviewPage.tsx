@@ -55,7 +55,9 @@ function Problems({ isRestricted }: { isRestricted: boolean }) {
         {({ problems }) =>
           problems.length === 0 ? (
             <Empty icon="good" title="No problems">
-              Every queue, subscription and function is keeping up.
+              {isRestricted
+                ? "The queues that you may see are keeping up."
+                : "Every queue, subscription and function is keeping up."}
             </Empty>
           ) : (
             <>
@@ -98,7 +100,7 @@ export function OverviewPage({ status }: { status: Polled<ClusterStatus> }) {
       <PageHeader title="Overview" badges={<Stale source={queues} />} />
       <Health status={status} />
       <Totals list={queues.data} />
-      {!isEmpty && (
+      {!isEmpty && !history.error?.isDenied && (
         <div class="secondary">
           <HistoryCharts source={history} />
         </div>

@@ -141,6 +141,9 @@ export function RedriveDialog({ queue, isSource = false }: { queue: Resource; is
             )}
             . Fix the cause of the failures first, or the messages will return.
           </p>
+          {data.waiting === 0 && (
+            <Notice tone="info">No dead letters are waiting. They may have been redriven already.</Notice>
+          )}
           <div class="fields">
             <QueueField
               label="Destination"

@@ -2,21 +2,25 @@ import { useRef } from "preact/hooks";
 import type { QueueSummary } from "../../api/types";
 import { arnOf } from "../../lib/resource";
 
+/** A pointer that has rested for this long is not about to click. */
+const HOLD_MS = 3000;
+
 /**
- * Keeps rows in place while the pointer or the focus is on them, so that a click never lands on another
- * queue. Their figures still change. Returns the rows, and the properties for the element around them.
+ * Keeps rows in place while the pointer moves over them or one has the keyboard focus, so that a click
+ * never lands on another queue. Their figures still change. Returns the rows, and the properties for the
+ * element around them.
  */
 export function useSteadyOrder(rows: QueueSummary[], view: string) {
   const ref = useRef<HTMLDivElement>(null);
+  const movedAtMs = useRef(0);
   const shown = useRef({ rows, view });
-  const isHeld =
-    shown.current.view === view &&
-    ref.current?.querySelector("tbody:hover, tbody:focus-within") &&
-    matchMedia("(hover: hover)").matches;
+  const isInUse =
+    Date.now() - movedAtMs.current < HOLD_MS || ref.current?.querySelector("tbody :focus-visible");
   const latest = new Map(rows.map((row) => [arnOf("sqs", row), row]));
-  shown.current = {
-    view,
-    rows: isHeld ? shown.current.rows.map((row) => latest.get(arnOf("sqs", row)) ?? row) : rows,
+  const held = shown.current.rows.map((row) => latest.get(arnOf("sqs", row)) ?? row);
+  shown.current = { view, rows: isInUse && shown.current.view === view ? held : rows };
+  const onPointerMove = () => {
+    movedAtMs.current = Date.now();
   };
-  return [shown.current.rows, { ref }] as const;
+  return [shown.current.rows, { ref, onPointerMove }] as const;
 }

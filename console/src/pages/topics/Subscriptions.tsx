@@ -98,7 +98,7 @@ export function Subscriptions({
   const columns: Column<SubscriptionDetails>[] = [
     {
       title: "Endpoint",
-      class: "lead",
+      class: "third",
       cell: (row) => (
         <>
           <ArnLink arn={row.endpoint} /> {row.raw && <Badge>raw</Badge>}
@@ -106,7 +106,7 @@ export function Subscriptions({
         </>
       ),
     },
-    { title: "Status", class: "status", cell: (row) => <Status subscription={row} /> },
+    { title: "Status", cell: (row) => <Status subscription={row} /> },
     {
       title: "Filter",
       class: "wide",
