@@ -16,7 +16,7 @@ from pathlib import Path
 from typing import Any
 
 REPOSITORY = Path(__file__).resolve().parents[2]
-COPIED = ["Cargo.toml", "Cargo.lock", "crates", "proto", "cluster-tests"]
+COPIED = ["Cargo.toml", "Cargo.lock", "crates", "proto", "cluster-tests", "console/dist"]
 EXCLUDED = {"target", "__pycache__"}
 # The environment variable that names the enabled bug.
 SWITCH = "SQUORUM_PLANTED"
@@ -86,7 +86,7 @@ def mirror(source: Path, copy: Path, replaced: dict[Path, str]) -> None:
             copy.write_bytes(content)
             shutil.copymode(source, copy)
         return
-    copy.mkdir(exist_ok=True)
+    copy.mkdir(parents=True, exist_ok=True)
     names = {
         path.name
         for path in source.iterdir()

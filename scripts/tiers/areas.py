@@ -84,6 +84,7 @@ AREAS = {
         ],
         tests=["cluster", "faults", "checker"],
     ),
+    "console": Area("the web console in Chromium", tests=["console"], runs=[["--numprocesses=2"]]),
     "simulation": Area(
         "deterministic simulation of whole clusters",
         crates=["simulation"],

@@ -75,7 +75,9 @@ def exported(node, *parts):
 
 def test_a_poison_message_is_found_behind_an_older_message(node, shared_nodes):
     queue = queue_at(node.endpoint, "poisoned")
-    queue.send_batch([{"Id": str(n), "MessageBody": "later", "DelaySeconds": 900} for n in range(10)])
+    queue.send_batch(
+        [{"Id": str(n), "MessageBody": "later", "DelaySeconds": 900} for n in range(10)]
+    )
     poison, began = queue.send("poison")["MessageId"], time.time()
     for _ in range(66):
         message = queue.receive_one(VisibilityTimeout=0)

@@ -75,6 +75,8 @@ def test_bodies_that_stall_are_evicted_when_memory_is_short(make_node, connect):
 )
 def test_a_full_admin_port_serves_health_checks(make_node, connect, tmp_path, data):
     node = make_node()
+    # The admin port gets one connection for every 32 files.
+    node.under = ("prlimit", f"--nofile={32 * ADMIN_CONNECTIONS}")
     make_certificates(tmp_path / "tls", "node1", "127.0.0.1")
     node.environment["SQUORUM_TLS_CERTIFICATE"] = str(tmp_path / "tls/node1/node.pem")
     node.environment["SQUORUM_TLS_KEY"] = str(tmp_path / "tls/node1/node-key.pem")

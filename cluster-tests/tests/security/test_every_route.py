@@ -185,6 +185,7 @@ ROUTES = {
     ("GET", "/queues/{account}/{name}/groups"): True,
     ("GET", "/topics"): True,
     ("GET", "/topics/{account}/{name}"): True,
+    ("POST", "/topics/{account}/{name}/match"): True,
     ("GET", "/functions"): True,
     ("POST", "/nodes"): True,
     ("POST", "/upgrade"): True,
@@ -201,12 +202,12 @@ ROUTES = {
     ("POST", "/restore"): True,
     ("POST", "/restore/chunk"): True,
 }
-HEALTH = {("GET", "/health/live"), ("GET", "/health/ready")}
+PUBLIC = {("GET", "/health/live"), ("GET", "/health/ready"), ("GET", "/session")}
 
 
 def test_every_route_of_the_admin_port(closed, unique):
     """SeaweedFS CVE-2026-72920 and MinIO CVE-2020-11012: a port for operators let everybody in."""
-    assert admin_routes() == ROUTES.keys() | HEALTH
+    assert admin_routes() == ROUTES.keys() | PUBLIC
     name = unique()
     client.of_service("sqs", closed.node.endpoint, ROOT).create_queue(QueueName=name)
     host = f"{closed.node.place.host}:{closed.node.admin_port}"

@@ -286,6 +286,8 @@ def test_sts(matrix):
 ADMIN = {
     ("GET", "/health/live"): None,
     ("GET", "/health/ready"): None,
+    ("GET", "/session"): None,
+    ("POST", "/topics/{account}/{name}/match"): "GetStatus",
     ("GET", "/access"): None,
     ("POST", "/access"): None,
     ("GET", "/metrics"): "GetMetrics",

@@ -10,7 +10,7 @@ use squorum_identities::AccessState;
 use squorum_store::Store;
 use squorum_types::Region;
 
-use crate::configuration::Configuration;
+use crate::configuration::{Configuration, Switch};
 use crate::output;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
@@ -25,6 +25,7 @@ const NOTIFY_TIMEOUT: Duration = Duration::from_secs(5);
 pub(crate) struct Banner {
     admin_address: SocketAddr,
     data_directory: PathBuf,
+    console: Switch,
     /// The URL scheme to print, `http` or `https`.
     scheme: &'static str,
 }
@@ -34,6 +35,7 @@ impl Banner {
         Banner {
             admin_address,
             data_directory: configuration.data_dir.clone(),
+            console: configuration.console,
             scheme: match configuration.require_tls && configuration.tls.is_some() {
                 true => "https",
                 false => "http",
@@ -84,15 +86,20 @@ impl Banner {
                 "AWS_ACCESS_KEY_ID=anything AWS_SECRET_ACCESS_KEY=anything",
             ),
         };
+        let admin = self.url(self.admin_address);
+        let console = match self.console {
+            Switch::On => format!("Web console: {admin}/console/\n"),
+            Switch::Off => String::new(),
+        };
         format!(
             "Squorum is ready: SQS and SNS API at {address}, admin API at {admin}\n\
+             {console}\
              Data directory: {}\n\
              {clients}\n\
              export AWS_ENDPOINT_URL={address} AWS_DEFAULT_REGION={region}\n\
              export {credentials}\n",
             self.data_directory.display(),
             address = url(self.scheme, address),
-            admin = url(self.scheme, self.admin_address),
             region = Region::DEFAULT,
         )
     }

@@ -23,7 +23,7 @@ use tokio::sync::watch;
 
 use crate::banner::Banner;
 use crate::clock::SystemClock;
-use crate::configuration::Configuration;
+use crate::configuration::{Configuration, Switch};
 use crate::corruption::CorruptionMonitor;
 use crate::data_directory::DataDirectory;
 use crate::declared::Declared;
@@ -50,7 +50,7 @@ pub(crate) fn run(
     mut configuration: Configuration,
     unknown_variables: &[String],
 ) -> anyhow::Result<()> {
-    output::start().context("cannot set up logging")?;
+    output::start(configuration.log_format).context("cannot set up logging")?;
     failure::abort_on_panic();
     if !unknown_variables.is_empty() {
         let names = unknown_variables.join(", ");
@@ -111,6 +111,8 @@ async fn serve(configuration: &Configuration, raft: &Runtime) -> anyhow::Result<
         running: running_receiver,
         progress: progress_receiver,
         version: env!("CARGO_PKG_VERSION"),
+        node_name: configuration.name.as_str().into(),
+        has_console: configuration.console == Switch::On,
         lost_lines: output::lost,
         owner: owner.clone(),
         port: admin.handle(),
@@ -135,25 +137,20 @@ async fn serve(configuration: &Configuration, raft: &Runtime) -> anyhow::Result<
     };
 
     let (gateway, public_url) = (Arc::clone(node.gateway()), configuration.public_url.clone());
-    let audit = audit::open(configuration, directory.node_id(&*entropy)?)?;
-    let pipeline = Pipeline::new(Arc::clone(gateway.local_denials()), audit.clone());
-    let pipeline = Arc::new(pipeline.with_options(configuration.pipeline_options()?));
+    let pipeline = open_pipeline(configuration, &node, directory.node_id(&*entropy)?)?;
+    let audit = pipeline.audit().clone();
     owner.set(directory.new_owner_token(&*entropy)?);
     let ingress = ingress(configuration.ingress.clone())?;
     let (limits, shared) = (configuration.sqs_port_limits(), Arc::clone(&pipeline));
     let server = Server::bind(ingress, limits, public_url, gateway, shared, entropy).await;
-    let server = server.context("--listen")?;
-    let server = server.with_health_check(move || is_ready(state.clone()));
+    let is_ready = move || is_ready(state.clone());
+    let server = server.context("--listen")?.with_health_check(is_ready);
     let data_directory = directory.path().to_owned();
     if let Some(lost) = directory.replaced()? {
         raft.spawn(delete_quarantined(node.clone(), lost, directory));
     }
     let runner = push::runner(node.gateway(), &pipeline, configuration);
-    running_sender.send_replace(Some(Running {
-        node: node.clone(),
-        server: server.handle(),
-        pipeline,
-    }));
+    running_sender.send_replace(Some(Running::new(node.clone(), &server, pipeline)));
 
     let (shutdown_requested, expulsion) = transfer_leadership_on_stop(node.clone(), stop, raft);
     let shutdown_requested = shutdown_requested.shared();
@@ -171,6 +168,18 @@ async fn serve(configuration: &Configuration, raft: &Runtime) -> anyhow::Result<
     running_sender.send_replace(None);
     raft.spawn_blocking(move || drop((log, store))).await?;
     report_exit(expulsion.await.ok().flatten(), &data_directory)
+}
+
+fn open_pipeline(
+    configuration: &Configuration,
+    node: &Node<StateStore>,
+    node_id: NodeId,
+) -> anyhow::Result<Arc<Pipeline>> {
+    let audit = audit::open(configuration, node_id)?;
+    let pipeline = Pipeline::new(Arc::clone(node.gateway().local_denials()), audit);
+    Ok(Arc::new(
+        pipeline.with_options(configuration.pipeline_options()?),
+    ))
 }
 
 async fn is_ready(state: AdminState<StateStore>) -> bool {

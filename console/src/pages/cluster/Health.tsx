@@ -57,7 +57,7 @@ export function Health({ status, hasNotices }: { status: Polled<ClusterStatus>; 
         <ul>
           {findings.map((finding) => (
             <li key={finding.code + finding.what} class={`problem ${finding.severity}`}>
-              <Icon name={finding.severity} />
+              <Icon name={finding.severity as Tone} />
               <div>
                 <h3>
                   <Prose value={sentence(finding.what)} />

@@ -18,7 +18,9 @@ pub mod problems;
 pub mod queues;
 mod renamed;
 pub mod restore;
+pub mod session;
 pub mod status;
+pub mod topic_match;
 pub mod topics;
 mod upgrade;
 

@@ -1,6 +1,36 @@
-//! The response of `GET /status`. The types are defined in `squorum-cluster`, which computes them.
+//! The response of `GET /status`. Most types are defined in `squorum-cluster`, which computes them.
 
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
 pub use squorum_cluster::{
     ClusterHealth, ClusterStatus, Finding, GroupStatus, MembershipStatus, NodeState, NodeStatus,
     ReplicaStatus, Severity, WaitingNode,
 };
+
+/// The response to `GET /status`. A client that needs only the [`ClusterStatus`] can deserialize
+/// that type instead.
+#[derive(Clone, Debug, Serialize)]
+pub struct StatusReport {
+    #[serde(flatten)]
+    pub cluster: ClusterStatus,
+    pub certificates: Vec<Certificate>,
+    pub last_backup_at_ms: Option<u64>,
+}
+
+/// A TLS certificate that a node presents.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Certificate {
+    /// The connections on which the node presents the certificate.
+    pub purpose: CertificatePurpose,
+    /// The time at which the certificate expires, in milliseconds since the Unix epoch.
+    pub expires_at_ms: i64,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum CertificatePurpose {
+    /// Connections to the SQS port and the admin port.
+    Clients,
+    /// Connections between nodes.
+    Cluster,
+}

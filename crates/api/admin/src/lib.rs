@@ -1,8 +1,9 @@
-//! The admin API server, used by the command line, scripts, load balancers and Prometheus.
+//! The admin API server, used by the web console, the command line, scripts, load balancers and Prometheus.
 //!
 //! ```text
 //! port       binds the admin port
 //! handler    passes each request to the request pipeline
+//! console    serves the files of the web console
 //! router     matches a request to a route
 //! operation  loads the route's resource and runs its handler
 //!   │
@@ -14,9 +15,11 @@
 //!
 //! The request and response types are defined in `squorum-admin-api`.
 
+mod console;
 mod diagnosis;
 mod handler;
 mod handover;
+mod hosts;
 mod metrics;
 mod operation;
 mod owner;

@@ -7,9 +7,10 @@ use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
 use http::header::AUTHORIZATION;
 use http::request::Parts;
-use http::{HeaderMap, Method, StatusCode};
+use http::{HeaderMap, StatusCode};
 use serde_json::Value;
 use squorum_admin_api::SERVICE;
+use squorum_admin_api::session::SessionCaller;
 use squorum_identities::{AccessState, Identities};
 use squorum_node::Gateway;
 use squorum_pipeline::{
@@ -129,6 +130,12 @@ impl<S: Store> Port for RouteCall<'_, S> {
                 return Ok(Authentication::Owner);
             }
             Rule::Owner => false,
+            Rule::Session => {
+                let is_open = gateway
+                    .access_now()
+                    .is_ok_and(|it| it.state == AccessState::Open);
+                !is_open && self.head.headers.contains_key(AUTHORIZATION)
+            }
             // Use the local replica to check whether authentication is disabled. If we waited for a
             // quorum here, the status and metrics routes would stop working during an outage.
             Rule::Status(_) | Rule::Metrics(_)
@@ -136,7 +143,7 @@ impl<S: Store> Port for RouteCall<'_, S> {
             {
                 false
             }
-            _ => route.method != Method::GET || is_enabled(gateway.access().await?),
+            _ => !route.is_read_only || is_enabled(gateway.access().await?),
         };
         Ok(match (route.rule, basic_credentials(&self.head.headers)) {
             _ if !is_checked => Authentication::None,
@@ -180,6 +187,12 @@ impl<S: Store> Operation<Gateway<S>> for RouteCall<'_, S> {
             account: AccountId::default(),
             region: call.caller.region.clone(),
         };
+        if self.matched.route.rule == Rule::Session {
+            loaded.target.caller = call.requester().credential().map(|it| SessionCaller {
+                arn: it.principal.arn(),
+                account: it.account.to_string(),
+            });
+        }
         let rule @ (Rule::Queue(_) | Rule::Messages(_)) = self.matched.route.rule else {
             return Ok(loaded);
         };

@@ -13,19 +13,20 @@ use squorum_store::Store;
 use crate::handler::AdminHandler;
 use crate::state::AdminState;
 
-/// Connection limits for the admin port, which has few clients and a low request rate. A stalled
+/// Connection limits for the admin port, which has a low request rate. A stalled
 /// client is disconnected when another client needs its connection slot, and it cannot block
 /// shutdown.
 const LIMITS: Limits = Limits {
-    connections_max: 64,
+    // A browser opens up to six connections for the console.
+    connections_max: 512,
     // Disable the per-address limit and use a short eviction grace period, so that health checks
     // can always get a connection.
     connections_per_address_max: None,
     eviction_grace: Duration::from_millis(100),
-    // The largest request is a chunk of a backup.
-    body_bytes_max: 4 << 20,
+    // The largest request sends a message through `POST /aws`.
+    body_bytes_max: squorum_aws::LIMITS.body_bytes_max,
     discarded_bytes_max: 1 << 20,
-    request_bytes_max: 16 << 20,
+    request_bytes_max: 32 << 20,
     response_bytes_max: 256 << 20,
     // The idle timeout should not be equal to a common polling interval. If it matched a client's
     // interval, we might close the connection just as the client sends its next request.
@@ -34,6 +35,8 @@ const LIMITS: Limits = Limits {
     body_timeout: Duration::from_secs(20),
     body_bytes_per_second_min: 64 << 10,
     write_timeout: Duration::from_secs(20),
+    // A request that is in progress after this time still has `write_timeout` and `shutdown_grace`
+    // to complete, which is enough for a long poll of 20 seconds through `POST /aws`.
     connection_time_max: Some(Duration::from_secs(70)),
     shutdown_grace: Duration::from_secs(5),
 };

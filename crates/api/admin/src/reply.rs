@@ -4,7 +4,7 @@ use std::borrow::Cow;
 
 use bytes::Bytes;
 use http::header::{CONTENT_TYPE, WWW_AUTHENTICATE};
-use http::{HeaderValue, Response, StatusCode};
+use http::{HeaderName, HeaderValue, Response, StatusCode};
 use http_body_util::BodyExt;
 use squorum_pipeline::{AccessError, Outcome};
 
@@ -38,6 +38,13 @@ impl Reply {
         }
     }
 
+    /// Sets a header. `value` must not come from a request.
+    pub(crate) fn with_header(mut self, name: HeaderName, value: &str) -> Reply {
+        let value = HeaderValue::from_str(value).expect("the header value should be valid");
+        self.response.headers_mut().insert(name, value);
+        self
+    }
+
     /// Creates the response for an access error. A request without credentials gets a 401 with an
     /// HTTP Basic challenge, which prompts browsers and scrapers to authenticate.
     pub(crate) fn rejection(error: AccessError) -> Reply {
@@ -56,6 +63,16 @@ impl Reply {
             *response.status_mut() = StatusCode::TOO_MANY_REQUESTS;
         }
         let rejection = Some(error);
+        Reply {
+            response,
+            rejection,
+        }
+    }
+}
+
+impl From<Response<Bytes>> for Reply {
+    fn from(response: Response<Bytes>) -> Reply {
+        let rejection = None;
         Reply {
             response,
             rejection,

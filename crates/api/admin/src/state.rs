@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use squorum_admin_api::problems::ResourceProblem;
-use squorum_aws::ServerHandle;
-use squorum_node::{Finding, Health, Node};
+use squorum_aws::{AdminEndpoint, Server, ServerHandle};
+use squorum_node::{Finding, Gateway, Health, Node};
 use squorum_pipeline::Pipeline;
 use squorum_store::Store;
 use squorum_tls::ServedCertificate;
@@ -21,7 +21,19 @@ use crate::{OwnerToken, handover};
 pub struct Running<S> {
     pub node: Node<S>,
     pub server: ServerHandle,
+    pub aws: AdminEndpoint<Gateway<S>>,
     pub pipeline: Arc<Pipeline>,
+}
+
+impl<S: Store> Running<S> {
+    pub fn new(node: Node<S>, server: &Server<Gateway<S>>, pipeline: Arc<Pipeline>) -> Running<S> {
+        Running {
+            node,
+            server: server.handle(),
+            aws: server.admin_endpoint(),
+            pipeline,
+        }
+    }
 }
 
 /// The state of the resources that `--resources` declares.
@@ -42,6 +54,10 @@ pub struct AdminState<S> {
     pub progress: watch::Receiver<Option<String>>,
     /// The version of the running binary.
     pub version: &'static str,
+    /// The name of this node, or an empty string if it has none.
+    pub node_name: Arc<str>,
+    /// Whether the port serves the web console and `POST /aws`.
+    pub has_console: bool,
     pub lost_lines: fn() -> LostLines,
     pub owner: OwnerToken,
     /// A handle to the admin port's own HTTP server.

@@ -41,6 +41,6 @@ mod sts;
 pub use self::backend::Backend;
 pub use self::explain::{ExplainError, ExplainedAction};
 pub use self::hex::hex;
-pub use self::port::{ActionCounts, InternalClient, LIMITS, Server, ServerHandle};
+pub use self::port::{ActionCounts, AdminEndpoint, InternalClient, LIMITS, Server, ServerHandle};
 pub use self::protocol::ResponseClass;
-pub use self::sns::{TopicCounters, TopicCounts, may_deliver};
+pub use self::sns::{MatchError, TopicCounters, TopicCounts, may_deliver};

@@ -219,13 +219,14 @@ pub(crate) async fn serve<H: Handler>(
         .serve_connection(TokioIo::new(stream), service);
     let mut http = std::pin::pin!(http);
     let time_max = limits.connection_time_max;
+    let last_request_timeout = limits.write_timeout.saturating_add(limits.shutdown_grace);
     let result = tokio::select! {
         result = poll_fn(|cx| poll_requests(http.as_mut(), cx)) => result,
         shutdown_result = timeout(time_max.unwrap_or(FOREVER), wait_for_shutdown(&mut shutdown)) => {
             http.as_mut().graceful_shutdown();
             match shutdown_result {
                 Ok(()) => http.await,
-                Err(_) => timeout(limits.shutdown_grace, http).await.unwrap_or(Ok(())),
+                Err(_) => timeout(last_request_timeout, http).await.unwrap_or(Ok(())),
             }
         }
     };

@@ -34,7 +34,8 @@ pub struct Limits {
     /// response.
     pub write_timeout: Duration,
     /// Maximum age of a connection. Once a connection reaches this age, it stops accepting
-    /// requests. The current request is given `shutdown_grace` to finish.
+    /// requests. The current request is given the sum of `write_timeout` and `shutdown_grace` to
+    /// finish.
     pub connection_time_max: Option<Duration>,
     /// How long pending requests are given to finish after shutdown begins.
     pub shutdown_grace: Duration,

@@ -114,6 +114,7 @@ async fn a_stalled_client_releases_its_slot() {
         },
         Limits {
             connection_time_max: Some(SOON),
+            write_timeout: SOON,
             shutdown_grace: SOON,
             ..UNBOUNDED
         },

@@ -17,8 +17,8 @@ use crate::audit::{Audit, AuditEvent};
 use crate::authorize::Evaluator;
 use crate::caller::caller_of;
 use crate::{
-    AccessError, AccessRequest, Action, Category, Operation, Options, Outcome, Permission,
-    Pipeline, Request, Requester, Signature,
+    AccessError, AccessRequest, Action, Operation, Options, Outcome, Permission, Pipeline, Request,
+    Requester, Signature,
 };
 
 /// An authenticated request that is passing through the pipeline.
@@ -140,9 +140,8 @@ impl<'a, B: Identities> Call<'a, B> {
         if self.requester.is_verified() || action.signature == Signature::Link {
             return Ok(());
         }
-        let needs_known_host = action.category == Category::Peek && self.request.is_loopback_only;
         let allowed = &self.options().allowed_hosts;
-        allowed.check(&self.request.head.headers, needs_known_host)
+        allowed.check(&self.request.head.headers, self.request.needs_known_host)
     }
 
     pub fn options(&self) -> &Options {

@@ -50,6 +50,11 @@ pub enum AccessError {
     )]
     UnknownHost,
     #[error(
+        "A web page cannot receive messages through the admin port. To read messages without \
+         receiving them, use GET /queues/{{account}}/{{name}}/messages."
+    )]
+    ReceiveFromBrowser,
+    #[error(
         "Rate exceeded: --max-requests-per-second allows {limit} requests per second for each \
          access key."
     )]
@@ -125,6 +130,7 @@ impl AccessError {
             | AccessError::AuthenticationNotSetUp
             | AccessError::OwnerRequired
             | AccessError::CrossOrigin
+            | AccessError::ReceiveFromBrowser
             | AccessError::UnknownHost => "AccessDenied",
             AccessError::RateExceeded { .. } => "Throttling",
             AccessError::Unavailable => "ServiceUnavailable",

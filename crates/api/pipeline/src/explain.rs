@@ -59,7 +59,7 @@ impl Pipeline {
             head: &head,
             body: &Bytes::new(),
             origin: &Origin::direct(Ipv4Addr::UNSPECIFIED.into()),
-            is_loopback_only: false,
+            needs_known_host: false,
         };
         let mut requester = Requester::unchecked(backend);
         requester.state = AccessState::Closed;

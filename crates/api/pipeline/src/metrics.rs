@@ -34,7 +34,7 @@ impl Rejections {
             E::Denied(_) => policy,
             E::OwnerRequired => owner_only,
             E::PlainHttp => tls_required,
-            E::CrossOrigin | E::UnknownHost => browser,
+            E::CrossOrigin | E::UnknownHost | E::ReceiveFromBrowser => browser,
             E::RateExceeded { .. } | E::Unavailable | E::Internal => return,
         };
         counter.increment();

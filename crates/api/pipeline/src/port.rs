@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 
 use bytes::Bytes;
-use http::header::USER_AGENT;
+use http::header::{ORIGIN, USER_AGENT};
 use http::request::Parts;
 use squorum_http::Origin;
 use squorum_identities::Identities;
@@ -18,11 +18,18 @@ pub struct Request<'a> {
     pub head: &'a Parts,
     pub body: &'a Bytes,
     pub origin: &'a Origin,
-    /// Whether the port listens only on a loopback address.
-    pub is_loopback_only: bool,
+    /// Whether the `Host` header must be an allowed host even if the request does not appear to
+    /// come from a browser. This does not apply to requests with verified credentials.
+    pub needs_known_host: bool,
 }
 
 impl<'a> Request<'a> {
+    /// Returns `true` if the request has a header that browsers add and that pages cannot remove.
+    pub fn is_from_browser(&self) -> bool {
+        let headers = &self.head.headers;
+        headers.contains_key(ORIGIN) || headers.contains_key("sec-fetch-site")
+    }
+
     pub(crate) fn user_agent(&self) -> Option<&'a str> {
         self.head.headers.get(USER_AGENT)?.to_str().ok()
     }

@@ -34,11 +34,16 @@ impl<S: Store> Node<S> {
 
     /// Returns the age of the last successful backup, or `None` if there has been none.
     pub fn backup_age(&self) -> Option<Duration> {
+        let now = self.inner.gateway.records.now();
+        Some(Duration::from_millis(now.ms_since(self.last_backup_at()?)))
+    }
+
+    /// Returns the moment that the last successful backup captured, or `None` if there has been none.
+    pub fn last_backup_at(&self) -> Option<Timestamp> {
         let records = &self.inner.gateway.records;
         let record = records
             .get::<LastBackup>(&RecordKey::last_backup())
             .ok()??;
-        let age_ms = records.now().ms_since(Timestamp(record.value.taken_at_ms));
-        Some(Duration::from_millis(age_ms))
+        Some(Timestamp(record.value.taken_at_ms))
     }
 }

@@ -12,6 +12,7 @@ use clap::builder::BoolishValueParser;
 use serde::{Deserialize, Deserializer};
 
 use super::address::ListenAddress;
+use super::choices::{LogFormat, Switch};
 use super::limits::{CONNECTION_MEMORY_MIB, COUNT};
 use super::push::FunctionTable;
 
@@ -61,6 +62,17 @@ pub(crate) struct ServeArguments {
     /// or deletes a resource that exists.
     #[arg(long, env = "SQUORUM_RESOURCES", value_name = "FILE")]
     pub(super) resources: Option<PathBuf>,
+
+    /// Format of the log on standard error [default: text]
+    ///
+    /// With json, every line is one JSON object.
+    #[arg(
+        long,
+        env = "SQUORUM_LOG_FORMAT",
+        value_name = "text|json",
+        hide_possible_values = true
+    )]
+    pub(super) log_format: Option<LogFormat>,
 
     /// Addresses on which to serve the SQS and SNS APIs [default: 127.0.0.1:9324]
     ///
@@ -118,6 +130,19 @@ pub(crate) struct ServeArguments {
     #[arg(long, env = "SQUORUM_ADMIN_LISTEN", value_name = "ADDRESS")]
     #[arg(help_heading = NETWORK)]
     pub(super) admin_listen: Option<ListenAddress>,
+
+    /// Whether to serve the web console on the admin port [default: on]
+    ///
+    /// The value off also removes POST /aws, through which commands such as `squorum queue create`
+    /// call the SQS and SNS APIs.
+    #[arg(
+        long,
+        env = "SQUORUM_CONSOLE",
+        value_name = "on|off",
+        hide_possible_values = true
+    )]
+    #[arg(help_heading = NETWORK)]
+    pub(super) console: Option<Switch>,
 
     /// Base URL (scheme, host and port) of the queue URLs in responses
     ///
@@ -491,6 +516,8 @@ impl ServeArguments {
             proxy_protocol: either(self.proxy_protocol, file.proxy_protocol),
             trusted_proxies: either(self.trusted_proxies, file.trusted_proxies),
             admin_listen: self.admin_listen.or(file.admin_listen),
+            console: self.console.or(file.console),
+            log_format: self.log_format.or(file.log_format),
             tls_certificate: self.tls_certificate.or(file.tls_certificate),
             tls_key: self.tls_key.or(file.tls_key),
             require_tls: self.require_tls || file.require_tls,

@@ -6,6 +6,7 @@
 mod address;
 mod arguments;
 mod check;
+mod choices;
 mod file;
 mod ingress;
 mod limits;
@@ -28,6 +29,7 @@ use squorum_tls::PairFiles;
 use self::address::{ListenAddress, service_address};
 pub(crate) use self::arguments::ServeArguments;
 use self::check::host_name;
+pub(crate) use self::choices::{LogFormat, Switch};
 use self::file::read_file;
 use self::limits::ClientLimits;
 use self::memory::recent_writes_mib;
@@ -44,6 +46,8 @@ pub(crate) struct Configuration {
     /// The listeners of the SQS port. The startup banner shows the first address.
     pub(crate) ingress: Ingress,
     pub(crate) admin_listen: SocketAddr,
+    pub(crate) console: Switch,
+    pub(crate) log_format: LogFormat,
     pub(crate) tls: Option<PairFiles>,
     pub(crate) require_tls: bool,
     pub(crate) allowed_hosts: Vec<String>,
@@ -145,6 +149,8 @@ impl ServeArguments {
             audit_log: given.audit_log,
             root_credentials_file: given.root_credentials_file,
             admin_listen: listen(given.admin_listen, ADMIN_PORT_DEFAULT),
+            console: given.console.unwrap_or(Switch::On),
+            log_format: given.log_format.unwrap_or_default(),
             tls: given
                 .tls_certificate
                 .zip(given.tls_key)

@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use clap::ArgMatches;
 use clap::parser::ValueSource;
 
+use super::choices::word;
 use super::file::read_file;
 use super::{Configuration, MIB, ServeArguments, ingress, push};
 
@@ -83,11 +84,13 @@ impl Configuration {
             ("data-dir", self.data_dir.display().to_string()),
             ("name", self.name.clone()),
             ("resources", file(&self.resources)),
+            ("log-format", word(self.log_format)),
             ("listen", listen),
             ("network", network),
             ("proxy-protocol", proxy_protocol),
             ("trusted-proxies", trusted_proxies),
             ("admin-listen", self.admin_listen.to_string()),
+            ("console", word(self.console)),
             ("tls-certificate", file(&certificate)),
             ("tls-key", file(&key)),
             ("require-tls", self.require_tls.to_string()),

@@ -11,6 +11,7 @@
 mod directives;
 mod fields;
 mod former_targets;
+mod json;
 mod lines;
 
 use std::fs::File;
@@ -22,10 +23,13 @@ use std::time::Duration;
 use squorum_admin::LostLines;
 use squorum_cli::{complain, say};
 use squorum_types::printable;
+use tracing::Level;
 use tracing_subscriber::EnvFilter;
 
 use self::fields::EscapedFields;
+use self::json::JsonFormat;
 use self::lines::Lines;
+use crate::configuration::LogFormat;
 
 /// Maximum time to wait for queued output during a normal shutdown.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(1);
@@ -38,36 +42,53 @@ static STREAMS: OnceLock<Streams> = OnceLock::new();
 struct Streams {
     output: Lines,
     errors: Lines,
+    format: LogFormat,
+}
+
+impl Streams {
+    /// Formats output that does not pass through the logger, and therefore ignores its filter.
+    fn render(&self, level: Level, text: &str) -> String {
+        match self.format {
+            LogFormat::Text => printable::lines(text).into_owned(),
+            LogFormat::Json => json::message(level, text.trim_end()),
+        }
+    }
 }
 
 /// Starts the writer threads and installs the logger. Output never blocks after this call.
 ///
 /// This must be called exactly once, before anything is logged.
-pub(crate) fn start() -> io::Result<()> {
+pub(crate) fn start(format: LogFormat) -> io::Result<()> {
     let streams = Streams {
         output: Lines::new(File::from(io::stdout().as_fd().try_clone_to_owned()?))?,
         errors: Lines::new(File::from(io::stderr().as_fd().try_clone_to_owned()?))?,
+        format,
     };
     let is_first = STREAMS.set(streams).is_ok();
     assert!(is_first, "output must be started only once");
     let given = std::env::var("SQUORUM_LOG").unwrap_or_default();
     let filter = EnvFilter::try_new(directives::expand(&given));
-    tracing_subscriber::fmt()
+    let logger = tracing_subscriber::fmt()
         .fmt_fields(EscapedFields)
         .with_env_filter(filter.unwrap_or_else(|_| EnvFilter::new(directives::DEFAULT)))
         .with_writer(|| Log)
-        .with_ansi(io::stderr().is_terminal())
+        .with_ansi(format == LogFormat::Text && io::stderr().is_terminal())
         // Don't let `tracing` report its own errors. It would print them with `eprintln!`, which
         // can block or panic.
-        .log_internal_errors(false)
-        .init();
+        .log_internal_errors(false);
+    match format {
+        LogFormat::Text => logger.init(),
+        LogFormat::Json => logger.event_format(JsonFormat).init(),
+    }
     Ok(())
 }
 
 /// Writes `text` to standard output.
 pub(crate) fn print(text: &str) {
     match STREAMS.get() {
-        Some(streams) => streams.output.push(printable::lines(text).as_bytes()),
+        Some(streams) => streams
+            .output
+            .push(streams.render(Level::INFO, text).as_bytes()),
         None => _ = say(text.trim_end()),
     }
 }
@@ -75,7 +96,9 @@ pub(crate) fn print(text: &str) {
 /// Writes a final error message to standard error. The message is queued even if the queue is full.
 pub(crate) fn print_error(text: &str) {
     match STREAMS.get() {
-        Some(streams) => streams.errors.force_push(printable::lines(text).as_bytes()),
+        Some(streams) => streams
+            .errors
+            .force_push(streams.render(Level::ERROR, text).as_bytes()),
         None => complain(text.trim_end()),
     }
 }

@@ -4,10 +4,12 @@
 //! in `squorum-admin-api`. The remaining text is in [`routes`].
 #![allow(clippy::unwrap_used)]
 
+mod console;
 mod messages;
 mod routes;
 mod schema;
 mod status;
+mod typescript;
 
 use std::path::Path;
 
@@ -76,6 +78,25 @@ When authentication is enabled, a node must be able to reach a quorum in order t
 quorum, it returns 503 for signed requests, but you can still read `/status` with the owner token. Note that a
 node does not require credentials for `/status` and `/metrics` while it is starting. The same applies to a node
 that has been cut off from the cluster since before authentication was enabled.
+
+The node rejects an unauthenticated request that comes from a web page of another origin. The routes for the web
+console also require that such a request names an IP address, `localhost`, the host of `--public-url` or a name
+from `--allowed-hosts` in its `Host` header.
+
+## Console and AWS APIs
+
+Unless the node runs with `--console off`, the admin port also serves the following paths.
+
+| Path | Purpose |
+|---|---|
+| `GET /` | Redirects to the web console. |
+| `GET /console/` | Returns the web console. Its files need no credentials. |
+| `POST /aws` | Serves the SQS, SNS and STS APIs. |
+
+`POST /aws` has the same protocols, size limits, errors, permissions and audit events as the SQS port. Sign the
+request for the AWS service, such as `sqs`. It differs from the SQS port in three ways: it rejects
+`ReceiveMessage` from browsers, it ignores `--auto-create-queues`, and it does not serve the IAM and Lambda APIs.
+URLs in its responses refer to the SQS port.
 ";
 
 /// Compares `docs/reference/{name}` with `body`, or overwrites it if `SQUORUM_WRITE_DOCS=1` is set.
@@ -83,14 +104,20 @@ pub(crate) fn assert_page_is_current(name: &str, body: &str) {
     let page = format!(
         "<!-- Generated from crates/api/admin by `make reference`. Do not edit. -->\n\n{body}"
     );
-    let directory = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../docs/reference");
-    let path = directory.join(name);
+    assert_file_is_current(&format!("docs/reference/{name}"), &page);
+}
+
+/// Like [`assert_page_is_current`], for any file in the repository.
+fn assert_file_is_current(name: &str, page: &str) {
+    let path = Path::new(env!("CARGO_MANIFEST_DIR"))
+        .join("../../..")
+        .join(name);
     if std::env::var_os("SQUORUM_WRITE_DOCS").is_some_and(|value| value == "1") {
-        std::fs::write(&path, &page).unwrap();
+        std::fs::write(&path, page).unwrap();
     }
     assert!(
         std::fs::read_to_string(&path).is_ok_and(|committed| committed == page),
-        "docs/reference/{name} is out of date; run `make reference`"
+        "{name} is out of date; run `make reference`"
     );
 }
 
@@ -98,7 +125,7 @@ fn permission(route: &Route<MemoryStore>) -> String {
     let further = route.sqs_permissions.iter();
     let further: String = further.map(|name| format!(", `{name}`")).collect();
     match route.rule {
-        Rule::Public => "None".to_owned(),
+        Rule::Public | Rule::Session => "None".to_owned(),
         Rule::Owner => "Owner token".to_owned(),
         Rule::Cluster(name) | Rule::Status(name) | Rule::Metrics(name) => format!("`{name}`"),
         Rule::Queues(name) => format!("`{name}` on the cluster or on some queues"),

@@ -1,7 +1,7 @@
 //! The purpose, parameters and body types of each route.
 
 use schemars::JsonSchema;
-use serde_json::Value;
+use serde_json::{Map, Value};
 use squorum_admin_api::access::{AccessReport, AccessStep, RootKeys};
 use squorum_admin_api::backup::{BackupBegun, BackupEnded, BackupStep, ChunkList};
 use squorum_admin_api::functions::FunctionList;
@@ -16,7 +16,7 @@ use squorum_admin_api::restore::{
 use squorum_admin_api::topics::{TopicDetails, TopicList};
 use squorum_admin_api::{NodeChange, NodeChanged, QueueLocation, UpgradeStep, Upgraded};
 
-use super::schema::schema;
+use super::schema::{definitions, schema};
 use super::status::Status;
 
 /// The name and description of a path or query parameter.
@@ -35,6 +35,8 @@ pub(super) struct RouteDoc {
     pub(super) parameters: &'static [Parameter],
     pub(super) request: Option<Value>,
     pub(super) responses: Vec<Value>,
+    /// The schemas of the request and response types and of all types that they use, by name.
+    pub(super) definitions: Map<String, Value>,
 }
 
 pub(super) fn route(route: &'static str, purpose: &'static str) -> RouteDoc {
@@ -56,11 +58,13 @@ impl RouteDoc {
 
     pub(super) fn request<T: JsonSchema>(mut self) -> RouteDoc {
         self.request = Some(schema::<T>());
+        self.definitions.extend(definitions::<T>());
         self
     }
 
     pub(super) fn response<T: JsonSchema>(mut self) -> RouteDoc {
         self.responses.push(schema::<T>());
+        self.definitions.extend(definitions::<T>());
         self
     }
 }
@@ -76,6 +80,7 @@ pub(super) fn all() -> Vec<RouteDoc> {
         administration(),
         backups(),
         access(),
+        super::console::routes(),
     ];
     groups.into_iter().flatten().collect()
 }

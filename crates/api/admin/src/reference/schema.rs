@@ -2,7 +2,7 @@
 
 use schemars::JsonSchema;
 use schemars::generate::SchemaSettings;
-use serde_json::Value;
+use serde_json::{Map, Value};
 
 const HEADER: &str = "\n| Field | Type | Description |\n|---|---|---|\n";
 
@@ -14,6 +14,13 @@ pub(super) fn schema<T: JsonSchema>() -> Value {
         .into_generator()
         .into_root_schema_for::<T>()
         .to_value()
+}
+
+/// Returns the schemas of `T` and of all named types that it uses, by name.
+pub(super) fn definitions<T: JsonSchema>() -> Map<String, Value> {
+    let mut generator = SchemaSettings::default().for_serialize().into_generator();
+    generator.subschema_for::<T>();
+    generator.take_definitions(true)
 }
 
 /// Renders a request body. A tagged enum is rendered as one paragraph for each variant.
@@ -85,7 +92,7 @@ fn row((path, field): (String, &Value)) -> String {
     )
 }
 
-fn description(schema: &Value) -> String {
+pub(super) fn description(schema: &Value) -> String {
     let words = schema["description"].as_str().unwrap_or_default();
     Vec::from_iter(words.split_whitespace()).join(" ")
 }

@@ -6,7 +6,7 @@
 
 use schemars::JsonSchema;
 use serde_json::{Value, json};
-use squorum_admin_api::status::ClusterStatus;
+use squorum_admin_api::status::{Certificate, ClusterStatus};
 
 use super::schema::{fields, schema};
 
@@ -21,6 +21,7 @@ const LEGACY_FIELDS: [&str; 5] = [
 ];
 
 #[derive(JsonSchema)]
+#[schemars(rename = "ClusterStatus")]
 pub(super) struct Status {
     /// The overall health of the cluster.
     health: Health,
@@ -40,10 +41,16 @@ pub(super) struct Status {
     groups: Vec<Group>,
     /// Problems and notices, most severe first.
     findings: Vec<Finding>,
+    /// The TLS certificates of the responding node.
+    certificates: Vec<Certificate>,
+    /// The moment that the last complete backup captured, in milliseconds since the Unix epoch.
+    /// Null if the cluster has not been backed up.
+    last_backup_at_ms: Option<u64>,
 }
 
 #[derive(JsonSchema)]
 #[schemars(rename_all = "kebab-case")]
+#[schemars(rename = "ClusterHealth")]
 enum Health {
     /// No action is needed.
     Healthy,
@@ -54,6 +61,7 @@ enum Health {
 }
 
 #[derive(JsonSchema)]
+#[schemars(rename = "NodeStatus")]
 struct Node {
     /// The node ID.
     id: String,
@@ -92,6 +100,7 @@ struct WaitingNode {
 }
 
 #[derive(JsonSchema)]
+#[schemars(rename = "GroupStatus")]
 struct Group {
     /// The name of the Raft group, such as `meta` or `shard-0`.
     name: String,
@@ -104,6 +113,7 @@ struct Group {
 }
 
 #[derive(JsonSchema)]
+#[schemars(rename = "ReplicaStatus")]
 struct Replica {
     /// The ID of the node that hosts the replica.
     node: String,

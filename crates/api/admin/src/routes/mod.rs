@@ -18,8 +18,10 @@ mod request;
 mod response;
 mod restore;
 mod route;
+mod session;
 mod status;
 mod topic_access;
+mod topic_match;
 mod topics;
 mod upgrade;
 
@@ -79,5 +81,7 @@ pub(crate) fn all<S: Store>() -> Vec<Route<S>> {
         Route::post::<(), _>("/restore/chunk", Cluster(RESTORE), restore::load_chunk),
         Route::get("/access", Owner, access::report),
         Route::post::<AccessStep, _>("/access", Owner, access::change),
+        Route::get("/session", Rule::Session, session::show),
+        Route::post::<(), _>("/topics/{account}/{name}/match", Cluster(GET_STATUS), topic_match::test).read_only(),
     ]
 }

@@ -17,9 +17,11 @@ const JSON: &str = "application/json";
 /// text.
 pub(super) const JSON_BYTES_MAX: usize = 16 * 1024;
 
-pub(crate) struct JsonBody<T>(pub(super) T);
+pub(crate) struct JsonBody<T, const BYTES_MAX: usize = JSON_BYTES_MAX>(pub(super) T);
 
-impl<S: Send + Sync, T: DeserializeOwned> FromRequest<S> for JsonBody<T> {
+impl<S: Send + Sync, T: DeserializeOwned, const BYTES_MAX: usize> FromRequest<S>
+    for JsonBody<T, BYTES_MAX>
+{
     type Rejection = Response;
 
     async fn from_request(request: Request, state: &S) -> Result<Self, Response> {
@@ -33,8 +35,8 @@ impl<S: Send + Sync, T: DeserializeOwned> FromRequest<S> for JsonBody<T> {
                 "the Content-Type header must be application/json",
             ));
         }
-        if body.len() > JSON_BYTES_MAX {
-            let reason = format!("the request body must not exceed {JSON_BYTES_MAX} bytes");
+        if body.len() > BYTES_MAX {
+            let reason = format!("the request body must not exceed {BYTES_MAX} bytes");
             return Err(rejection(StatusCode::PAYLOAD_TOO_LARGE, &reason));
         }
         let value = serde_json::from_slice(&body);

@@ -13,6 +13,7 @@ use serde::de::DeserializeOwned;
 use serde_json::Value;
 use squorum_admin_api::SERVICE;
 use squorum_admin_api::message_actions::MessageSelection;
+use squorum_admin_api::session::SessionCaller;
 use squorum_node::Gateway;
 use squorum_pipeline::{AccessError, Action, Call, Category, Permission, Signature};
 use squorum_store::Store;
@@ -27,6 +28,8 @@ use crate::state::AdminState;
 pub(crate) enum Rule {
     /// Allows any caller, even over plain HTTP on a node that requires TLS.
     Public,
+    /// Needs no credentials and no permission, but verifies a signature if the request has one.
+    Session,
     /// Requires the owner token from the node's data directory. The token also grants access to
     /// every other route.
     Owner,
@@ -53,6 +56,8 @@ pub(crate) struct Target {
     /// segments, both this field and `name` are empty.
     pub(crate) account: String,
     pub(crate) name: String,
+    /// The identity that signed the request. It is only set for [`Rule::Session`].
+    pub(crate) caller: Option<SessionCaller>,
     /// The queue that is named in the path. This is `None` if the route does not operate on a queue
     /// or if the queue does not exist.
     pub(crate) queue: Option<Arc<QueueInfo>>,
@@ -74,6 +79,8 @@ pub(crate) struct Route<S> {
     pub(crate) method: Method,
     pub(crate) path: &'static str,
     pub(crate) rule: Rule,
+    /// Whether the route changes nothing. This is true for every GET route.
+    pub(crate) is_read_only: bool,
     /// Decodes the request body for the audit log, using the same type as the handler.
     pub(crate) parameters: fn(&[u8]) -> Option<Value>,
     pub(crate) handler: RouteHandler<S>,
@@ -91,6 +98,7 @@ impl<S: Store> Route<S> {
             method: Method::GET,
             path,
             rule,
+            is_read_only: true,
             parameters: |_| None,
             handler: RouteHandler::Plain(Box::new(move |request, state| {
                 Box::pin(handler.clone().call(request, state))
@@ -107,6 +115,7 @@ impl<S: Store> Route<S> {
     ) -> Route<S> {
         Route {
             method: Method::POST,
+            is_read_only: false,
             parameters: parameters_of::<B>,
             ..Route::get(path, rule, handler)
         }
@@ -124,11 +133,18 @@ impl<S: Store> Route<S> {
         Route {
             method: Method::POST,
             path,
+            is_read_only: false,
             rule: Rule::Messages(super::PEEK_MESSAGES),
             parameters: parameters_of::<MessageSelection>,
             handler: RouteHandler::WithCall(handler),
             sqs_permissions,
         }
+    }
+
+    /// Marks a POST route that changes nothing, so that it is authorized and audited like a GET route.
+    pub(crate) fn read_only(mut self) -> Route<S> {
+        self.is_read_only = true;
+        self
     }
 
     /// Returns the description of this route that the request pipeline needs to authorize and audit
@@ -137,15 +153,16 @@ impl<S: Store> Route<S> {
         use Rule::{Cluster, Messages, Metrics, Owner, Public, Queue, Status};
         let (signature, category) = match self.rule {
             Public => (Signature::Link, Category::Monitoring),
-            Messages(_) if self.method == Method::GET => (Signature::Required, Category::Peek),
-            _ if self.method == Method::GET => (Signature::Required, Category::Monitoring),
+            Rule::Session => (Signature::Optional, Category::Monitoring),
+            Messages(_) if self.is_read_only => (Signature::Required, Category::Peek),
+            _ if self.is_read_only => (Signature::Required, Category::Monitoring),
             _ => (Signature::RequiredOncePrepared, Category::Write),
         };
         Action {
             service: SERVICE,
             name,
             permission: match self.rule {
-                Public => Permission::None,
+                Public | Rule::Session => Permission::None,
                 // `visible_queues` evaluates the policies instead of the pipeline.
                 Rule::Queues(_) => Permission::None,
                 Owner => Permission::Owner,

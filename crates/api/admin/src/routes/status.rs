@@ -5,6 +5,7 @@ use axum::extract::{Query, State};
 use axum::http::StatusCode;
 use axum::response::Response;
 use serde::Deserialize;
+use squorum_admin_api::status::{Certificate, CertificatePurpose, StatusReport};
 use squorum_admin_api::{PartitionLocation, QueueLocation};
 use squorum_node::{ClusterStatus, FindingKind, PartitionPlacement, certificate_finding};
 use squorum_store::Store;
@@ -30,7 +31,34 @@ pub(crate) async fn status<S: Store>(State(state): State<AdminState<S>>) -> Resp
     expiry.into_iter().for_each(|finding| status.add(finding));
     let declared = state.declared.borrow().findings.clone();
     declared.into_iter().for_each(|finding| status.add(finding));
-    json(&status)
+    let last_backup_at = state.running().and_then(|it| it.node.last_backup_at());
+    json(&StatusReport {
+        cluster: status,
+        certificates: certificates(&state),
+        last_backup_at_ms: last_backup_at.map(|time| time.0),
+    })
+}
+
+fn certificates<S: Store>(state: &AdminState<S>) -> Vec<Certificate> {
+    let running = state.running();
+    let peer_tls = running.as_ref().and_then(|it| it.node.peer_tls());
+    let expiries = [
+        (
+            CertificatePurpose::Clients,
+            state.certificate.as_ref().map(|it| it.expires_at()),
+        ),
+        (
+            CertificatePurpose::Cluster,
+            peer_tls.map(|it| it.identity().expires_at()),
+        ),
+    ];
+    let certificates = expiries.into_iter().filter_map(|(purpose, expires_at)| {
+        Some(Certificate {
+            purpose,
+            expires_at_ms: expires_at?.unix_timestamp().saturating_mul(1000),
+        })
+    });
+    certificates.collect()
 }
 
 /// Returns `true` if a group has no leader, but enough members are alive to elect one.

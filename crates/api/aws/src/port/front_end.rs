@@ -6,7 +6,7 @@ use std::pin::pin;
 use std::sync::Arc;
 
 use bytes::Bytes;
-use http::HeaderValue;
+use http::uri::Authority;
 use squorum_pipeline::{
     AccessError, Action, Authentication, Call, Category, Permission, Pipeline, Port, Request,
     Served, Signature,
@@ -34,7 +34,7 @@ const INLINE_USER_AGENT_BYTES_MAX: usize = 4 * 1024;
 
 /// State that is shared by all connections to the SQS port.
 pub(crate) struct FrontEnd<S> {
-    service: Arc<S>,
+    pub(super) service: Arc<S>,
     entropy: Arc<dyn Entropy>,
     /// The scheme and host to use in queue URLs. If `None`, the request's `Host` header is used.
     public_url: Option<String>,
@@ -49,6 +49,17 @@ pub(super) struct ConnectionInfo {
     pub(super) local: SocketAddr,
     /// Whether the request arrived over plain HTTP on a node that requires TLS.
     pub(super) lacks_tls: bool,
+    pub(super) entry: Entry,
+}
+
+/// The port on which a request arrived.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Entry {
+    SqsPort,
+    /// `POST /aws` on the admin port. URLs in responses must lead to `sqs_port` instead.
+    AdminPort {
+        sqs_port: u16,
+    },
 }
 
 impl<S: Backend> FrontEnd<S> {
@@ -90,7 +101,9 @@ impl<S: Backend> FrontEnd<S> {
         let missing = MissingQueue::default();
         let served = self.serve(request, connection_info, pending, &missing, None);
         let served = served.await;
-        match missing.create_parameters() {
+        // An open console must not re-create the queue that it shows after the queue is deleted.
+        let may_create = connection_info.entry == Entry::SqsPort;
+        match missing.create_parameters().filter(|_| may_create) {
             None => served,
             Some(create) => Box::pin(self.create_and_retry(request, connection_info, create)).await,
         }
@@ -166,14 +179,18 @@ impl<S: Backend> FrontEnd<S> {
             head,
             body,
             origin: &squorum_http::Origin::direct(local.ip()),
-            is_loopback_only: true,
+            needs_known_host: false,
         };
-        let lacks_tls = false;
-        let served = self.respond(request, ConnectionInfo { local, lacks_tls }, None);
+        let connection_info = ConnectionInfo {
+            local,
+            lacks_tls: false,
+            entry: Entry::SqsPort,
+        };
+        let served = self.respond(request, connection_info, None);
         served.await.response
     }
 
-    fn base_url(&self, request: Request<'_>, local: SocketAddr) -> String {
+    fn base_url(&self, request: Request<'_>, connection_info: ConnectionInfo) -> String {
         let is_secure = request.origin.is_secure;
         if let Some(url) = &self.public_url {
             // If the client connected over TLS, return an HTTPS URL even if the public URL is HTTP.
@@ -185,9 +202,16 @@ impl<S: Backend> FrontEnd<S> {
         }
         let scheme = if is_secure { "https://" } else { "http://" };
         let host = request.head.headers.get(http::header::HOST);
-        match host.map(HeaderValue::to_str) {
-            Some(Ok(host)) if (1..=HOST_BYTES_MAX).contains(&host.len()) => [scheme, host].concat(),
-            _ => format!("{scheme}{local}"),
+        let host = host.and_then(|host| host.to_str().ok());
+        let host = host.filter(|host| (1..=HOST_BYTES_MAX).contains(&host.len()));
+        let ConnectionInfo { local, entry, .. } = connection_info;
+        match (host, entry) {
+            (Some(host), Entry::SqsPort) => [scheme, host].concat(),
+            (None, Entry::SqsPort) => format!("{scheme}{local}"),
+            (host, Entry::AdminPort { sqs_port }) => match host.map(str::parse::<Authority>) {
+                Some(Ok(authority)) => format!("{scheme}{}:{sqs_port}", authority.host()),
+                _ => format!("{scheme}{}", SocketAddr::new(local.ip(), sqs_port)),
+            },
         }
     }
 }
@@ -271,10 +295,16 @@ impl<S: Backend> Port for Exchange<'_, S> {
             pending.set_route(&route);
         }
         let sns = &*self.front_end.sns;
-        let base_url = &self
-            .front_end
-            .base_url(self.request, self.connection_info.local);
+        let base_url = &self.front_end.base_url(self.request, self.connection_info);
+        let is_admin_port = self.connection_info.entry != Entry::SqsPort;
         match route {
+            Route::Sqs(sqs::Action::ReceiveMessage, _)
+                if is_admin_port && self.request.is_from_browser() =>
+            {
+                let error = ApiError::from(AccessError::ReceiveFromBrowser);
+                call.respond(error.response(self.protocol, id))
+            }
+            Route::Iam(..) if is_admin_port => call.respond(Response::unknown_operation()),
             Route::Sqs(action, body) => {
                 if is_requested {
                     call.caller.attempt =

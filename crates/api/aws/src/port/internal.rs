@@ -66,7 +66,7 @@ impl<S: Backend> InternalClient<S> {
             head: &head,
             body: &body,
             origin: &squorum_http::Origin::direct(Ipv4Addr::LOCALHOST.into()),
-            is_loopback_only: true,
+            needs_known_host: false,
         };
         let exchange = Exchange {
             client: self,

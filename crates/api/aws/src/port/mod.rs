@@ -27,4 +27,4 @@ mod server;
 pub(crate) use self::front_end::FrontEnd;
 pub use self::internal::InternalClient;
 pub use self::metrics::ActionCounts;
-pub use self::server::{LIMITS, Server, ServerHandle};
+pub use self::server::{AdminEndpoint, LIMITS, Server, ServerHandle};

@@ -2,6 +2,7 @@
 
 use std::future::Future;
 use std::net::SocketAddr;
+use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -14,15 +15,16 @@ use squorum_http::{
     BindError, Connection, Handler, Ingress, LimitCounts, Limits, RequestBodyError, ResponseBody,
 };
 use squorum_pipeline::Pipeline;
+use squorum_topics::{SubscriptionArn, TopicArn};
 use squorum_types::Entropy;
 use squorum_types::limits::{BATCH_BYTES_MAX, MESSAGE_BYTES_MAX};
 
 use super::date_header::DateHeader;
-use super::front_end::{ConnectionInfo, FrontEnd};
+use super::front_end::{ConnectionInfo, Entry, FrontEnd};
 use super::health::HealthCheck;
 use super::metrics::{ActionCounts, PendingRequest, RequestMetrics};
 use crate::protocol::{self, BODY_BYTES_MAX, protocol_of};
-use crate::sns::{Sns, TopicCounters};
+use crate::sns::{MatchError, Sns, TopicCounters};
 use crate::sqs::{Action, ApiError, action_of};
 
 const REQUEST_ID: HeaderName = HeaderName::from_static("x-amzn-requestid");
@@ -111,10 +113,11 @@ impl<S: Backend> Server<S> {
         Ok(Server {
             http: squorum_http::Server::bind(ingress, limits).await?,
             handler: SqsHandler {
-                front_end: FrontEnd::new(service, pipeline, entropy, public_url),
+                front_end: Arc::new(FrontEnd::new(service, pipeline, entropy, public_url)),
                 requests: Arc::new(RequestMetrics::new()),
                 date: DateHeader::default(),
                 health: None,
+                entry: Entry::SqsPort,
             },
         })
     }
@@ -137,6 +140,19 @@ impl<S: Backend> Server<S> {
         }
     }
 
+    /// Returns a handler that serves the same APIs on the admin port, and shares this server's
+    /// metrics.
+    pub fn admin_endpoint(&self) -> AdminEndpoint<S> {
+        let sqs_port = self.http.handle().local_address().port();
+        AdminEndpoint(Arc::new(SqsHandler {
+            front_end: Arc::clone(&self.handler.front_end),
+            requests: Arc::clone(&self.handler.requests),
+            date: DateHeader::default(),
+            health: None,
+            entry: Entry::AdminPort { sqs_port },
+        }))
+    }
+
     /// Serves requests until `shutdown` completes. See [`squorum_http::Server::run`] for details. A
     /// receive request that is interrupted by the shutdown does not consume any messages.
     pub async fn run(self, shutdown: impl Future<Output = ()>) {
@@ -144,9 +160,44 @@ impl<S: Backend> Server<S> {
     }
 }
 
+/// Serves the SQS, SNS and STS APIs at `POST /aws` on the admin port, for the web console and the
+/// command line.
+#[derive(Debug)]
+pub struct AdminEndpoint<S>(Arc<SqsHandler<S>>);
+
+impl<S> Clone for AdminEndpoint<S> {
+    fn clone(&self) -> Self {
+        AdminEndpoint(Arc::clone(&self.0))
+    }
+}
+
+impl<S: Backend> AdminEndpoint<S> {
+    /// Handles a request. The future is boxed because its type is too deep for a caller to check.
+    pub fn respond<'a>(
+        &'a self,
+        request: Request<Incoming>,
+        connection: &'a Connection,
+    ) -> Pin<Box<dyn Future<Output = Response<ResponseBody>> + Send + 'a>> {
+        Box::pin(self.0.respond(request, connection))
+    }
+
+    /// Returns the confirmed subscriptions whose filter policies accept a message. `attributes`
+    /// has the form of the `MessageAttributes` parameter of `Publish`. The caller is not authorized.
+    pub async fn matching_subscriptions(
+        &self,
+        topic: &TopicArn,
+        message: String,
+        attributes: serde_json::Value,
+    ) -> Result<Vec<SubscriptionArn>, MatchError> {
+        let FrontEnd { sns, service, .. } = &*self.0.front_end;
+        sns.matching(&**service, topic, message, attributes).await
+    }
+}
+
 #[derive(Debug)]
 struct SqsHandler<S> {
-    front_end: FrontEnd<S>,
+    entry: Entry,
+    front_end: Arc<FrontEnd<S>>,
     requests: Arc<RequestMetrics>,
     date: DateHeader,
     health: Option<HealthCheck>,
@@ -209,13 +260,14 @@ impl<S: Backend> SqsHandler<S> {
                 let connection_info = ConnectionInfo {
                     local: connection.peers().local,
                     lacks_tls: connection.violates_tls_requirement(&origin),
+                    entry: self.entry,
                 };
                 let request = squorum_pipeline::Request {
                     id: request_id,
                     head,
                     body: &body.bytes,
                     origin: &origin,
-                    is_loopback_only: false,
+                    needs_known_host: self.entry != Entry::SqsPort,
                 };
                 let served = self
                     .front_end

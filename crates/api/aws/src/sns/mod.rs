@@ -8,6 +8,7 @@
 //!    │
 //! delivery     selects the queues that receive a message
 //! filtering    applies filter policies
+//! matching     tests a message against the filter policies
 //! catalog      caches topics with their parsed policies and filters
 //! signing      signs notifications with the cluster's key
 //! metrics      counts deliveries
@@ -26,6 +27,7 @@ mod delivery;
 mod error;
 mod filtering;
 mod generated;
+mod matching;
 mod metrics;
 mod operation;
 mod signing;
@@ -41,6 +43,7 @@ pub(crate) use self::declarations::is_link;
 pub use self::delivery::may_deliver;
 use self::filtering::Filtering;
 pub(crate) use self::generated::Action;
+pub use self::matching::MatchError;
 use self::metrics::TopicMetrics;
 pub use self::metrics::{TopicCounters, TopicCounts};
 pub(crate) use self::operation::{Operation, unknown_action};

@@ -45,7 +45,7 @@ pub(in crate::routes) async fn act<S: Store>(
 ) -> Result<Response, AccessError> {
     let target = request.extensions_mut().remove::<Authorized<Target>>();
     let (target, query) = (target.ok_or(AccessError::Internal)?, check_query(&request));
-    let body = match JsonBody::from_request(request, &()).await {
+    let body = match JsonBody::<MessageSelection>::from_request(request, &()).await {
         Ok(JsonBody(body)) => body,
         Err(response) => return Ok(response),
     };

@@ -20,23 +20,25 @@ const NUMBER_MAGNITUDE_MAX: i64 = 125;
 
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "PascalCase")]
-pub(super) struct AttributeInput {
+pub(in crate::sns) struct AttributeInput {
     data_type: String,
     string_value: Option<String>,
     /// The base64-encoded binary value.
     binary_value: Option<String>,
 }
 
-pub(super) struct Attributes {
+pub(in crate::sns) struct Attributes {
     /// The total size of all names, types and values.
     pub(super) size_bytes: usize,
-    pub(super) for_envelope: Vec<NotificationAttribute>,
+    pub(in crate::sns) for_envelope: Vec<NotificationAttribute>,
     /// The attributes, encoded in the format in which queues store them. This is `None` if SQS
     /// would reject the attributes.
     pub(super) for_queues: Option<Bytes>,
 }
 
-pub(super) fn check(given: BTreeMap<String, AttributeInput>) -> Result<Attributes, SnsError> {
+pub(in crate::sns) fn check(
+    given: BTreeMap<String, AttributeInput>,
+) -> Result<Attributes, SnsError> {
     let (mut for_envelope, mut binaries) = (Vec::new(), Vec::new());
     for (name, attribute) in given {
         check_name(&name).map_err(SnsError::MessageAttribute)?;

@@ -2,7 +2,7 @@
 
 pub(crate) mod delivery_policy;
 pub(super) mod message;
-mod message_attributes;
+pub(super) mod message_attributes;
 pub(crate) mod policy;
 pub(super) mod subscription_attributes;
 pub(super) mod topic_attributes;
