@@ -95,6 +95,12 @@ def test_dead_letters_are_trouble_of_both_queues(sqs_of_own, squorum):
     assert troubles == {"poisoned": "dead-letters", "dead": "holds-dead-letters"}
     assert listed["queues"][0]["dead_letters_last_hour"] == 1
     assert listed["queues"][0]["dead_letter_queue"] == "dead"
+    assert listed["queues"][0]["problems"][0]["command"].endswith("/dead")
+
+    sqs_of_own.purge_queue(QueueUrl=dead)
+    [problem] = json.loads(squorum("show", "poisoned", "-o", "json"))["problems"]
+    assert problem["cause"].endswith("That queue is now empty.")
+    assert problem["command"] is None
 
 
 def test_metrics_name_queues(own_node, sqs_of_own):

@@ -48,7 +48,7 @@ def diagnosed(nodes, resource, problem, began):
         found = problems(node, resource)[problem]
         assert began - SLACK_SECONDS <= found["since_ms"] / 1000 <= time.time() + 1
         assert found["next_step"].endswith(".")
-    print(f"{problem} was named by all nodes after {time.time() - began:.1f} s")
+    print(f"{problem} was named by all nodes {time.time() - began:.1f} s after it began")
     return found
 
 
@@ -81,10 +81,10 @@ def test_a_poison_message_is_found_behind_an_older_message(node, shared_nodes):
     poison, began = queue.send("poison")["MessageId"], time.time()
     for _ in range(66):
         message = queue.receive_one(VisibilityTimeout=0)
-    diagnosed(shared_nodes, queue.arn, "poison-message", began)
-    wait_for(lambda: f"{poison} 66 times" in problems(node, queue.arn)["poison-message"]["cause"])
+    assert poison in diagnosed(shared_nodes, queue.arn, "poison-message", began)["cause"]
+    wait_for(lambda: "66 times" in problems(node, queue.arn)["poison-message"]["cause"])
     assert listed_as(node, queue) == "poison message"
-    assert f"squorum queue peek poisoned --id {poison}" in run(node, "queue", "show", queue.name)
+    assert f"/poisoned --id {poison}" in run(node, "queue", "show", queue.name)
     assert exported(node, 'queue="poisoned"', 'problem="poison-message"')
     # Programs that were written for version 0.2 fail on values that they do not know.
     assert json.loads(run(node, "queue", "show", queue.name, "-o", "json"))["trouble"] is None
@@ -121,7 +121,7 @@ def test_a_redrive_policy_without_effect_is_reported(node, shared_nodes):
     began = time.time()
     dead.delete_queue()
     found = diagnosed(shared_nodes, source.arn, "dead-letter-queue-missing", began)
-    assert found["command"] == "squorum queue create target"
+    assert found["command"] == "squorum queue create 000000000000/us-east-1/target"
     assert listed_as(node, source) == "dead-letter queue missing"
     source.set(RedrivePolicy="")
     resolved(shared_nodes, source.arn)

@@ -31,7 +31,9 @@ pub(super) struct Entry {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Redrive {
     NoPolicy,
-    Works,
+    Works {
+        target: QueueId,
+    },
     TargetMissing,
     /// The target's redrive allow policy excludes the queue.
     Denied {
@@ -79,7 +81,7 @@ impl Catalog {
             };
             targets.insert(target.id);
             match target.attributes.allows_redrive_from(&queue.arn()) {
-                true => Redrive::Works,
+                true => Redrive::Works { target: target.id },
                 false => Redrive::Denied {
                     target_modified_at: target.modified_at,
                 },

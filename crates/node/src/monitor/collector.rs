@@ -10,7 +10,7 @@ use squorum_types::service::ServiceError;
 use squorum_types::{QueueId, Timestamp};
 use tokio::time::Instant;
 
-use super::catalog::Catalog;
+use super::catalog::{Catalog, Redrive};
 use super::diagnosis::{Evidence, WAIT_MAX, diagnose};
 use super::inspection::Inspections;
 use super::members::Members;
@@ -58,6 +58,10 @@ impl Collector {
         let mut onsets = Onsets::with_capacity(self.onsets.len());
         let queues = self.catalog.entries.iter().map(|entry| {
             let id = entry.queue.id;
+            let dead_letters = match entry.redrive {
+                Redrive::Works { target } => messages.get(&target).map_or(0, |it| it.visible),
+                _ => 0,
+            };
             let messages = messages.get(&id).copied().unwrap_or_default();
             let (traffic, inspection) = (
                 self.members.traffic(id, started_at),
@@ -70,6 +74,7 @@ impl Collector {
                 unfinished: inspection.map_or(&[], |it| &it.unfinished),
                 processing_time: inspection.map_or(WAIT_MAX, |it| it.processing_time),
                 expired: expiries.get(&id).copied(),
+                dead_letters,
                 failing_mapping: mappings.get(&id).copied(),
                 previous: self.previous,
                 now,

@@ -32,7 +32,10 @@ pub enum Problem {
     },
     NoConsumer,
     Backlog,
-    DeadLetters,
+    DeadLetters {
+        /// The number of visible messages in the dead-letter queue.
+        held: u64,
+    },
     HoldsDeadLetters,
 }
 
@@ -54,7 +57,7 @@ impl Problem {
             Problem::Expiring { .. } => Some(3),
             Problem::NoConsumer => Some(4),
             Problem::Backlog => Some(5),
-            Problem::DeadLetters => Some(6),
+            Problem::DeadLetters { .. } => Some(6),
             Problem::HoldsDeadLetters => Some(7),
             Problem::FailingFunction(_)
             | Problem::BlockedGroup(_)

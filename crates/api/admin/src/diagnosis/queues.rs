@@ -10,6 +10,9 @@ use squorum_types::Timestamp;
 use super::text::{argument, count, duration};
 use super::{new, of_job};
 
+const REDRIVE_ADVICE: &str =
+    "Inspect the dead letters and fix the consumer. Then redrive them to their source queue.";
+
 pub(crate) fn kind_of(problem: &Problem) -> Kind {
     match problem {
         Problem::DeadLetterQueueMissing => Kind::DeadLetterQueueMissing,
@@ -21,7 +24,7 @@ pub(crate) fn kind_of(problem: &Problem) -> Kind {
         Problem::Expiring { .. } => Kind::ExpiringMessages,
         Problem::NoConsumer => Kind::NoConsumer,
         Problem::Backlog => Kind::Backlog,
-        Problem::DeadLetters => Kind::DeadLetters,
+        Problem::DeadLetters { .. } => Kind::DeadLetters,
         Problem::HoldsDeadLetters => Kind::HoldsDeadLetters,
     }
 }
@@ -50,6 +53,7 @@ pub(crate) fn explain(
         .map(|policy| argument(&policy.target))
         .unwrap_or_default();
     let subject = Subject {
+        target_name: policy.map_or("", |policy| policy.target.name.as_str()),
         queue,
         name: argument(&queue.queue.arn()),
         target,
@@ -67,15 +71,18 @@ pub(crate) fn explain(
             subject.expiring(expired.as_deref(), *time_left)
         }
         Problem::NoConsumer | Problem::Backlog => subject.waiting(),
-        Problem::DeadLetters | Problem::HoldsDeadLetters => subject.dead_letters(),
+        Problem::DeadLetters { held } => subject.dead_letters(*held),
+        Problem::HoldsDeadLetters => subject.holds_dead_letters(),
     }
 }
 
 struct Subject<'a> {
     queue: &'a QueueOverview,
+    /// The queue as a command's argument.
     name: String,
     /// The dead-letter queue, or an empty string if there is no redrive policy.
     target: String,
+    target_name: &'a str,
     found: &'a monitor::Diagnosis,
     now: Timestamp,
 }
@@ -85,7 +92,7 @@ impl Subject<'_> {
         let cause = format!(
             "The redrive policy names the queue {}, which does not exist. Messages that keep \
              failing are retried until they expire.",
-            self.target
+            self.target_name
         );
         let next_step = "Create the dead-letter queue, or change the redrive policy.";
         self.diagnosis(
@@ -99,7 +106,7 @@ impl Subject<'_> {
         let cause = format!(
             "The RedriveAllowPolicy of {} does not allow this queue. Messages that keep failing \
              are retried until they expire.",
-            self.target
+            self.target_name
         );
         self.diagnosis(
             cause,
@@ -124,8 +131,8 @@ impl Subject<'_> {
 
     fn poison_message(&self, message: &StuckMessage) -> Diagnosis {
         let cause = format!(
-            "Consumers have received {} {} times without deleting it, and the queue has no working \
-             dead-letter queue.",
+            "Consumers keep receiving {} without deleting it. It has been received {} times, and the \
+             queue has no working dead-letter queue.",
             name_of(message),
             message.delivery.receive_count,
         );
@@ -200,27 +207,35 @@ impl Subject<'_> {
         self.diagnosis(cause, "Add consumers, or check why they are slow.", None)
     }
 
-    fn dead_letters(&self) -> Diagnosis {
-        let (cause, queue) = if self.queue.is_dead_letter_queue {
-            let messages = count(self.queue.messages.visible, "message");
-            (
-                format!(
-                    "This dead-letter queue holds {messages} that consumers could not process."
-                ),
-                &self.name,
-            )
-        } else {
-            let messages = count(self.queue.traffic.dead_letters_last_hour, "message");
-            (
-                format!(
-                    "{messages} moved to the dead-letter queue {} in the last hour.",
-                    self.target
-                ),
-                &self.target,
-            )
-        };
-        let next_step = "Inspect the dead letters and fix the consumer. Then redrive them to their source queue.";
-        self.diagnosis(cause, next_step, Some(format!("queue redrive {queue}")))
+    fn dead_letters(&self, held: u64) -> Diagnosis {
+        let messages = count(self.queue.traffic.dead_letters_last_hour, "message");
+        let cause = format!(
+            "{messages} moved to the dead-letter queue {} in the last hour.",
+            self.target_name
+        );
+        match held {
+            0 => self.diagnosis(
+                cause + " That queue is now empty.",
+                "Check the consumers' logs for errors, unless you have already fixed the cause.",
+                None,
+            ),
+            _ => self.diagnosis(
+                cause,
+                REDRIVE_ADVICE,
+                Some(format!("queue redrive {}", self.target)),
+            ),
+        }
+    }
+
+    fn holds_dead_letters(&self) -> Diagnosis {
+        let messages = count(self.queue.messages.visible, "message");
+        let cause =
+            format!("This dead-letter queue holds {messages} that consumers could not process.");
+        self.diagnosis(
+            cause,
+            REDRIVE_ADVICE,
+            Some(format!("queue redrive {}", self.name)),
+        )
     }
 
     fn about(&self, message: &StuckMessage, cause: String, next_step: &str) -> Diagnosis {

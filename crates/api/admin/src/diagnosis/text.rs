@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use squorum_types::{AccountId, QueueArn, Region};
+use squorum_types::QueueArn;
 
 /// Formats a count with a noun, adding a plural "s" unless the count is 1.
 pub(super) fn count(count: u64, noun: &str) -> String {
@@ -20,13 +20,9 @@ pub(super) fn duration(time: Duration) -> String {
     count(seconds / length, name)
 }
 
-/// Returns the shortest form in which a command accepts a queue.
+/// Returns a command's argument for a queue. A plain name would depend on the user's region.
 pub(super) fn argument(queue: &QueueArn) -> String {
-    let name = queue.name.as_str();
-    match (queue.account.as_str(), queue.region.as_str()) {
-        (AccountId::DEFAULT, Region::DEFAULT) if !name.starts_with('-') => name.to_owned(),
-        (account, region) => format!("{account}/{region}/{name}"),
-    }
+    format!("{}/{}/{}", queue.account, queue.region, queue.name)
 }
 
 #[cfg(test)]

@@ -31,6 +31,8 @@ pub(super) struct Evidence<'a> {
     /// The time that a consumer may need for one message.
     pub(super) processing_time: Duration,
     pub(super) expired: Option<Expiry>,
+    /// The number of visible messages in the queue's dead-letter queue.
+    pub(super) dead_letters: u64,
     pub(super) failing_mapping: Option<&'a JobReport>,
     /// The time of the previous diagnosis, or 0 if there was none. A problem that is new must have
     /// begun after that time.
@@ -64,7 +66,7 @@ impl Evidence<'_> {
     fn broken_redrive_policy(&self) -> Found {
         let since = self.previous.max(self.entry.queue.created_at);
         match self.entry.redrive {
-            Redrive::NoPolicy | Redrive::Works => None,
+            Redrive::NoPolicy | Redrive::Works { .. } => None,
             Redrive::TargetMissing => Some((
                 Problem::DeadLetterQueueMissing,
                 since.max(self.entry.queue.modified_at),
@@ -158,7 +160,12 @@ impl Evidence<'_> {
         } else {
             self.previous
         };
-        (self.traffic.dead_letters_last_hour > 0).then_some((Problem::DeadLetters, since))
+        (self.traffic.dead_letters_last_hour > 0).then_some((
+            Problem::DeadLetters {
+                held: self.dead_letters,
+            },
+            since,
+        ))
     }
 
     /// Returns the matching message that has been received most often, or else for the longest time.
@@ -177,7 +184,7 @@ impl Evidence<'_> {
     /// Returns `true` if nothing removes a message that keeps failing. Dead-letter queues are
     /// excluded, because their messages arrive with a high receive count.
     fn is_retried_indefinitely(&self) -> bool {
-        self.entry.redrive != Redrive::Works && !self.entry.is_dead_letter_queue
+        !matches!(self.entry.redrive, Redrive::Works { .. }) && !self.entry.is_dead_letter_queue
     }
 
     fn is_overdue(&self, received_at: Timestamp) -> bool {

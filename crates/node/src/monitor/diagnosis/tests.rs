@@ -93,6 +93,7 @@ impl Queue {
             unfinished: &self.unfinished,
             processing_time: self.processing_time,
             expired: self.expired,
+            dead_letters: 0,
             failing_mapping: None,
             previous: seconds_ago(5),
             now: NOW,
@@ -121,7 +122,9 @@ fn a_message_is_poison_only_if_nothing_will_remove_it() {
         queue.problems(),
         ["DeadLetterQueueMissing 5", "PoisonMessage 30"]
     );
-    queue.entry.redrive = Redrive::Works;
+    queue.entry.redrive = Redrive::Works {
+        target: squorum_types::QueueId(2),
+    };
     assert!(queue.problems().is_empty());
     (queue.entry.redrive, queue.entry.is_dead_letter_queue) = (Redrive::NoPolicy, true);
     assert!(queue.problems().is_empty());
