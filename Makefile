@@ -115,6 +115,11 @@ failover-picture: build ## regenerate docs/evidence/failover.svg by killing a no
 	@scripts/install-test-tools
 	PYTHONPATH=cluster-tests $(PYTHON) -m squorum_tests.reports.failover_picture docs/evidence/failover.svg
 
+.PHONY: console-pictures
+console-pictures: build ## regenerate the screenshots in docs/operate/console from ten minutes of simulated traffic
+	@scripts/install-test-tools
+	PYTHONPATH=cluster-tests $(PYTHON) -m squorum_tests.reports.console_pictures docs/operate/console $(ARGS)
+
 .PHONY: simulation
 simulation: ## run the deterministic simulation (ARGS="--layer queues --seed 7 --trace" runs one seed)
 	@scripts/install-build-tools

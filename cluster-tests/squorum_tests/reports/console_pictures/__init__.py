@@ -1,0 +1,1 @@
+"""Takes the screenshots of the web console for the documentation."""
