@@ -15,14 +15,7 @@ export const HEIGHT = 168;
 
 const translucent = (rgb: string, alpha: number) => rgb.replace("rgb(", "rgba(").replace(")", `, ${alpha})`);
 
-function fade(color: string): uPlot.Series.Fill {
-  return ({ ctx, bbox }) => {
-    const gradient = ctx.createLinearGradient(0, bbox.top, 0, bbox.top + bbox.height);
-    gradient.addColorStop(0, translucent(color, 0.2));
-    gradient.addColorStop(1, translucent(color, 0.01));
-    return gradient;
-  };
-}
+const TIME_STEPS = [10, 30, 60, 120, 300, 600, 900, 1800].map((seconds) => seconds * 1000);
 
 /** A label is left out if the right edge would cut it off. */
 const timeLabels: uPlot.Axis.DynamicValues = (plot, ticks, _axis, _space, step) => {
@@ -52,7 +45,8 @@ export function chartOptions(
       {
         ...axis,
         size: 26,
-        space: 80,
+        space: 64,
+        incrs: TIME_STEPS,
         grid: { show: false },
         values: timeLabels,
       },
@@ -71,7 +65,7 @@ export function chartOptions(
         stroke,
         width: 1.5,
         points: { show: false },
-        fill: index === 0 ? fade(stroke) : undefined,
+        fill: index === 0 ? translucent(stroke, 0.09) : undefined,
       })),
     ],
     hooks: { setCursor: [(plot) => onHover(plot.cursor.idx ?? null)] },

@@ -1,6 +1,8 @@
 import { useEffect, useRef, useState } from "preact/hooks";
 import { toError } from "../api/errors";
+import { login } from "../api/login";
 import { hasExpired, signIn } from "../api/session";
+import { replaceRoute } from "../lib/navigation";
 import { useStore } from "../lib/store";
 import { Button } from "../ui/Button";
 import { ErrorNotice } from "../ui/Dialog";
@@ -36,6 +38,7 @@ export function SignIn({ isOptional }: { isOptional: boolean }) {
       await signIn(key).catch((cause) => setError(EXPLANATIONS[toError(cause).code] ?? cause));
     else setError("An access key ID consists of letters and digits.");
     setBusy(false);
+    if (isOptional && login.value) replaceRoute("#/");
   };
   return (
     <main class="splash">

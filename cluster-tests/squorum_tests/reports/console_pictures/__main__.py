@@ -16,7 +16,6 @@ from PIL import Image
 from playwright.sync_api import Page, sync_playwright
 
 from squorum_tests.nodes.cluster import on_loopback
-from squorum_tests.nodes.node import free_port
 from squorum_tests.reports.console_pictures import traffic
 from squorum_tests.reports.console_pictures.shop import Shop
 from squorum_tests.sqs.client import ACCOUNT, REGION
@@ -46,8 +45,6 @@ def photograph(console: str, directory: Path) -> None:
     with sync_playwright() as playwright:
         browser = playwright.chromium.launch(executable_path=shutil.which("chromium"))
         page = browser.new_page(viewport={"width": 1360, "height": 860}, device_scale_factor=1.5)
-        show(page, f"{console}#/", "canvas")
-        save(page, directory / "overview.png")
         show(page, f"{console}#/queues", ".sparkline")
         save(page, directory / "queues.png")
         show(page, f"{console}#/{QUEUES}/orders-dlq/messages", ".preview", "dark")
@@ -55,6 +52,12 @@ def photograph(console: str, directory: Path) -> None:
             page.get_by_role("checkbox", name="Select message").nth(row).check()
         page.locator(".preview").nth(2).click()
         save(page, directory / "messages.png")
+        show(page, f"{console}#/", "canvas")
+        problems = page.get_by_role("region", name="Problems").bounding_box()
+        page.set_viewport_size(
+            {"width": 1360, "height": int(problems["y"] + problems["height"]) + 15}
+        )
+        save(page, directory / "overview.png")
         browser.close()
 
 
@@ -63,9 +66,8 @@ def main() -> None:
     parser.add_argument("directory", type=Path)
     parser.add_argument("--seconds", type=int, default=600, help="length of the charts' history")
     arguments = parser.parse_args()
-    function = ("--function", f"resize-image=http://127.0.0.1:{free_port()}/")
     with tempfile.TemporaryDirectory() as directory, ThreadPoolExecutor(1) as pool:
-        cluster = on_loopback(Path(directory), function)
+        cluster = on_loopback(Path(directory))
         for number, node in enumerate(cluster.nodes, 1):
             node.arguments = (*node.arguments, "--name", f"node{number}")
         try:

@@ -58,7 +58,6 @@ class Shop:
     def __init__(self, endpoint: str):
         self.sqs = client.make(endpoint, None)
         self.sns = client.make(endpoint, None, service="sns")
-        self.functions = client.make(endpoint, None, service="lambda")
         self.endpoint = endpoint
         self.chance = random.Random(7)
         # The batches that each queue's consumers are working on.
@@ -85,9 +84,6 @@ class Shop:
             redrive = {"RedrivePolicy": json.dumps(policy)} if flow.queue == "orders" else {}
             self.create(flow.queue, **redrive)
         self.create("ledger.fifo", FifoQueue="true", ContentBasedDeduplication="true")
-        self.functions.create_event_source_mapping(
-            FunctionName="resize-image", EventSourceArn=f"arn:aws:sqs:{PREFIX}:thumbnails"
-        )
         self._add_dead_letters()
         self._add_topics()
         self.sqs.send_message(QueueUrl=self.url("payments"), MessageBody=order(self.chance))

@@ -16,8 +16,8 @@ def run(shop: Shop, seconds: range) -> None:
             consume(shop, flow)
             produce(shop, flow, round(flow.sent * (1 + wave + shop.chance.uniform(-0.2, 0.2))))
         # The consumer of this queue never manages to delete its message.
-        shop.receive("payments", VisibilityTimeout=2)
-        for message in shop.receive("ledger.fifo", 1, VisibilityTimeout=5):
+        shop.receive("payments", VisibilityTimeout=8)
+        for message in shop.receive("ledger.fifo", 1, VisibilityTimeout=75):
             if message["Attributes"]["MessageGroupId"] != "customer-4711":
                 shop.sqs.delete_message(
                     QueueUrl=shop.url("ledger.fifo"), ReceiptHandle=message["ReceiptHandle"]

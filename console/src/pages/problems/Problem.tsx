@@ -37,6 +37,8 @@ function NextStep({ diagnosis, resource, isOwnPage }: Props) {
       </>
     );
   }
+  // There is no command if the dead letters have already been redriven.
+  if (problem === "dead-letters" && !diagnosis.command) return null;
   switch (problem) {
     case "dead-letters":
     case "holds-dead-letters":

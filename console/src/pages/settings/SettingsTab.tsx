@@ -35,7 +35,7 @@ function editButton(what: string, dialog: VNode) {
 
 function AttributeFacts({ queue, attributes }: Props) {
   const seconds = (name: string) => duration(Number(attributes[name]));
-  const isEncrypted = attributes.SqsManagedSseEnabled === "true";
+
   return (
     <Facts
       items={[
@@ -51,7 +51,7 @@ function AttributeFacts({ queue, attributes }: Props) {
         ["Deduplication scope", attributes.DeduplicationScope],
         ["Throughput limit", attributes.FifoThroughputLimit],
         ["KMS key", attributes.KmsMasterKeyId],
-        ["SQS-managed encryption", isEncrypted ? "On" : "Off"],
+
         ["Created", dateTime(Number(attributes.CreatedTimestamp) * 1000)],
         ["Last changed", dateTime(Number(attributes.LastModifiedTimestamp) * 1000)],
       ]}
