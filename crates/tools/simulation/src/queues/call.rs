@@ -14,6 +14,7 @@ use tokio::sync::oneshot;
 
 use super::plan::{QueuePlan, arn_of};
 use super::push::{self, PushPlan, Route};
+use super::redrive::Redrive;
 use crate::endpoint::respond;
 use crate::machine::SimStore;
 
@@ -61,6 +62,11 @@ pub(super) enum Call {
     StartMove {
         queue: QueueName,
         respond: ReplySender<()>,
+    },
+    /// Redrives selected messages, and returns how many of them existed and were moved.
+    Redrive {
+        redrive: Redrive,
+        respond: ReplySender<usize>,
     },
     /// Creates the mapping or the subscription of a push route.
     Connect {
@@ -184,6 +190,10 @@ pub(super) async fn serve(node: Node<SimStore>, call: Call) {
             })
             .await;
         }
+        Call::Redrive {
+            redrive,
+            respond: to,
+        } => respond(to, redrive.run(gateway, &caller)).await,
         Call::Connect {
             plan,
             route,

@@ -8,6 +8,7 @@ pub(crate) mod members;
 pub(crate) mod node;
 pub(crate) mod plan;
 mod push;
+mod redrive;
 mod versions;
 
 use std::collections::VecDeque;
