@@ -1,6 +1,8 @@
 """Permissions, audit events, encryption and quotas of actions on selected messages."""
 
+import contextlib
 import json
+from http.client import HTTPConnection
 
 from squorum_tests.faults.fake_kms import FakeKms
 from squorum_tests.nodes import keys
@@ -128,3 +130,21 @@ def test_a_redrive_respects_the_quota_of_another_account(make_node):
     full.purge()
     wait_for(lambda: browser.act("redrive", selected, destination=full.arn) == ["done"])
     assert full.receive_one()["Body"] == "moved"
+
+
+def test_an_open_node_rejects_unknown_hosts_and_other_origins(own_node):
+    jobs = make(client.sqs(own_node.endpoint), "jobs")
+    jobs.send()
+    browser = Browser(own_node, jobs)
+    body = json.dumps({"positions": [it["Position"] for it in browser.messages()]}).encode()
+    for headers in ({"Host": "rebound.example"}, {"Origin": "http://other.example"}):
+        for action in ("delete", "release", "redrive"):
+            path = f"{browser.path}/messages/{action}"
+            connection = HTTPConnection(own_node.place.host, own_node.admin_port, timeout=30)
+            with contextlib.closing(connection):
+                connection.request(
+                    "POST", path, body, {"Content-Type": "application/json", **headers}
+                )
+                assert connection.getresponse().status == 403
+        assert own_node.admin_get(f"{browser.path}/groups", 30, **headers)[0] == 403
+    assert jobs.counters() == (1, 0, 0)
