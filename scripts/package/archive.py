@@ -1,6 +1,7 @@
 """The tarball: for systems without a package of their own."""
 
 import functools
+import io
 import tarfile
 from pathlib import Path
 
@@ -21,6 +22,10 @@ def build(release: Release, directory: Path) -> Path:
         for path, source in files.items():
             mode = 0o755 if path == "squorum" else 0o644
             tar.add(source, f"{name}/{path}", filter=functools.partial(owned, mode=mode))
+        for path, content in release.shell_files().items():
+            info = owned(tarfile.TarInfo(f"{name}/{path}"), 0o644)
+            info.size, info.mtime = len(content), int(release.binary.stat().st_mtime)
+            tar.addfile(info, io.BytesIO(content))
     return archive
 
 

@@ -1,5 +1,6 @@
-"""The Debian package: binary, settings, a systemd unit and the manual."""
+"""The Debian package: binary, settings, a systemd unit, completions, man pages and the manual."""
 
+import gzip
 import shutil
 import subprocess
 import tempfile
@@ -54,6 +55,14 @@ def lay_out(release: Release, root: Path) -> None:
     put(ROOT / "LICENSE", root / manual / "copyright")
     for document in documents():
         put(ROOT / document, root / manual / document)
+    for name, content in release.shell_files().items():
+        # Debian's zsh reads site-functions only below /usr/local.
+        path = root / "usr" / name.replace("site-functions", "vendor-completions")
+        if name.startswith("share/man/"):
+            path, content = path.with_name(f"{path.name}.gz"), gzip.compress(content, mtime=0)
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.write_bytes(content)
+        path.chmod(0o644)
     for path in (root, *root.rglob("*")):
         if path.is_dir():
             path.chmod(0o755)

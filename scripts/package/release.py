@@ -4,6 +4,7 @@ import os
 import platform
 import re
 import subprocess
+import tempfile
 import tomllib
 from dataclasses import dataclass
 from pathlib import Path
@@ -12,6 +13,12 @@ ROOT = Path(__file__).parents[2]
 TARGET = Path.home() / ".cache/squorum/target"
 SUMMARY = "A replicated message queue with the Amazon SQS and SNS APIs"
 LICENSE = "Apache-2.0"
+# The place where each shell looks for completions, below a prefix such as /usr/local.
+COMPLETIONS = {
+    "bash": "share/bash-completion/completions/squorum",
+    "zsh": "share/zsh/site-functions/_squorum",
+    "fish": "share/fish/vendor_completions.d/squorum.fish",
+}
 
 
 @dataclass(frozen=True)
@@ -45,6 +52,19 @@ class Release:
             return release
         phases = {"dev": ".dev", "alpha": "a", "beta": "b", "rc": "rc"}
         return f"{release}{phases[phase]}{number or 0}"
+
+    def shell_files(self) -> dict[str, bytes]:
+        """The completions and man pages that the binary generates, by their paths below a prefix."""
+
+        def generate(*arguments: str) -> bytes:
+            command = [str(self.binary), *arguments]
+            return subprocess.run(command, check=True, stdout=subprocess.PIPE, timeout=60).stdout
+
+        files = {path: generate("completions", shell) for shell, path in COMPLETIONS.items()}
+        with tempfile.TemporaryDirectory() as directory:
+            generate("man-pages", directory)
+            pages = sorted(Path(directory).iterdir())
+            return files | {f"share/man/man1/{page.name}": page.read_bytes() for page in pages}
 
     def libraries(self) -> dict[str, Path]:
         """The shared libraries that the binary loads, by the name that it requests them with."""

@@ -30,6 +30,8 @@ def build(release: Release, directory: Path) -> Path:
         f"{name}.dist-info/WHEEL": (PLAIN, kind.encode()),
         f"{name}.dist-info/licenses/LICENSE": (PLAIN, (ROOT / "LICENSE").read_bytes()),
     }
+    for file, content in release.shell_files().items():
+        files[f"{name}.data/data/{file}"] = (PLAIN, content)
     record = f"{name}.dist-info/RECORD"
     lines = [f"{file},{digest(content)},{len(content)}" for file, (_, content) in files.items()]
     files[record] = (PLAIN, "\n".join([*lines, f"{record},,", ""]).encode())

@@ -82,7 +82,7 @@ AREAS = {
             "records",
             "server",
         ],
-        tests=["cluster", "faults", "checker"],
+        tests=["cluster", "commands", "faults", "checker"],
     ),
     "console": Area("the web console in Chromium", tests=["console"], runs=[["--numprocesses=2"]]),
     "simulation": Area(

@@ -135,7 +135,10 @@ def test_selection_and_dry_run(source, target, old, new):
     assert "target has no queue" in finish(start(source, target, "--messages-only"), 1)[1]
     assert {queue.attributes()["ApproximateNumberOfMessages"] for queue in queues} == {"1"}
 
-    report = migrate(source, target, "--queue", "jobs")
+    foreign = finish(start(source, target, "--queue", "999999999999/jobs"), 1)[1]
+    assert "another account or region" in foreign
+
+    report = migrate(source, target, "--queue", queues[1].arn)
     assert [change["name"] for change in report["changes"]] == ["dead", "jobs"]
     assert [queue.counters()[0] for queue in queues] == [1, 0, 1]
     find(new, "jobs").set(MessageRetentionPeriod=1_000_000)

@@ -2,6 +2,7 @@
 
 import contextlib
 import functools
+import gzip
 import os
 import re
 import shlex
@@ -73,8 +74,13 @@ def test_wheel(packages, tmp_path, make_node):
     pip = [tmp_path / "venv/bin/pip", "--disable-pip-version-check"]
     run([*pip, "install", "--no-index", *packages.glob("*.whl")])
     first_message(make_node(program=tmp_path / "venv/bin/squorum"))
+    assert_shell_files(tmp_path / "venv")
     run([*pip, "uninstall", "--yes", "squorum"])
-    assert files(tmp_path / "venv") == before
+    # pip does not always remove the directories that it has emptied.
+    after = files(tmp_path / "venv")
+    assert before <= after
+    left = [path for path in after - before if path.parts[0] != "share"]
+    assert left + [path for path in (tmp_path / "venv/share").rglob("*") if path.is_file()] == []
 
 
 def test_tarball(packages, tmp_path, make_node):
@@ -82,6 +88,26 @@ def test_tarball(packages, tmp_path, make_node):
     run(["tar", "--extract", "--file", archive, "--directory", tmp_path])
     (unpacked,) = tmp_path.glob("squorum-*")
     first_message(make_node(program=unpacked / "squorum"))
+    assert_shell_files(unpacked)
+
+
+def test_debian_package_has_completions_and_man_pages(packages, tmp_path):
+    run(["dpkg-deb", "--extract", *packages.glob("*.deb"), tmp_path])
+    assert_shell_files(tmp_path / "usr", zsh="vendor-completions", compressed=True)
+
+
+def assert_shell_files(prefix: Path, zsh: str = "site-functions", compressed: bool = False) -> None:
+    share = prefix / "share"
+    assert (share / "zsh" / zsh / "_squorum").read_text().startswith("#compdef squorum")
+    assert "-l include-in-flight" in (share / "fish/vendor_completions.d/squorum.fish").read_text()
+    script = 'source "$0"; COMP_WORDS=(squorum queue red); COMP_CWORD=2; _squorum squorum red queue'
+    bash = share / "bash-completion/completions/squorum"
+    assert run(["bash", "-c", script + '; echo "${COMPREPLY[@]}"', bash]) == "redrive\n"
+    for name, text in (("squorum.1", "queue"), ("squorum-queue-redrive.1", ".SH EXAMPLES")):
+        page = (share / "man/man1" / (f"{name}.gz" if compressed else name)).read_bytes()
+        source = (gzip.decompress(page) if compressed else page).decode()
+        assert ".SH SYNOPSIS" in source
+        assert text in source
 
 
 def first_message(node: Node) -> None:

@@ -47,7 +47,7 @@ def test_powertools_retries_only_the_failed_record(run, queue):
     source = queue(VisibilityTimeout=1)
     for body in ("first", "raise", "last"):
         source.send(body)
-    runner = run(source, "--report-batch-item-failures", command=POWERTOOLS)
+    runner = run(source.arn, "--report-batch-item-failures", command=POWERTOOLS)
     drain(runner, source, 4)
     assert sorted(runner.bodies) == ["first", "last", "raise", "raise"]
 
@@ -195,7 +195,7 @@ def test_a_deleted_queue_ends_the_command(run, queue):
     [
         ("missing", [], "the queue missing does not exist"),
         ("missing", ["--filter", '{"kind":["photo"]}'], 'the key "kind", which no record has'),
-        ("arn:aws:sqs:us-east-1:000000000000:orders", [], "not its ARN"),
+        ("arn:aws:sqs:eu-west-1:000000000000:a", [], "does not exist in the region eu-west-1"),
         ("a", ["--batch-size", "11"], "requires a --batching-window"),
         ("a.fifo", ["--batching-window", "1"], "a FIFO queue allows"),
         ("a", ["--filter", "{}"], "--filter must be a filter pattern"),

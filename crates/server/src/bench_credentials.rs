@@ -1,12 +1,26 @@
-//! Fills in missing arguments of `squorum bench` from the user's AWS profile.
+//! Fills in missing arguments of `squorum bench` from the user's AWS profile and from `--queue`.
 
 use squorum_bench::Arguments;
 use squorum_cli::complain;
 use squorum_cli::credentials::{Signer, ca_bundle, endpoint_address, region};
+use squorum_cli::reference::{Kind, Reference, ReferenceError};
+
+pub(crate) fn complete(mut arguments: Arguments) -> Result<Arguments, ReferenceError> {
+    let queue = arguments.queue.as_ref();
+    if let Some(queue) = queue
+        .map(|it| Reference::parse(Kind::Queue, it))
+        .transpose()?
+    {
+        arguments.region = queue.region.map(|it| it.to_string()).or(arguments.region);
+        arguments.queue_account = queue.account.map(|it| it.to_string());
+        arguments.queue = Some(queue.name);
+    }
+    Ok(with_profile(arguments))
+}
 
 /// Fills in the CA bundle, region and credentials, unless they were already set by a flag or an
 /// environment variable.
-pub(crate) fn complete(mut arguments: Arguments) -> Arguments {
+fn with_profile(mut arguments: Arguments) -> Arguments {
     arguments.ca = arguments.ca.or_else(ca_bundle);
     let default_region = || region().as_str().to_owned();
     arguments.region.get_or_insert_with(default_region);

@@ -62,22 +62,24 @@ enum Command {
     /// configuration file. Set SQUORUM_LOG to change the log level.
     Serve(Box<ServeArguments>),
     #[command(flatten)]
-    Ask(squorum_cli::Command),
+    Ask(Box<squorum_cli::Command>),
     /// Create, check and restore backups
     Backup(Box<squorum_cli::backup::BackupArguments>),
     #[command(flatten)]
-    Resources(squorum_resources::Command),
+    Resources(Box<squorum_resources::Command>),
     /// List functions, or run a Lambda handler on a queue
-    Function(FunctionArguments),
+    Function(Box<FunctionArguments>),
     /// Validate or print settings without starting a node
-    Config(ConfigArguments),
+    Config(Box<ConfigArguments>),
     /// Copy the definitions and move the messages from one SQS endpoint to another
     ///
     /// Either endpoint can be Squorum, Amazon SQS or an emulator. Each message is deleted from the
     /// source after the target has acknowledged it, and FIFO order is kept. You can interrupt the
     /// command at any time and run it again. It exits with status 1 if it leaves messages behind.
     Migrate(Box<squorum_migrate::MigrateArguments>),
-    Bench(squorum_bench::Arguments),
+    Bench(Box<squorum_bench::Arguments>),
+    #[command(flatten)]
+    Shell(squorum_cli::ShellCommand),
 }
 
 fn main() -> ExitCode {
@@ -97,14 +99,17 @@ fn run() -> anyhow::Result<ExitCode> {
     let arguments = Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
     match arguments.command {
         Command::Serve(arguments) => serve::run(arguments.resolve()?, &unknown)?,
-        Command::Config(arguments) => return Ok(config_command::run(arguments, &matches)),
+        Command::Config(arguments) => return Ok(config_command::run(*arguments, &matches)),
         Command::Ask(command) => return Ok(command.run()),
         Command::Backup(arguments) => return Ok(arguments.run(salvage::read_survivors)),
         Command::Resources(command) => return Ok(command.run()),
         Command::Function(arguments) => return Ok(arguments.run()),
         Command::Migrate(arguments) => return Ok(arguments.run()),
+        Command::Shell(command) => return Ok(command.run(Cli::command())),
         Command::Bench(arguments) => {
-            return Ok(squorum_bench::run(bench_credentials::complete(arguments))?);
+            return Ok(squorum_bench::run(bench_credentials::complete(
+                *arguments,
+            )?)?);
         }
     }
     Ok(ExitCode::SUCCESS)

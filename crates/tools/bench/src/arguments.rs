@@ -78,10 +78,17 @@ pub struct Arguments {
     #[arg(help_heading = TARGET)]
     pub ca: Option<PathBuf>,
 
-    /// Queue to use, created if it does not exist [default: a temporary queue for each run]
-    #[arg(long, value_name = "NAME")]
+    /// Queue to use [default: a temporary queue for each run]
+    ///
+    /// A queue that you give by name is created if it does not exist. You can also give the URL or
+    /// ARN of an existing queue, or ACCOUNT/REGION/NAME.
+    #[arg(long, value_name = "QUEUE")]
     #[arg(help_heading = TARGET)]
     pub queue: Option<String>,
+
+    /// The account in the URL or ARN that `--queue` specified.
+    #[arg(skip)]
+    pub queue_account: Option<String>,
 
     /// Length of the measurement
     #[arg(long, default_value = "10s", value_parser = parse_duration)]
@@ -289,6 +296,7 @@ impl Arguments {
             tls: tls.transpose()?,
             credentials: self.credentials()?,
             queue: self.queue.clone(),
+            queue_account: self.queue_account.clone(),
             producers: self.producer_count(mode, groups),
             consumers: self.consumer_count(mode),
             batch,

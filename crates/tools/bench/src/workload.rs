@@ -18,6 +18,8 @@ pub struct Workload {
     pub(crate) credentials: Option<Credentials>,
     /// The name of the queue, or `None` to use a temporary queue.
     pub(crate) queue: Option<String>,
+    /// The account that owns the queue, if the user named one.
+    pub(crate) queue_account: Option<String>,
     pub(crate) producers: u64,
     pub consumers: u64,
     pub batch: u64,

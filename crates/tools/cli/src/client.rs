@@ -8,6 +8,7 @@ use hyper::header::{CONTENT_TYPE, HOST, HeaderValue};
 use hyper::{Method, Request};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
+use squorum_admin_api::session::Session;
 use squorum_admin_api::{OWNER_HEADER, SERVICE};
 use thiserror::Error;
 
@@ -77,6 +78,31 @@ impl FromStr for AdminUrl {
 impl AdminClient {
     pub(crate) fn address(&self) -> &Address {
         &self.admin.0
+    }
+
+    pub(crate) fn tls(&self) -> &TlsArguments {
+        &self.tls
+    }
+
+    pub(crate) fn session(&self) -> Result<Session, RequestError> {
+        self.get("/session", TIMEOUT)
+    }
+
+    /// Replaces the error for an unknown route or parameter if the node is an older version, which
+    /// is the case if it lacks `GET /session`.
+    pub(crate) fn explain_older_node(&self, error: RequestError) -> RequestError {
+        let is_older = || {
+            self.get_raw("/session", TIMEOUT)
+                .is_ok_and(|it| it.status == 404)
+        };
+        match error {
+            RequestError::InvalidResponse(..) | RequestError::Rejected { status: 400, .. }
+                if is_older() =>
+            {
+                RequestError::OlderNode
+            }
+            other => other,
+        }
     }
 
     /// Returns a client that authenticates with the given owner token.

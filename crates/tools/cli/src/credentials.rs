@@ -12,7 +12,7 @@ use squorum_aws_client::{
 };
 use squorum_sigv4::{Credentials, sign};
 use squorum_tls::{CertificateError, client_config};
-use squorum_types::Region;
+use squorum_types::{AccountId, Region};
 use thiserror::Error;
 
 use crate::transport::block_on;
@@ -67,6 +67,19 @@ impl Signer {
         ca: Option<&Path>,
     ) -> Result<Option<Signer>, CredentialsError> {
         block_on(Box::pin(resolve(profile, sts, ca)))?
+    }
+
+    /// Returns made-up credentials, which select `account` while authentication is disabled.
+    pub fn invented(account: &AccountId) -> Signer {
+        Signer {
+            credentials: Credentials {
+                access_key_id: account.to_string(),
+                secret: "unused".to_owned(),
+                token: None,
+            },
+            region: Region::default(),
+            expires_at: None,
+        }
     }
 
     /// Returns `false` if the credentials are about to expire.

@@ -3,29 +3,40 @@
 //! Most commands call a node's admin API. `squorum user` calls the IAM API on the SQS port instead. The
 //! `serve`, `config` and `bench` commands are implemented in other crates.
 
+mod aws;
+mod backoff;
 pub mod backup;
 mod certificates;
 mod client;
+mod confirm;
 mod connection_flags;
 pub mod credentials;
 mod function;
 mod health;
+mod input;
 mod keys;
+mod message;
 mod new_profile;
 mod node;
 mod node_names;
+mod outgoing;
 mod output;
 mod owner;
 mod policy;
+mod progress;
 mod queue;
 pub mod reference;
 mod secure;
+mod shell;
+mod signals;
 mod status;
 pub mod table;
+mod top;
 mod topic;
 mod transport;
 mod upgrade;
 mod user;
+pub mod xml;
 
 use std::process::ExitCode;
 
@@ -34,18 +45,23 @@ use clap::Subcommand;
 pub use self::connection_flags::move_connection_flags;
 pub use self::function::FunctionListArguments;
 pub use self::output::{complain, say};
+pub use self::shell::ShellCommand;
 
 #[derive(Debug, Subcommand)]
 pub enum Command {
     /// Show the health of the cluster, its nodes and its Raft groups
     Status(status::StatusArguments),
+    /// Watch the health, the rates and the worst queues on one screen
+    Top(top::TopArguments),
     /// Add, replace, decommission or remove a node
     Node(node::NodeArguments),
     /// Finish a rolling upgrade
     Upgrade(upgrade::UpgradeArguments),
-    /// Inspect queues and their messages
+    /// Create, inspect, change and delete queues, and send and receive messages
     Queue(queue::QueueArguments),
-    /// Inspect topics and their subscriptions
+    /// Delete, release, redrive or resend selected messages
+    Message(message::MessageArguments),
+    /// Create and inspect topics, subscribe to them and publish messages
     Topic(topic::TopicArguments),
     /// Enable authentication and create the root access keys
     Secure(secure::SecureArguments),
@@ -66,9 +82,11 @@ impl Command {
     pub fn run(&self) -> ExitCode {
         match self {
             Command::Status(arguments) => status::run(arguments),
+            Command::Top(arguments) => top::run(arguments),
             Command::Node(arguments) => node::run(arguments),
             Command::Upgrade(arguments) => upgrade::run(arguments),
             Command::Queue(arguments) => queue::run(arguments),
+            Command::Message(arguments) => message::run(arguments),
             Command::Topic(arguments) => topic::run(arguments),
             Command::Secure(arguments) => secure::run(arguments),
             Command::User(arguments) => user::run(arguments),

@@ -9,7 +9,7 @@
 )]
 
 use std::fmt::Display;
-use std::io::{self, ErrorKind, Write};
+use std::io::{self, ErrorKind, IsTerminal, Write};
 use std::process::ExitCode;
 
 use clap::{Args, ValueEnum};
@@ -20,6 +20,8 @@ use serde_json::Value;
 pub(crate) use serde_json::to_string_pretty as json_pretty;
 use squorum_types::printable;
 
+use crate::client::RequestError;
+
 /// The format in which a command prints its result.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub(crate) enum Output {
@@ -27,6 +29,20 @@ pub(crate) enum Output {
     #[value(alias = "table")]
     Text,
     Json,
+}
+
+impl Output {
+    /// Returns `document` as JSON, or the result of `text`.
+    pub(crate) fn choose(
+        self,
+        document: &impl Serialize,
+        text: impl FnOnce() -> String,
+    ) -> Result<String, RequestError> {
+        match self {
+            Output::Text => Ok(text()),
+            Output::Json => json_line(document).map_err(RequestError::other),
+        }
+    }
 }
 
 /// The flag that selects the output format.
@@ -69,6 +85,18 @@ pub(crate) fn write_encoded(text: &str, start: &[u8]) -> io::Result<()> {
 /// Writes text to standard output in UTF-8.
 pub(crate) fn write(text: &str) -> io::Result<()> {
     write_encoded(text, &[])
+}
+
+/// Writes to standard output without escaping. The caller must have escaped any text from clients.
+pub(crate) fn write_unescaped(bytes: &[u8]) -> io::Result<()> {
+    let mut output = io::stdout().lock();
+    output.write_all(bytes)?;
+    output.flush()
+}
+
+/// Returns `true` if standard output is a terminal that can move its cursor.
+pub(crate) fn is_terminal() -> bool {
+    io::stdout().is_terminal() && std::env::var_os("TERM").is_none_or(|it| it != "dumb")
 }
 
 /// Formats a node's response as text.
@@ -116,6 +144,11 @@ pub fn say(line: impl Display) -> bool {
 /// Prints a line to standard error, ignoring write errors.
 pub fn complain(line: impl Display) {
     let _ = writeln!(io::stderr(), "{}", printable::lines(&line.to_string()));
+}
+
+/// Prints a question to standard error, and leaves the cursor on the same line.
+pub(crate) fn prompt(question: &str) {
+    let _ = write!(io::stderr(), "{}", printable::line(question));
 }
 
 /// Prints the result of a command and returns the exit code. Trailing blank lines are removed from

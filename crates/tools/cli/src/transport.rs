@@ -16,8 +16,9 @@ use squorum_tls::{CertificateError, client_config};
 use squorum_types::printable;
 use thiserror::Error;
 
-/// Maximum size of a response body. This is enough for the status of even the largest cluster.
-const RESPONSE_BYTES_MAX: usize = 16 << 20;
+/// Maximum size of a response body. This allows for ten messages of the maximum size in which every
+/// character is escaped.
+const RESPONSE_BYTES_MAX: usize = 64 << 20;
 
 /// The help section that lists the connection flags.
 pub(crate) const CONNECTION_HEADING: &str = "Connection options";
@@ -86,6 +87,11 @@ pub(crate) enum RequestError {
     /// The node responded with an error that is not related to authentication or permissions.
     #[error("{}", indented(.message))]
     Rejected { status: u16, message: String },
+    /// An error response of the SQS, SNS or STS API. `code` has no namespace.
+    #[error("{}", printable::line(.message))]
+    Aws { code: String, message: String },
+    #[error("the node runs an older version that lacks this command; upgrade the cluster first")]
+    OlderNode,
     /// The command failed for a reason other than the connection or an error response.
     #[error("{0}")]
     Other(String),
@@ -94,6 +100,47 @@ pub(crate) enum RequestError {
 impl RequestError {
     pub(crate) fn other(error: impl std::fmt::Display) -> RequestError {
         RequestError::Other(error.to_string())
+    }
+
+    pub(crate) fn has_code(&self, expected: &str) -> bool {
+        matches!(self, RequestError::Aws { code, .. } if code == expected)
+    }
+
+    /// Returns `true` for an AWS error whose message contains `text`. Many problems share one code.
+    pub(crate) fn mentions(&self, text: &str) -> bool {
+        matches!(self, RequestError::Aws { message, .. } if message.contains(text))
+    }
+
+    /// Appends advice to the message of an AWS error.
+    pub(crate) fn with_next_step(mut self, next_step: &str) -> RequestError {
+        if let (RequestError::Aws { message, .. }, false) = (&mut self, next_step.is_empty()) {
+            *message = format!("{}; {next_step}", message.trim_end_matches(['.', ' ']));
+        }
+        self
+    }
+
+    /// Returns `true` if the caller lacks a permission.
+    pub(crate) fn is_denied(&self) -> bool {
+        let codes = [
+            "AccessDenied",
+            "AccessDeniedException",
+            "AuthorizationError",
+        ];
+        matches!(self, RequestError::AccessDenied(_)) || codes.iter().any(|it| self.has_code(it))
+    }
+
+    /// Returns `true` if the same request may succeed after a failover or a restart.
+    pub(crate) fn is_transient(&self) -> bool {
+        use RequestError::{Connect, ConnectionLost, Rejected, TimedOut};
+        matches!(self, Connect(..) | ConnectionLost(..) | TimedOut(..))
+            || matches!(
+                self,
+                Rejected {
+                    status: 429 | 502..=504,
+                    ..
+                }
+            )
+            || self.has_code("ServiceUnavailable")
     }
 }
 

@@ -7,6 +7,7 @@ use clap::{Args, value_parser};
 use squorum_aws_client::http_client::Address;
 use squorum_aws_client::{Profiles, variable};
 use squorum_cli::credentials::{ca_bundle, endpoint_address};
+use squorum_cli::reference::{Kind, Reference};
 use squorum_functions::{EventFilter, FunctionArn};
 use squorum_types::limits::BATCH_ENTRIES_MAX;
 
@@ -17,9 +18,9 @@ const CONNECTION_HEADING: &str = "Connection options";
 
 #[derive(Debug, Args)]
 pub struct Arguments {
-    /// Name or URL of the queue to receive from
-    #[arg(long, value_name = "NAME")]
-    pub(crate) queue: String,
+    /// Name, URL or ARN of the queue to receive from, or ACCOUNT/REGION/NAME
+    #[arg(long, value_name = "QUEUE", value_parser = |text: &str| Reference::parse(Kind::Queue, text))]
+    pub(crate) queue: Reference,
 
     /// Number of runtime processes, each of which handles one batch at a time
     #[arg(long, value_name = "COUNT", default_value_t = 1, value_parser = value_parser!(u32).range(1..=1_000))]
@@ -73,13 +74,9 @@ impl Arguments {
                  message, nest it under \"body\""
             )));
         }
-        if self.queue.starts_with("arn:") {
-            let problem = "--queue must be the name or the URL of a queue, not its ARN";
-            return Err(Error::Usage(problem.to_owned()));
-        }
         let is_large = usize::from(self.batch_size) > BATCH_ENTRIES_MAX;
         let has_window = self.batching_window > 0;
-        let problem = if self.queue.ends_with(".fifo") && (is_large || has_window) {
+        let problem = if self.queue.name.ends_with(".fifo") && (is_large || has_window) {
             "a FIFO queue allows a --batch-size of at most 10 and no --batching-window"
         } else if is_large && !has_window {
             "a --batch-size above 10 requires a --batching-window of at least 1 second"

@@ -76,7 +76,9 @@ pub fn run(arguments: &Arguments) -> ExitCode {
 
 fn run_to_completion(arguments: &Arguments) -> Result<(), Error> {
     let filter = arguments.check()?;
-    let client = Client::new(arguments.endpoints()?, arguments.ca_file())?;
+    let region = arguments.queue.region.clone();
+    let region = region.unwrap_or_else(squorum_cli::credentials::region);
+    let client = Client::new(arguments.endpoints()?, arguments.ca_file(), region)?;
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_all()
         .build()?;

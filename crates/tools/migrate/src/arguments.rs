@@ -4,6 +4,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::{Args, ValueEnum, value_parser};
+use squorum_cli::reference::{Kind, Reference};
 use squorum_resources::ClientOptions;
 use squorum_resources::client::{Address, endpoint_address};
 use squorum_types::Region;
@@ -23,10 +24,12 @@ pub(crate) enum Output {
 pub struct MigrateArguments {
     /// Move only this queue, and copy no topics
     ///
-    /// Repeat the flag to select several queues. The dead-letter queue of a selected queue is
-    /// created at the target, but its messages are moved only if it is selected as well.
-    #[arg(long = "queue", value_name = "NAME")]
-    pub(crate) queues: Vec<String>,
+    /// QUEUE is the name, URL or ARN of a queue at the source. Repeat the flag to select several
+    /// queues. The dead-letter queue of a selected queue is created at the target, but its messages
+    /// are moved only if it is selected as well.
+    #[arg(long = "queue", value_name = "QUEUE")]
+    #[arg(value_parser = |text: &str| Reference::parse(Kind::Queue, text))]
+    pub(crate) queues: Vec<Reference>,
 
     /// Show what would be copied and moved, without changing either endpoint
     #[arg(long)]
@@ -114,9 +117,19 @@ pub struct MigrateArguments {
 }
 
 impl MigrateArguments {
+    /// Returns `true` if `--queue` names this queue, or if the flag is absent.
+    pub(crate) fn selects(&self, name: &str) -> bool {
+        self.queues.is_empty() || self.queues.iter().any(|it| it.name == name)
+    }
+
     pub(crate) fn source(&self) -> ClientOptions {
+        let of_queues = || self.queues.iter().find_map(|it| it.region.clone());
         ClientOptions {
-            region: self.from_region.clone().or_else(|| aws_region(&self.from)),
+            region: self
+                .from_region
+                .clone()
+                .or_else(|| aws_region(&self.from))
+                .or_else(of_queues),
             profile: self.from_profile.clone(),
             ca: self.from_ca.clone(),
             retry_for: RETRY_FOR,

@@ -24,7 +24,7 @@ pub(crate) async fn read(
         return Ok(export);
     }
     let (queues, mut needed) = (&mut export.resources.queues, BTreeSet::new());
-    for name in &arguments.queues {
+    for name in arguments.queues.iter().map(|it| &it.name) {
         if !queues.contains_key(name) {
             return Err(MigrateError::UnknownQueue(name.clone()));
         }
@@ -34,9 +34,7 @@ pub(crate) async fn read(
         }
     }
     queues.retain(|name, _| needed.contains(name));
-    let unselected = needed
-        .iter()
-        .filter(|name| !arguments.queues.contains(name));
+    let unselected = needed.iter().filter(|name| !arguments.selects(name));
     export.warnings.extend(unselected.map(|name| {
         format!("the dead-letter queue {name} is not selected, so its messages stay at the source")
     }));

@@ -36,6 +36,11 @@ pub(crate) enum MigrateError {
     Probe(QueueError),
     #[error("the source has no queue named {}; check --queue and --from-region", line(.0))]
     UnknownQueue(String),
+    #[error(
+        "--queue names {0} in another account or region than that of the source; check \
+         --from-profile and --from-region"
+    )]
+    OtherScope(String),
     #[error("the target has no queue named {}; create it, or check --to-region", line(.0))]
     MissingAtTarget(String),
     #[error(

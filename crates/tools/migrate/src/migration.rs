@@ -5,6 +5,7 @@ use std::future::pending;
 use std::time::Duration;
 
 use futures::future::join_all;
+use squorum_cli::reference::{Kind, Reference};
 use squorum_resources::{Client, ClientOptions, queue_urls};
 use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::time::sleep;
@@ -31,10 +32,8 @@ pub(crate) async fn run(arguments: &MigrateArguments) -> Result<Report, MigrateE
     // A source without any resources usually means a wrong account or region.
     report.complete = !export.resources.queues.is_empty() || !export.resources.topics.is_empty();
     let mut sources = list(Side::Source, &source).await?;
-    sources.retain(|name, _| {
-        export.resources.queues.contains_key(name)
-            && (arguments.queues.is_empty() || arguments.queues.contains(name))
-    });
+    sources.retain(|name, _| export.resources.queues.contains_key(name) && arguments.selects(name));
+    check_selected(arguments, &sources)?;
     let mut targets = list(Side::Target, &target).await?;
     check_distinct(&sources, &targets, &mut report).await?;
     if !arguments.messages_only {
@@ -90,6 +89,22 @@ async fn list(side: Side, client: &Client) -> Result<Queues, MigrateError> {
         .into_iter()
         .map(|(name, url)| (name, queue(url)))
         .collect())
+}
+
+/// Fails if `--queue` names a queue in another account or region than that of the source.
+fn check_selected(arguments: &MigrateArguments, sources: &Queues) -> Result<(), MigrateError> {
+    let region = arguments.source().region;
+    for queue in &arguments.queues {
+        let url = sources.get(&queue.name).map(|it| it.url.as_str());
+        let found = url.and_then(|url| Reference::parse(Kind::Queue, url).ok()?.account);
+        let is_other_account = found
+            .zip(queue.account.as_ref())
+            .is_some_and(|(a, b)| a != *b);
+        if is_other_account || (queue.region.is_some() && queue.region != region) {
+            return Err(MigrateError::OtherScope(queue.name.clone()));
+        }
+    }
+    Ok(())
 }
 
 /// If both URLs lead to the same queues, then any queue shows it, so only the first is checked.

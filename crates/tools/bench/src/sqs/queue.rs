@@ -26,9 +26,14 @@ pub(super) async fn open(
     }
     // Look the queue up first, because `CreateQueue` fails if an existing queue has different
     // attributes.
-    let body = json!({ "QueueName": name });
+    let mut body = json!({ "QueueName": name });
+    if let Some(account) = &workload.queue_account {
+        body["QueueOwnerAWSAccountId"] = account.as_str().into();
+    }
     match call(connection, Action::GetQueueUrl, body).await? {
         Ok(body) => parse_url(Action::GetQueueUrl, &body),
+        // `CreateQueue` would create the queue in the account of the credentials.
+        Err(reason) if workload.queue_account.is_some() => Err(failed(Action::GetQueueUrl, reason)),
         Err(reason) if reason.contains("NonExistentQueue") || reason.contains("DoesNotExist") => {
             create(connection, workload, name).await
         }

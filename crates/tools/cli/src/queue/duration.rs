@@ -1,5 +1,14 @@
 //! Formats durations for display.
 
+use std::time::{SystemTime, UNIX_EPOCH};
+
+use squorum_types::Timestamp;
+
+pub(super) fn now() -> Timestamp {
+    let since_epoch = SystemTime::now().duration_since(UNIX_EPOCH);
+    Timestamp(since_epoch.unwrap_or_default().as_millis() as u64)
+}
+
 /// Formats a duration with at most two units, such as `12m5s`.
 pub(crate) fn duration(ms: u64) -> String {
     let seconds = ms.div_ceil(1000);

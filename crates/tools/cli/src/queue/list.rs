@@ -9,6 +9,7 @@ use super::problem;
 use crate::client::{AdminClient, RequestError, TIMEOUT, percent_encode};
 use crate::node_names::NodeNames;
 use crate::output::{Output, count, json_line, render};
+use crate::reference::{defaults, display_name};
 use crate::table;
 
 /// Maximum number of queues, and of subscriptions, whose problems are explained below the table.
@@ -64,6 +65,8 @@ pub(super) fn run(
             path.push_str(&format!("&{name}={}", percent_encode(value)));
         }
     }
+    // Names are shortened in the account of the user.
+    defaults::account(admin)?;
     let mut list: QueueList = admin.get(&path, TIMEOUT)?;
     list.queues.iter_mut().for_each(QueueSummary::upgrade);
     if output == Output::Json {
@@ -126,7 +129,7 @@ fn format(list: &QueueList, names: &NodeNames) -> String {
             queue
                 .problems
                 .iter()
-                .map(|it| problem::explain(&queue.display_name(), it)),
+                .map(|it| problem::explain(&display_name(queue), it)),
         );
     }
     if with_problems.count() > EXPLAINED_MAX {
@@ -165,7 +168,7 @@ fn row(queue: &QueueSummary) -> [String; 10] {
     let oldest = queue.oldest_age_seconds.filter(|_| queue.has_messages());
     let sender = queue.sent.last.as_ref();
     [
-        queue.display_name(),
+        display_name(queue),
         queue
             .problem
             .map_or("-", |problem| problem.text())

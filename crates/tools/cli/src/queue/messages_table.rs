@@ -1,6 +1,6 @@
 //! Formats peeked messages as a table with one row per message.
 
-use squorum_admin_api::messages::{Message, MessagesPage};
+use squorum_admin_api::messages::{Message, MessageState, MessagesPage};
 use squorum_types::Timestamp;
 
 use super::duration::duration;
@@ -43,7 +43,14 @@ fn row(message: &Message, now: Timestamp) -> [String; 6] {
     let sent_at = attribute("SentTimestamp").parse().map_or(now, Timestamp);
     let visible = match message.visible_at {
         None => "now".to_owned(),
-        Some(at_ms) => format!("in {}", duration(Timestamp(at_ms).ms_since(now))),
+        Some(at_ms) => {
+            let state = match message.state {
+                Some(MessageState::InFlight) => " (in flight)",
+                Some(MessageState::Delayed) => " (delayed)",
+                _ => "",
+            };
+            format!("in {}{state}", duration(Timestamp(at_ms).ms_since(now)))
+        }
     };
     let group = attribute("MessageGroupId");
     [

@@ -1,10 +1,21 @@
-//! `squorum queue`: inspects queues and their messages.
+//! `squorum queue`: creates, inspects and changes queues, and sends and receives messages.
 
+pub(crate) mod attributes;
+mod create;
 mod duration;
+mod filter;
+mod groups;
+mod history;
 mod list;
 mod messages_table;
+mod move_task;
 mod peek;
 mod problem;
+mod receive;
+mod redrive;
+mod remove;
+mod send;
+mod settings;
 mod show;
 
 use std::process::ExitCode;
@@ -12,17 +23,18 @@ use std::process::ExitCode;
 use clap::{Args, Subcommand};
 
 pub(crate) use self::duration::duration;
+pub(crate) use self::filter::{ContentFilter, StateFilter};
 use self::list::ListArguments;
 use self::peek::PeekArguments;
 pub(crate) use self::problem::explain as explain_problem;
-use crate::client::AdminClient;
+use crate::aws::Connection;
 use crate::output::{OutputArguments, print_result};
 use crate::reference::QueueNameArguments;
 
 #[derive(Debug, Args)]
 pub struct QueueArguments {
     #[command(flatten)]
-    admin: AdminClient,
+    connection: Connection,
 
     #[command(flatten)]
     format: OutputArguments,
@@ -41,13 +53,65 @@ enum QueueCommand {
     ///
     /// Peeking does not change receive counts, visibility timeouts or message order.
     Peek(PeekArguments),
+    /// Chart the message counts and rates of the last hour
+    History(history::HistoryArguments),
+    /// List the message groups of a FIFO queue and their locks
+    Groups(groups::GroupsArguments),
+    /// Create a queue
+    ///
+    /// A name that ends in .fifo creates a FIFO queue. The command also succeeds if the queue
+    /// already exists with the same attributes.
+    Create(create::CreateArguments),
+    /// Send a message
+    Send(send::SendArguments),
+    /// Receive messages and print them
+    ///
+    /// Unless you add --delete, the messages are delivered again after the visibility timeout.
+    /// Each receive counts towards the limit for dead-lettering. To look at messages without
+    /// affecting them, use `squorum queue peek`.
+    Receive(receive::ReceiveArguments),
+    /// Move dead letters back to the queues that they came from
+    ///
+    /// Name a dead-letter queue to move all of its visible messages, or a source queue to move only
+    /// the messages that came from that queue. The redrive of a whole dead-letter queue runs in
+    /// the cluster, so it continues if you interrupt the command.
+    Redrive(redrive::RedriveArguments),
+    /// Show the attributes of a queue
+    Attributes(QueueNameArguments),
+    /// Change the attributes of a queue
+    Set(settings::SetArguments),
+    /// Show, replace or remove the access policy of a queue
+    Policy(attributes::PolicyArguments),
+    /// Show or change the tags of a queue
+    Tags(attributes::TagsArguments),
+    /// Delete all messages in a queue
+    ///
+    /// Without --yes, the command shows the number of messages and asks for the name of the queue.
+    Purge(remove::RemoveArguments),
+    /// Delete a queue and its messages
+    ///
+    /// Without --yes, the command shows the number of messages and asks for the name of the queue.
+    Delete(remove::RemoveArguments),
 }
 
 pub(crate) fn run(arguments: &QueueArguments) -> ExitCode {
-    let (admin, output) = (&arguments.admin, arguments.format.output);
+    let (connection, output) = (&arguments.connection, arguments.format.output);
+    let admin = &connection.admin;
     print_result(match &arguments.command {
         QueueCommand::List(arguments) => list::run(admin, arguments, output),
         QueueCommand::Show(queue) => show::run(admin, queue, output),
         QueueCommand::Peek(arguments) => peek::run(admin, arguments, output),
+        QueueCommand::History(arguments) => history::run(admin, arguments, output),
+        QueueCommand::Groups(arguments) => groups::run(admin, arguments, output),
+        QueueCommand::Create(arguments) => create::run(connection, arguments, output),
+        QueueCommand::Send(arguments) => send::run(connection, arguments, output),
+        QueueCommand::Receive(arguments) => receive::run(connection, arguments, output),
+        QueueCommand::Redrive(arguments) => redrive::run(connection, arguments, output),
+        QueueCommand::Attributes(queue) => attributes::show(connection, queue, output),
+        QueueCommand::Set(arguments) => settings::run(connection, arguments, output),
+        QueueCommand::Policy(arguments) => attributes::policy(connection, arguments, output),
+        QueueCommand::Tags(arguments) => attributes::tags(connection, arguments, output),
+        QueueCommand::Purge(arguments) => remove::purge(connection, arguments, output),
+        QueueCommand::Delete(arguments) => remove::delete(connection, arguments, output),
     })
 }

@@ -1,11 +1,12 @@
 //! `squorum queue peek`: shows messages of a queue without receiving them.
 
-use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
+use std::time::{Duration, Instant};
 
-use clap::{Args, ValueEnum};
+use clap::Args;
 use squorum_admin_api::messages::{LIMIT, LIMIT_DEFAULT, MessagesPage};
-use squorum_types::Timestamp;
 
+use super::duration::now;
+use super::filter::{ContentFilter, StateFilter};
 use super::{QueueNameArguments, messages_table};
 use crate::client::{AdminClient, RequestError, TIMEOUT, percent_encode};
 use crate::output::{Output, json_line, render};
@@ -14,14 +15,20 @@ use crate::reference::Resource;
 /// Maximum time to spend fetching pages in search of matching messages.
 const SCAN_TIME_MAX: Duration = Duration::from_secs(60);
 
+const EXAMPLES: &str = "\
+Examples:
+  squorum queue peek jobs --state all --body 'order 17'
+  squorum queue peek jobs --id 7dad9613-ce0b-4fb1-8f95-6af628cee6d5 -o json";
+
 #[derive(Debug, Args)]
+#[command(after_help = EXAMPLES)]
 pub(super) struct PeekArguments {
     #[command(flatten)]
     queue: QueueNameArguments,
 
-    /// State of the messages to show
-    #[arg(long, value_enum, default_value = "visible")]
-    state: MessageState,
+    /// State of the messages to show [default: visible, or all with --id]
+    #[arg(long, value_enum)]
+    state: Option<StateFilter>,
 
     /// Maximum number of messages to show, up to 1,000
     #[arg(long, value_name = "N", default_value_t = LIMIT_DEFAULT, value_parser = parse_limit)]
@@ -31,41 +38,17 @@ pub(super) struct PeekArguments {
     #[arg(long)]
     token: Option<String>,
 
-    /// Show only messages whose body contains this text
-    #[arg(long, value_name = "TEXT")]
-    body: Option<String>,
+    /// Find the message with this ID
+    #[arg(long)]
+    id: Option<String>,
 
-    /// Show only messages that have this message attribute or system attribute (can be repeated)
-    #[arg(long = "attribute", value_name = "NAME=VALUE", value_parser = parse_attribute)]
-    attributes: Vec<(String, String)>,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-enum MessageState {
-    Visible,
-    InFlight,
-    Delayed,
-}
-
-impl MessageState {
-    fn name(self) -> &'static str {
-        match self {
-            MessageState::Visible => "visible",
-            MessageState::InFlight => "in-flight",
-            MessageState::Delayed => "delayed",
-        }
-    }
+    #[command(flatten)]
+    content: ContentFilter,
 }
 
 fn parse_limit(text: &str) -> Result<usize, String> {
     let limit = text.parse().ok().filter(|limit| LIMIT.contains(limit));
     limit.ok_or_else(|| "must be a number from 1 to 1000".to_owned())
-}
-
-fn parse_attribute(text: &str) -> Result<(String, String), String> {
-    let pair = text.split_once('=').filter(|(name, _)| !name.is_empty());
-    let (name, value) = pair.ok_or("must be NAME=VALUE")?;
-    Ok((name.to_owned(), value.to_owned()))
 }
 
 pub(super) fn run(
@@ -75,16 +58,16 @@ pub(super) fn run(
 ) -> Result<String, RequestError> {
     let page = arguments
         .queue
-        .inspect(admin, |queue| fetch_messages(admin, queue, arguments))?;
+        .inspect(admin, |queue| fetch_messages(admin, queue, arguments));
+    let is_recent = arguments.id.is_some() || arguments.state == Some(StateFilter::All);
+    let page = page.map_err(|error| match is_recent {
+        true => admin.explain_older_node(error),
+        false => error,
+    })?;
     match output {
         Output::Text => Ok(render(&page, |page| messages_table::text(page, now()))),
         Output::Json => json_line(&page).map_err(RequestError::other),
     }
-}
-
-fn now() -> Timestamp {
-    let since_epoch = SystemTime::now().duration_since(UNIX_EPOCH);
-    Timestamp(since_epoch.unwrap_or_default().as_millis() as u64)
 }
 
 /// Fetches pages until we have enough messages, reach the end of the queue, or run out of time. A
@@ -107,7 +90,11 @@ fn fetch_messages(
         result.unreadable.extend(page.unreadable);
         result.scanned += page.scanned;
         result.next_token = page.next_token;
-        let is_enough = result.messages.len() >= arguments.limit;
+        let wanted = arguments.id.as_ref().map_or(arguments.limit, |_| 1);
+        let is_enough = result.messages.len() >= wanted;
+        if is_enough && arguments.id.is_some() {
+            result.next_token = None;
+        }
         if is_enough || result.next_token.is_none() || start.elapsed() >= SCAN_TIME_MAX {
             return Ok(result);
         }
@@ -115,28 +102,19 @@ fn fetch_messages(
 }
 
 fn path(queue: &Resource, arguments: &PeekArguments, limit: usize, token: Option<&str>) -> String {
+    let state = arguments.state.unwrap_or(match arguments.id {
+        Some(_) => StateFilter::All,
+        None => StateFilter::Visible,
+    });
     let mut path = format!(
         "{}&state={}&limit={limit}",
         queue.path("/messages"),
-        arguments.state.name(),
+        state.name()
     );
-    let mut add = |name: &str, value: &str| {
-        path.push_str(&format!(
-            "&{}={}",
-            percent_encode(name),
-            percent_encode(value)
-        ));
-    };
-    if let Some(token) = token {
-        add("token", token);
+    for (name, value) in [("token", token), ("id", arguments.id.as_deref())] {
+        path.extend(value.map(|value| format!("&{name}={}", percent_encode(value))));
     }
-    if let Some(body) = &arguments.body {
-        add("body", body);
-    }
-    for (name, value) in &arguments.attributes {
-        add(&format!("attribute.{name}"), value);
-    }
-    path
+    path + &arguments.content.query()
 }
 
 #[cfg(test)]
@@ -210,7 +188,7 @@ mod tests {
         for invalid in [
             ["--limit", "0"],
             ["--limit", "1001"],
-            ["--state", "all"],
+            ["--state", "any"],
             ["--attribute", "kind"],
             ["--attribute", "=order"],
         ] {

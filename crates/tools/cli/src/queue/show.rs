@@ -7,6 +7,7 @@ use super::duration::duration;
 use super::{QueueNameArguments, problem};
 use crate::client::{AdminClient, RequestError, TIMEOUT};
 use crate::output::{Output, count, json_line, render};
+use crate::reference::display_name;
 
 pub(super) fn run(
     admin: &AdminClient,
@@ -36,7 +37,7 @@ pub(super) fn run(
             let problems = queue
                 .problems
                 .iter()
-                .map(|it| problem::explain(&queue.display_name(), it));
+                .map(|it| problem::explain(&display_name(queue), it));
             format(queue) + &connections(clients, links) + &problems.collect::<String>()
         },
     ))
@@ -96,7 +97,7 @@ fn format(queue: &QueueSummary) -> String {
         format!("sent {} ago", duration(seconds * 1000))
     });
     let fields = [
-        ("Queue:", queue.display_name()),
+        ("Queue:", display_name(queue)),
         ("Problem:", problem),
         ("Visible:", queue.visible.to_string()),
         ("In flight:", queue.in_flight.to_string()),

@@ -6,6 +6,7 @@ use clap::Args;
 use squorum_types::{AccountId, Region};
 
 use super::{Kind, Reference, Resource, defaults};
+use crate::aws::Connection;
 use crate::client::{AdminClient, RequestError};
 use crate::output::complain;
 
@@ -19,6 +20,16 @@ pub(crate) struct QueueNameArguments {
 }
 
 impl QueueNameArguments {
+    pub(crate) fn resolve(&self, connection: &Connection) -> Result<Resource, RequestError> {
+        let reference = self.scope.parse(Kind::Queue, &self.queue)?;
+        Ok(complete(
+            Kind::Queue,
+            reference,
+            connection.own_account()?,
+            defaults::region(),
+        ))
+    }
+
     /// See [`ScopeArguments::inspect`].
     pub(crate) fn inspect<T>(
         &self,
@@ -26,7 +37,7 @@ impl QueueNameArguments {
         read: impl Fn(&Resource) -> Result<T, RequestError>,
     ) -> Result<T, RequestError> {
         let result = self.scope.inspect(admin, Kind::Queue, &self.queue, read)?;
-        result.map_err(|queue| queue.missing(admin))
+        result.map_err(|queue| queue.missing(Some(admin)))
     }
 }
 
@@ -40,6 +51,16 @@ pub(crate) struct TopicNameArguments {
 }
 
 impl TopicNameArguments {
+    pub(crate) fn resolve(&self, connection: &Connection) -> Result<Resource, RequestError> {
+        let reference = self.scope.parse(Kind::Topic, &self.topic)?;
+        Ok(complete(
+            Kind::Topic,
+            reference,
+            connection.own_account()?,
+            defaults::region(),
+        ))
+    }
+
     /// See [`ScopeArguments::inspect`].
     pub(crate) fn inspect<T>(
         &self,
@@ -47,7 +68,7 @@ impl TopicNameArguments {
         read: impl Fn(&Resource) -> Result<T, RequestError>,
     ) -> Result<T, RequestError> {
         let result = self.scope.inspect(admin, Kind::Topic, &self.topic, read)?;
-        result.map_err(|topic| topic.missing(admin))
+        result.map_err(|topic| topic.missing(Some(admin)))
     }
 }
 
@@ -79,23 +100,6 @@ impl ScopeArguments {
         Ok(reference)
     }
 
-    /// Like [`parse`](Self::parse), but also fills in the user's account and region.
-    pub(crate) fn resolve(
-        &self,
-        admin: &AdminClient,
-        kind: Kind,
-        text: &str,
-    ) -> Result<Resource, RequestError> {
-        let reference = self.parse(kind, text)?;
-        let own_account = defaults::account(admin)?;
-        Ok(Resource {
-            kind,
-            account: reference.account.unwrap_or(own_account),
-            region: reference.region.unwrap_or_else(defaults::region),
-            name: reference.name,
-        })
-    }
-
     /// Runs a request that changes nothing. The inner error is the resource that does not exist.
     ///
     /// If the user's account and region have no such resource, this tries the default account and
@@ -107,17 +111,13 @@ impl ScopeArguments {
         text: &str,
         read: impl Fn(&Resource) -> Result<T, RequestError>,
     ) -> Result<Result<T, Resource>, RequestError> {
-        let resource = self.resolve(admin, kind, text)?;
+        let (reference, account) = (self.parse(kind, text)?, defaults::account(admin)?);
+        let resource = complete(kind, reference.clone(), account, defaults::region());
         match read(&resource) {
             Err(RequestError::Rejected { status: 404, .. }) => {}
             result => return result.map(Ok),
         }
-        let reference = self.parse(kind, text)?;
-        let fallback = Resource {
-            account: reference.account.unwrap_or_default(),
-            region: reference.region.unwrap_or_default(),
-            ..resource.clone()
-        };
+        let fallback = complete(kind, reference, AccountId::default(), Region::default());
         let found = (fallback != resource).then(|| read(&fallback).ok());
         let found = found.flatten().inspect(|_| {
             complain(format!(
@@ -126,6 +126,16 @@ impl ScopeArguments {
             ));
         });
         Ok(found.ok_or(resource))
+    }
+}
+
+/// Fills in the parts that a reference leaves out.
+fn complete(kind: Kind, reference: Reference, account: AccountId, region: Region) -> Resource {
+    Resource {
+        kind,
+        account: reference.account.unwrap_or(account),
+        region: reference.region.unwrap_or(region),
+        name: reference.name,
     }
 }
 

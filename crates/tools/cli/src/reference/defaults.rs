@@ -2,24 +2,12 @@
 
 use std::sync::OnceLock;
 
-use serde::Deserialize;
 use squorum_types::{AccountId, Region};
 
-use crate::client::{AdminClient, RequestError, TIMEOUT};
+use crate::client::{AdminClient, RequestError};
 use crate::credentials;
 
 static ACCOUNT: OnceLock<AccountId> = OnceLock::new();
-
-/// The part of `GET /session` that identifies the caller.
-#[derive(Deserialize)]
-struct Session {
-    caller: Option<Caller>,
-}
-
-#[derive(Deserialize)]
-struct Caller {
-    account: String,
-}
 
 /// Returns the region from `AWS_REGION`, `AWS_DEFAULT_REGION` or the AWS profile.
 pub(super) fn region() -> Region {
@@ -28,11 +16,18 @@ pub(super) fn region() -> Region {
 }
 
 /// Returns the account that an SQS client with the user's credentials would use.
-pub(super) fn account(admin: &AdminClient) -> Result<AccountId, RequestError> {
+pub(crate) fn account(admin: &AdminClient) -> Result<AccountId, RequestError> {
+    account_from(|| ask_for_account(admin))
+}
+
+/// Returns the user's account. Only the first call in a process calls `ask`.
+pub(crate) fn account_from(
+    ask: impl FnOnce() -> Result<Option<AccountId>, RequestError>,
+) -> Result<AccountId, RequestError> {
     if let Some(account) = ACCOUNT.get() {
         return Ok(account.clone());
     }
-    let account = ask_for_account(admin)?.unwrap_or_default();
+    let account = ask()?.unwrap_or_default();
     Ok(ACCOUNT.get_or_init(|| account).clone())
 }
 
@@ -48,7 +43,7 @@ fn ask_for_account(admin: &AdminClient) -> Result<Option<AccountId>, RequestErro
     if let Some(account) = AccountId::parse(&signer.credentials.access_key_id) {
         return Ok(Some(account));
     }
-    match admin.get::<Session>("/session", TIMEOUT) {
+    match admin.session() {
         Ok(session) => Ok(session.caller.and_then(|it| AccountId::parse(&it.account))),
         // An older node lacks the route. If the credentials are wrong, the next request reports it.
         Err(

@@ -9,10 +9,10 @@
 //! ```
 
 mod arguments;
-mod defaults;
+pub(crate) mod defaults;
 mod parse;
 mod resource;
 
 pub(crate) use self::arguments::{QueueNameArguments, ScopeArguments, TopicNameArguments};
 pub use self::parse::{Kind, Reference, ReferenceError};
-pub(crate) use self::resource::Resource;
+pub(crate) use self::resource::{Resource, display_name};

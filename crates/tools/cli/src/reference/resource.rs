@@ -3,7 +3,7 @@
 use std::fmt;
 
 use squorum_admin_api::queues::{LIMIT, QueueList, QueueSummary};
-use squorum_types::{AccountId, Region};
+use squorum_types::{AccountId, QueueName, Region, printable};
 
 use super::{Kind, Reference, defaults};
 use crate::client::{AdminClient, RequestError, TIMEOUT};
@@ -22,7 +22,7 @@ pub(crate) struct Resource {
 
 impl Resource {
     /// Returns the queue of a summary, or `None` if the node sent an invalid name.
-    pub(crate) fn of_summary(queue: &QueueSummary) -> Option<Resource> {
+    fn of_summary(queue: &QueueSummary) -> Option<Resource> {
         let text = format!("{}/{}/{}", queue.account, queue.region, queue.name);
         Resource::parse(Kind::Queue, &text)
     }
@@ -38,6 +38,27 @@ impl Resource {
         })
     }
 
+    /// Returns the queue that `text` names. By default, it is in this resource's account and region.
+    pub(crate) fn neighbor(&self, text: &str) -> Result<Resource, RequestError> {
+        let reference = Reference::parse(Kind::Queue, text).map_err(RequestError::other)?;
+        Ok(Resource {
+            kind: Kind::Queue,
+            account: reference.account.unwrap_or_else(|| self.account.clone()),
+            region: reference.region.unwrap_or_else(|| self.region.clone()),
+            name: reference.name,
+        })
+    }
+
+    pub(crate) fn arn(&self) -> String {
+        let (partition, service) = (self.region.partition(), self.kind.service());
+        let (region, account, name) = (&self.region, &self.account, &self.name);
+        format!("arn:{partition}:{service}:{region}:{account}:{name}")
+    }
+
+    pub(crate) fn is_fifo(&self) -> bool {
+        self.name.ends_with(QueueName::FIFO_SUFFIX)
+    }
+
     /// Returns the path and query string of an admin API route. `suffix` is the part of the path
     /// after the name, such as `/messages`.
     pub(crate) fn path(&self, suffix: &str) -> String {
@@ -46,10 +67,11 @@ impl Resource {
     }
 
     /// Returns the error for a resource that does not exist. It includes the name, account and
-    /// region, because a mistake in any of them has the same result.
-    pub(crate) fn missing(&self, admin: &AdminClient) -> RequestError {
+    /// region, because a mistake in any of them has the same result. With `admin`, it also
+    /// suggests queues of the same name.
+    pub(crate) fn missing(&self, admin: Option<&AdminClient>) -> RequestError {
         let kind = self.kind;
-        let next_step = match self.namesakes(admin).as_slice() {
+        let next_step = match admin.map_or(Vec::new(), |it| self.namesakes(it)).as_slice() {
             [] => format!("run `squorum {kind} list` to see all {kind}s"),
             others => format!("did you mean {}?", others.join(" or ")),
         };
@@ -75,6 +97,12 @@ impl Resource {
     fn qualified(&self) -> String {
         format!("{}/{}/{}", self.account, self.region, self.name)
     }
+}
+
+/// Returns the shortest text that refers to a listed queue on the user's command line.
+pub(crate) fn display_name(queue: &QueueSummary) -> String {
+    let escaped = || printable::line(&queue.display_name()).into_owned();
+    Resource::of_summary(queue).map_or_else(escaped, |it| it.to_string())
 }
 
 /// Writes the name if it refers to this resource on the user's command line, and

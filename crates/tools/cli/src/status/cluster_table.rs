@@ -26,7 +26,7 @@ pub(super) fn format(status: &ClusterStatus) -> String {
     text + "\n" + &footer(status, &names)
 }
 
-fn conclusion(status: &ClusterStatus) -> String {
+pub(crate) fn conclusion(status: &ClusterStatus) -> String {
     let condition = Condition::from(status.health);
     let label = condition.label();
     if status.nodes.is_empty() {

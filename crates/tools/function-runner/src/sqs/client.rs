@@ -20,7 +20,7 @@ use serde_json::Value;
 use squorum_aws_client::http_client::Address;
 use squorum_cli::credentials::Signer;
 use squorum_tls::{ClientConfig, client_config};
-use squorum_types::Region;
+use squorum_types::{AccountId, Region};
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::{TcpStream, lookup_host};
 use tokio::task::spawn_blocking;
@@ -57,6 +57,7 @@ pub(crate) enum CallError {
 pub(crate) struct Client {
     endpoints: Vec<Address>,
     ca: Option<PathBuf>,
+    region: Region,
     tls: Option<Arc<ClientConfig>>,
     idle: Mutex<Vec<Connection>>,
     failed_at: Mutex<HashMap<SocketAddr, Instant>>,
@@ -83,25 +84,32 @@ struct Call<'a> {
 }
 
 impl Client {
-    pub(crate) fn new(endpoints: Vec<Address>, ca: Option<PathBuf>) -> Result<Client, Error> {
+    pub(crate) fn new(
+        endpoints: Vec<Address>,
+        ca: Option<PathBuf>,
+        region: Region,
+    ) -> Result<Client, Error> {
         let needs_tls = endpoints.iter().any(|it| it.is_encrypted);
         let tls = needs_tls.then(|| client_config(ca.as_deref())).transpose();
         Ok(Client {
             tls: tls.map_err(|error| Error::Certificate(Box::new(error)))?,
             endpoints,
             ca,
+            region,
             idle: Mutex::default(),
             failed_at: Mutex::default(),
             signer: tokio::sync::Mutex::default(),
         })
     }
 
-    /// Returns the region for which requests are signed. Unsigned requests use the default region.
-    pub(super) async fn region(&self) -> Region {
-        match &*self.signer.lock().await {
-            Some((Some(signer), _)) => signer.region.clone(),
-            _ => Region::default(),
-        }
+    /// Returns the region for which requests are signed.
+    pub(super) fn region(&self) -> &Region {
+        &self.region
+    }
+
+    pub(super) fn queue_url(&self, account: &AccountId, name: &str) -> String {
+        let endpoint = self.endpoints.first().map(Address::to_string);
+        format!("{}/{account}/{name}", endpoint.unwrap_or_default())
     }
 
     /// Calls an action, and tries every node before it gives up.
@@ -216,17 +224,15 @@ impl Client {
             .body(call.body.clone());
         let request = request.map_err(|error| CallError::Unavailable(error.to_string()))?;
         let (mut head, body) = request.into_parts();
-        if let Some(Signer {
-            credentials,
-            region,
-            ..
-        }) = self.signer(to).await?
-        {
+        // Only a signature can select another region, even if authentication is disabled.
+        let invented =
+            || (self.region != Region::default()).then(|| Signer::invented(&AccountId::default()));
+        if let Some(Signer { credentials, .. }) = self.signer(to).await?.or_else(invented) {
             squorum_sigv4::sign(
                 &mut head,
                 &body,
                 &credentials,
-                region.as_str(),
+                self.region.as_str(),
                 "sqs",
                 now_ms(),
             );

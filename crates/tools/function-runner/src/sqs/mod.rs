@@ -9,6 +9,7 @@ use std::time::Duration;
 use futures::{StreamExt, stream};
 use serde::Deserialize;
 use serde_json::{Value, json};
+use squorum_cli::reference::Reference;
 use squorum_push::Source;
 use squorum_types::QueueArn;
 use squorum_types::service::{
@@ -39,12 +40,12 @@ pub(crate) struct Queue {
 }
 
 impl Queue {
-    /// Looks up a queue by its name or URL.
-    pub(crate) async fn open(client: Client, name: &str) -> Result<Queue, Error> {
+    pub(crate) async fn open(client: Client, queue: &Reference) -> Result<Queue, Error> {
+        let name = &queue.name;
         let deadline = Instant::now() + STARTUP_TIMEOUT;
         let mut has_warned = false;
         loop {
-            match describe(&client, name).await {
+            match describe(&client, queue).await {
                 Ok((url, arn, visibility_timeout)) => {
                     return Ok(Queue {
                         client,
@@ -60,7 +61,7 @@ impl Queue {
                     sleep(STARTUP_PAUSE).await;
                 }
                 Err(CallError::Rejected { code, .. }) if code == NO_SUCH_QUEUE => {
-                    return Err(Error::NoSuchQueue(name.to_owned(), client.region().await));
+                    return Err(Error::NoSuchQueue(name.to_owned(), client.region().clone()));
                 }
                 Err(error) => return Err(Error::OpenQueue(name.to_owned(), error)),
             }
@@ -113,17 +114,17 @@ impl Queue {
 }
 
 /// Returns the URL, the ARN and the visibility timeout of a queue.
-async fn describe(client: &Client, name: &str) -> Result<(String, QueueArn, Duration), CallError> {
-    let url = match name.contains("://") {
-        true => Value::from(name),
-        false => {
-            let input = json!({"QueueName": name});
-            client
-                .call::<Value>("GetQueueUrl", &input)
-                .await?
-                .get("QueueUrl")
-                .cloned()
-                .into()
+async fn describe(
+    client: &Client,
+    queue: &Reference,
+) -> Result<(String, QueueArn, Duration), CallError> {
+    let url = match &queue.account {
+        // This needs no permission for `GetQueueUrl`.
+        Some(account) => client.queue_url(account, &queue.name).into(),
+        None => {
+            let input = json!({"QueueName": queue.name});
+            let found: Value = client.call("GetQueueUrl", &input).await?;
+            found["QueueUrl"].clone()
         }
     };
     let input = json!({"QueueUrl": url, "AttributeNames": ["QueueArn", "VisibilityTimeout"]});

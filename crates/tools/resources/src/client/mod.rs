@@ -3,7 +3,6 @@
 mod addresses;
 mod error;
 mod network;
-mod xml;
 
 use std::fmt::Debug;
 use std::sync::Arc;
@@ -18,12 +17,12 @@ use serde::de::DeserializeOwned;
 use serde_json::Value;
 pub use squorum_aws_client::http_client::Address;
 pub use squorum_cli::credentials::endpoint_address;
+pub(crate) use squorum_cli::xml::Element;
 use tokio::time::{Instant, sleep, timeout};
 
 pub use self::addresses::aws_region;
 pub use self::error::CallError;
 pub use self::network::ClientOptions;
-pub(crate) use self::xml::Element;
 
 /// Maximum time for one attempt, in addition to the wait time of a long poll.
 const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(15);

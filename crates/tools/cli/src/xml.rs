@@ -7,15 +7,15 @@ use quick_xml::events::Event;
 const DEPTH_MAX: usize = 32;
 
 #[derive(Debug, Default)]
-pub(crate) struct Element {
-    pub(crate) name: String,
-    pub(crate) text: String,
+pub struct Element {
+    pub name: String,
+    pub text: String,
     children: Vec<Element>,
 }
 
 impl Element {
     /// Returns the root element, or `None` if the document is not well-formed.
-    pub(crate) fn parse(document: &[u8]) -> Option<Element> {
+    pub fn parse(document: &[u8]) -> Option<Element> {
         let mut reader = Reader::from_str(std::str::from_utf8(document).ok()?.trim_start());
         reader.config_mut().expand_empty_elements = true;
         let mut open: Vec<Element> = Vec::new();
@@ -51,12 +51,12 @@ impl Element {
         None
     }
 
-    pub(crate) fn child(&self, name: &str) -> Option<&Element> {
+    pub fn child(&self, name: &str) -> Option<&Element> {
         self.children.iter().find(|child| child.name == name)
     }
 
     /// Returns a child, or an empty element if there is none.
-    pub(crate) fn into_child(self, name: &str) -> Element {
+    pub fn into_child(self, name: &str) -> Element {
         let mut children = self.children.into_iter();
         children
             .find(|child| child.name == name)
@@ -64,12 +64,12 @@ impl Element {
     }
 
     /// Returns the text of a child, or an empty string if there is none.
-    pub(crate) fn text_of(&self, name: &str) -> &str {
+    pub fn text_of(&self, name: &str) -> &str {
         self.child(name).map_or("", |child| &child.text)
     }
 
     /// Returns the members of a list or the entries of a map.
-    pub(crate) fn items(&self, name: &str) -> &[Element] {
+    pub fn items(&self, name: &str) -> &[Element] {
         self.child(name).map_or(&[], |list| &list.children)
     }
 }

@@ -1,10 +1,15 @@
-//! `squorum topic`: lists topics and explains why a subscriber receives no messages.
+//! `squorum topic`: manages topics and explains why a subscriber receives no messages.
+
+mod manage;
+mod publish;
+mod subscribe;
 
 use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
 use squorum_admin_api::topics::{SubscriptionProblem, TopicDetails, TopicList};
 
+use crate::aws::Connection;
 use crate::client::{AdminClient, RequestError, TIMEOUT, percent_encode};
 use crate::function::{last_error, oldest_age};
 use crate::output::{Output, OutputArguments, json_line, print_result, render};
@@ -17,7 +22,7 @@ const PAGES_MAX: usize = 1_000;
 #[derive(Debug, Args)]
 pub struct TopicArguments {
     #[command(flatten)]
-    admin: AdminClient,
+    connection: Connection,
 
     #[command(flatten)]
     format: OutputArguments,
@@ -32,13 +37,35 @@ enum TopicCommand {
     List,
     /// Show a topic's subscriptions and any delivery problems
     Show(TopicNameArguments),
+    /// Create a topic
+    ///
+    /// A name that ends in .fifo creates a FIFO topic. The command also succeeds if the topic
+    /// already exists with the same attributes.
+    Create(manage::CreateArguments),
+    /// Subscribe a queue, a web service or a function to a topic
+    Subscribe(subscribe::SubscribeArguments),
+    /// Publish a message and show which subscriptions match it
+    Publish(publish::PublishArguments),
+    /// Remove a subscription
+    Unsubscribe(subscribe::UnsubscribeArguments),
+    /// Delete a topic and its subscriptions
+    ///
+    /// Without --yes, the command shows the number of subscriptions and asks for the name of the
+    /// topic.
+    Delete(manage::DeleteArguments),
 }
 
 pub(crate) fn run(arguments: &TopicArguments) -> ExitCode {
-    let (admin, output) = (&arguments.admin, arguments.format.output);
+    let (connection, output) = (&arguments.connection, arguments.format.output);
+    let admin = &connection.admin;
     print_result(match &arguments.command {
         TopicCommand::List => list(admin, output),
         TopicCommand::Show(arguments) => show(admin, arguments, output),
+        TopicCommand::Create(arguments) => manage::create(connection, arguments, output),
+        TopicCommand::Subscribe(arguments) => subscribe::subscribe(connection, arguments, output),
+        TopicCommand::Publish(arguments) => publish::run(connection, arguments, output),
+        TopicCommand::Unsubscribe(it) => subscribe::unsubscribe(connection, it, output),
+        TopicCommand::Delete(arguments) => manage::delete(connection, arguments, output),
     })
 }
 

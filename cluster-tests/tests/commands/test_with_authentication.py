@@ -1,0 +1,69 @@
+"""With authentication, the commands have exactly the permissions of the user."""
+
+import pytest
+
+from squorum_tests.nodes.node import Node
+from squorum_tests.nodes.shell import Shell
+from squorum_tests.sqs import access_keys, client
+from squorum_tests.sqs.identities import new_user
+
+pytestmark = pytest.mark.xdist_group("commands-with-authentication")
+
+
+@pytest.fixture(scope="module")
+def anonymous(tmp_path_factory):
+    node = Node(tmp_path_factory.mktemp("closed"))
+    node.found_closed()
+    node.start()
+    yield Shell(tmp_path_factory.mktemp("home"), node)
+    assert node.unexpected_errors() == []
+    node.stop()
+    node.remove()
+
+
+@pytest.fixture
+def root(anonymous):
+    return anonymous.having(**access_keys.ROOT.environment)
+
+
+def user(anonymous: Shell, name: str, *actions: str, owner=access_keys.ROOT) -> Shell:
+    iam = client.of_service("iam", anonymous.node.endpoint, owner)
+    key = new_user(iam, name, {"Effect": "Allow", "Action": actions, "Resource": "*"})
+    return anonymous.having(**key.environment)
+
+
+def test_missing_and_wrong_credentials_are_explained(anonymous, root):
+    for command in (("queue", "create", "a"), ("topic", "create", "a"), ("top",)):
+        assert "requires authentication" in anonymous.error(*command)
+    assert "check AWS_ACCESS" in root.having(AWS_SECRET_ACCESS_KEY="a").error(
+        "queue", "create", "a"
+    )
+
+
+def test_each_command_needs_only_its_own_permission(anonymous, root):
+    root.run("queue", "create", "jobs")
+    sender = user(anonymous, "sender", "sqs:SendMessage", "sns:Publish")
+    id = sender.json("queue", "send", "jobs", "a")["MessageId"]
+    assert "sqs:purgequeue" in sender.error("queue", "purge", "jobs", "--yes").lower()
+    assert "PeekMessages" in sender.error("message", "delete", "jobs", id)
+    viewer = user(anonymous, "viewer", "squorum:PeekMessages")
+    assert "sqs:deletemessage" in viewer.error("message", "delete", "jobs", id).lower()
+    root.run("message", "delete", "jobs", id)
+
+    root.run("topic", "create", "events")
+    subscribe = ("topic", "subscribe", "events", "jobs", "--raw")
+    assert "--grant" in root.outputs(*subscribe)[1]
+    for _ in range(2):
+        assert root.outputs(*subscribe, "--grant")[1] == ""
+    assert len(root.json("queue", "policy", "jobs")["Statement"]) == 1
+    assert sender.json("topic", "publish", "events", "b")["MessageId"]
+    assert root.json("queue", "receive", "jobs", "--wait", "20")["Messages"][0]["Body"] == "b"
+
+
+def test_a_name_is_in_the_account_of_the_access_key(anonymous):
+    account = access_keys.OTHER_ACCOUNTS[0]
+    ana = user(anonymous, "ana", "*", owner=access_keys.root_of(account))
+    assert account in ana.json("queue", "create", "mine")["QueueArn"]
+    ana.run("queue", "send", "mine", "a", "--endpoint-url", ana.node.endpoint)
+    assert len(ana.json("queue", "peek", "mine")["messages"]) == 1
+    assert "access key of account" in ana.error("queue", "create", "000000000000/theirs")

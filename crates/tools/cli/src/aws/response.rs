@@ -1,0 +1,99 @@
+//! Converts the failures of SQS, SNS and STS requests into errors that state a next step.
+
+use hyper::body::Bytes;
+use serde_json::Value;
+
+use super::Connection;
+use crate::client::{NodeResponse, RequestError};
+use crate::xml::Element;
+
+const CHECK_CREDENTIALS: &str = "check AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_PROFILE";
+
+/// Returns the body of a successful response, or the error that the response reports.
+pub(super) fn body(
+    connection: &Connection,
+    response: NodeResponse,
+    has_credentials: bool,
+) -> Result<Bytes, RequestError> {
+    if response.status == 200 {
+        return Ok(response.body);
+    }
+    let address = connection.address();
+    let Some((code, mut message)) = code_and_message(&response.body) else {
+        return Err(without_code(connection, &response));
+    };
+    let next_step = match code.as_str() {
+        "InvalidClientTokenId" | "UnrecognizedClientException" if !has_credentials => {
+            return Err(RequestError::Other(format!(
+                "{address} requires authentication; set AWS_ACCESS_KEY_ID and \
+                 AWS_SECRET_ACCESS_KEY, or select a profile with AWS_PROFILE"
+            )));
+        }
+        _ if message.starts_with("The request signature we calculated") => {
+            // The rest of the message is meant for the authors of clients.
+            message = "the request signature does not match".to_owned();
+            CHECK_CREDENTIALS
+        }
+        "InvalidClientTokenId" | "UnrecognizedClientException" => CHECK_CREDENTIALS,
+        _ if message.contains("--push-allow") => "",
+        "AccessDenied" | "AccessDeniedException" | "AuthorizationError" => {
+            "`squorum policy explain` shows which policy decides"
+        }
+        "QueueNameExists" => "change the existing queue with `squorum queue set`",
+        _ if response.status == 503 => "check the cluster with `squorum status`",
+        _ => "",
+    };
+    Err(RequestError::Aws { code, message }.with_next_step(next_step))
+}
+
+/// Explains a failure that did not come from the AWS front end.
+fn without_code(connection: &Connection, response: &NodeResponse) -> RequestError {
+    let (address, status, text) = (connection.address(), response.status, response.text());
+    let reason = match text.trim() {
+        "" => format!("HTTP status {status}"),
+        text => text.to_owned(),
+    };
+    let message = match (status, &connection.endpoint_url) {
+        (400..500, Some(_)) => format!("{reason}; check that {address} is an SQS port"),
+        (403, None) if reason.contains("--allowed-hosts") => reason,
+        (401 | 403..=405, None) => format!(
+            "{address} does not serve the SQS and SNS APIs ({reason}). They are missing from the \
+             admin port if the node runs with --console off or is an older version; add \
+             --endpoint-url with the URL of the SQS port, such as http://{}:9324",
+            address.host
+        ),
+        _ => reason,
+    };
+    RequestError::Rejected { status, message }
+}
+
+fn code_and_message(body: &[u8]) -> Option<(String, String)> {
+    if let Some(root) = Element::parse(body) {
+        let error = root.child("Error")?;
+        let text = |name| error.text_of(name).to_owned();
+        return Some((text("Code"), text("Message")));
+    }
+    let error: Value = serde_json::from_slice(body).ok()?;
+    let code = error["__type"].as_str()?.rsplit('#').next()?;
+    let message = error["message"].as_str().or(error["Message"].as_str());
+    Some((code.to_owned(), message.unwrap_or(code).to_owned()))
+}
+
+/// Returns `true` if the queue or topic that the request is about does not exist.
+pub(super) fn is_missing(error: &RequestError, action: &str) -> bool {
+    error.has_code("QueueDoesNotExist")
+        || (error.has_code("NotFound")
+            && !matches!(action, "Unsubscribe" | "GetSubscriptionAttributes"))
+        || (error.has_code("ResourceNotFoundException") && error.mentions("SourceArn"))
+}
+
+/// Points out that a request that changes something may have succeeded without a response.
+pub(super) fn with_uncertainty(error: RequestError, action: &str) -> RequestError {
+    let is_read = action.starts_with("Get") || action.starts_with("List");
+    match error {
+        RequestError::TimedOut(..) | RequestError::ConnectionLost(..) if !is_read => {
+            RequestError::Other(format!("{error}; the request may have taken effect"))
+        }
+        other => other,
+    }
+}

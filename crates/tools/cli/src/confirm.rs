@@ -1,0 +1,51 @@
+//! Asks the user to confirm an action that cannot be undone.
+
+use std::io::{self, BufRead, IsTerminal, Read};
+
+use clap::Args;
+
+use crate::client::RequestError;
+use crate::output::{complain, prompt};
+use crate::reference::Resource;
+
+const ANSWER_BYTES_MAX: u64 = 1024;
+
+#[derive(Debug, Args)]
+pub(crate) struct ConfirmArguments {
+    /// Do not ask for confirmation
+    #[arg(short, long)]
+    pub(crate) yes: bool,
+}
+
+impl ConfirmArguments {
+    /// Succeeds if --yes is set or the user types the name of `resource`. `effect` returns the
+    /// words that follow "This will".
+    pub(crate) fn ask(
+        &self,
+        resource: &Resource,
+        effect: impl FnOnce() -> Result<String, RequestError>,
+    ) -> Result<(), RequestError> {
+        if self.yes {
+            return Ok(());
+        }
+        let effect = effect()?;
+        if !io::stdin().is_terminal() {
+            return Err(RequestError::Other(format!(
+                "this would {effect}; add --yes to confirm, because standard input is not a terminal"
+            )));
+        }
+        complain(format!("This will {effect}. It cannot be undone."));
+        prompt(&format!("Type {} to confirm: ", resource.name));
+        let mut answer = String::new();
+        let read = io::stdin()
+            .lock()
+            .take(ANSWER_BYTES_MAX)
+            .read_line(&mut answer);
+        match read.is_ok() && answer.trim() == resource.name {
+            true => Ok(()),
+            false => Err(RequestError::other(
+                "the name does not match, so nothing was changed",
+            )),
+        }
+    }
+}

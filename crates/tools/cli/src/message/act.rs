@@ -1,0 +1,220 @@
+//! Submits the positions of messages, and retries those whose outcome is unknown.
+
+use serde::Serialize;
+use squorum_admin_api::message_actions::{
+    MessageOutcome, MessageResults, MessageSelection, POSITIONS_MAX,
+};
+
+use super::select::{Selected, Selection};
+use crate::backoff::Backoff;
+use crate::client::{AdminClient, RequestError, TIMEOUT};
+use crate::progress::Progress;
+use crate::reference::Resource;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Verb {
+    Delete,
+    Release,
+    Redrive,
+}
+
+impl Verb {
+    pub(super) fn name(self) -> &'static str {
+        match self {
+            Verb::Delete => "delete",
+            Verb::Release => "release",
+            Verb::Redrive => "redrive",
+        }
+    }
+
+    pub(super) fn past(self) -> &'static str {
+        match self {
+            Verb::Delete => "Deleted",
+            Verb::Release => "Released",
+            Verb::Redrive => "Moved",
+        }
+    }
+
+    /// Returns the outcome of repeating an action that has already taken effect.
+    fn repeated(self) -> MessageOutcome {
+        match self {
+            Verb::Release => MessageOutcome::NotInFlight,
+            Verb::Delete | Verb::Redrive => MessageOutcome::NotFound,
+        }
+    }
+}
+
+#[derive(Debug)]
+pub(super) struct Action {
+    pub(super) verb: Verb,
+    pub(super) queue: Resource,
+    pub(super) include_in_flight: bool,
+    pub(super) destination: Option<Resource>,
+}
+
+#[derive(Debug, Serialize)]
+pub(super) struct Outcome {
+    pub(super) message_id: String,
+    pub(super) outcome: MessageOutcome,
+    pub(super) reason: Option<String>,
+}
+
+#[derive(Debug)]
+pub(super) struct Outcomes {
+    pub(super) results: Vec<Outcome>,
+    /// The reason that the command stopped early or may have missed messages.
+    pub(super) error: Option<String>,
+}
+
+impl Action {
+    /// Returns the words that follow a number of messages, such as "from jobs-dead to jobs".
+    pub(super) fn route(&self) -> String {
+        match (self.verb, &self.destination) {
+            (Verb::Release, _) => format!("in {}", self.queue),
+            (Verb::Delete, _) => format!("from {}", self.queue),
+            (Verb::Redrive, None) => format!("from {} to the source of each message", self.queue),
+            (Verb::Redrive, Some(destination)) => format!("from {} to {destination}", self.queue),
+        }
+    }
+
+    /// Applies the action to every selected message. Fails only if no message was affected.
+    pub(super) fn apply(
+        &self,
+        admin: &AdminClient,
+        selection: Selection,
+    ) -> Result<Outcomes, RequestError> {
+        let outcome = |id: &str, outcome| Outcome {
+            message_id: id.to_owned(),
+            outcome,
+            reason: None,
+        };
+        let (messages, mut error) = (&selection.messages, selection.incomplete);
+        let unknown = messages
+            .iter()
+            .map(|it| outcome(&it.id, MessageOutcome::Retry));
+        let mut results = Vec::from_iter(unknown);
+        let mut progress = Progress::new("Processed");
+        let batches = messages
+            .chunks(POSITIONS_MAX)
+            .zip(results.chunks_mut(POSITIONS_MAX));
+        for (index, (batch, results)) in batches.enumerate() {
+            progress.set((index * POSITIONS_MAX) as u64, Some(messages.len() as u64));
+            match self.submit(admin, batch, results) {
+                Ok(()) => continue,
+                Err(failure) if index == 0 && results.iter().all(Outcome::is_untouched) => {
+                    return Err(admin.explain_older_node(failure));
+                }
+                Err(failure) => error = Some(failure.to_string()),
+            }
+            break;
+        }
+        results.extend(selection.missing.iter().map(|id| Outcome {
+            reason: Some("The queue has no message with this ID.".to_owned()),
+            ..outcome(id, MessageOutcome::NotFound)
+        }));
+        Ok(Outcomes { results, error })
+    }
+
+    /// Submits a batch until every message in `results` has a final outcome.
+    fn submit(
+        &self,
+        admin: &AdminClient,
+        batch: &[Selected],
+        results: &mut [Outcome],
+    ) -> Result<(), RequestError> {
+        let path = self.queue.path(&format!("/messages/{}", self.verb.name()));
+        let (mut pending, mut backoff) = (Vec::from_iter(0..batch.len()), Backoff::new());
+        loop {
+            let request = MessageSelection {
+                positions: pending
+                    .iter()
+                    .map(|it| batch[*it].position.clone())
+                    .collect(),
+                include_in_flight: self.include_in_flight,
+                destination: self.destination.as_ref().map(Resource::arn),
+            };
+            let failure = match admin.post::<MessageResults>(&path, &request, TIMEOUT) {
+                Ok(response) => {
+                    for (index, result) in pending.iter().zip(response.results) {
+                        results[*index].update(self.verb, result.outcome, result.reason);
+                    }
+                    pending = still_pending(results);
+                    if pending.is_empty() {
+                        return Ok(());
+                    }
+                    RequestError::other("the cluster did not confirm the change in time")
+                }
+                Err(error) if error.is_transient() => {
+                    for index in &pending {
+                        results[*index].outcome = MessageOutcome::Retry;
+                        results[*index].reason = Some(format!("The outcome is unknown: {error}."));
+                    }
+                    error
+                }
+                Err(error) => return Err(error),
+            };
+            if !backoff.wait() {
+                return Err(failure);
+            }
+        }
+    }
+}
+
+impl Outcome {
+    /// Returns `true` if no request for the message can have taken effect.
+    fn is_untouched(&self) -> bool {
+        self.outcome == MessageOutcome::Retry && self.reason.is_none()
+    }
+
+    fn update(&mut self, verb: Verb, outcome: MessageOutcome, reason: Option<String>) {
+        let was_unknown = self.outcome == MessageOutcome::Retry && !self.is_untouched();
+        // The attempt whose response was lost has taken effect.
+        (self.outcome, self.reason) = match was_unknown && outcome == verb.repeated() {
+            true => (MessageOutcome::Done, None),
+            false => (outcome, reason),
+        };
+    }
+}
+
+/// Returns the indexes to submit again. A FIFO message may only be waiting for one that is retried.
+fn still_pending(results: &[Outcome]) -> Vec<usize> {
+    let has = |index: &usize, outcome| results[*index].outcome == outcome;
+    let first = (0..results.len()).find(|it| has(it, MessageOutcome::Retry));
+    let rest = first.unwrap_or(results.len())..results.len();
+    rest.filter(|it| has(it, MessageOutcome::Retry) || has(it, MessageOutcome::NotFirstInGroup))
+        .collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use MessageOutcome::{Done, InFlight, NotFirstInGroup, NotFound, Retry};
+
+    use super::*;
+
+    fn after(responses: &[MessageOutcome]) -> Outcome {
+        let mut result = Outcome {
+            message_id: String::new(),
+            outcome: Retry,
+            reason: None,
+        };
+        for outcome in responses {
+            result.update(Verb::Redrive, *outcome, Some("reason".to_owned()));
+        }
+        result
+    }
+
+    #[test]
+    fn a_message_that_is_gone_counts_as_done_only_after_an_unknown_outcome() {
+        assert_eq!(after(&[NotFound]).outcome, NotFound);
+        assert_eq!(after(&[NotFirstInGroup, NotFound]).outcome, NotFound);
+        assert_eq!(after(&[Retry, NotFound]).outcome, Done);
+        assert_eq!(after(&[Retry, InFlight]).outcome, InFlight);
+    }
+
+    #[test]
+    fn fifo_messages_are_retried_with_their_predecessors() {
+        let results = [NotFirstInGroup, Done, Retry, InFlight, NotFirstInGroup];
+        assert_eq!(still_pending(&results.map(|it| after(&[it]))), [2, 4]);
+        assert!(still_pending(&[after(&[NotFirstInGroup])]).is_empty());
+    }
+}

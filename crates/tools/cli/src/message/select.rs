@@ -1,0 +1,203 @@
+//! Finds the positions of messages by peeking.
+
+use std::collections::BTreeSet;
+use std::ops::ControlFlow;
+
+use clap::Args;
+use squorum_admin_api::messages::{LIMIT, Message, MessagesPage};
+
+use crate::backoff::retry;
+use crate::client::{AdminClient, RequestError, TIMEOUT, percent_encode};
+use crate::confirm::ConfirmArguments;
+use crate::output::count;
+use crate::progress::Progress;
+use crate::queue::{ContentFilter, StateFilter};
+use crate::reference::{QueueNameArguments, Resource};
+
+/// Maximum number of messages that one command handles. Their positions are kept in memory.
+const SELECTED_MAX: usize = 1_000_000;
+/// Maximum number of pages in one scan, in case a queue grows as fast as it is read.
+const PAGES_MAX: usize = 100_000;
+
+#[derive(Debug, Args)]
+pub(super) struct SelectArguments {
+    #[command(flatten)]
+    pub(super) queue: QueueNameArguments,
+
+    /// IDs of the messages
+    #[arg(value_name = "ID", required_unless_present = "all")]
+    #[arg(conflicts_with_all = ["all", "state", "body", "attributes"])]
+    pub(super) ids: Vec<String>,
+
+    /// Select all messages that match --state, --body and --attribute, and ask for confirmation
+    #[arg(long)]
+    pub(super) all: bool,
+
+    /// Select only messages in this state [default: in-flight for release, otherwise all]
+    #[arg(long, value_enum)]
+    pub(super) state: Option<StateFilter>,
+
+    #[command(flatten)]
+    pub(super) content: ContentFilter,
+
+    #[command(flatten)]
+    pub(super) confirm: ConfirmArguments,
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Selection {
+    pub(super) messages: Vec<Selected>,
+    /// The requested IDs that the queue does not contain.
+    pub(super) missing: Vec<String>,
+    /// The reason that further messages may match, if there is one.
+    pub(super) incomplete: Option<String>,
+}
+
+#[derive(Clone, Debug)]
+pub(super) struct Selected {
+    pub(super) id: String,
+    pub(super) position: String,
+    sequence_number: Option<u128>,
+}
+
+impl Selected {
+    pub(super) fn of(message: &Message) -> Result<Selected, RequestError> {
+        let number = message.attributes.get("SequenceNumber");
+        Ok(Selected {
+            id: message.message_id.clone(),
+            position: message.position.clone().ok_or(RequestError::OlderNode)?,
+            sequence_number: number.and_then(|it| it.parse().ok()),
+        })
+    }
+}
+
+pub(super) fn by_ids(
+    admin: &AdminClient,
+    queue: &Resource,
+    ids: &[String],
+) -> Result<Selection, RequestError> {
+    let (mut wanted, mut messages) = (BTreeSet::new(), Vec::new());
+    for id in ids {
+        wanted.insert(normalize(id)?);
+    }
+    let query = match wanted.first().filter(|_| wanted.len() == 1) {
+        Some(id) => format!("&state=all&id={id}"),
+        None => "&state=all".to_owned(),
+    };
+    let incomplete = scan(admin, queue, &query, |message| {
+        if wanted.remove(&message.message_id) {
+            messages.push(Selected::of(&message)?);
+        }
+        Ok(stop_if(wanted.is_empty()))
+    })?;
+    messages.sort_by_key(|it| it.sequence_number);
+    Ok(Selection {
+        messages,
+        incomplete: incomplete.filter(|_| !wanted.is_empty()),
+        missing: Vec::from_iter(wanted),
+    })
+}
+
+/// Returns the message with this ID, including its body.
+pub(super) fn one(
+    admin: &AdminClient,
+    queue: &Resource,
+    id: &str,
+) -> Result<Message, RequestError> {
+    let (id, mut found) = (normalize(id)?, None);
+    scan(admin, queue, &format!("&state=all&id={id}"), |message| {
+        found = Some(message);
+        Ok(ControlFlow::Break(()))
+    })?;
+    found.ok_or_else(|| RequestError::Other(format!("{queue} has no message with the ID {id}")))
+}
+
+pub(super) fn matching(
+    admin: &AdminClient,
+    queue: &Resource,
+    state: StateFilter,
+    content: &ContentFilter,
+) -> Result<Selection, RequestError> {
+    let (mut messages, mut seen) = (Vec::new(), BTreeSet::new());
+    let query = format!("&state={}{}", state.name(), content.query());
+    let mut incomplete = scan(admin, queue, &query, |message| {
+        let selected = Selected::of(&message)?;
+        // A message that changes its state during the scan can appear twice.
+        if seen.insert(selected.position.clone()) {
+            messages.push(selected);
+        }
+        Ok(stop_if(messages.len() >= SELECTED_MAX))
+    })?;
+    if messages.len() >= SELECTED_MAX {
+        incomplete = Some(format!(
+            "one command handles at most {SELECTED_MAX} messages; run it again"
+        ));
+    }
+    // The messages of a FIFO group must be submitted in order, even across requests.
+    messages.sort_by_key(|it| it.sequence_number);
+    Ok(Selection {
+        messages,
+        missing: Vec::new(),
+        incomplete,
+    })
+}
+
+fn stop_if(condition: bool) -> ControlFlow<()> {
+    match condition {
+        true => ControlFlow::Break(()),
+        false => ControlFlow::Continue(()),
+    }
+}
+
+fn normalize(id: &str) -> Result<String, RequestError> {
+    let is_hex = |part: &str| part.bytes().all(|byte| byte.is_ascii_hexdigit());
+    match id.split('-').map(str::len).eq([8, 4, 4, 4, 12]) && id.split('-').all(is_hex) {
+        true => Ok(id.to_ascii_lowercase()),
+        false => Err(RequestError::Other(format!(
+            "{id:?} is not a message ID; `squorum queue peek` shows the IDs of a queue's messages"
+        ))),
+    }
+}
+
+/// Calls `visit` for each message that matches `query`. Returns the reason that the scan may have
+/// missed messages, if there is one.
+fn scan(
+    admin: &AdminClient,
+    queue: &Resource,
+    query: &str,
+    mut visit: impl FnMut(Message) -> Result<ControlFlow<()>, RequestError>,
+) -> Result<Option<String>, RequestError> {
+    let first = format!("{}{query}&limit={}", queue.path("/messages"), LIMIT.end());
+    let (mut path, mut progress) = (first.clone(), Progress::new("Searched"));
+    let (mut scanned, mut unreadable) = (0, 0);
+    for index in 0..PAGES_MAX {
+        let fetch = || admin.get::<MessagesPage>(&path, TIMEOUT);
+        let page = match fetch() {
+            // A node that has never responded is more likely a wrong address than a restart.
+            Err(error @ RequestError::Connect(..)) if index == 0 => Err(error),
+            Err(error) if error.is_transient() => retry(fetch),
+            result => result,
+        };
+        let page = page.map_err(|error| match error {
+            RequestError::Rejected { status: 404, .. } => queue.missing(Some(admin)),
+            other => admin.explain_older_node(other),
+        })?;
+        (scanned, unreadable) = (scanned + page.scanned, unreadable + page.unreadable.len());
+        for message in page.messages {
+            if visit(message)?.is_break() {
+                return Ok(None);
+            }
+        }
+        let Some(token) = page.next_token else {
+            let skipped = count(unreadable, "message");
+            return Ok((unreadable > 0).then(|| {
+                format!("{skipped} could not be decrypted; `squorum queue peek` shows the reason")
+            }));
+        };
+        path = format!("{first}&token={}", percent_encode(&token));
+        progress.set(scanned as u64, None);
+    }
+    Ok(Some(
+        "the search did not reach the end of the queue".to_owned(),
+    ))
+}

@@ -1,0 +1,185 @@
+//! `squorum queue attributes`, `policy` and `tags`.
+
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+
+use clap::Args;
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+
+use crate::aws::Connection;
+use crate::client::RequestError;
+use crate::input::{file_or_stdin, parse_pair};
+use crate::output::{Output, complain, count, json_pretty, render};
+use crate::reference::{QueueNameArguments, Resource};
+use crate::table;
+
+const POLICY_EXAMPLES: &str = "\
+Examples:
+  squorum queue policy jobs > policy.json
+  squorum queue policy jobs --set policy.json";
+
+const TAGS_EXAMPLES: &str = "\
+Examples:
+  squorum queue tags jobs
+  squorum queue tags jobs team=billing --remove owner";
+
+type Pairs = BTreeMap<String, String>;
+
+#[derive(Deserialize, Serialize)]
+#[serde(rename_all = "PascalCase")]
+struct Attributes {
+    #[serde(default)]
+    attributes: Pairs,
+}
+
+#[derive(Deserialize, Serialize)]
+#[serde(rename_all = "PascalCase")]
+struct Tags {
+    #[serde(default)]
+    tags: Pairs,
+}
+
+/// Returns all attributes of a queue.
+pub(crate) fn fetch(connection: &Connection, queue: &Resource) -> Result<Pairs, RequestError> {
+    let input = json!({"AttributeNames": ["All"]});
+    let result: Attributes = connection.on_queue(queue, "GetQueueAttributes", input)?;
+    Ok(result.attributes)
+}
+
+/// Returns an attribute that is a JSON object, or null if it is not set.
+pub(crate) fn document(
+    connection: &Connection,
+    queue: &Resource,
+    name: &str,
+) -> Result<Value, RequestError> {
+    let text = fetch(connection, queue)?.remove(name).unwrap_or_default();
+    let document = serde_json::from_str(&text).ok().filter(Value::is_object);
+    Ok(document.unwrap_or_default())
+}
+
+pub(super) fn redrive_policy(
+    connection: &Connection,
+    queue: &Resource,
+) -> Result<Value, RequestError> {
+    document(connection, queue, "RedrivePolicy")
+}
+
+/// Replaces the access policy of a queue. An empty text removes it.
+pub(crate) fn set_policy(
+    connection: &Connection,
+    queue: &Resource,
+    policy: &str,
+) -> Result<(), RequestError> {
+    let input = json!({"Attributes": {"Policy": policy}});
+    let result = connection.on_queue::<Value>(queue, "SetQueueAttributes", input);
+    result.map(drop)
+}
+
+pub(super) fn show(
+    connection: &Connection,
+    queue: &QueueNameArguments,
+    output: Output,
+) -> Result<String, RequestError> {
+    let attributes = fetch(connection, &queue.resolve(connection)?)?;
+    let result = Attributes { attributes };
+    output.choose(&result, || pairs_table("ATTRIBUTE", &result.attributes))
+}
+
+fn pairs_table(title: &str, pairs: &Pairs) -> String {
+    render(pairs, |pairs| {
+        let mut table = table::plain(&[title, "VALUE"]);
+        for (name, value) in pairs {
+            table.add_row([name, value]);
+        }
+        table::text(&table)
+    })
+}
+
+#[derive(Debug, Args)]
+#[command(after_help = POLICY_EXAMPLES)]
+pub(super) struct PolicyArguments {
+    #[command(flatten)]
+    queue: QueueNameArguments,
+
+    /// Replace the policy with this JSON file, or - for standard input
+    #[arg(long, value_name = "FILE")]
+    set: Option<PathBuf>,
+
+    /// Remove the policy
+    #[arg(long, conflicts_with = "set")]
+    remove: bool,
+}
+
+pub(super) fn policy(
+    connection: &Connection,
+    arguments: &PolicyArguments,
+    output: Output,
+) -> Result<String, RequestError> {
+    let queue = arguments.queue.resolve(connection)?;
+    if let Some(file) = &arguments.set {
+        let text = file_or_stdin(file)?;
+        let policy: Value = serde_json::from_str(&text).map_err(|error| {
+            RequestError::Other(format!("the policy is not valid JSON: {error}"))
+        })?;
+        set_policy(connection, &queue, &text)?;
+        return output.choose(&policy, || format!("Replaced the policy of {queue}."));
+    }
+    if arguments.remove {
+        set_policy(connection, &queue, "")?;
+        return output.choose(&Value::Null, || format!("Removed the policy of {queue}."));
+    }
+    let policy = document(connection, &queue, "Policy")?;
+    output.choose(&policy, || {
+        if policy.is_null() {
+            complain(format!("The queue {queue} has no policy."));
+            return String::new();
+        }
+        json_pretty(&policy).unwrap_or_default()
+    })
+}
+
+#[derive(Debug, Args)]
+#[command(after_help = TAGS_EXAMPLES)]
+pub(super) struct TagsArguments {
+    #[command(flatten)]
+    queue: QueueNameArguments,
+
+    /// Tags to add or replace
+    #[arg(value_name = "KEY=VALUE", value_parser = parse_pair)]
+    tags: Vec<(String, String)>,
+
+    /// Remove the tag with this key (can be repeated)
+    #[arg(long, value_name = "KEY")]
+    remove: Vec<String>,
+}
+
+pub(super) fn tags(
+    connection: &Connection,
+    arguments: &TagsArguments,
+    output: Output,
+) -> Result<String, RequestError> {
+    let queue = arguments.queue.resolve(connection)?;
+    let added = Pairs::from_iter(arguments.tags.iter().cloned());
+    let mut changes = Vec::new();
+    if !arguments.remove.is_empty() {
+        let input = json!({"TagKeys": arguments.remove});
+        connection.on_queue::<Value>(&queue, "UntagQueue", input)?;
+        changes.push(format!(
+            "Removed {} from {queue}.",
+            count(arguments.remove.len(), "tag")
+        ));
+    }
+    if !added.is_empty() {
+        connection.on_queue::<Value>(&queue, "TagQueue", json!({"Tags": added}))?;
+        changes.push(format!("Set {} on {queue}.", count(added.len(), "tag")));
+    }
+    if output == Output::Text && !changes.is_empty() {
+        return Ok(changes.join("\n"));
+    }
+    let result: Tags = connection.on_queue(&queue, "ListQueueTags", json!({}))?;
+    output.choose(&result, || match result.tags.is_empty() {
+        true => format!("The queue {queue} has no tags."),
+        false => pairs_table("KEY", &result.tags),
+    })
+}

@@ -1,0 +1,89 @@
+//! `squorum queue create`.
+
+use std::collections::BTreeMap;
+
+use clap::Args;
+use serde_json::{Value, json};
+
+use super::settings::SettingsArguments;
+use crate::aws::Connection;
+use crate::client::RequestError;
+use crate::input::parse_pair;
+use crate::output::Output;
+use crate::reference::{QueueNameArguments, Resource};
+
+const EXAMPLES: &str = "\
+Examples:
+  squorum queue create jobs-dead --retention 14d
+  squorum queue create jobs --dead-letter-queue jobs-dead --tag team=billing
+  squorum queue create orders.fifo --content-based-deduplication";
+
+#[derive(Debug, Args)]
+#[command(after_help = EXAMPLES)]
+pub(super) struct CreateArguments {
+    #[command(flatten)]
+    queue: QueueNameArguments,
+
+    /// Add a tag (can be repeated)
+    #[arg(long = "tag", value_name = "KEY=VALUE", value_parser = parse_pair)]
+    tags: Vec<(String, String)>,
+
+    #[command(flatten)]
+    settings: SettingsArguments,
+
+    /// Deduplicate within each group of a FIFO queue, which spreads the groups over partitions
+    #[arg(long, help_heading = "Attributes")]
+    high_throughput: bool,
+}
+
+pub(super) fn run(
+    connection: &Connection,
+    arguments: &CreateArguments,
+    output: Output,
+) -> Result<String, RequestError> {
+    let queue = arguments.queue.resolve(connection)?;
+    let mut attributes = arguments.settings.attributes(&queue, Value::Null)?;
+    let mut default = |name: &str, value: &str| {
+        attributes.entry(name.into()).or_insert(value.into());
+    };
+    if queue.is_fifo() {
+        default("FifoQueue", "true");
+    }
+    if arguments.high_throughput {
+        default("DeduplicationScope", "messageGroup");
+        default("FifoThroughputLimit", "perMessageGroupId");
+    }
+    let is_for_fifo = |name: &String| name.starts_with("Fifo") || name.contains("Deduplication");
+    if !queue.is_fifo() && attributes.keys().any(is_for_fifo) {
+        return Err(RequestError::Other(format!(
+            "these settings need a FIFO queue; name the queue {}.fifo",
+            queue.name
+        )));
+    }
+    let mut input = json!({"QueueName": queue.name, "Attributes": attributes});
+    if !arguments.tags.is_empty() {
+        input["tags"] = json!(BTreeMap::from_iter(arguments.tags.iter().cloned()));
+    }
+    let existed = output == Output::Text && exists(connection, &queue);
+    let result = connection.sqs::<Value>(&queue, "CreateQueue", &input);
+    let mut result = result.map_err(|error| arguments.settings.explain(&queue, error))?;
+    result["QueueArn"] = queue.arn().into();
+    output.choose(&result, || {
+        let headline = match existed {
+            true => format!("The queue {queue} already exists."),
+            false => format!("Created the queue {queue}."),
+        };
+        let url = result["QueueUrl"].as_str().unwrap_or_default();
+        format!("{headline}\n  URL: {url}\n  ARN: {}", queue.arn())
+    })
+}
+
+/// Uses `ListQueues`, because a lookup would create the queue under `--auto-create-queues`.
+fn exists(connection: &Connection, queue: &Resource) -> bool {
+    let input = json!({"QueueNamePrefix": queue.name, "MaxResults": 1});
+    let list: Value = connection
+        .sqs(queue, "ListQueues", &input)
+        .unwrap_or_default();
+    let url = list["QueueUrls"][0].as_str();
+    url.is_some_and(|url| url.ends_with(&format!("/{}/{}", queue.account, queue.name)))
+}

@@ -1,0 +1,123 @@
+//! Follows and cancels the move task of a dead-letter queue.
+
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+
+use crate::aws::Connection;
+use crate::backoff::retry;
+use crate::client::RequestError;
+use crate::output::{Output, complain, count, say};
+use crate::progress::Progress;
+use crate::reference::Resource;
+use crate::signals;
+
+const POLL_INTERVAL: Duration = Duration::from_millis(250);
+/// The number of tasks that a queue remembers.
+const TASKS_MAX: usize = 10;
+
+/// An entry of `ListMessageMoveTasks`.
+#[derive(Deserialize, Serialize)]
+#[serde(rename_all = "PascalCase")]
+struct Task {
+    status: String,
+    source_arn: String,
+    destination_arn: Option<String>,
+    task_handle: Option<String>,
+    #[serde(rename = "ApproximateNumberOfMessagesMoved", default)]
+    moved: u64,
+    #[serde(rename = "ApproximateNumberOfMessagesToMove")]
+    to_move: Option<u64>,
+    failure_reason: Option<String>,
+    started_timestamp: u64,
+}
+
+#[derive(Deserialize)]
+#[serde(rename_all = "PascalCase")]
+struct Tasks {
+    #[serde(default)]
+    results: Vec<Task>,
+}
+
+/// Returns the task that started at the given time, or else the most recent one.
+fn find(
+    connection: &Connection,
+    queue: &Resource,
+    started_at: Option<u64>,
+) -> Result<Option<Task>, RequestError> {
+    let input = json!({"SourceArn": queue.arn(), "MaxResults": TASKS_MAX});
+    let tasks: Tasks = connection.sqs(queue, "ListMessageMoveTasks", &input)?;
+    let mut tasks = tasks.results.into_iter();
+    Ok(tasks.find(|task| started_at.is_none_or(|it| it == task.started_timestamp)))
+}
+
+pub(super) fn cancel(
+    connection: &Connection,
+    queue: &Resource,
+    output: Output,
+) -> Result<String, RequestError> {
+    let handle = find(connection, queue, None)?.and_then(|task| task.task_handle);
+    let handle =
+        handle.ok_or_else(|| RequestError::Other(format!("no redrive of {queue} is running")))?;
+    let input = json!({"TaskHandle": handle});
+    let result: Value = connection.sqs(queue, "CancelMessageMoveTask", &input)?;
+    let moved = result["ApproximateNumberOfMessagesMoved"].as_u64();
+    let moved = count(moved.unwrap_or(0) as usize, "message");
+    output.choose(&result, || {
+        format!("Canceled the redrive of {queue} after about {moved}.")
+    })
+}
+
+/// Shows the progress of the most recent task until it ends. `target` describes its destination.
+pub(super) fn follow(
+    connection: &Connection,
+    queue: &Resource,
+    target: &str,
+    output: Output,
+) -> Result<String, RequestError> {
+    let advice = format!(
+        "The redrive continues in the cluster. To stop it, run `squorum queue redrive {queue} --cancel`"
+    );
+    let farewell = format!("\n{advice}.");
+    signals::on_stop(move |code| {
+        complain(farewell);
+        std::process::exit(code.into());
+    })
+    .map_err(RequestError::other)?;
+    let task = wait(connection, queue).map_err(|error| {
+        RequestError::Other(format!("cannot follow the redrive: {error}\n{advice}."))
+    })?;
+    let moved = count(task.moved as usize, "message");
+    let text = output.choose(&task, || format!("Moved {moved} from {queue} to {target}."))?;
+    let reason = match (task.status.as_str(), task.failure_reason.as_deref()) {
+        ("COMPLETED", _) => return Ok(text),
+        ("CANCELLED", _) => "it was canceled",
+        (_, Some("CouldNotDetermineMessageSource")) => {
+            "a message did not come from another queue; choose a queue with --destination"
+        }
+        (_, Some("AWS.SimpleQueueService.NonExistentQueue")) => {
+            "the destination does not exist; create it, or choose another with --destination"
+        }
+        (_, Some("AccessDenied")) => "you may not send to the source queue of a message",
+        (status, reason) => reason.unwrap_or(status),
+    };
+    say(text.trim_end());
+    Err(RequestError::Other(format!(
+        "the redrive stopped early: {reason}"
+    )))
+}
+
+fn wait(connection: &Connection, queue: &Resource) -> Result<Task, RequestError> {
+    let (mut progress, mut started_at) = (Progress::new("Moved"), None);
+    loop {
+        let task = retry(|| find(connection, queue, started_at))?;
+        let task = task.ok_or_else(|| RequestError::other("the task is no longer listed"))?;
+        if !matches!(task.status.as_str(), "RUNNING" | "CANCELLING") {
+            return Ok(task);
+        }
+        started_at = Some(task.started_timestamp);
+        progress.set(task.moved, task.to_move);
+        std::thread::sleep(POLL_INTERVAL);
+    }
+}

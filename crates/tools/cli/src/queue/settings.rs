@@ -1,0 +1,179 @@
+//! The flags that set the attributes of a queue, and `squorum queue set`.
+
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+
+use clap::Args;
+use serde_json::{Value, json};
+
+use super::attributes;
+use crate::aws::Connection;
+use crate::client::RequestError;
+use crate::input::{file_or_stdin, parse_pair, parse_seconds};
+use crate::output::Output;
+use crate::reference::{QueueNameArguments, Resource};
+
+const HEADING: &str = "Attributes";
+const RECEIVES_MAX_DEFAULT: u32 = 5;
+
+const EXAMPLES: &str = "\
+Examples:
+  squorum queue set jobs --visibility-timeout 2m --retention 14d
+  squorum queue set jobs --dead-letter-queue jobs-dead --max-receives 3
+  squorum queue set jobs --attribute KmsMasterKeyId=alias/jobs";
+
+#[derive(Debug, Args)]
+pub(super) struct SettingsArguments {
+    /// Time for which a received message stays hidden, such as 30s or 5m
+    #[arg(long, value_name = "DURATION", value_parser = parse_seconds, help_heading = HEADING)]
+    visibility_timeout: Option<u32>,
+
+    /// Time after which a message expires, from 1m to 14d
+    #[arg(long, value_name = "DURATION", value_parser = parse_seconds, help_heading = HEADING)]
+    retention: Option<u32>,
+
+    /// Time before a new message becomes visible, up to 15m
+    #[arg(long, value_name = "DURATION", value_parser = parse_seconds, help_heading = HEADING)]
+    delay: Option<u32>,
+
+    /// Time for which a receive request waits for a message, up to 20s
+    #[arg(long, value_name = "DURATION", value_parser = parse_seconds, help_heading = HEADING)]
+    receive_wait: Option<u32>,
+
+    /// Maximum size of a message
+    #[arg(long, value_name = "BYTES", help_heading = HEADING)]
+    max_message_size: Option<u32>,
+
+    /// Existing queue that takes the messages that were received too many times
+    #[arg(long, value_name = "QUEUE", help_heading = HEADING)]
+    dead_letter_queue: Option<String>,
+
+    /// Number of receives before a message moves to the dead-letter queue [default: the current
+    /// number, or 5]
+    #[arg(long, value_name = "N", help_heading = HEADING)]
+    max_receives: Option<u32>,
+
+    /// Deduplicate the messages of a FIFO queue by their bodies
+    #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true)]
+    #[arg(default_missing_value = "true", help_heading = HEADING)]
+    content_based_deduplication: Option<bool>,
+
+    /// JSON file with the queue's access policy, or - for standard input
+    #[arg(long, value_name = "FILE", help_heading = HEADING)]
+    policy: Option<PathBuf>,
+
+    /// Set any attribute by its SQS name (can be repeated)
+    #[arg(long = "attribute", value_name = "NAME=VALUE", value_parser = parse_pair)]
+    #[arg(help_heading = HEADING)]
+    attributes: Vec<(String, String)>,
+}
+
+impl SettingsArguments {
+    /// Returns the attributes that the flags set. `redrive` is the queue's redrive policy, or null.
+    pub(super) fn attributes(
+        &self,
+        queue: &Resource,
+        redrive: Value,
+    ) -> Result<BTreeMap<String, String>, RequestError> {
+        let number = |value: Option<u32>| value.map(|it| it.to_string());
+        let deduplication = self.content_based_deduplication.map(|it| it.to_string());
+        let policy = self.policy.as_deref().map(file_or_stdin).transpose()?;
+        let flags = [
+            ("VisibilityTimeout", number(self.visibility_timeout)),
+            ("MessageRetentionPeriod", number(self.retention)),
+            ("DelaySeconds", number(self.delay)),
+            ("ReceiveMessageWaitTimeSeconds", number(self.receive_wait)),
+            ("MaximumMessageSize", number(self.max_message_size)),
+            ("ContentBasedDeduplication", deduplication),
+            ("RedrivePolicy", self.redrive_policy(queue, redrive)?),
+            ("Policy", policy),
+        ];
+        let flags = flags.into_iter();
+        let mut all = BTreeMap::from_iter(flags.filter_map(|(name, it)| Some((name.into(), it?))));
+        for (name, value) in &self.attributes {
+            if all.insert(name.clone(), value.clone()).is_some() {
+                return Err(RequestError::Other(format!(
+                    "the attribute {name:?} is set twice; remove one of the flags"
+                )));
+            }
+        }
+        Ok(all)
+    }
+
+    fn changes_redrive_policy(&self) -> bool {
+        self.dead_letter_queue.is_some() || self.max_receives.is_some()
+    }
+
+    fn redrive_policy(
+        &self,
+        queue: &Resource,
+        mut policy: Value,
+    ) -> Result<Option<String>, RequestError> {
+        if !self.changes_redrive_policy() {
+            return Ok(None);
+        }
+        if let Some(target) = &self.dead_letter_queue {
+            policy["deadLetterTargetArn"] = queue.neighbor(target)?.arn().into();
+        } else if policy.is_null() {
+            let problem = "--max-receives needs a dead-letter queue; add --dead-letter-queue QUEUE";
+            return Err(RequestError::other(problem));
+        }
+        if self.max_receives.is_some() || policy["maxReceiveCount"].is_null() {
+            policy["maxReceiveCount"] = self.max_receives.unwrap_or(RECEIVES_MAX_DEFAULT).into();
+        }
+        Ok(Some(policy.to_string()))
+    }
+
+    /// Adds a next step to the error for a dead-letter queue that does not exist.
+    pub(super) fn explain(&self, queue: &Resource, error: RequestError) -> RequestError {
+        let target = self.dead_letter_queue.as_ref();
+        match target.and_then(|target| queue.neighbor(target).ok()) {
+            Some(target) if error.mentions("target does not exist") => {
+                RequestError::Other(format!(
+                    "the dead-letter queue {target} does not exist; create it with \
+                     `squorum queue create {target} --retention 14d`"
+                ))
+            }
+            _ => error,
+        }
+    }
+}
+
+#[derive(Debug, Args)]
+#[command(after_help = EXAMPLES)]
+pub(super) struct SetArguments {
+    #[command(flatten)]
+    queue: QueueNameArguments,
+
+    #[command(flatten)]
+    settings: SettingsArguments,
+
+    /// Stop moving messages to a dead-letter queue
+    #[arg(long, conflicts_with_all = ["dead_letter_queue", "max_receives"], help_heading = HEADING)]
+    no_dead_letter_queue: bool,
+}
+
+pub(super) fn run(
+    connection: &Connection,
+    arguments: &SetArguments,
+    output: Output,
+) -> Result<String, RequestError> {
+    let (queue, settings) = (arguments.queue.resolve(connection)?, &arguments.settings);
+    let redrive = match settings.changes_redrive_policy() {
+        true => attributes::redrive_policy(connection, &queue)?,
+        false => Value::Null,
+    };
+    let mut changes = settings.attributes(&queue, redrive)?;
+    if arguments.no_dead_letter_queue {
+        changes.insert("RedrivePolicy".to_owned(), String::new());
+    }
+    if changes.is_empty() {
+        let problem = "no attribute was given; run `squorum queue set --help` to see the flags";
+        return Err(RequestError::other(problem));
+    }
+    let input = json!({"Attributes": changes});
+    let result = connection.on_queue::<Value>(&queue, "SetQueueAttributes", input.clone());
+    result.map_err(|error| settings.explain(&queue, error))?;
+    let names = Vec::from_iter(changes.into_keys()).join(", ");
+    output.choose(&input, || format!("Changed {names} of {queue}."))
+}

@@ -1,0 +1,83 @@
+//! Fetches the data of one frame.
+
+use std::time::Duration;
+
+use serde::Serialize;
+use serde_json::Value;
+use squorum_admin_api::queues::{Order, QueueList, QueueSummary};
+use squorum_admin_api::status::ClusterStatus;
+
+use crate::client::{AdminClient, RequestError};
+use crate::status;
+
+const TIMEOUT: Duration = Duration::from_secs(5);
+
+#[derive(Debug, Serialize)]
+pub(super) struct Snapshot {
+    /// `None` if the user may see queues but not the cluster.
+    pub(super) status: Option<ClusterStatus>,
+    /// `None` if the node reports its status but cannot list queues.
+    pub(super) queues: Option<QueueList>,
+    /// The reason that one of the two parts is missing.
+    pub(super) error: Option<String>,
+    /// Older nodes do not report totals.
+    #[serde(skip)]
+    pub(super) has_totals: bool,
+    #[serde(skip)]
+    pub(super) order: Order,
+}
+
+impl Snapshot {
+    /// Fails only if neither the status nor the queues are available.
+    pub(super) fn fetch(
+        admin: &AdminClient,
+        order: Order,
+        limit: u16,
+    ) -> Result<Snapshot, RequestError> {
+        let status = match status::fetch(admin) {
+            Err(error) if !error.is_denied() => return Err(error),
+            status => status,
+        };
+        let (status, queues) = match (status, worst_and_busiest(admin, order, limit)) {
+            (Err(error), Err(_)) => return Err(error),
+            parts => parts,
+        };
+        let error = status.as_ref().err().or(queues.as_ref().err());
+        Ok(Snapshot {
+            error: error.map(ToString::to_string),
+            has_totals: queues.as_ref().is_ok_and(|(_, has_totals)| *has_totals),
+            status: status.ok(),
+            queues: queues.ok().map(|(list, _)| list),
+            order,
+        })
+    }
+}
+
+/// Lists the queues. In the order by problem, the healthy queues follow by traffic.
+fn worst_and_busiest(
+    admin: &AdminClient,
+    order: Order,
+    limit: u16,
+) -> Result<(QueueList, bool), RequestError> {
+    let (mut all, has_totals) = list(admin, order, limit)?;
+    let is_healthy = |queue: &QueueSummary| queue.problem.is_none();
+    if order == Order::Problem && all.queues.iter().any(is_healthy) {
+        all.queues.retain(|queue| !is_healthy(queue));
+        let (mut busiest, _) = list(admin, Order::Traffic, limit)?;
+        let key = |it: &QueueSummary| (it.account.clone(), it.region.clone(), it.name.clone());
+        let listed = Vec::from_iter(all.queues.iter().map(key));
+        busiest.queues.retain(|it| !listed.contains(&key(it)));
+        all.queues.extend(busiest.queues);
+        all.queues.truncate(limit.into());
+    }
+    Ok((all, has_totals))
+}
+
+fn list(admin: &AdminClient, order: Order, limit: u16) -> Result<(QueueList, bool), RequestError> {
+    let path = format!("/queues?order={}&limit={limit}", order.parameter());
+    let document: Value = admin.get(&path, TIMEOUT)?;
+    let has_totals = document.get("totals").is_some();
+    let mut list: QueueList = serde_json::from_value(document).map_err(RequestError::other)?;
+    list.queues.iter_mut().for_each(QueueSummary::upgrade);
+    Ok((list, has_totals))
+}

@@ -1,0 +1,126 @@
+//! `squorum topic create` and `squorum topic delete`.
+
+use std::collections::BTreeMap;
+
+use clap::Args;
+use serde_json::json;
+
+use crate::aws::Connection;
+use crate::client::RequestError;
+use crate::confirm::ConfirmArguments;
+use crate::input::parse_pair;
+use crate::output::{Output, count};
+use crate::reference::{Resource, TopicNameArguments};
+
+const EXAMPLES: &str = "\
+Examples:
+  squorum topic create orders --tag team=billing
+  squorum topic create orders.fifo --content-based-deduplication";
+
+#[derive(Debug, Args)]
+#[command(after_help = EXAMPLES)]
+pub(super) struct CreateArguments {
+    #[command(flatten)]
+    topic: TopicNameArguments,
+
+    /// Deduplicate the messages of a FIFO topic by their bodies
+    #[arg(long)]
+    content_based_deduplication: bool,
+
+    /// Set any attribute by its SNS name (can be repeated)
+    #[arg(long = "attribute", value_name = "NAME=VALUE", value_parser = parse_pair)]
+    attributes: Vec<(String, String)>,
+
+    /// Add a tag (can be repeated)
+    #[arg(long = "tag", value_name = "KEY=VALUE", value_parser = parse_pair)]
+    tags: Vec<(String, String)>,
+}
+
+#[derive(Debug, Args)]
+pub(super) struct DeleteArguments {
+    #[command(flatten)]
+    topic: TopicNameArguments,
+
+    #[command(flatten)]
+    confirm: ConfirmArguments,
+}
+
+/// Returns the `Attributes` parameter in the form of the Query protocol.
+pub(super) fn attribute_parameters(attributes: BTreeMap<String, String>) -> Vec<(String, String)> {
+    let entries = (1..).zip(attributes).flat_map(|(number, (name, value))| {
+        [
+            (format!("Attributes.entry.{number}.key"), name),
+            (format!("Attributes.entry.{number}.value"), value),
+        ]
+    });
+    entries.collect()
+}
+
+/// Returns the number of subscriptions, or an error if the topic does not exist.
+fn subscriptions(connection: &Connection, topic: &Resource) -> Result<usize, RequestError> {
+    let parameters = [("TopicArn".to_owned(), topic.arn())];
+    let result = connection.sns(topic, "GetTopicAttributes", &parameters)?;
+    let entries = result.items("Attributes").iter();
+    let counts = entries.filter(|it| {
+        matches!(
+            it.text_of("key"),
+            "SubscriptionsConfirmed" | "SubscriptionsPending"
+        )
+    });
+    Ok(counts
+        .filter_map(|it| it.text_of("value").parse::<usize>().ok())
+        .sum())
+}
+
+pub(super) fn create(
+    connection: &Connection,
+    arguments: &CreateArguments,
+    output: Output,
+) -> Result<String, RequestError> {
+    let topic = arguments.topic.resolve(connection)?;
+    let switches = [
+        ("FifoTopic", topic.is_fifo()),
+        (
+            "ContentBasedDeduplication",
+            arguments.content_based_deduplication,
+        ),
+    ];
+    let switches = switches.into_iter().filter(|(_, is_on)| *is_on);
+    let switches = switches.map(|(name, _)| (name.to_owned(), "true".to_owned()));
+    let mut parameters =
+        attribute_parameters(switches.chain(arguments.attributes.clone()).collect());
+    parameters.push(("Name".to_owned(), topic.name.clone()));
+    for (number, (key, value)) in (1..).zip(arguments.tags.clone()) {
+        parameters.push((format!("Tags.member.{number}.Key"), key));
+        parameters.push((format!("Tags.member.{number}.Value"), value));
+    }
+    let existed = output == Output::Text && subscriptions(connection, &topic).is_ok();
+    let result = connection.sns(&topic, "CreateTopic", &parameters)?;
+    let arn = result.text_of("TopicArn");
+    output.choose(&json!({"TopicArn": arn}), || match existed {
+        true => format!("The topic {topic} already exists.\n  ARN: {arn}"),
+        false => format!("Created the topic {topic}.\n  ARN: {arn}"),
+    })
+}
+
+pub(super) fn delete(
+    connection: &Connection,
+    arguments: &DeleteArguments,
+    output: Output,
+) -> Result<String, RequestError> {
+    let topic = arguments.topic.resolve(connection)?;
+    // `DeleteTopic` succeeds for a topic that does not exist, which would hide a typo.
+    let subscriptions = match subscriptions(connection, &topic) {
+        Err(error) if error.is_denied() => "subscriptions".to_owned(),
+        result => count(result?, "subscription"),
+    };
+    let effect = || Ok(format!("delete the topic {topic} and its {subscriptions}"));
+    arguments.confirm.ask(&topic, effect)?;
+    connection.sns(
+        &topic,
+        "DeleteTopic",
+        &[("TopicArn".to_owned(), topic.arn())],
+    )?;
+    let result = json!({"TopicArn": topic.arn()});
+    output.choose(&result, || format!("Deleted the topic {topic}."))
+}

@@ -1,0 +1,141 @@
+//! `squorum topic publish`: publishes a message and shows which subscriptions match it.
+
+use std::ffi::OsString;
+
+use clap::Args;
+use serde_json::json;
+use squorum_admin_api::topic_match::TopicMatches;
+
+use crate::aws::Connection;
+use crate::client::{AdminClient, RequestError, TIMEOUT};
+use crate::input::text_or_stdin;
+use crate::outgoing::OutgoingArguments;
+use crate::output::{Output, complain, count, render};
+use crate::reference::{Resource, TopicNameArguments};
+use crate::table;
+
+const EXAMPLES: &str = "\
+Examples:
+  squorum topic publish orders 'order 17' --attribute kind=refund --attribute total:Number=25
+  squorum topic publish orders --dry-run - < order.json";
+
+#[derive(Debug, Args)]
+#[command(after_help = EXAMPLES)]
+pub(super) struct PublishArguments {
+    #[command(flatten)]
+    topic: TopicNameArguments,
+
+    /// Message body, or - to publish standard input exactly as it is, including a final newline
+    body: OsString,
+
+    #[command(flatten)]
+    message: OutgoingArguments,
+
+    /// Subject, which appears in the SNS envelope
+    #[arg(long, value_name = "TEXT")]
+    subject: Option<String>,
+
+    /// Only show which subscriptions match, without publishing
+    #[arg(long)]
+    dry_run: bool,
+}
+
+pub(super) fn run(
+    connection: &Connection,
+    arguments: &PublishArguments,
+    output: Output,
+) -> Result<String, RequestError> {
+    let topic = arguments.topic.resolve(connection)?;
+    let body = text_or_stdin(&arguments.body)?;
+    let id = (!arguments.dry_run).then(|| publish(connection, &topic, &body, arguments));
+    let id = id.transpose()?;
+    let matches = match find_matches(&connection.admin, &topic, &body, &arguments.message) {
+        // A publisher does not need the permission to see subscriptions.
+        Err(error) if id.is_some() => {
+            complain(format!(
+                "squorum: warning: cannot show which subscriptions match: {error}"
+            ));
+            None
+        }
+        matches => Some(matches?),
+    };
+    let subscriptions = matches.as_ref().map(|it| &it.subscriptions);
+    output.choose(
+        &json!({"MessageId": id, "Subscriptions": subscriptions}),
+        || {
+            let headline = match &id {
+                Some(id) => format!("Published message {id} to {topic}."),
+                None => "Nothing was published.".to_owned(),
+            };
+            headline
+                + &matches
+                    .as_ref()
+                    .map_or(String::new(), |it| render(it, format))
+        },
+    )
+}
+
+fn publish(
+    connection: &Connection,
+    topic: &Resource,
+    body: &str,
+    arguments: &PublishArguments,
+) -> Result<String, RequestError> {
+    let message = &arguments.message;
+    let mut fields = vec![
+        ("TopicArn".to_owned(), Some(topic.arn())),
+        ("Message".to_owned(), Some(body.to_owned())),
+        ("Subject".to_owned(), arguments.subject.clone()),
+        ("MessageGroupId".to_owned(), message.group.clone()),
+    ];
+    for (number, (name, attribute)) in (1..).zip(message.attributes()) {
+        let field = |name: &str| format!("MessageAttributes.entry.{number}.{name}");
+        fields.extend([
+            (field("Name"), Some(name)),
+            (field("Value.DataType"), Some(attribute.data_type)),
+            (field("Value.StringValue"), attribute.string_value),
+            (field("Value.BinaryValue"), attribute.binary_value),
+        ]);
+    }
+    let result = message.send(topic, |id| {
+        let id = ("MessageDeduplicationId".to_owned(), id.map(str::to_owned));
+        let fields = fields.iter().cloned().chain([id]);
+        let parameters = Vec::from_iter(fields.filter_map(|(name, it)| Some((name, it?))));
+        connection.sns(topic, "Publish", &parameters)
+    })?;
+    Ok(result.text_of("MessageId").to_owned())
+}
+
+fn find_matches(
+    admin: &AdminClient,
+    topic: &Resource,
+    body: &str,
+    message: &OutgoingArguments,
+) -> Result<TopicMatches, RequestError> {
+    let request = json!({"message": body, "attributes": message.attributes()});
+    let matches = admin.post(&topic.path("/match"), &request, TIMEOUT);
+    matches.map_err(|error| match error {
+        RequestError::Rejected { status: 404, .. } => topic.missing(None),
+        other => admin.explain_older_node(other),
+    })
+}
+
+fn format(matches: &TopicMatches) -> String {
+    let all = &matches.subscriptions;
+    if all.is_empty() {
+        return " The topic has no subscriptions.".to_owned();
+    }
+    let mut table = table::plain(&["MATCHES", "ENDPOINT"]);
+    for subscription in all {
+        table.add_row([
+            if subscription.matches { "yes" } else { "no" },
+            &subscription.endpoint,
+        ]);
+    }
+    format!(
+        " The message matches {} of {}.\n\n{}",
+        all.iter().filter(|it| it.matches).count(),
+        count(all.len(), "subscription"),
+        table::text(&table)
+    )
+}
