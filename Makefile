@@ -56,6 +56,10 @@ build: ## install the build dependencies and build the release binary
 	@scripts/install-build-tools
 	scripts/cargo build $(SELECTION) --bin squorum
 
+.PHONY: console
+console: ## rebuild the web console's bundle in console/dist, which the next `make build` embeds
+	scripts/console build
+
 .PHONY: package
 package: ## build the Debian package, wheel, image and tarball in dist/ (a separate build of about an hour)
 	@scripts/install-build-tools
@@ -82,7 +86,7 @@ test-clients: build ## test every client in docs/develop/clients.md, both with a
 	$(PYTHON) -m pytest cluster-tests/tests/clients --squorum-every-client --squorum-secured --squorum-encrypted $(PYTEST_ARGS)
 
 .PHONY: reference
-reference: ## regenerate the pages in docs/reference that are derived from the Rust source
+reference: ## regenerate the pages in docs/reference and the console's API types from the Rust source
 	@scripts/install-build-tools
 	@scripts/install-tool cargo-nextest
 	SQUORUM_WRITE_DOCS=1 scripts/cargo nextest run $(SELECTION) -E 'test(reference_is_current)'
@@ -138,7 +142,7 @@ bench: build ## benchmark the send and pipeline modes on temporary nodes, in bat
 verify: lint clippy ## run `make lint` and `make clippy` without changing any files
 
 .PHONY: lint
-lint: ## check formatting, Python lints and types, CI workflows, dependencies and licenses
+lint: ## check formatting, Python lints and types, the web console, CI workflows, dependencies and licenses
 	cargo fmt --all --check
 	cargo fmt --manifest-path $(RUST_CLIENT) --check
 	cargo fmt --manifest-path $(RUST_HANDLER) --check
@@ -152,6 +156,7 @@ lint: ## check formatting, Python lints and types, CI workflows, dependencies an
 	cd cluster-tests && $(SQUORUM_VENV)/bin/mypy
 	$(SQUORUM_VENV)/bin/mypy --strict scripts/tiers
 	$(SQUORUM_VENV)/bin/mypy --strict scripts/planted_bugs
+	scripts/console check
 
 .PHONY: clippy
 clippy: ## run Clippy on the workspace
@@ -169,3 +174,4 @@ fix: ## format the code and apply automatic lint fixes
 	cargo fmt --manifest-path $(PEER_LOAD_MANIFEST)
 	$(SQUORUM_VENV)/bin/ruff check --fix $(PYTHON_SOURCES)
 	$(SQUORUM_VENV)/bin/ruff format $(PYTHON_SOURCES)
+	scripts/console fix

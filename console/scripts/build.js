@@ -1,5 +1,5 @@
-// Writes dist/. The output depends only on the sources and on package-lock.json.
-import { cpSync, readFileSync, rmSync } from "node:fs";
+// Writes dist/ and THIRD-PARTY-LICENSES. The output depends only on the sources and on package-lock.json.
+import { cpSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { build } from "esbuild";
 
 const { dependencies } = JSON.parse(readFileSync("package.json", "utf8"));
@@ -7,6 +7,10 @@ const licenses = Object.keys(dependencies).map(
   (name) => `${name}\n\n${readFileSync(`node_modules/${name}/LICENSE`, "utf8").trim()}`,
 );
 
+writeFileSync(
+  "THIRD-PARTY-LICENSES",
+  `The web console in Squorum includes the following libraries.\n\n${licenses.join("\n\n")}\n`,
+);
 rmSync("dist", { recursive: true, force: true });
 cpSync("static", "dist", { recursive: true });
 await build({

@@ -5,7 +5,7 @@ import io
 import tarfile
 from pathlib import Path
 
-from release import ROOT, Release, documents
+from release import CONSOLE_LICENSES, ROOT, Release, documents
 
 
 def build(release: Release, directory: Path) -> Path:
@@ -16,6 +16,7 @@ def build(release: Release, directory: Path) -> Path:
         "squorum.toml": ROOT / "packages/squorum.toml",
         "squorum.service": ROOT / "packages/squorum.service",
         "LICENSE": ROOT / "LICENSE",
+        CONSOLE_LICENSES.name: CONSOLE_LICENSES,
         **{str(document): ROOT / document for document in documents()},
     }
     with tarfile.open(archive, "w:gz") as tar:

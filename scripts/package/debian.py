@@ -6,7 +6,7 @@ import subprocess
 import tempfile
 from pathlib import Path
 
-from release import ROOT, SUMMARY, Release, documents
+from release import CONSOLE_LICENSES, ROOT, SUMMARY, Release, documents
 
 ARCHITECTURES = {"x86_64": "amd64", "aarch64": "arm64"}
 SOURCES = ROOT / "packages"
@@ -53,6 +53,7 @@ def lay_out(release: Release, root: Path) -> None:
     put(SOURCES / "squorum.toml", root / "etc/squorum/squorum.toml")
     put(SOURCES / "squorum.service", root / "lib/systemd/system/squorum.service")
     put(ROOT / "LICENSE", root / manual / "copyright")
+    put(CONSOLE_LICENSES, root / manual / CONSOLE_LICENSES.name)
     for document in documents():
         put(ROOT / document, root / manual / document)
     for name, content in release.shell_files().items():

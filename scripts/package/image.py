@@ -10,7 +10,7 @@ import tarfile
 from datetime import UTC, datetime
 from pathlib import Path
 
-from release import LICENSE, Release
+from release import CONSOLE_LICENSES, LICENSE, Release
 
 ARCHITECTURES = {"x86_64": "amd64", "aarch64": "arm64"}
 USER = 10001
@@ -75,6 +75,7 @@ def packed(release: Release) -> bytes:
             add(layer, str(path).lstrip("/"), library.read_bytes(), 0o755)
         for name, text in FILES.items():
             add(layer, name, text.encode())
+        add(layer, f"usr/share/doc/squorum/{CONSOLE_LICENSES.name}", CONSOLE_LICENSES.read_bytes())
         add(layer, CA_BUNDLE, ca_certificates())
         data = tarfile.TarInfo(DATA)
         data.type, data.mode = tarfile.DIRTYPE, 0o700

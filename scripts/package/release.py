@@ -13,6 +13,7 @@ ROOT = Path(__file__).parents[2]
 TARGET = Path.home() / ".cache/squorum/target"
 SUMMARY = "A replicated message queue with the Amazon SQS and SNS APIs"
 LICENSE = "Apache-2.0"
+CONSOLE_LICENSES = ROOT / "console/THIRD-PARTY-LICENSES"
 # The place where each shell looks for completions, below a prefix such as /usr/local.
 COMPLETIONS = {
     "bash": "share/bash-completion/completions/squorum",
@@ -77,7 +78,7 @@ class Release:
 
 def documents() -> list[Path]:
     """Returns the README and the manual, relative to the repository so that their links still work."""
-    pages = [*ROOT.glob("docs/**/*.md"), *ROOT.glob("docs/**/*.svg")]
+    pages = [page for kind in ("md", "svg", "png") for page in ROOT.glob(f"docs/**/*.{kind}")]
     # A name with a second dot is a part of a generated page.
     whole = sorted(page.relative_to(ROOT) for page in pages if "." not in page.stem)
     return [Path("README.md"), *whole]

@@ -5,7 +5,7 @@ import hashlib
 import zipfile
 from pathlib import Path
 
-from release import LICENSE, ROOT, SUMMARY, Release
+from release import CONSOLE_LICENSES, LICENSE, ROOT, SUMMARY, Release
 
 # What the binary needs: Debian 12's and Ubuntu 22.04's glibc or a later one.
 PLATFORM = "manylinux_2_35_{machine}"
@@ -29,6 +29,10 @@ def build(release: Release, directory: Path) -> Path:
         f"{name}.dist-info/METADATA": (PLAIN, metadata.encode()),
         f"{name}.dist-info/WHEEL": (PLAIN, kind.encode()),
         f"{name}.dist-info/licenses/LICENSE": (PLAIN, (ROOT / "LICENSE").read_bytes()),
+        f"{name}.dist-info/licenses/{CONSOLE_LICENSES.name}": (
+            PLAIN,
+            CONSOLE_LICENSES.read_bytes(),
+        ),
     }
     for file, content in release.shell_files().items():
         files[f"{name}.data/data/{file}"] = (PLAIN, content)

@@ -88,6 +88,7 @@ def test_tarball(packages, tmp_path, make_node):
     run(["tar", "--extract", "--file", archive, "--directory", tmp_path])
     (unpacked,) = tmp_path.glob("squorum-*")
     first_message(make_node(program=unpacked / "squorum"))
+    assert "preact" in (unpacked / "THIRD-PARTY-LICENSES").read_text()
     assert_shell_files(unpacked)
 
 
