@@ -69,7 +69,8 @@ def test_files_have_their_types_a_policy_and_a_tag(closed):
         assert answer.body == (DIST / name).read_bytes()
         assert answer.headers["x-content-type-options"] == "nosniff"
         policy = answer.headers["content-security-policy"]
-        assert "default-src 'none'" in policy and "frame-ancestors 'none'" in policy
+        assert "default-src 'none'" in policy
+        assert "frame-ancestors 'none'" in policy
         assert "unsafe" not in policy
         cached = request.having(if_none_match=answer.headers["etag"]).send()
         assert (cached.status, cached.body) == (304, b"")

@@ -88,9 +88,12 @@ def test_plain_http_can_be_refused_but_for_health(node, certificates):
     assert caught.value.response["ResponseMetadata"]["HTTPStatusCode"] == 403
     assert encrypted(node, certificates / "ca.pem").list_queues()
     assert node.admin_get("/health/ready")[0] == 200
-    status, reason = node.admin_get("/status")
-    assert status == 403
-    assert "must start with https://" in reason
+    for path in ("/status", "/session", "/console/"):
+        status, reason = node.admin_get(path)
+        assert status == 403
+        assert "must start with https://" in reason
+    status, reason = node.admin_post("/aws", {})
+    assert (status, "InvalidSecurity" in reason) == (403, True)
     assert status_over_tls(node, certificates / "ca.pem") == 200
 
 

@@ -1,0 +1,66 @@
+"""Creates the resources that the console shows, and reads them back without the console."""
+
+import json
+
+from squorum_tests.nodes.leaders import settled
+from squorum_tests.nodes.node import ADMIN_DEADLINE_SECONDS, Node
+from squorum_tests.sqs import client
+from squorum_tests.sqs.access_keys import ROOT
+from squorum_tests.sqs.queue import Queue
+from squorum_tests.sqs.redrive import send_dead_letters
+from squorum_tests.sqs.topic import Topic
+
+
+class Scene:
+    """Acts as the root user, so it works with and without authentication."""
+
+    def __init__(self, node: Node) -> None:
+        self.node = node
+        self.sqs = client.of_service("sqs", node.endpoint, ROOT)
+        self.sns = client.of_service("sns", node.endpoint, ROOT)
+
+    def queue(self, name: str, *bodies: str) -> Queue:
+        """Creates a standard or FIFO queue unless it exists, and sends it the bodies."""
+        attributes = {"FifoQueue": "true"} if name.endswith(".fifo") else {}
+        created = self.sqs.create_queue(QueueName=name, Attributes=attributes)
+        queue = Queue(self.sqs, created["QueueUrl"])
+        for start in range(0, len(bodies), 10):
+            batch = enumerate(bodies[start : start + 10])
+            sent = queue.send_batch([{"Id": str(n), "MessageBody": body} for n, body in batch])
+            assert not sent.get("Failed"), sent
+        return queue
+
+    def topic(self, name: str) -> Topic:
+        return Topic(self.sns, name)
+
+    def dead_letters(self, name: str, *bodies: str) -> tuple[Queue, Queue]:
+        """Returns a queue and its dead-letter queue, `NAME-dlq`, which holds the bodies."""
+        source, dead = self.queue(name, *bodies), self.queue(f"{name}-dlq")
+        send_dead_letters(source, dead)
+
+        def have_arrived() -> bool | None:
+            source.receive(VisibilityTimeout=0)
+            return dead.counters()[0] == len(bodies) or None
+
+        settled(have_arrived, "the messages were not dead-lettered")
+        return source, dead
+
+    def messages(self, queue: Queue) -> list[dict]:
+        """Returns the queue's messages in every state, without receiving them."""
+        path = f"/queues/{client.ACCOUNT}/{queue.name}/messages?state=all&limit=1000"
+
+        def peek() -> list[dict] | None:
+            status, text = self.node.admin_get(path, ADMIN_DEADLINE_SECONDS)
+            # A node allows few concurrent peeks, and the console may be using them.
+            assert status in (200, 429, 503), text
+            return json.loads(text)["messages"] if status == 200 else None
+
+        return settled(peek, f"cannot peek into {queue.name}")
+
+    def wait_for_bodies(self, queue: Queue, *bodies: str) -> None:
+        """Waits until the queue holds exactly these bodies."""
+
+        def has_them() -> bool | None:
+            return sorted(it["Body"] for it in self.messages(queue)) == sorted(bodies) or None
+
+        settled(has_them, f"{queue.name} does not hold {bodies}")

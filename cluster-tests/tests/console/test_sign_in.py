@@ -1,0 +1,60 @@
+"""With authentication, the console has exactly the permissions of the user who signs in."""
+
+import pytest
+from playwright.sync_api import expect
+
+from squorum_tests.browser.console import queue_route
+from squorum_tests.sqs import client
+from squorum_tests.sqs.access_keys import ROOT, AccessKey
+from squorum_tests.sqs.identities import new_user
+from squorum_tests.sqs.policies import allow
+
+pytestmark = [pytest.mark.xdist_group("console"), pytest.mark.parametrize("mode", ["secured"])]
+STORED = "JSON.stringify([{ ...sessionStorage }, { ...localStorage }, document.cookie])"
+
+
+def test_a_user_with_few_permissions(scene, open_console):
+    orders = scene.queue("orders", "private")
+    scene.queue("payroll")
+    iam = client.of_service("iam", scene.node.endpoint, ROOT)
+    key = new_user(iam, "viewer", allow("squorum:GetStatus", orders.arn))
+    console = open_console(scene.node)
+    console.open("queues")
+    console.sign_in(AccessKey(key.id, "x" * 40))
+    expect(console.main.get_by_role("alert")).to_contain_text("secret access key is not correct")
+    assert console.serious_violations() == []
+    console.sign_in(key)
+    expect(console.page.get_by_role("banner")).to_contain_text("viewer")
+    expect(console.rows("Queues")).to_have_count(1)
+
+    console.link("orders").click()
+    console.button("Purge").click()
+    console.submit("Purge queue", confirm="orders")
+    expect(console.dialog.get_by_role("alert")).to_contain_text("not authorized")
+    console.save("Cancel")
+    for route in (queue_route("orders", "messages"), queue_route("payroll"), "topics", "cluster"):
+        console.open(route)
+        console.page.reload()
+        expect(console.main).to_contain_text("Permission denied")
+        expect(console.main).not_to_contain_text("private")
+    assert orders.counters() == (1, 0, 0)
+
+    sent = [(it.url, it.headers, it.post_data) for it in console.requests]
+    assert key.secret not in repr(sent) + console.page.evaluate(STORED)
+    console.page.get_by_role("button", name="Sign out").click()
+    expect(console.heading("Sign in to Squorum")).to_be_visible()
+    assert "sessionToken" not in console.page.evaluate(STORED)
+
+
+@pytest.mark.long("needs a browser for a rare case")
+def test_a_deleted_user_is_signed_out(scene, open_console):
+    iam = client.of_service("iam", scene.node.endpoint, ROOT)
+    key = new_user(iam, "leaver", allow("squorum:GetStatus"))
+    console = open_console(scene.node)
+    console.open()
+    console.sign_in(key)
+    expect(console.region("Health")).to_contain_text("The only node is up")
+    iam.delete_access_key(UserName="leaver", AccessKeyId=key.id)
+    iam.delete_user_policy(UserName="leaver", PolicyName="own")
+    iam.delete_user(UserName="leaver")
+    expect(console.heading("Sign in to Squorum")).to_be_visible()
