@@ -29,7 +29,7 @@ function NextStep({ diagnosis, resource, isOwnPage }: Props) {
   );
   if (queue.service === "sns") return isOwnPage ? null : link(topicHref(queue), "View the subscription");
   const { problem, group_id: group, message_id: id } = diagnosis;
-  if (group || id) {
+  if ((group || id) && problem !== "hung-consumer") {
     return (
       <>
         {group && isFifo(queue) && link(queueHref(queue, "messages", { group }), "View the group")}
