@@ -187,7 +187,7 @@ def test_load_more_stop_a_search_and_export_all_matches(console, scene):
     expect(console.main).to_contain_text("No match so far")
 
     console.button("Clear filters").click()
-    console.button("Select all matches").click()
+    console.button("Select all messages").click()
     console.button("Export").click()
     with console.page.expect_download() as download:
         console.save("Export 120 messages")

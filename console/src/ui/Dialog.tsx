@@ -85,19 +85,28 @@ interface FormProps {
   confirmName?: string;
   /** The dialog closes when this succeeds, unless it returns "stay". */
   onSubmit: () => Promise<unknown>;
+  isDisabled?: boolean;
   cancel?: string;
   extra?: ComponentChildren;
   children: ComponentChildren;
 }
 
-export function DialogForm({ submit, confirmName, onSubmit, cancel = "Cancel", extra, children }: FormProps) {
+export function DialogForm({
+  submit,
+  confirmName,
+  isDisabled,
+  onSubmit,
+  cancel = "Cancel",
+  extra,
+  children,
+}: FormProps) {
   const [typed, setTyped] = useState("");
   const [isBusy, setBusy] = useState(false);
   const [error, setError] = useState<unknown>();
-  const isConfirmed = confirmName === undefined || typed.trim() === confirmName;
+  const canSubmit = !isDisabled && (confirmName === undefined || typed.trim() === confirmName);
   const run = async (event: Event) => {
     event.preventDefault();
-    if (isBusy || !isConfirmed) return;
+    if (isBusy || !canSubmit) return;
     const dialog = current.value;
     setBusy(true);
     setError(undefined);
@@ -121,7 +130,7 @@ export function DialogForm({ submit, confirmName, onSubmit, cancel = "Cancel", e
         <ErrorNotice error={error} />
         {extra}
         <Button onClick={closeDialog}>{cancel}</Button>
-        <Button isSubmit kind={confirmName === undefined ? "primary" : "destructive"} disabled={!isConfirmed}>
+        <Button isSubmit kind={confirmName === undefined ? "primary" : "destructive"} disabled={!canSubmit}>
           {submit}
         </Button>
       </div>

@@ -1,9 +1,12 @@
+import { restoreLineEndings } from "../lib/text";
 import { Button } from "./Button";
 
 export interface Row {
   name: string;
   value: string;
   type?: string;
+  /** Keeps the textarea, and thus the focus, after the user has removed the last line break. */
+  isMultiline?: boolean;
 }
 
 /** Returns the rows that are not blank. Throws if a name occurs twice. */
@@ -24,7 +27,7 @@ interface Props<T> {
 
 /** Edits tags or message attributes. A value that the user does not touch is preserved exactly. */
 export function RowsEditor<T extends Row>({ noun, limit, rows, blank, onChange }: Props<T>) {
-  const bind = (row: T, index: number, part: keyof Row) => ({
+  const bind = (row: T, index: number, part: "name" | "type" | "value") => ({
     "aria-label": `${noun} ${index + 1} ${part}`,
     value: row[part],
     onInput: (event: { currentTarget: { value: string } }) =>
@@ -43,12 +46,24 @@ export function RowsEditor<T extends Row>({ noun, limit, rows, blank, onChange }
               ))}
             </select>
           )}
-          <input
-            type="text"
-            placeholder={row.type?.startsWith("Binary") ? "Base64" : "Value"}
-            spellcheck={false}
-            {...bind(row, index, "value")}
-          />
+          {row.isMultiline || /[\r\n]/.test(row.value) ? (
+            <textarea
+              rows={3}
+              spellcheck={false}
+              {...bind(row, index, "value")}
+              onInput={(event) => {
+                const value = restoreLineEndings(row.value, event.currentTarget.value);
+                onChange(rows.with(index, { ...row, value, isMultiline: true }));
+              }}
+            />
+          ) : (
+            <input
+              type="text"
+              placeholder={row.type?.startsWith("Binary") ? "Base64" : "Value"}
+              spellcheck={false}
+              {...bind(row, index, "value")}
+            />
+          )}
           <Button
             icon="close"
             kind="quiet"

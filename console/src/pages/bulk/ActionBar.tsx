@@ -1,6 +1,7 @@
 import { count } from "../../lib/format";
 import { Button } from "../../ui/Button";
 import { openDialog } from "../../ui/Dialog";
+import { isFiltered } from "../messages/filter";
 import { reloadMessages } from "../messages/useSearch";
 import { type BulkAction, BulkDialog } from "./BulkDialog";
 import { DeleteForm, ExportForm, exportMessages, RedriveForm, ReleaseForm } from "./forms";
@@ -9,12 +10,15 @@ import type { Target } from "./target";
 
 interface Props {
   target: Target;
+  /** Whether the search form differs from the filter of the listed messages. */
+  isUnapplied: boolean;
   canSelectAll: boolean;
   onSelectAll: () => void;
 }
 
-export function ActionBar({ target, canSelectAll, onSelectAll }: Props) {
+export function ActionBar({ target, isUnapplied, canSelectAll, onSelectAll }: Props) {
   const { queue, messages } = target;
+  const noun = isFiltered(target.filter) ? "matches" : "messages";
   const disabled = messages?.length === 0;
   const open = (action: BulkAction) => () => openDialog(<BulkDialog target={target} action={action} />);
   const onExport = messages
@@ -26,12 +30,13 @@ export function ActionBar({ target, canSelectAll, onSelectAll }: Props) {
         {disabled ? (
           <span class="muted">Browsing does not receive messages.</span>
         ) : (
-          <b>{messages ? `${count(messages.length)} selected` : "All matches selected"}</b>
+          <b>{messages ? `${count(messages.length)} selected` : `All ${noun} selected`}</b>
         )}
       </span>
-      {canSelectAll && (
+      {isUnapplied && <span>Press Search to apply the changed filter.</span>}
+      {canSelectAll && !isUnapplied && (
         <button type="button" class="link" onClick={onSelectAll}>
-          Select all matches
+          Select all {noun}
         </button>
       )}
       <div class="actions end">

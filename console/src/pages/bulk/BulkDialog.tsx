@@ -7,10 +7,11 @@ import type { Resource } from "../../lib/resource";
 import { Button } from "../../ui/Button";
 import { closeDialog, Dialog, ErrorNotice } from "../../ui/Dialog";
 import { Facts, Notice } from "../../ui/parts";
-import { describe } from "../messages/filter";
+import { describe, isFiltered } from "../messages/filter";
 import { Named } from "../queue/destructive";
 import { JobProgress } from "./JobProgress";
 import type { Job } from "./jobs";
+import type { Plan } from "./tally";
 import { collect, type Matches, type Target } from "./target";
 
 export interface FormProps {
@@ -19,7 +20,7 @@ export interface FormProps {
   /** States the queue, the filter and the count. Every form must show it. */
   scope: ComponentChildren;
   /** Replaces the form with the job's progress. */
-  start: (job: Job, verb: string) => "stay";
+  start: (job: Job, verb: string, plan?: Partial<Plan>) => "stay";
 }
 
 export interface BulkAction {
@@ -55,8 +56,8 @@ function Collecting({
         <progress aria-label="Search progress" max={Math.max(1, target.depth, scanned)} value={scanned} />
         <p role="status">
           {isEmpty
-            ? "No message matches any longer."
-            : `Found ${plural(found, "match", "matches")} among ${count(scanned)} messages. Nothing has been changed yet.`}
+            ? "No messages were found."
+            : `Found ${plural(found, "message")} after scanning ${count(scanned)}. Nothing has been changed yet.`}
         </p>
         <ErrorNotice error={error} />
       </div>
@@ -67,14 +68,21 @@ function Collecting({
   );
 }
 
+function extent(target: Target, total: number, isTruncated?: boolean): string {
+  if (target.messages) return `${count(total)} selected`;
+  if (isFiltered(target.filter)) return `${count(total)} matching`;
+  if (total === 1) return "the only message in the queue";
+  return `${isTruncated ? "the first" : "all"} ${count(total)} messages in the queue`;
+}
+
 export function BulkDialog({ target, action }: { target: Target; action: BulkAction }) {
   const [matches, setMatches] = useState<Matches | null>(
     target.messages && { messages: target.messages, isTruncated: false },
   );
-  const [running, setRunning] = useState<{ job: Job; verb: string }>();
+  const [running, setRunning] = useState<{ job: Job; plan: Plan }>();
   const total = matches?.messages.length ?? 0;
-  const start = (job: Job, verb: string) => {
-    setRunning({ job, verb });
+  const start = (job: Job, verb: string, plan?: Partial<Plan>) => {
+    setRunning({ job, plan: { verb, total, ...plan } });
     return "stay" as const;
   };
   const scope = (
@@ -84,13 +92,13 @@ export function BulkDialog({ target, action }: { target: Target; action: BulkAct
           items={[
             ["Queue", <Named key="queue" resource={target.queue} />],
             ["Filter", describe(target.filter)],
-            ["Messages", `${count(total)} ${target.messages ? "selected" : "matching"}`],
+            ["Messages", extent(target, total, matches?.isTruncated)],
           ]}
         />
       </div>
       {matches?.isTruncated && (
         <Notice tone="warning">
-          One action can handle only the first {count(total)} matches. The queue may contain more.
+          One action can handle only the first {count(total)} messages. The queue may contain more.
         </Notice>
       )}
     </>
@@ -98,7 +106,7 @@ export function BulkDialog({ target, action }: { target: Target; action: BulkAct
   return (
     <Dialog title={action.title} isWide={action.isWide && !running}>
       {running ? (
-        <JobProgress {...running} total={total} />
+        <JobProgress {...running} />
       ) : matches ? (
         <action.Form queue={target.queue} messages={matches.messages} scope={scope} start={start} />
       ) : (

@@ -7,33 +7,15 @@ import { Notice } from "../../ui/parts";
 import { Prose } from "../../ui/Text";
 import { reloadMessages } from "../messages/useSearch";
 import type { Job } from "./jobs";
-
-const REASONS_MAX = 10;
-
-interface Props {
-  job: Job;
-  total: number /** The verb in the past tense. */;
-  verb: string;
-}
+import { EMPTY_TALLY, type Plan, record, summarize } from "./tally";
 
 /** Runs a job and shows its progress. Closing the dialog stops the job. */
-export function JobProgress({ job, total, verb }: Props) {
+export function JobProgress({ job, plan }: { job: Job; plan: Plan }) {
   const controller = useMemo(() => new AbortController(), []);
-  const [tally, setTally] = useState({ done: 0, handled: 0, reasons: new Map<string, number>() });
+  const [tally, setTally] = useState(EMPTY_TALLY);
   const [end, setEnd] = useState<{ error?: unknown }>();
   useEffect(() => {
-    const report = (problem: string | null) =>
-      setTally(({ done, handled, reasons }) => {
-        if (problem === null) return { done: done + 1, handled: handled + 1, reasons };
-        const reason =
-          reasons.has(problem) || reasons.size < REASONS_MAX ? problem : "There were other reasons.";
-        return {
-          done,
-          handled: handled + 1,
-          reasons: new Map(reasons).set(reason, (reasons.get(reason) ?? 0) + 1),
-        };
-      });
-    job(controller.signal, report)
+    job(controller.signal, (...result) => setTally((previous) => record(previous, ...result)))
       .then(
         () => setEnd({}),
         (error) => setEnd({ error }),
@@ -45,7 +27,7 @@ export function JobProgress({ job, total, verb }: Props) {
     return () => controller.abort();
   }, [job, controller]);
   const { done, handled, reasons } = tally;
-  const summary = `${verb} ${done === total ? "" : `${count(done)} of `}${plural(total, "message")}.`;
+  const { total } = plan;
   return (
     <>
       <div class="dialog-body">
@@ -53,8 +35,11 @@ export function JobProgress({ job, total, verb }: Props) {
         <div role="status">
           {end ? (
             <Notice tone={done === total ? "good" : "warning"}>
-              {summary}
-              {handled < total && controller.signal.aborted && " The action was cancelled."}
+              {summarize(plan, tally)}
+              {handled < total &&
+                (controller.signal.aborted
+                  ? " The action was cancelled."
+                  : " The action stopped at the first failure.")}
             </Notice>
           ) : (
             <p>
@@ -64,9 +49,15 @@ export function JobProgress({ job, total, verb }: Props) {
         </div>
         {reasons.size > 0 && (
           <ul>
-            {[...reasons].map(([reason, times]) => (
+            {[...reasons].map(([reason, { times, ids }]) => (
               <li key={reason}>
                 <b>{plural(times, "message")}:</b> <Prose value={reason} />
+                {ids.length > 0 && (
+                  <small class="below mono">
+                    {ids.join(", ")}
+                    {times > ids.length && ` and ${count(times - ids.length)} more`}
+                  </small>
+                )}
               </li>
             ))}
           </ul>

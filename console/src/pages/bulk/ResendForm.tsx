@@ -9,14 +9,14 @@ import { DraftFields } from "../messages/DraftFields";
 import { attributesOf, type Draft, draftOf, EMPTY_DRAFT } from "../messages/draft";
 import { QueueField } from "../queues/QueueField";
 import type { FormProps } from "./BulkDialog";
-import { resendJob } from "./jobs";
+import { resendJob } from "./resend";
 
 /** One message is edited directly. Several are edited by replacing text in their bodies. */
 export function ResendForm({ queue, messages, scope, start }: FormProps) {
   const single = messages.length === 1 && messages[0]?.Body != null ? messages[0] : undefined;
   const [draft, setDraft] = useState(() => (single ? draftOf(single) : EMPTY_DRAFT));
   const [values, bind] = useForm({ find: "", replacement: "", destination: "", deletesOriginals: false });
-  const { find, replacement } = values;
+  const { find, replacement, deletesOriginals } = values;
   const affected = useMemo(
     () => (find ? messages.filter((message) => message.Body?.includes(find)).length : 0),
     [messages, find],
@@ -38,7 +38,7 @@ export function ResendForm({ queue, messages, scope, start }: FormProps) {
       draft: edit(original),
       destination: destinationOf(original),
     }));
-    return start(resendJob(queue, copies, values.deletesOriginals), "Resent");
+    return start(resendJob(queue, copies, deletesOriginals), "Resent", { deletesOriginals });
   };
   const defaults = useMemo(
     () => [
@@ -54,7 +54,7 @@ export function ResendForm({ queue, messages, scope, start }: FormProps) {
   return (
     <DialogForm
       submit={`Resend ${plural(messages.length, "message")}`}
-      confirmName={values.deletesOriginals ? queue.name : undefined}
+      confirmName={deletesOriginals ? queue.name : undefined}
       onSubmit={submit}
     >
       {scope}
@@ -62,6 +62,7 @@ export function ResendForm({ queue, messages, scope, start }: FormProps) {
         <DraftFields
           draft={draft}
           isFifo={isFifo(destinationOf(single))}
+          isCopy
           bodyHint={
             isUnchanged
               ? "The body is unchanged, so it is resent byte for byte."

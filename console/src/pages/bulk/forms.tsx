@@ -6,6 +6,7 @@ import { plural } from "../../lib/format";
 import { arnOf, isFifo, type Resource, resolveQueue } from "../../lib/resource";
 import { DialogForm } from "../../ui/Dialog";
 import { Check } from "../../ui/form";
+import { Notice } from "../../ui/parts";
 import { notify } from "../../ui/Toasts";
 import { QueueField } from "../queues/QueueField";
 import type { FormProps } from "./BulkDialog";
@@ -47,16 +48,25 @@ export function DeleteForm({ queue, messages, scope, start }: FormProps) {
 }
 
 export function ReleaseForm({ queue, messages, scope, start }: FormProps) {
+  const held = messages.filter((message) => message.State === "in-flight");
+  const others = messages.length - held.length;
   return (
     <DialogForm
-      submit={`Release ${plural(messages.length, "message")}`}
-      onSubmit={async () => start(actionJob(queue, "release", messages, {}), "Released")}
+      submit={`Release ${plural(held.length, "message")}`}
+      isDisabled={held.length === 0}
+      onSubmit={async () => start(actionJob(queue, "release", held, {}), "Released", { total: held.length })}
     >
       <p>
         Messages in flight become visible at once, so another consumer can receive them. If a consumer is
         still working on one, it may be processed twice.
       </p>
       {scope}
+      {others > 0 && (
+        <Notice tone="info">
+          {plural(others, "message was", "messages were")} not in flight when listed and will be left
+          unchanged.
+        </Notice>
+      )}
     </DialogForm>
   );
 }

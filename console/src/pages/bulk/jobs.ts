@@ -1,15 +1,19 @@
 // Carries out an action on a list of messages, one request at a time.
 import { admin, type MessageAction } from "../../api/admin";
-import { onQueue } from "../../api/aws";
 import type { Message, MessageResult } from "../../api/types";
-import { isFifo, type Resource } from "../../lib/resource";
+import type { Resource } from "../../lib/resource";
 import { ATTEMPTS_MAX, pause, retrying } from "../../lib/retry";
-import { type Draft, sendInput } from "../messages/draft";
 
 const POSITIONS_MAX = 100;
 
 /** Records the result for one message: null if it succeeded, or else a sentence that says why not. */
-export type Report = (problem: string | null) => void;
+export type Report = (problem: string | null, details?: Details) => void;
+interface Details {
+  /** The ID by which the message is named next to the problem. */
+  id?: string;
+  /** Whether the copy was sent, so that the problem concerns only the deletion of the original. */
+  isSent?: boolean;
+}
 /** A job stops between requests when the signal is aborted, so that its count stays accurate. */
 export type Job = (signal: AbortSignal, report: Report) => Promise<void>;
 
@@ -19,7 +23,7 @@ interface Options {
 }
 
 /** Positions identify messages for ever, so repeating a request cannot act on a message twice. */
-async function actOnBatch(
+export async function actOnBatch(
   queue: Resource,
   action: MessageAction,
   batch: Message[],
@@ -51,48 +55,6 @@ export function actionJob(
   return async (signal, report) => {
     for (let start = 0; start < messages.length && !signal.aborted; start += POSITIONS_MAX) {
       await actOnBatch(queue, action, messages.slice(start, start + POSITIONS_MAX), options, signal, report);
-    }
-  };
-}
-
-export interface Copy {
-  original: Message;
-  draft: Draft;
-  destination: Resource;
-}
-
-/** An original is deleted only after its copy has been sent. A failed send is not repeated, and it ends the job. */
-export function resendJob(queue: Resource, copies: Copy[], deletesOriginals: boolean): Job {
-  return async (signal, report) => {
-    for (const { original, draft, destination } of copies) {
-      if (signal.aborted) return;
-      if (original.Body == null) {
-        report("The body is not valid UTF-8, so it cannot be sent through the SQS API.");
-        continue;
-      }
-      const trace = original.Attributes.AWSTraceHeader;
-      await onQueue(destination, "SendMessage", {
-        ...sendInput(draft, isFifo(destination)),
-        MessageSystemAttributes: trace
-          ? { AWSTraceHeader: { DataType: "String", StringValue: trace } }
-          : undefined,
-      });
-      const reportDeletion: Report = (problem) =>
-        report(problem && `The copy was sent, but the original was not deleted. ${problem}`);
-      if (!deletesOriginals) report(null);
-      else {
-        await actOnBatch(
-          queue,
-          "delete",
-          [original],
-          { include_in_flight: true },
-          signal,
-          reportDeletion,
-        ).catch((cause) => {
-          reportDeletion("The request failed.");
-          throw cause;
-        });
-      }
     }
   };
 }

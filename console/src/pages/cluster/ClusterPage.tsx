@@ -1,5 +1,5 @@
 import { now } from "../../api/clock";
-import type { ClusterStatus, GroupStatus } from "../../api/types";
+import type { ClusterStatus, GroupStatus, ReplicaStatus } from "../../api/types";
 import { capitalize, count, dateTime, NONE } from "../../lib/format";
 import type { Polled } from "../../lib/poll";
 import { Loaded, Panel } from "../../ui/Panel";
@@ -8,25 +8,39 @@ import { type Column, Table } from "../../ui/Table";
 import { Moment, Text } from "../../ui/Text";
 import { Health } from "./Health";
 import { Nodes } from "./Nodes";
+import { hasWorkingLeader, isUnreachable } from "./status";
 
 const RENEW_SOON_MS = 30 * 86_400_000;
 
 function Groups({ status }: { status: ClusterStatus }) {
   const nameOf = (id: string) => status.nodes.find((node) => node.id === id)?.name ?? id;
+  const problemOf = ({ node, lag_entries: lag }: ReplicaStatus) => {
+    if (isUnreachable(status, node)) return "unreachable";
+    return lag == null ? "unknown" : `${count(lag)} behind`;
+  };
   const lags = ({ replicas }: GroupStatus) => {
-    const behind = replicas.filter((replica) => replica.lag_entries !== 0 || !replica.is_voter);
+    const behind = replicas.filter(
+      (replica) => replica.lag_entries !== 0 || !replica.is_voter || isUnreachable(status, replica.node),
+    );
     if (behind.length === 0) return <span class="muted">Up to date</span>;
-    const describe = ({ node, is_voter, lag_entries: lag }: (typeof behind)[number]) =>
-      `${nameOf(node)}${is_voter ? "" : " (learner)"}: ${lag == null ? "unknown" : `${count(lag)} behind`}`;
+    const describe = (replica: ReplicaStatus) =>
+      `${nameOf(replica.node)}${replica.is_voter ? "" : " (learner)"}: ${problemOf(replica)}`;
     return <Text value={behind.map(describe).join(", ")} />;
+  };
+  const leaderOf = (group: GroupStatus) => {
+    const { leader } = group;
+    if (!leader) return <Badge tone="critical">no leader</Badge>;
+    const name = <Text value={nameOf(leader)} />;
+    if (hasWorkingLeader(status, group)) return name;
+    return (
+      <Badge tone="critical">
+        {name}&nbsp;{isUnreachable(status, leader) ? "is unreachable" : "has no quorum"}
+      </Badge>
+    );
   };
   const columns: Column<GroupStatus>[] = [
     { title: "Group", class: "nowrap", cell: (group) => <b>{group.name}</b> },
-    {
-      title: "Leader",
-      cell: (group) =>
-        group.leader ? <Text value={nameOf(group.leader)} /> : <Badge tone="critical">no leader</Badge>,
-    },
+    { title: "Leader", cell: leaderOf },
     { title: "Term", class: "number wide", cell: (group) => count(group.term) },
     { title: "Replicas", class: "half", cell: lags },
   ];

@@ -1,10 +1,11 @@
-import type { ClusterHealth, ClusterStatus } from "../../api/types";
+import type { ClusterHealth, ClusterStatus, Finding } from "../../api/types";
 import { capitalize, count, plural, sentence } from "../../lib/format";
 import type { Polled } from "../../lib/poll";
 import { Icon } from "../../ui/Icon";
 import { Stale } from "../../ui/Panel";
 import { Notice, type Tone } from "../../ui/parts";
 import { Prose } from "../../ui/Text";
+import { hasWorkingLeader, mergeFindings } from "./status";
 
 export const HEALTH_TONES: Record<ClusterHealth, Tone> = {
   healthy: "good",
@@ -12,16 +13,45 @@ export const HEALTH_TONES: Record<ClusterHealth, Tone> = {
   unavailable: "critical",
 };
 
-function summary({ nodes, groups }: ClusterStatus): string {
+function summary(status: ClusterStatus): string {
+  const { nodes, groups } = status;
   if (nodes.length === 0) return "This node has not joined its cluster yet.";
   if (nodes.length === 1 && groups.every((group) => group.leader))
     return "The only node is up, and every shard has a leader.";
   const alive = nodes.filter((node) => node.state === "alive").length;
-  const leaderless = groups.filter((group) => !group.leader).length;
+  const leaderless = groups.filter((group) => !hasWorkingLeader(status, group)).length;
   const leaders = leaderless
-    ? `${plural(leaderless, "Raft group has", "Raft groups have")} no leader`
+    ? `${plural(leaderless, "Raft group has", "Raft groups have")} no working leader`
     : "every shard has a leader";
   return `${count(alive)} of ${plural(nodes.length, "node")} ${alive === 1 ? "is" : "are"} up, and ${leaders}.`;
+}
+
+/** Shows related findings as one entry, in which each next step appears once. */
+function Findings({ findings }: { findings: Finding[] }) {
+  const tone =
+    (["critical", "warning"] as const).find((level) => findings.some(({ severity }) => severity === level)) ??
+    "info";
+  const steps = new Set(findings.map((finding) => finding.next_step));
+  return (
+    <li class={`problem ${tone}`}>
+      <Icon name={tone} />
+      <div>
+        {findings.map(({ what, why }) => (
+          <p key={what}>
+            <strong>
+              <Prose value={sentence(what)} />
+            </strong>{" "}
+            <Prose value={sentence(why)} />
+          </p>
+        ))}
+        {[...steps].map((step) => (
+          <p key={step} class="muted">
+            <b>Next step:</b> <Prose value={sentence(step)} />
+          </p>
+        ))}
+      </div>
+    </li>
+  );
 }
 
 /** The verdict of `squorum status` and its findings. Mere notices appear only with `hasNotices`. */
@@ -55,21 +85,8 @@ export function Health({ status, hasNotices }: { status: Polled<ClusterStatus>; 
       </div>
       {findings.length > 0 && (
         <ul>
-          {findings.map((finding) => (
-            <li key={finding.code + finding.what} class={`problem ${finding.severity}`}>
-              <Icon name={finding.severity as Tone} />
-              <div>
-                <h3>
-                  <Prose value={sentence(finding.what)} />
-                </h3>
-                <p>
-                  <Prose value={sentence(finding.why)} />
-                </p>
-                <p class="muted">
-                  <b>Next step:</b> <Prose value={sentence(finding.next_step)} />
-                </p>
-              </div>
-            </li>
+          {mergeFindings(findings).map((group) => (
+            <Findings key={`${group[0]?.code} ${group[0]?.what}`} findings={group} />
           ))}
         </ul>
       )}

@@ -3,6 +3,7 @@ import { bytes, capitalize, count, duration, NONE } from "../../lib/format";
 import { Badge, Count } from "../../ui/parts";
 import { type Column, Table } from "../../ui/Table";
 import { Text } from "../../ui/Text";
+import { hasWorkingLeader } from "./status";
 
 function Disk({ node }: { node: NodeStatus }) {
   const { disk_free_bytes: free, disk_total_bytes: total } = node;
@@ -47,8 +48,9 @@ export function Nodes({ status }: { status: ClusterStatus }) {
         replica.node === node.id && replica.lag_entries != null ? [replica.lag_entries] : [],
       ),
     );
-    return lags.length ? <Count value={Math.max(...lags)} /> : NONE;
+    return lags.length && node.state === "alive" ? <Count value={Math.max(...lags)} /> : NONE;
   };
+  const working = status.groups.filter((group) => hasWorkingLeader(status, group));
   const columns: Column<NodeStatus>[] = [
     {
       title: "Node",
@@ -73,7 +75,11 @@ export function Nodes({ status }: { status: ClusterStatus }) {
       ),
     },
     { title: "Version", class: "wide", cell: (node) => <Text value={node.version ?? NONE} /> },
-    { title: "Leads", class: "number wide", cell: (node) => <Count value={node.leader_count} /> },
+    {
+      title: "Leads",
+      class: "number wide",
+      cell: (node) => <Count value={working.filter((group) => group.leader === node.id).length} />,
+    },
     { title: "Largest lag", class: "number wide", cell: lag },
     {
       title: "Clock offset",

@@ -5,11 +5,13 @@ import type { Draft } from "./draft";
 interface Props {
   draft: Draft;
   isFifo: boolean;
+  /** A copy always gets a new deduplication ID, so the user cannot enter one. */
+  isCopy?: boolean;
   bodyHint?: string;
   onChange: (draft: Draft) => void;
 }
 
-export function DraftFields({ draft, isFifo, bodyHint, onChange }: Props) {
+export function DraftFields({ draft, isFifo, isCopy, bodyHint, onChange }: Props) {
   const bind = (name: "body" | "group" | "deduplicationId") => ({
     value: draft[name],
     onChange: (value: string) => onChange({ ...draft, [name]: value }),
@@ -20,7 +22,14 @@ export function DraftFields({ draft, isFifo, bodyHint, onChange }: Props) {
       {isFifo && (
         <div class="fields">
           <Field label="Group ID" required {...bind("group")} />
-          <Field label="Deduplication ID" placeholder="Random" {...bind("deduplicationId")} />
+          {!isCopy && (
+            <Field
+              label="Deduplication ID"
+              placeholder="Random"
+              hint="A message is discarded if its ID was used in the last five minutes."
+              {...bind("deduplicationId")}
+            />
+          )}
         </div>
       )}
       <RowsEditor

@@ -2,19 +2,21 @@ import { useEffect, useState } from "preact/hooks";
 import type { QueueSummary } from "../../api/types";
 import { compact } from "../../lib/format";
 import { Button } from "../../ui/Button";
-import { Field, Segments, useForm } from "../../ui/form";
+import { Field, Segments, type useForm } from "../../ui/form";
 import { Icon } from "../../ui/Icon";
 import { criteria, type Filter, filterOf } from "./filter";
 
 interface Props {
   filter: Filter;
+  /** What the user has typed, which becomes the filter when it is submitted. */
+  form: ReturnType<typeof useForm<Filter>>;
   summary?: QueueSummary;
   onSearch: (filter: Filter) => void;
 }
 
 /** A search scans the queue, so it starts only when the user submits it. */
-export function Filters({ filter, summary, onSearch }: Props) {
-  const [draft, bind, setDraft] = useForm(filter);
+export function Filters({ filter, form, summary, onSearch }: Props) {
+  const [draft, bind, setDraft] = form;
   const [isExpanded, setExpanded] = useState(false);
   const key = JSON.stringify(filter);
   // The key identifies the filter.

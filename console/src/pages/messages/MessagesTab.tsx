@@ -6,13 +6,14 @@ import type { Resource } from "../../lib/resource";
 import { type Params, queueHref } from "../../lib/routes";
 import { Button } from "../../ui/Button";
 import { ErrorNotice } from "../../ui/Dialog";
+import { useForm } from "../../ui/form";
 import { Failure, Skeleton } from "../../ui/Panel";
 import { Empty, Notice } from "../../ui/parts";
 import { Text } from "../../ui/Text";
 import { ActionBar } from "../bulk/ActionBar";
 import { depthOf } from "../queue/destructive";
 import { Filters } from "./Filters";
-import { criteria, type Filter, filterOf, paramsOf } from "./filter";
+import { criteria, type Filter, filterOf, isSameFilter, paramsOf } from "./filter";
 import { MessageTable } from "./MessageTable";
 import { LISTED_MAX, reloadMessages, type Search, useSearch } from "./useSearch";
 
@@ -85,14 +86,16 @@ export function MessagesTab({
 }) {
   const filter = filterOf(params);
   const { search, key, stop, more } = useSearch(queue, filter);
+  const form = useForm(filter);
+  const isUnapplied = !isSameFilter(form[0], filter);
   // A selection belongs to one search, so that it can never include a message that is not listed.
   const [selection, setSelection] = useState({ key, messages: NOTHING, isAll: false });
-  const { messages: chosen, isAll } = selection.key === key ? selection : { messages: NOTHING, isAll: false };
+  // "All matches" would be ambiguous while the form shows a filter that has not been applied.
+  const isValid = selection.key === key && !(selection.isAll && isUnapplied);
+  const { messages: chosen, isAll } = isValid ? selection : { messages: NOTHING, isAll: false };
   const selected = isAll ? new Set(search.messages) : chosen;
   const onSearch = (next: Filter) =>
-    JSON.stringify(next) === JSON.stringify(filter)
-      ? reloadMessages()
-      : navigate(queueHref(queue, "messages", paramsOf(next)));
+    isSameFilter(next, filter) ? reloadMessages() : navigate(queueHref(queue, "messages", paramsOf(next)));
   const depth = summary ? depthOf(summary) : 0;
   const hasRows = search.messages.length > 0;
   const [unreadable] = search.unreadable;
@@ -105,7 +108,7 @@ export function MessagesTab({
         </Notice>
       )}
       <div class="panel">
-        <Filters filter={filter} summary={summary} onSearch={onSearch} />
+        <Filters filter={filter} form={form} summary={summary} onSearch={onSearch} />
         <ActionBar
           target={{
             queue,
@@ -113,6 +116,7 @@ export function MessagesTab({
             depth,
             messages: isAll ? null : search.messages.filter((message) => selected.has(message)),
           }}
+          isUnapplied={isUnapplied}
           canSelectAll={hasRows && !isAll && (!search.isComplete || selected.size < search.messages.length)}
           onSelectAll={() => setSelection({ key, messages: NOTHING, isAll: true })}
         />

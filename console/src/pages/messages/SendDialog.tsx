@@ -5,7 +5,7 @@ import { FormDialog } from "../../ui/Dialog";
 import { Field } from "../../ui/form";
 import { notify } from "../../ui/Toasts";
 import { DraftFields } from "./DraftFields";
-import { EMPTY_DRAFT, sendInput } from "./draft";
+import { EMPTY_DRAFT, MAYBE_DUPLICATE, sendInput } from "./draft";
 import { reloadMessages } from "./useSearch";
 
 export function SendDialog({ queue }: { queue: Resource }) {
@@ -14,7 +14,7 @@ export function SendDialog({ queue }: { queue: Resource }) {
   const send = async () => {
     const input = { ...sendInput(draft, isFifo(queue)), DelaySeconds: delay ? Number(delay) : undefined };
     const { MessageId } = await onQueue<{ MessageId: string }>(queue, "SendMessage", input);
-    notify(`Sent the message ${MessageId}.`);
+    notify(draft.deduplicationId ? MAYBE_DUPLICATE : `Sent the message ${MessageId}.`);
     reloadMessages();
   };
   return (

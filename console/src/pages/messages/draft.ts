@@ -2,7 +2,7 @@
 import type { Message, MessageAttribute } from "../../api/types";
 import { type Row, uniqueRows } from "../../ui/RowsEditor";
 
-export type AttributeRow = Required<Row>;
+export type AttributeRow = Row & { type: string };
 export interface Draft {
   body: string;
   attributes: AttributeRow[];
@@ -11,6 +11,10 @@ export interface Draft {
 }
 
 export const EMPTY_DRAFT: Draft = { body: "", attributes: [], group: "", deduplicationId: "" };
+
+/** The response to a send does not reveal whether the message was discarded as a duplicate. */
+export const MAYBE_DUPLICATE =
+  "The request was accepted, but the message was discarded if its deduplication ID had been used in the last five minutes.";
 
 export function draftOf(message: Message): Draft {
   const attributes = Object.entries(message.MessageAttributes ?? {}).map(([name, attribute]) => ({

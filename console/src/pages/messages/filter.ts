@@ -50,6 +50,14 @@ export function criteria({ body, id, group, attribute, value }: Filter): string[
   ].filter(Boolean);
 }
 
+export function isFiltered(filter: Filter): boolean {
+  return filter.state !== "all" || criteria(filter).length > 0;
+}
+
+export function isSameFilter(a: Filter, b: Filter): boolean {
+  return JSON.stringify(a) === JSON.stringify(b);
+}
+
 export function describe(filter: Filter): string {
   const parts = [
     ...(filter.state === "all" ? [] : [`state is ${filter.state.replace("-", " ")}`]),

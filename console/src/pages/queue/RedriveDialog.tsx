@@ -11,10 +11,11 @@ import { closeDialog, Dialog, DialogForm, ErrorNotice } from "../../ui/Dialog";
 import { Field, useForm } from "../../ui/form";
 import { Failure, Skeleton } from "../../ui/Panel";
 import { Notice } from "../../ui/parts";
-import { Text } from "../../ui/Text";
+import { Prose } from "../../ui/Text";
 import { reloadMessages } from "../messages/useSearch";
 import { QueueField } from "../queues/QueueField";
 import { Named } from "./destructive";
+import { explainMoveFailure } from "./moveFailure";
 
 interface MoveTask {
   Status: "RUNNING" | "COMPLETED" | "CANCELLING" | "CANCELLED" | "FAILED";
@@ -63,7 +64,8 @@ function TaskProgress({ queue }: { queue: Resource }) {
           )}
           {task?.Status === "FAILED" && (
             <Notice tone="critical">
-              The redrive failed after {plural(moved, "message")}: <Text value={task.FailureReason ?? ""} />
+              The redrive failed after {plural(moved, "message")}.{" "}
+              <Prose value={explainMoveFailure(task.FailureReason)} />
             </Notice>
           )}
           {!hasEnded && (

@@ -7,6 +7,7 @@ import { Check, Field, useForm } from "../../ui/form";
 import { Empty } from "../../ui/parts";
 import { notify } from "../../ui/Toasts";
 import { NUMERIC_ATTRIBUTES, redrivePolicy } from "../settings/attributes";
+import { refuseExisting } from "./existing";
 import { useScopeFields, withFifoSuffix } from "./scope";
 
 function CreateQueueDialog() {
@@ -28,6 +29,7 @@ function CreateQueueDialog() {
       RedrivePolicy: redrivePolicy(values.deadLetterQueue, values.receives, queue),
     };
     const Attributes = Object.fromEntries(Object.entries(attributes).filter(([, value]) => value));
+    await refuseExisting("queue", queue.name, sqs(queue, "GetQueueUrl", { QueueName: queue.name }));
     await sqs(queue, "CreateQueue", { QueueName: queue.name, Attributes });
     notify(`The queue ${queue.name} is ready.`);
     navigate(queueHref(queue));

@@ -102,10 +102,18 @@ export function RedrivePolicyDialog({ queue, attributes }: Props) {
   );
 }
 
+function hasStatement(policy: string): boolean {
+  return [JSON.parse(policy)?.Statement ?? []].flat().length > 0;
+}
+
 export function DocumentDialog({ queue, attributes, name, label }: Props & { name: string; label: string }) {
   const [text, setText] = useState(() => formatJson(attributes[name] ?? ""));
   const submit = async () => {
     if (text.trim() && !isJson(text)) throw new Error("The policy is not valid JSON.");
+    if (name === "Policy" && text.trim() && !hasStatement(text))
+      throw new Error(
+        "The policy has no `Statement`, so it would have no effect. Add one, or leave the field empty to remove the policy.",
+      );
     await save(queue, { [name]: text.trim() });
   };
   return (

@@ -10,7 +10,7 @@ import { ErrorNotice, FormDialog } from "../../ui/Dialog";
 import { Field } from "../../ui/form";
 import { ArnLink, Badge, Notice } from "../../ui/parts";
 import { DraftFields } from "../messages/DraftFields";
-import { attributesOf, type Draft, EMPTY_DRAFT, groupingOf } from "../messages/draft";
+import { attributesOf, type Draft, EMPTY_DRAFT, groupingOf, MAYBE_DUPLICATE } from "../messages/draft";
 
 const MATCHES_SHOWN = 100;
 
@@ -94,7 +94,8 @@ export function PublishDialog({ topic }: { topic: Resource }) {
       <DraftFields draft={draft} isFifo={isFifo(topic)} onChange={edit} />
       <Field label="Subject" placeholder="None" value={subject} onChange={setSubject} />
       <div ref={result} class="stack tight" role="status">
-        {outcome?.messageId && (
+        {outcome?.messageId && draft.deduplicationId && <Notice tone="info">{MAYBE_DUPLICATE}</Notice>}
+        {outcome?.messageId && !draft.deduplicationId && (
           <Notice tone="good">
             Published the message <span class="mono">{outcome.messageId}</span>.
           </Notice>

@@ -4,7 +4,7 @@ import type { TopicSummary } from "../../api/types";
 import { count, plural } from "../../lib/format";
 import { navigate, replaceRoute } from "../../lib/navigation";
 import { FAST_MS, SLOW_MS, usePoll } from "../../lib/poll";
-import { parseArn, scopeLabel } from "../../lib/resource";
+import { arnOf, parseArn, scopeLabel } from "../../lib/resource";
 import { href, type Params, topicHref } from "../../lib/routes";
 import { Button } from "../../ui/Button";
 import { FormDialog, openDialog } from "../../ui/Dialog";
@@ -13,6 +13,7 @@ import { Loaded, Stale } from "../../ui/Panel";
 import { Badge, Count, Empty, PageHeader } from "../../ui/parts";
 import { type Column, Pager, Table } from "../../ui/Table";
 import { notify } from "../../ui/Toasts";
+import { refuseExisting } from "../queues/existing";
 import { useScopeFields, withFifoSuffix } from "../queues/scope";
 
 const PAGE_SIZE = 50;
@@ -24,6 +25,8 @@ function CreateTopicDialog() {
   const isFifo = values.isFifo || values.name.trim().endsWith(".fifo");
   const create = async () => {
     const topic = { ...readScope(), name: withFifoSuffix(values.name, isFifo) };
+    const lookup = sns(topic, "GetTopicAttributes", { TopicArn: arnOf("sns", topic) });
+    await refuseExisting("topic", topic.name, lookup);
     await sns(topic, "CreateTopic", {
       Name: topic.name,
       ...snsAttributes({ FifoTopic: isFifo ? "true" : "" }),
