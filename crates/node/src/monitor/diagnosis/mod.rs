@@ -42,11 +42,21 @@ pub(super) struct Evidence<'a> {
 
 /// Returns the problems of a queue, most serious first.
 pub(super) fn diagnose(evidence: &Evidence<'_>) -> Vec<Diagnosis> {
+    let blocked_group = evidence.blocked_group();
+    let poison_message = match (evidence.poison_message(), &blocked_group) {
+        // A message that blocks its group is reported only once.
+        (Some((Problem::PoisonMessage(one), _)), Some((Problem::BlockedGroup(other), _)))
+            if one == *other =>
+        {
+            None
+        }
+        (poison_message, _) => poison_message,
+    };
     let problems = [
         evidence.broken_redrive_policy(),
         evidence.failing_function(),
-        evidence.blocked_group(),
-        evidence.poison_message(),
+        blocked_group,
+        poison_message,
         evidence.hung_consumer(),
         evidence.expiring(),
         evidence.waiting(),

@@ -164,6 +164,10 @@ fn a_group_is_blocked_if_messages_wait_behind_a_failing_or_overdue_one() {
         Queue::new(4, 1, 9).holding(3, [8, 1], 4).problems(),
         ["BlockedGroup 8"]
     );
+    assert_eq!(
+        Queue::new(4, 1, 9).holding(66, [8, 1], 4).problems(),
+        ["BlockedGroup 8"]
+    );
     let mut queue = Queue::new(4, 1, 90).holding(1, [80, 80], 4);
     queue.traffic.deleted = called(0);
     assert_eq!(queue.problems(), ["BlockedGroup 80", "Backlog 90"]);
