@@ -27,7 +27,7 @@ pub(super) struct Members {
     flows: HashMap<QueueId, Flow>,
 }
 
-/// What one member has reported so far.
+/// The accumulated reports of one member.
 #[derive(Debug)]
 struct MemberCopy {
     /// The statistics of each queue, and the time at which they were requested.

@@ -56,7 +56,7 @@ const SHARED_PER_QUEUE: Duration = Duration::from_micros(400);
 const SHARED_MIN: Duration = Duration::from_secs(1);
 const SHARED_MAX: Duration = Duration::from_secs(4);
 
-/// How recent an overview must be.
+/// The maximum age of an overview that a reader accepts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Freshness {
     /// The overview reflects the moment of the call, unless the cluster has many queues.
@@ -88,7 +88,7 @@ impl Monitor {
 
 impl<S: Store> Gateway<S> {
     /// Returns an overview of all queues. It always lists the queues that the local replica has at
-    /// the time of the call, but its figures are only as recent as `freshness` requires.
+    /// the time of the call, but its counts are only as recent as `freshness` requires.
     pub async fn queues(
         self: &Arc<Self>,
         freshness: Freshness,

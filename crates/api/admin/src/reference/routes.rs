@@ -134,7 +134,7 @@ fn queues() -> Vec<RouteDoc> {
             .details("The response covers the whole cluster. Each node tracks activity for the \
                  16,384 queues that it has served most recently. These counts are kept in \
                  memory, so they are reset when the node restarts. If there are more than 250 \
-                      queues, or if `trends` is set, the figures can be up to four seconds old.\n\nA \
+                      queues, or if `trends` is set, the counts can be up to four seconds old.\n\nA \
                       caller who does not have the permission on the cluster sees only the queues \
                       on which it has the permission.")
             .parameters(&[
