@@ -161,3 +161,27 @@ def test_an_older_node_is_named_as_the_cause(make_node, released_program, tmp_pa
     ):
         assert "older version" in shell.error(*command)
     shell.run("queue", "send", "jobs", "a", "--endpoint-url", node.endpoint)
+
+
+def test_an_empty_filter_selects_nothing(shell, queue, topic):
+    jobs = queue()
+    jobs.send()
+    for verb in ("delete", "release", "redrive"):
+        for flags in (("--body", ""), ("--attribute", "kind=")):
+            assert "is empty" in shell.error("message", verb, jobs.name, "--all", *flags, "--yes")
+    assert jobs.counters() == (1, 0, 0)
+    subscribe = ("topic", "subscribe", topic.arn, jobs.name, "--filter", "")
+    assert "--filter" in shell.error(*subscribe, code=2)
+
+
+def test_a_deleted_source_does_not_strand_the_other_dead_letters(shell, queue):
+    gone, kept, dead = queue(), queue(), queue()
+    dead_letter(gone, dead, 1)
+    dead_letter(kept, dead, 1)
+    shell.run("queue", "delete", gone.name, "--yes")
+    error = shell.error("queue", "redrive", dead.name)
+    assert "was deleted" in error
+    assert f"`squorum message redrive {dead.name} --all`" in error
+    shell.error("message", "redrive", dead.name, "--all", "--yes")
+    wait_for(kept, (1, 0, 0))
+    assert dead.counters() == (1, 0, 0)

@@ -150,3 +150,44 @@ def test_without_the_console_the_commands_use_the_sqs_port(make_node, shell):
     for variables in ({}, access_keys.of_users().environment):
         shell.having(**variables).run("--endpoint-url", node.endpoint, "queue", "create", "jobs")
     assert client.sqs(node.endpoint).get_queue_url(QueueName="jobs")
+
+
+@pytest.mark.parametrize("has_flag", [True, False])
+@pytest.mark.parametrize("deletes", [True, False])
+def test_one_run_receives_a_message_only_once(shell, queue, has_flag, deletes):
+    dead = queue()
+    policy = json.dumps({"deadLetterTargetArn": dead.arn, "maxReceiveCount": 1})
+    jobs = queue(RedrivePolicy=policy, VisibilityTimeout=600 if has_flag else 0)
+    jobs.send()
+    flags = ["--visibility-timeout", "0"] * has_flag + ["--delete"] * deletes
+    (message,) = shell.json("queue", "receive", jobs.name, "-n", "10", *flags)["Messages"]
+    assert message["Attributes"]["ApproximateReceiveCount"] == "1"
+    assert (jobs.counters(), dead.counters()) == ((0 if deletes else 1, 0, 0), (0, 0, 0))
+
+
+def test_only_existing_tags_count_as_removed(shell, queue):
+    name = queue().name
+    shell.run("queue", "tags", name, "a=1")
+    absent = f'The queue {name} has no tag "nope".\n'
+    assert shell.run("queue", "tags", name, "--remove", "nope") == absent
+    text = shell.run("queue", "tags", name, "--remove", "a", "--remove", "a", "--remove", "nope")
+    assert text == f"Removed 1 tag from {name}.\n{absent}"
+
+
+def test_a_queue_cannot_be_its_own_dead_letter_queue(shell, queue):
+    jobs = queue()
+    policy = json.dumps({"deadLetterTargetArn": jobs.arn, "maxReceiveCount": 1})
+    for flags in (("--dead-letter-queue", jobs.name), ("--attribute", f"RedrivePolicy={policy}")):
+        assert "its own dead-letter queue" in shell.error("queue", "set", jobs.name, *flags)
+    assert "RedrivePolicy" not in jobs.attributes()
+
+
+@pytest.mark.skipif(access_keys.is_secured, reason="a signed request may use any host name")
+def test_an_unknown_host_name_is_not_blamed_on_a_policy(shell, queue):
+    # The resolver accepts this short form of the node's address, but the node sees a name.
+    first, second, third, fourth = map(int, shell.node.place.host.split("."))
+    admin = f"http://{first}.{second}.{third * 256 + fourth}:{shell.node.admin_port}"
+    error = shell.error("queue", "send", queue().name, "a", "--admin", admin)
+    assert "--allowed-hosts" in error
+    assert "IP address" in error
+    assert "policy explain" not in error

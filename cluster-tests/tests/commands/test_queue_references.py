@@ -2,6 +2,7 @@
 
 import pytest
 
+from squorum_tests.nodes.shell import Shell
 from squorum_tests.sqs import access_keys
 
 ACCOUNT, REGION = "111122223333", "eu-west-1"
@@ -58,3 +59,29 @@ def test_contradictions_and_other_resources_are_rejected(shell, queue, topic):
     assert "is not a valid queue name" in shell.error("queue", "create", "a b")
     assert "--queue" in shell.error("status", "--region", REGION, code=2)
     assert shell.json("topic", "show", topic.arn)["arn"] == topic.arn
+
+
+def test_a_url_never_selects_a_namesake_in_another_region(own_node, shell):
+    shell, abroad = Shell(shell.home, own_node, shell.variables), f"000000000000/{REGION}/jobs"
+    created = shell.run("queue", "create", "jobs", "--region", REGION)
+    assert f"Full name: {abroad}\n" in created
+    url = created.split()[-1]
+    assert abroad in shell.outputs("queue", "send", url, "abroad")[1]
+    assert shell.json("queue", "show", url)["region"] == REGION
+
+    shell.run("queue", "create", "jobs")
+    shell.run("queue", "send", "jobs", "home")
+    shell.run("topic", "create", "events")
+    for command in (
+        ("queue", "purge", url, "--yes"),
+        ("queue", "receive", url, "--delete"),
+        ("message", "delete", url, "--all", "--yes"),
+        ("message", "redrive", abroad, "--all", "--yes", "--destination", url),
+        ("topic", "subscribe", "events", url),
+    ):
+        assert {abroad, "000000000000/us-east-1/jobs"} <= set(shell.error(*command).split())
+    direct = ("--endpoint-url", own_node.endpoint)
+    assert "does not include a region" in shell.error("queue", "purge", url, "--yes", *direct)
+    assert abroad in shell.outputs("queue", "peek", url)[1]
+    shell.run("queue", "purge", url, "--region", REGION, "--yes")
+    assert [len(shell.json("queue", "peek", it)["messages"]) for it in ("jobs", abroad)] == [1, 0]

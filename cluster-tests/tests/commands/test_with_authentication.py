@@ -4,6 +4,7 @@ import pytest
 
 from squorum_tests.nodes.node import Node
 from squorum_tests.nodes.shell import Shell
+from squorum_tests.programs.background import wait_for
 from squorum_tests.sqs import access_keys, client
 from squorum_tests.sqs.identities import new_user
 
@@ -67,3 +68,23 @@ def test_a_name_is_in_the_account_of_the_access_key(anonymous):
     ana.run("queue", "send", "mine", "a", "--endpoint-url", ana.node.endpoint)
     assert len(ana.json("queue", "peek", "mine")["messages"]) == 1
     assert "access key of account" in ana.error("queue", "create", "000000000000/theirs")
+
+
+def test_the_data_directory_does_not_replace_an_access_key(anonymous):
+    owner = anonymous.having(SQUORUM_DATA_DIR=str(anonymous.node.data_dir))
+    owner.run("queue", "list")
+    assert "needs an access key even if SQUORUM_DATA_DIR" in owner.error("queue", "create", "a")
+
+
+def test_the_suggested_commands_repair_a_subscription(root):
+    root.run("queue", "create", "healthy")
+    root.run("topic", "create", "news")
+    root.run("topic", "subscribe", "news", "reader", "--raw")
+    wait_for(lambda: "failing subscription" in root.run("queue", "list"))
+    assert "No problems" not in root.run("queue", "list")
+    for expected in ("queue create", "topic subscribe"):
+        command = root.run("topic", "show", "news").split("Command:   squorum ")[1]
+        assert command.startswith(expected)
+        root.run(*command.split())
+    (subscription,) = root.json("topic", "show", "news")["subscriptions"]
+    assert (subscription["diagnosis"], subscription["raw"]) == (None, True)

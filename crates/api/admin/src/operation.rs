@@ -137,9 +137,9 @@ impl<S: Store> Port for RouteCall<'_, S> {
                 !is_open && self.head.headers.contains_key(AUTHORIZATION)
             }
             // Use the local replica to check whether authentication is disabled. If we waited for a
-            // quorum here, the status and metrics routes would stop working during an outage.
-            Rule::Status(_) | Rule::Metrics(_)
-                if gateway.access_now().is_ok_and(|it| !is_enabled(it)) =>
+            // quorum here, the monitoring routes would stop working during an outage.
+            _ if route.works_without_quorum()
+                && gateway.access_now().is_ok_and(|it| !is_enabled(it)) =>
             {
                 false
             }

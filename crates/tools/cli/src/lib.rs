@@ -25,6 +25,7 @@ mod owner;
 mod policy;
 mod progress;
 mod queue;
+mod quorum;
 pub mod reference;
 mod secure;
 mod shell;

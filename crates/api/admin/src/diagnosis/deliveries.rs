@@ -4,9 +4,10 @@ use squorum_admin_api::problems::{Diagnosis, Problem};
 use squorum_admin_api::topics::SubscriptionProblem;
 use squorum_proto::push::JobReport;
 use squorum_topics::SubscriptionArn;
-use squorum_types::Timestamp;
+use squorum_types::{QueueArn, Timestamp};
 
 use super::new;
+use super::text::argument;
 
 /// Explains why a mapping, or a subscription to a URL or a function, is idle or failing.
 pub(crate) fn of_job(job: &JobReport) -> Diagnosis {
@@ -63,9 +64,22 @@ pub(crate) fn of_subscribed_queue(
     };
     let cause = format!("Messages cannot be delivered to {queue}, because {reason}.");
     Some(Diagnosis {
-        command: show_topic(subscription),
+        command: repair(subscription, queue, problem).or_else(|| show_topic(subscription)),
         ..new(Problem::FailingSubscription, since, cause, next_step)
     })
+}
+
+/// Returns the command that repairs a subscription to a queue, if there is one.
+fn repair(subscription: &str, queue: &str, problem: SubscriptionProblem) -> Option<String> {
+    let topic = SubscriptionArn::parse(subscription)?.topic;
+    let queue = argument(&QueueArn::parse(queue)?);
+    match problem {
+        SubscriptionProblem::NoQueue => Some(format!("squorum queue create {queue}")),
+        SubscriptionProblem::Forbidden => {
+            Some(format!("squorum topic subscribe {topic} {queue} --grant"))
+        }
+        _ => None,
+    }
 }
 
 fn show_topic(subscription: &str) -> Option<String> {

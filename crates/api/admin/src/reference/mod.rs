@@ -79,6 +79,10 @@ quorum, it returns 503 for signed requests, but you can still read `/status` wit
 node does not require credentials for `/status` and `/metrics` while it is starting. The same applies to a node
 that has been cut off from the cluster since before authentication was enabled.
 
+While authentication is disabled, `/status`, `/metrics`, `/problems`, `/history` and the `/queues` routes that need
+only `squorum:GetStatus` work without a quorum, although their counts may then be out of date. A node that has been
+cut off since before authentication was enabled therefore also serves these routes without credentials.
+
 The node rejects an unauthenticated request that comes from a web page of another origin. The routes for the web
 console also require that such a request names an IP address, `localhost`, the host of `--public-url` or a name
 from `--allowed-hosts` in its `Host` header.

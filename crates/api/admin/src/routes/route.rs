@@ -147,6 +147,17 @@ impl<S: Store> Route<S> {
         self
     }
 
+    /// Returns `true` if the route needs no quorum while authentication is disabled. These routes
+    /// report the state of the cluster and its queues, and never the contents of a message.
+    pub(crate) fn works_without_quorum(&self) -> bool {
+        match self.rule {
+            Rule::Status(_) | Rule::Metrics(_) | Rule::Queues(_) | Rule::Queue(_) => {
+                self.is_read_only
+            }
+            _ => matches!(self.path, "/problems" | "/history"),
+        }
+    }
+
     /// Returns the description of this route that the request pipeline needs to authorize and audit
     /// a request. `name` is the event name for the audit log.
     pub(crate) fn action<'a>(&self, name: &'a str) -> Action<'a> {

@@ -83,6 +83,11 @@ impl Connection {
         Ok(root.into_child(&format!("{action}Result")))
     }
 
+    /// Returns `false` if the user named an SQS port, in which case the admin port may be absent.
+    pub(crate) fn uses_admin_port(&self) -> bool {
+        self.endpoint_url.is_none()
+    }
+
     /// Returns the account in which the user's requests create and look up names.
     pub(crate) fn own_account(&self) -> Result<AccountId, RequestError> {
         if self.endpoint_url.is_none() {
@@ -121,7 +126,7 @@ impl Connection {
         response::body(self, response, has_credentials).map_err(|error| match response::is_missing(
             &error, action,
         ) {
-            true => resource.missing(self.endpoint_url.is_none().then_some(&self.admin)),
+            true => resource.missing(self.uses_admin_port().then_some(&self.admin)),
             false => error,
         })
     }
@@ -138,7 +143,7 @@ impl Connection {
         if signer.is_none() || resource.account == own_account {
             return Ok(signer);
         }
-        let session = self.endpoint_url.is_none().then(|| self.admin.session());
+        let session = self.uses_admin_port().then(|| self.admin.session());
         match session.transpose()? {
             Some(session) if session.authentication == AuthenticationMode::Disabled => Ok(None),
             _ if action.starts_with("Create") => Err(RequestError::Other(format!(

@@ -5,6 +5,7 @@ use serde_json::Value;
 
 use super::Connection;
 use crate::client::{NodeResponse, RequestError};
+use crate::quorum::CHECK_CLUSTER;
 use crate::xml::Element;
 
 const CHECK_CREDENTIALS: &str = "check AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_PROFILE";
@@ -25,8 +26,9 @@ pub(super) fn body(
     let next_step = match code.as_str() {
         "InvalidClientTokenId" | "UnrecognizedClientException" if !has_credentials => {
             return Err(RequestError::Other(format!(
-                "{address} requires authentication; set AWS_ACCESS_KEY_ID and \
-                 AWS_SECRET_ACCESS_KEY, or select a profile with AWS_PROFILE"
+                "{address} requires authentication, and this command needs an access key even if \
+                 SQUORUM_DATA_DIR is set; set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or \
+                 select a profile with AWS_PROFILE"
             )));
         }
         _ if message.starts_with("The request signature we calculated") => {
@@ -35,12 +37,13 @@ pub(super) fn body(
             CHECK_CREDENTIALS
         }
         "InvalidClientTokenId" | "UnrecognizedClientException" => CHECK_CREDENTIALS,
-        _ if message.contains("--push-allow") => "",
+        // These denials come from the node's settings rather than a policy, and name the setting.
+        _ if message.contains("--push-allow") || message.contains("--allowed-hosts") => "",
         "AccessDenied" | "AccessDeniedException" | "AuthorizationError" => {
             "`squorum policy explain` shows which policy decides"
         }
         "QueueNameExists" => "change the existing queue with `squorum queue set`",
-        _ if response.status == 503 => "check the cluster with `squorum status`",
+        _ if response.status == 503 => CHECK_CLUSTER,
         _ => "",
     };
     Err(RequestError::Aws { code, message }.with_next_step(next_step))

@@ -23,6 +23,7 @@ use crate::aws::Connection;
 use crate::client::{AdminClient, RequestError};
 use crate::output::{Output, OutputArguments, count, print_result};
 use crate::queue::{ContentFilter, StateFilter};
+use crate::quorum;
 use crate::reference::Resource;
 
 const AFTER_HELP: &str = "\
@@ -106,7 +107,7 @@ pub(crate) fn run(arguments: &MessageArguments) -> ExitCode {
             output,
         )
     };
-    print_result(match &arguments.command {
+    let result = match &arguments.command {
         MessageCommand::Delete {
             select,
             include_in_flight,
@@ -123,7 +124,8 @@ pub(crate) fn run(arguments: &MessageArguments) -> ExitCode {
             destination.as_deref(),
         ),
         MessageCommand::Resend(arguments) => resend::run(connection, arguments, output),
-    })
+    };
+    print_result(result.map_err(|error| quorum::explain(connection, error)))
 }
 
 fn act_on(
@@ -134,11 +136,14 @@ fn act_on(
     destination: Option<&str>,
     output: Output,
 ) -> Result<String, RequestError> {
+    select.content.reject_empty_values()?;
     let (admin, queue) = (&connection.admin, select.queue.resolve(connection)?);
     let action = Action {
         verb,
         include_in_flight,
-        destination: destination.map(|it| queue.neighbor(it)).transpose()?,
+        destination: destination
+            .map(|it| queue.neighbor(connection, it))
+            .transpose()?,
         queue,
     };
     let state = select.state.unwrap_or(match verb {

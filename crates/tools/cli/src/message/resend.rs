@@ -61,7 +61,7 @@ pub(super) fn run(
     let selected = Selected::of(&original)?;
     let source = original.attributes.get("DeadLetterQueueSourceArn");
     let destination = arguments.destination.as_ref().or(source);
-    let destination = queue.neighbor(destination.unwrap_or(&queue.name))?;
+    let destination = queue.neighbor(connection, destination.unwrap_or(&queue.name))?;
     let input = copy(original, &destination, arguments)?;
     let sent: Value = connection.on_queue(&destination, "SendMessage", input)?;
     let id = sent["MessageId"].as_str().unwrap_or_default();

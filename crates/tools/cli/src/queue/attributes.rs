@@ -1,6 +1,6 @@
 //! `squorum queue attributes`, `policy` and `tags`.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
 use clap::Args;
@@ -163,12 +163,7 @@ pub(super) fn tags(
     let added = Pairs::from_iter(arguments.tags.iter().cloned());
     let mut changes = Vec::new();
     if !arguments.remove.is_empty() {
-        let input = json!({"TagKeys": arguments.remove});
-        connection.on_queue::<Value>(&queue, "UntagQueue", input)?;
-        changes.push(format!(
-            "Removed {} from {queue}.",
-            count(arguments.remove.len(), "tag")
-        ));
+        changes.extend(remove_tags(connection, &queue, &arguments.remove)?);
     }
     if !added.is_empty() {
         connection.on_queue::<Value>(&queue, "TagQueue", json!({"Tags": added}))?;
@@ -182,4 +177,32 @@ pub(super) fn tags(
         true => format!("The queue {queue} has no tags."),
         false => pairs_table("KEY", &result.tags),
     })
+}
+
+/// Removes tags, and returns the sentences that describe the result.
+fn remove_tags(
+    connection: &Connection,
+    queue: &Resource,
+    keys: &[String],
+) -> Result<Vec<String>, RequestError> {
+    // `UntagQueue` does not report which of the tags existed.
+    let before = match connection.on_queue::<Tags>(queue, "ListQueueTags", json!({})) {
+        Err(error) if error.is_denied() => None,
+        result => Some(result?.tags),
+    };
+    let keys = BTreeSet::from_iter(keys);
+    connection.on_queue::<Value>(queue, "UntagQueue", json!({"TagKeys": keys}))?;
+    let Some(before) = before else {
+        return Ok(vec![format!(
+            "The queue {queue} now has none of these tags."
+        )]);
+    };
+    let (removed, absent): (Vec<_>, Vec<_>) =
+        keys.into_iter().partition(|it| before.contains_key(*it));
+    let absent = absent
+        .iter()
+        .map(|key| format!("The queue {queue} has no tag {key:?}."));
+    let removed = (!removed.is_empty())
+        .then(|| format!("Removed {} from {queue}.", count(removed.len(), "tag")));
+    Ok(removed.into_iter().chain(absent).collect())
 }

@@ -42,7 +42,9 @@ pub(super) fn run(
     output: Output,
 ) -> Result<String, RequestError> {
     let queue = arguments.queue.resolve(connection)?;
-    let mut attributes = arguments.settings.attributes(&queue, Value::Null)?;
+    let mut attributes = arguments
+        .settings
+        .attributes(connection, &queue, Value::Null)?;
     let mut default = |name: &str, value: &str| {
         attributes.entry(name.into()).or_insert(value.into());
     };
@@ -66,7 +68,8 @@ pub(super) fn run(
     }
     let existed = output == Output::Text && exists(connection, &queue);
     let result = connection.sqs::<Value>(&queue, "CreateQueue", &input);
-    let mut result = result.map_err(|error| arguments.settings.explain(&queue, error))?;
+    let mut result =
+        result.map_err(|error| arguments.settings.explain(connection, &queue, error))?;
     result["QueueArn"] = queue.arn().into();
     output.choose(&result, || {
         let headline = match existed {
@@ -74,7 +77,8 @@ pub(super) fn run(
             false => format!("Created the queue {queue}."),
         };
         let url = result["QueueUrl"].as_str().unwrap_or_default();
-        format!("{headline}\n  URL: {url}\n  ARN: {}", queue.arn())
+        let (name, arn) = (queue.qualified(), queue.arn());
+        format!("{headline}\n  Full name: {name}\n  ARN:       {arn}\n  URL:       {url}")
     })
 }
 

@@ -2,7 +2,7 @@
 
 use clap::{Args, ValueEnum};
 
-use crate::client::percent_encode;
+use crate::client::{RequestError, percent_encode};
 use crate::input::parse_pair;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
@@ -36,6 +36,20 @@ pub(crate) struct ContentFilter {
 }
 
 impl ContentFilter {
+    /// Rejects an empty value, which usually comes from an unset shell variable. Every body
+    /// contains the empty text, so a command would otherwise change all messages.
+    pub(crate) fn reject_empty_values(&self) -> Result<(), RequestError> {
+        let attribute = self.attributes.iter().find(|(_, value)| value.is_empty());
+        let flag = match (self.body.as_deref(), attribute) {
+            (Some(""), _) => "--body".to_owned(),
+            (_, Some((name, _))) => format!("--attribute {name:?}"),
+            _ => return Ok(()),
+        };
+        Err(RequestError::Other(format!(
+            "the value of {flag} is empty; give a value, or remove the flag"
+        )))
+    }
+
     /// Returns the query parameters for the conditions, each preceded by `&`.
     pub(crate) fn query(&self) -> String {
         let body = self.body.iter().map(|text| ("body".to_owned(), text));

@@ -6,6 +6,7 @@ use squorum_admin_api::history::History;
 use super::duration::duration;
 use crate::client::{AdminClient, RequestError, TIMEOUT};
 use crate::output::Output;
+use crate::quorum;
 use crate::reference::{Kind, ScopeArguments};
 use crate::table;
 
@@ -37,6 +38,7 @@ pub(super) fn run(
             .and_then(|found| found.map_err(|queue| queue.missing(Some(admin)))),
     };
     let history: History = history.map_err(|error| admin.explain_older_node(error))?;
+    quorum::warn_if_lost(admin);
     output.choose(&history, || format(&history))
 }
 

@@ -9,6 +9,7 @@ use super::problem;
 use crate::client::{AdminClient, RequestError, TIMEOUT, percent_encode};
 use crate::node_names::NodeNames;
 use crate::output::{Output, count, json_line, render};
+use crate::quorum;
 use crate::reference::{defaults, display_name};
 use crate::table;
 
@@ -69,6 +70,7 @@ pub(super) fn run(
     defaults::account(admin)?;
     let mut list: QueueList = admin.get(&path, TIMEOUT)?;
     list.queues.iter_mut().for_each(QueueSummary::upgrade);
+    let has_no_quorum = quorum::warn_if_lost(admin);
     if output == Output::Json {
         return json_line(&list).map_err(RequestError::other);
     }
@@ -79,13 +81,19 @@ pub(super) fn run(
     let is_filtered = [&arguments.search, &arguments.account, &arguments.region]
         .into_iter()
         .any(Option::is_some);
-    let text = match list.queue_count {
-        0 if is_filtered || arguments.problems => "No queues match.\n".to_owned(),
-        _ => render(&list, |list| format(list, &names)),
-    };
     // An older node does not have this route, and the caller may lack the permission for it.
     let others = (!is_filtered).then(|| admin.get::<ProblemList>("/problems", TIMEOUT).ok());
-    Ok(text + &render(&others.flatten().unwrap_or_default(), failing_subscriptions))
+    let others = render(&others.flatten().unwrap_or_default(), failing_subscriptions);
+    let without_problems = match (has_no_quorum, others.is_empty()) {
+        (true, _) => "Problems cannot be ruled out without a quorum",
+        (false, false) => "No queue has a problem, but a subscription is failing",
+        (false, true) => "No problems were found",
+    };
+    let text = match list.queue_count {
+        0 if is_filtered || arguments.problems => "No queues match.\n".to_owned(),
+        _ => render(&list, |list| format(list, without_problems)),
+    };
+    Ok(text + &others + &render(&list, |list| unreachable_nodes(list, &names)))
 }
 
 fn failing_subscriptions(list: &ProblemList) -> String {
@@ -99,7 +107,8 @@ fn failing_subscriptions(list: &ProblemList) -> String {
         .collect()
 }
 
-fn format(list: &QueueList, names: &NodeNames) -> String {
+/// `without_problems` is the verdict if no queue has a problem.
+fn format(list: &QueueList, without_problems: &str) -> String {
     let mut text = String::new();
     if !list.queues.is_empty() {
         let mut table = table::plain(&[
@@ -119,7 +128,7 @@ fn format(list: &QueueList, names: &NodeNames) -> String {
         }
         text = table::text(&table) + "\n";
     }
-    text += &summary(list);
+    text += &summary(list, without_problems);
     let with_problems = list
         .queues
         .iter()
@@ -135,21 +144,25 @@ fn format(list: &QueueList, names: &NodeNames) -> String {
     if with_problems.count() > EXPLAINED_MAX {
         text += "\nRun `squorum queue show QUEUE` to explain the problems of the other queues.\n";
     }
-    if !list.unreachable_nodes.is_empty() {
-        let nodes = names.list(&list.unreachable_nodes);
-        text += &format!(
-            "Some nodes did not respond, so the rates do not include their requests. \
-                 Unreachable nodes: {nodes}\n"
-        );
-    }
     text
 }
 
-fn summary(list: &QueueList) -> String {
+fn unreachable_nodes(list: &QueueList, names: &NodeNames) -> String {
+    if list.unreachable_nodes.is_empty() {
+        return String::new();
+    }
+    format!(
+        "Some nodes did not respond, so the rates do not include their requests. \
+         Unreachable nodes: {}\n",
+        names.list(&list.unreachable_nodes)
+    )
+}
+
+fn summary(list: &QueueList, without_problems: &str) -> String {
     let (shown, total) = (list.queues.len(), list.queue_count);
     let problems = match list.problem_count {
         _ if total == 0 => return "There are no queues.\n".to_owned(),
-        0 => "No problems were found".to_owned(),
+        0 => without_problems.to_owned(),
         1 => "1 has a problem".to_owned(),
         problems => format!("{problems} have a problem"),
     };
@@ -228,7 +241,7 @@ mod tests {
             unreachable_nodes: vec!["b2".to_owned()],
             ..QueueList::default()
         };
-        let text = format(&list, &NodeNames::default());
+        let text = format(&list, "") + &unreachable_nodes(&list, &NodeNames::default());
         let lines: Vec<Vec<&str>> = text.lines().map(|it| it.split("  ").collect()).collect();
         let cells = |line: usize| -> Vec<&str> {
             let cells = lines[line].iter().map(|cell| cell.trim());

@@ -6,6 +6,7 @@ mod duration;
 mod filter;
 mod groups;
 mod history;
+mod hold;
 mod list;
 mod messages_table;
 mod move_task;
@@ -29,6 +30,7 @@ use self::peek::PeekArguments;
 pub(crate) use self::problem::explain as explain_problem;
 use crate::aws::Connection;
 use crate::output::{OutputArguments, print_result};
+use crate::quorum;
 use crate::reference::QueueNameArguments;
 
 #[derive(Debug, Args)]
@@ -97,7 +99,7 @@ enum QueueCommand {
 pub(crate) fn run(arguments: &QueueArguments) -> ExitCode {
     let (connection, output) = (&arguments.connection, arguments.format.output);
     let admin = &connection.admin;
-    print_result(match &arguments.command {
+    let result = match &arguments.command {
         QueueCommand::List(arguments) => list::run(admin, arguments, output),
         QueueCommand::Show(queue) => show::run(admin, queue, output),
         QueueCommand::Peek(arguments) => peek::run(admin, arguments, output),
@@ -113,5 +115,6 @@ pub(crate) fn run(arguments: &QueueArguments) -> ExitCode {
         QueueCommand::Tags(arguments) => attributes::tags(connection, arguments, output),
         QueueCommand::Purge(arguments) => remove::purge(connection, arguments, output),
         QueueCommand::Delete(arguments) => remove::delete(connection, arguments, output),
-    })
+    };
+    print_result(result.map_err(|error| quorum::explain(connection, error)))
 }

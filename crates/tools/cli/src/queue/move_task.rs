@@ -90,12 +90,15 @@ pub(super) fn follow(
     })?;
     let moved = count(task.moved as usize, "message");
     let text = output.choose(&task, || format!("Moved {moved} from {queue} to {target}."))?;
+    let no_source = format!(
+        "the source queue of a message was deleted, or the message was sent directly to {queue}\n\
+         To move the messages whose source exists, run `squorum message redrive {queue} --all`. \
+         Afterwards, you can move the rest by adding --destination QUEUE to that command."
+    );
     let reason = match (task.status.as_str(), task.failure_reason.as_deref()) {
         ("COMPLETED", _) => return Ok(text),
         ("CANCELLED", _) => "it was canceled",
-        (_, Some("CouldNotDetermineMessageSource")) => {
-            "a message did not come from another queue; choose a queue with --destination"
-        }
+        (_, Some("CouldNotDetermineMessageSource")) => &no_source,
         (_, Some("AWS.SimpleQueueService.NonExistentQueue")) => {
             "the destination does not exist; create it, or choose another with --destination"
         }

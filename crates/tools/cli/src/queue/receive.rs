@@ -1,6 +1,7 @@
 //! `squorum queue receive`.
 
 use std::collections::BTreeMap;
+use std::time::Instant;
 
 use clap::{Args, value_parser};
 use serde::{Deserialize, Serialize};
@@ -9,6 +10,7 @@ use squorum_admin_api::messages::MessageAttribute;
 use squorum_types::limits::BATCH_ENTRIES_MAX;
 use squorum_types::printable::line;
 
+use super::hold::Hold;
 use crate::aws::Connection;
 use crate::client::RequestError;
 use crate::input::parse_seconds;
@@ -71,7 +73,11 @@ pub(super) fn run(
     output: Output,
 ) -> Result<String, RequestError> {
     let queue = arguments.queue.resolve(connection)?;
-    let received = receive(connection, &queue, arguments)?;
+    // A single request without a deletion is finished before a message can return.
+    let needs_hold = arguments.count > 1 || arguments.delete;
+    let hold = needs_hold.then(|| Hold::new(connection, &queue, arguments.visibility_timeout));
+    let hold = hold.transpose()?;
+    let (received, first_at) = receive(connection, &queue, arguments, hold)?;
     let messages = received.messages.as_slice();
     let text = output.choose(&received, || {
         Vec::from_iter(messages.iter().map(format)).join("\n")
@@ -80,34 +86,60 @@ pub(super) fn run(
         complain(format!("No messages are available in {queue}."));
     }
     if messages.is_empty() || !arguments.delete {
+        end_hold(connection, &queue, messages, hold);
         return Ok(text);
     }
     // Even a closed pipe counts as a failure here, because deleting would lose the messages.
     write(&text).map_err(|error| {
+        end_hold(connection, &queue, messages, hold);
         RequestError::Other(format!(
             "no messages were deleted, because writing to standard output failed: {error}"
         ))
     })?;
-    delete(connection, &queue, messages)?;
-    if output == Output::Text {
+    let outcome = "could not be deleted and will be delivered again";
+    on_each(
+        connection,
+        &queue,
+        "DeleteMessageBatch",
+        messages,
+        None,
+        outcome,
+    )?;
+    // A deletion also succeeds if the message has left the queue.
+    if hold.is_some_and(|it| it.has_expired(first_at.elapsed())) {
+        complain(
+            "squorum: warning: the visibility timeout expired before the deletion, so the \
+             messages may have been delivered again or dead-lettered",
+        );
+    } else if output == Output::Text {
         complain(format!("Deleted {}.", count(messages.len(), "message")));
     }
     Ok(String::new())
 }
 
-/// Receives until there are enough messages or a request returns no new one.
+/// Receives until there are enough messages or a request returns no new one. Also returns the time
+/// of the first response.
 fn receive(
     connection: &Connection,
     queue: &Resource,
     arguments: &ReceiveArguments,
-) -> Result<Received, RequestError> {
+    hold: Option<Hold>,
+) -> Result<(Received, Instant), RequestError> {
     let (mut messages, wanted) = (Vec::<Message>::new(), usize::from(arguments.count));
+    let mut first_at = None::<Instant>;
     while messages.len() < wanted {
+        if let Some(reason) = hold
+            .zip(first_at)
+            .and_then(|(it, at)| it.obstacle(at.elapsed()))
+        {
+            complain(format!("squorum: warning: cannot receive more: {reason}"));
+            break;
+        }
         let before = messages.len();
         let input = json!({
             "MaxNumberOfMessages": BATCH_ENTRIES_MAX.min(wanted - before),
             "WaitTimeSeconds": if before == 0 { arguments.wait } else { Some(0) },
-            "VisibilityTimeout": arguments.visibility_timeout,
+            "VisibilityTimeout": hold.map_or(arguments.visibility_timeout, Hold::seconds),
             "MessageSystemAttributeNames": ["All"],
             "MessageAttributeNames": ["All"],
         });
@@ -118,8 +150,9 @@ fn receive(
             }
             result => result?,
         };
+        first_at.get_or_insert_with(Instant::now);
         for message in batch.messages {
-            // With a short visibility timeout, a message can return with a newer receipt handle.
+            // If somebody releases a message meanwhile, it returns with a newer receipt handle.
             messages.retain(|it| it.message_id != message.message_id);
             messages.push(message);
         }
@@ -127,19 +160,42 @@ fn receive(
             break;
         }
     }
-    Ok(Received { messages })
+    Ok((Received { messages }, first_at.unwrap_or_else(Instant::now)))
 }
 
-fn delete(
+/// Applies the visibility timeout that the user expects, if the messages were held for longer.
+fn end_hold(connection: &Connection, queue: &Resource, messages: &[Message], hold: Option<Hold>) {
+    let (action, outcome) = ("ChangeMessageVisibilityBatch", "could not be changed");
+    if let seconds @ Some(_) = hold.and_then(Hold::final_seconds)
+        && let Err(error) = on_each(connection, queue, action, messages, seconds, outcome)
+    {
+        complain(format!(
+            "squorum: warning: messages may stay hidden for longer than their visibility \
+             timeout: {error}"
+        ));
+    }
+}
+
+/// Calls a batch action for all messages. `outcome` describes those for which it fails.
+fn on_each(
     connection: &Connection,
     queue: &Resource,
+    action: &str,
     messages: &[Message],
+    visibility_timeout: Option<u32>,
+    outcome: &str,
 ) -> Result<(), RequestError> {
+    let entry = |it: &Message| {
+        let mut entry = json!({"Id": it.message_id, "ReceiptHandle": it.receipt_handle});
+        if let Some(seconds) = visibility_timeout {
+            entry["VisibilityTimeout"] = seconds.into();
+        }
+        entry
+    };
     let mut failures = Vec::new();
     for batch in messages.chunks(BATCH_ENTRIES_MAX) {
-        let entry = |it: &Message| json!({"Id": it.message_id, "ReceiptHandle": it.receipt_handle});
         let input = json!({"Entries": Vec::from_iter(batch.iter().map(entry))});
-        let result: Value = connection.on_queue(queue, "DeleteMessageBatch", input)?;
+        let result: Value = connection.on_queue(queue, action, input)?;
         for failed in result["Failed"].as_array().into_iter().flatten() {
             let text = |name: &str| line(failed[name].as_str().unwrap_or_default()).into_owned();
             failures.push(format!("\n  {}: {}", text("Id"), text("Message")));
@@ -148,7 +204,7 @@ fn delete(
     match failures.len() {
         0 => Ok(()),
         failed => Err(RequestError::Other(format!(
-            "{} could not be deleted and will be delivered again:{}",
+            "{} {outcome}:{}",
             count(failed, "message"),
             failures.concat()
         ))),

@@ -57,7 +57,9 @@ pub(super) fn run(
 ) -> Result<String, RequestError> {
     let named = arguments.queue.resolve(connection)?;
     let destination = arguments.destination.as_ref();
-    let destination = destination.map(|it| named.neighbor(it)).transpose()?;
+    let destination = destination
+        .map(|it| named.neighbor(connection, it))
+        .transpose()?;
     let dead_letters = dead_letter_queue_of_source(connection, &named)?;
     let queue = dead_letters.as_ref().unwrap_or(&named);
     if arguments.cancel {

@@ -72,6 +72,7 @@ impl SettingsArguments {
     /// Returns the attributes that the flags set. `redrive` is the queue's redrive policy, or null.
     pub(super) fn attributes(
         &self,
+        connection: &Connection,
         queue: &Resource,
         redrive: Value,
     ) -> Result<BTreeMap<String, String>, RequestError> {
@@ -85,7 +86,10 @@ impl SettingsArguments {
             ("ReceiveMessageWaitTimeSeconds", number(self.receive_wait)),
             ("MaximumMessageSize", number(self.max_message_size)),
             ("ContentBasedDeduplication", deduplication),
-            ("RedrivePolicy", self.redrive_policy(queue, redrive)?),
+            (
+                "RedrivePolicy",
+                self.redrive_policy(connection, queue, redrive)?,
+            ),
             ("Policy", policy),
         ];
         let flags = flags.into_iter();
@@ -97,6 +101,13 @@ impl SettingsArguments {
                 )));
             }
         }
+        let redrive = all.get("RedrivePolicy").map(|it| serde_json::from_str(it));
+        let redrive: Value = redrive.and_then(Result::ok).unwrap_or_default();
+        if redrive["deadLetterTargetArn"] == queue.arn() {
+            return Err(RequestError::Other(format!(
+                "{queue} cannot be its own dead-letter queue; choose another with --dead-letter-queue"
+            )));
+        }
         Ok(all)
     }
 
@@ -106,6 +117,7 @@ impl SettingsArguments {
 
     fn redrive_policy(
         &self,
+        connection: &Connection,
         queue: &Resource,
         mut policy: Value,
     ) -> Result<Option<String>, RequestError> {
@@ -113,7 +125,7 @@ impl SettingsArguments {
             return Ok(None);
         }
         if let Some(target) = &self.dead_letter_queue {
-            policy["deadLetterTargetArn"] = queue.neighbor(target)?.arn().into();
+            policy["deadLetterTargetArn"] = queue.neighbor(connection, target)?.arn().into();
         } else if policy.is_null() {
             let problem = "--max-receives needs a dead-letter queue; add --dead-letter-queue QUEUE";
             return Err(RequestError::other(problem));
@@ -125,16 +137,20 @@ impl SettingsArguments {
     }
 
     /// Adds a next step to the error for a dead-letter queue that does not exist.
-    pub(super) fn explain(&self, queue: &Resource, error: RequestError) -> RequestError {
+    pub(super) fn explain(
+        &self,
+        connection: &Connection,
+        queue: &Resource,
+        error: RequestError,
+    ) -> RequestError {
         let target = self.dead_letter_queue.as_ref();
-        match target.and_then(|target| queue.neighbor(target).ok()) {
-            Some(target) if error.mentions("target does not exist") => {
-                RequestError::Other(format!(
-                    "the dead-letter queue {target} does not exist; create it with \
+        let target = target.filter(|_| error.mentions("target does not exist"));
+        match target.and_then(|target| queue.neighbor(connection, target).ok()) {
+            Some(target) => RequestError::Other(format!(
+                "the dead-letter queue {target} does not exist; create it with \
                      `squorum queue create {target} --retention 14d`"
-                ))
-            }
-            _ => error,
+            )),
+            None => error,
         }
     }
 }
@@ -163,7 +179,7 @@ pub(super) fn run(
         true => attributes::redrive_policy(connection, &queue)?,
         false => Value::Null,
     };
-    let mut changes = settings.attributes(&queue, redrive)?;
+    let mut changes = settings.attributes(connection, &queue, redrive)?;
     if arguments.no_dead_letter_queue {
         changes.insert("RedrivePolicy".to_owned(), String::new());
     }
@@ -173,7 +189,7 @@ pub(super) fn run(
     }
     let input = json!({"Attributes": changes});
     let result = connection.on_queue::<Value>(&queue, "SetQueueAttributes", input.clone());
-    result.map_err(|error| settings.explain(&queue, error))?;
+    result.map_err(|error| settings.explain(connection, &queue, error))?;
     let names = Vec::from_iter(changes.into_keys()).join(", ");
     output.choose(&input, || format!("Changed {names} of {queue}."))
 }

@@ -7,6 +7,7 @@ use super::duration::duration;
 use super::{QueueNameArguments, problem};
 use crate::client::{AdminClient, RequestError, TIMEOUT};
 use crate::output::{Output, count, json_line, render};
+use crate::quorum;
 use crate::reference::display_name;
 
 pub(super) fn run(
@@ -21,6 +22,7 @@ pub(super) fn run(
         ))
     })?;
     summary.upgrade();
+    quorum::warn_if_lost(admin);
     if output == Output::Json {
         return json_line(&summary).map_err(RequestError::other);
     }

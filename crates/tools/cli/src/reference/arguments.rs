@@ -5,7 +5,7 @@ use std::fmt::Display;
 use clap::Args;
 use squorum_types::{AccountId, Region};
 
-use super::{Kind, Reference, Resource, defaults};
+use super::{Kind, Reference, Resource, defaults, url};
 use crate::aws::Connection;
 use crate::client::{AdminClient, RequestError};
 use crate::output::complain;
@@ -22,12 +22,13 @@ pub(crate) struct QueueNameArguments {
 impl QueueNameArguments {
     pub(crate) fn resolve(&self, connection: &Connection) -> Result<Resource, RequestError> {
         let reference = self.scope.parse(Kind::Queue, &self.queue)?;
-        Ok(complete(
-            Kind::Queue,
-            reference,
-            connection.own_account()?,
-            defaults::region(),
-        ))
+        let lacks_region = url::lacks_region(&self.queue, &reference);
+        let account = connection.own_account()?;
+        let queue = complete(Kind::Queue, reference, account, defaults::region());
+        match lacks_region {
+            true => url::locate(connection, queue),
+            false => Ok(queue),
+        }
     }
 
     /// See [`ScopeArguments::inspect`].
@@ -112,7 +113,10 @@ impl ScopeArguments {
         read: impl Fn(&Resource) -> Result<T, RequestError>,
     ) -> Result<Result<T, Resource>, RequestError> {
         let (reference, account) = (self.parse(kind, text)?, defaults::account(admin)?);
-        let resource = complete(kind, reference.clone(), account, defaults::region());
+        let mut resource = complete(kind, reference.clone(), account, defaults::region());
+        if url::lacks_region(text, &reference) {
+            resource = url::locate_for_reading(admin, resource);
+        }
         match read(&resource) {
             Err(RequestError::Rejected { status: 404, .. }) => {}
             result => return result.map(Ok),

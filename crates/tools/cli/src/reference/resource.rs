@@ -5,7 +5,8 @@ use std::fmt;
 use squorum_admin_api::queues::{LIMIT, QueueList, QueueSummary};
 use squorum_types::{AccountId, QueueName, Region, printable};
 
-use super::{Kind, Reference, defaults};
+use super::{Kind, Reference, defaults, url};
+use crate::aws::Connection;
 use crate::client::{AdminClient, RequestError, TIMEOUT};
 
 /// Maximum number of queues that an error suggests.
@@ -22,7 +23,7 @@ pub(crate) struct Resource {
 
 impl Resource {
     /// Returns the queue of a summary, or `None` if the node sent an invalid name.
-    fn of_summary(queue: &QueueSummary) -> Option<Resource> {
+    pub(super) fn of_summary(queue: &QueueSummary) -> Option<Resource> {
         let text = format!("{}/{}/{}", queue.account, queue.region, queue.name);
         Resource::parse(Kind::Queue, &text)
     }
@@ -39,14 +40,23 @@ impl Resource {
     }
 
     /// Returns the queue that `text` names. By default, it is in this resource's account and region.
-    pub(crate) fn neighbor(&self, text: &str) -> Result<Resource, RequestError> {
+    pub(crate) fn neighbor(
+        &self,
+        connection: &Connection,
+        text: &str,
+    ) -> Result<Resource, RequestError> {
         let reference = Reference::parse(Kind::Queue, text).map_err(RequestError::other)?;
-        Ok(Resource {
+        let lacks_region = url::lacks_region(text, &reference);
+        let queue = Resource {
             kind: Kind::Queue,
             account: reference.account.unwrap_or_else(|| self.account.clone()),
             region: reference.region.unwrap_or_else(|| self.region.clone()),
             name: reference.name,
-        })
+        };
+        match lacks_region {
+            true => url::locate(connection, queue),
+            false => Ok(queue),
+        }
     }
 
     pub(crate) fn arn(&self) -> String {
@@ -94,7 +104,8 @@ impl Resource {
         Vec::from_iter(others.take(SUGGESTIONS_MAX).map(|it| it.qualified()))
     }
 
-    fn qualified(&self) -> String {
+    /// Returns `ACCOUNT/REGION/NAME`, which does not depend on the user's defaults.
+    pub(crate) fn qualified(&self) -> String {
         format!("{}/{}/{}", self.account, self.region, self.name)
     }
 }

@@ -13,6 +13,7 @@ use crate::aws::Connection;
 use crate::client::{AdminClient, RequestError, TIMEOUT, percent_encode};
 use crate::function::{last_error, oldest_age};
 use crate::output::{Output, OutputArguments, json_line, print_result, render};
+use crate::quorum;
 use crate::reference::TopicNameArguments;
 use crate::table;
 
@@ -58,7 +59,7 @@ enum TopicCommand {
 pub(crate) fn run(arguments: &TopicArguments) -> ExitCode {
     let (connection, output) = (&arguments.connection, arguments.format.output);
     let admin = &connection.admin;
-    print_result(match &arguments.command {
+    let result = match &arguments.command {
         TopicCommand::List => list(admin, output),
         TopicCommand::Show(arguments) => show(admin, arguments, output),
         TopicCommand::Create(arguments) => manage::create(connection, arguments, output),
@@ -66,7 +67,8 @@ pub(crate) fn run(arguments: &TopicArguments) -> ExitCode {
         TopicCommand::Publish(arguments) => publish::run(connection, arguments, output),
         TopicCommand::Unsubscribe(it) => subscribe::unsubscribe(connection, it, output),
         TopicCommand::Delete(arguments) => manage::delete(connection, arguments, output),
-    })
+    };
+    print_result(result.map_err(|error| quorum::explain(connection, error)))
 }
 
 fn list(admin: &AdminClient, output: Output) -> Result<String, RequestError> {
@@ -125,10 +127,11 @@ fn show(
                 endpoints_table(topic, &shorten),
             ];
             let problems = topic.subscriptions.iter().filter_map(|it| {
-                Some(crate::queue::explain_problem(
-                    &it.endpoint,
-                    it.diagnosis.as_ref()?,
-                ))
+                let mut diagnosis = it.diagnosis.clone()?;
+                diagnosis
+                    .command
+                    .take_if(|it| it.starts_with("squorum topic show "));
+                Some(crate::queue::explain_problem(&it.endpoint, &diagnosis))
             });
             Vec::from_iter(tables.into_iter().flatten()).join("\n") + &problems.collect::<String>()
         })),

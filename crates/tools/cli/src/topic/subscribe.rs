@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use clap::builder::NonEmptyStringValueParser;
 use clap::{Args, ValueEnum};
 use serde_json::{Value, json};
 use squorum_admin_api::topics::{SubscriptionProblem, TopicDetails};
@@ -38,7 +39,7 @@ pub(super) struct SubscribeArguments {
     raw: bool,
 
     /// Filter policy that selects the messages to deliver
-    #[arg(long, value_name = "JSON")]
+    #[arg(long, value_name = "JSON", value_parser = NonEmptyStringValueParser::new())]
     filter: Option<String>,
 
     /// Apply the filter policy to the message body instead of the attributes
@@ -91,7 +92,7 @@ pub(super) fn subscribe(
 ) -> Result<String, RequestError> {
     let (topic, text) = (arguments.topic.resolve(connection)?, &arguments.endpoint);
     let (protocol, endpoint) = match arguments.protocol.unwrap_or_else(|| infer_protocol(text)) {
-        Protocol::Sqs => ("sqs", topic.neighbor(text)?.arn()),
+        Protocol::Sqs => ("sqs", topic.neighbor(connection, text)?.arn()),
         Protocol::Http if text.starts_with("https:") => ("https", text.clone()),
         Protocol::Http => ("http", text.clone()),
         Protocol::Lambda if text.starts_with("arn:") => ("lambda", text.clone()),
@@ -106,7 +107,9 @@ pub(super) fn subscribe(
     };
     let queue = Resource::parse(Kind::Queue, &endpoint).filter(|_| protocol == "sqs");
     let dead_letters = arguments.dead_letter_queue.as_ref();
-    let dead_letters = dead_letters.map(|it| topic.neighbor(it)).transpose()?;
+    let dead_letters = dead_letters
+        .map(|it| topic.neighbor(connection, it))
+        .transpose()?;
     if arguments.grant {
         for queue in queue.iter().chain(&dead_letters) {
             grant(connection, &topic, queue)?;
