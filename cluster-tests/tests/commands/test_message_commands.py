@@ -7,9 +7,11 @@ import uuid
 
 import pytest
 
+from squorum_tests.nodes.cluster import Cluster
 from squorum_tests.nodes.shell import Shell
 from squorum_tests.sqs import client
 from squorum_tests.sqs.queue import Queue
+from squorum_tests.sqs.topic import queue_at
 
 
 def fill(queue: Queue, count: int, **fields: str) -> list[str]:
@@ -92,6 +94,15 @@ def test_resend_copies_a_dead_letter_to_its_source(shell, queue):
     shell.run("message", "resend", jobs.name, sent["MessageId"])
     copies = shell.json("queue", "peek", jobs.name)["messages"]
     assert [(it["Body"], list(it["MessageAttributes"])) for it in copies] == [(body, ["fixed"])] * 2
+
+
+def test_resend_keeps_the_original_if_the_copy_could_be_deduplicated(shell, node):
+    jobs = queue_at(node.endpoint, "resent.fifo")
+    id = jobs.send(group="g", id="a")["MessageId"]
+    resend = ("message", "resend", jobs.name, id, "--deduplication-id", "a", "--delete")
+    done = Cluster([node]).command(0, *resend)
+    assert (done.returncode, "cannot be used with" in done.stderr) == (2, True)
+    assert jobs.counters() == (1, 0, 0)
 
 
 def test_redriving_a_source_leaves_the_dead_letters_of_other_queues(shell, queue):

@@ -42,7 +42,10 @@ def create_queues(node, numbers):
     connection = http.client.HTTPConnection(node.place.host, node.port, timeout=60)
 
     def call(action, **parameters):
-        headers = {"X-Amz-Target": f"AmazonSQS.{action}", "Content-Type": "application/x-amz-json-1.0"}
+        headers = {
+            "X-Amz-Target": f"AmazonSQS.{action}",
+            "Content-Type": "application/x-amz-json-1.0",
+        }
         connection.request("POST", "/", json.dumps(parameters), headers)
         response = connection.getresponse()
         body = response.read()
@@ -176,12 +179,15 @@ def test_history_and_ten_consoles_cost_little_and_change_nothing(node, open_cons
     def wait(seconds):
         consoles[0].page.wait_for_timeout(1000 * seconds)
 
-    watched = [cpu_percent(node, wait)[0] for _ in range(CPU_RUNS)]
+    watched, serving = zip(*(cpu_percent(node, wait) for _ in range(CPU_RUNS)), strict=True)
     assert all(len(it.requests) > count + 20 for it, count in zip(consoles, counts, strict=True))
     added = [percent - statistics.median(idle) for percent in watched]
+    # The Raft groups make the total noisy, so also report the threads that serve the consoles.
+    served = [percent - statistics.median(history) for percent in serving]
+    print(f"ten consoles, HTTP runtime only, % of a core: {median_and_range(served, 2)}")
     print(f"idle node, % of a core: {median_and_range(idle, 2)}")
     print(f"history and diagnosis, % of a core: {median_and_range(history, 2)}")
     print(f"ten consoles, % of a core: {median_and_range(added, 2)}")
     assert contents() == before
     assert statistics.median(history) <= HISTORY_CPU_PERCENT_MAX
-    assert statistics.median(added) <= CONSOLES_CPU_PERCENT_MAX
+    assert max(statistics.median(added), statistics.median(served)) <= CONSOLES_CPU_PERCENT_MAX

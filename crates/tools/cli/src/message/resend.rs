@@ -47,7 +47,8 @@ pub(super) struct ResendArguments {
     destination: Option<String>,
 
     /// Delete the original after sending the copy, even if it is in flight
-    #[arg(long)]
+    // A queue silently discards a copy whose deduplication ID it has already seen.
+    #[arg(long, conflicts_with = "deduplication_id")]
     delete: bool,
 }
 
