@@ -7,7 +7,6 @@ import uuid
 
 import pytest
 
-from squorum_tests.nodes.cluster import Cluster
 from squorum_tests.nodes.shell import Shell
 from squorum_tests.sqs import client
 from squorum_tests.sqs.queue import Queue
@@ -100,8 +99,7 @@ def test_resend_keeps_the_original_if_the_copy_could_be_deduplicated(shell, node
     jobs = queue_at(node.endpoint, "resent.fifo")
     id = jobs.send(group="g", id="a")["MessageId"]
     resend = ("message", "resend", jobs.name, id, "--deduplication-id", "a", "--delete")
-    done = Cluster([node]).command(0, *resend)
-    assert (done.returncode, "cannot be used with" in done.stderr) == (2, True)
+    assert "cannot be used with" in shell.error(*resend, code=2)
     assert jobs.counters() == (1, 0, 0)
 
 
