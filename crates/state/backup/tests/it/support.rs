@@ -13,10 +13,13 @@ use squorum_queue::{CommandOutcome, Limits, Shard};
 use squorum_store::Overlay;
 use squorum_store::memory::MemoryStore;
 use squorum_types::{
-    AccountId, FEATURE_LEVEL, GroupId, NodeId, QueueAttributes, QueueName, ReceiptHandleKey,
-    Region, ShardId, Timestamp,
+    AccountId, GroupId, NodeId, QueueAttributes, QueueName, ReceiptHandleKey, Region, ShardId,
+    Timestamp,
 };
 
+/// The level that introduced restores. The expected digests depend on it, so it must not follow the
+/// newest level.
+const FEATURE_LEVEL: u32 = 8;
 pub(crate) const START_MS: u64 = 1_700_000_000_000;
 pub(crate) const DAY_MS: u64 = 24 * 3_600_000;
 pub(crate) const RETENTION_MS: u64 = 4 * DAY_MS;
