@@ -51,7 +51,8 @@ def test_image_holds_the_binary_and_its_libraries_only(image, tmp_path):
         for name in members
         if not OF_THE_ENGINE.fullmatch(name) and not OF_THE_IMAGE.fullmatch(name)
     ]
-    assert strangers == []
+    # The binary embeds libraries whose licenses require this notice.
+    assert strangers == ["usr/share/doc/squorum/THIRD-PARTY-LICENSES"]
     assert members["usr/local/bin/squorum"].mode & 0o111
     assert (data_dir.uid, data_dir.gid) == (int(USER), int(USER))
 

@@ -186,7 +186,10 @@ def test_the_command_line_says_why_a_queue_gets_nothing(own_node):
         return [" ".join(line.split()) for line in (done.stdout + done.stderr).splitlines()]
 
     assert lines("list") == ["There are no topics."]
-    assert lines("show", "t100") == ["squorum: the topic does not exist"]
+    assert lines("show", "t100") == [
+        'squorum: the topic does not exist: there is no topic "t100" in account 000000000000 '
+        "and region us-east-1; run `squorum topic list` to see all topics"
+    ]
     sns = sns_at(own_node.endpoint)
     *_, topic = [Topic(sns, f"t{n:03}") for n in range(101)]
     topic.subscribe(queue_at(own_node.endpoint, "billing"), FilterPolicy={"a": [1]}, **RAW)
