@@ -195,10 +195,12 @@ def test_the_command_line_says_why_a_queue_gets_nothing(own_node):
     topic.subscribe(queue_at(own_node.endpoint, "billing"), FilterPolicy={"a": [1]}, **RAW)
     topic.subscribe(queue_arn("typo"), RedrivePolicy={"deadLetterTargetArn": queue_arn("dead")})
     assert (len(listed := lines("list")), listed[1]) == (102, f"{topic.arn} 2 1")
-    assert lines("show", "t100")[1:] == [
+    shown = lines("show", "t100")
+    assert shown[1 : shown.index("")] == [
         "billing raw MessageAttributes - -",
         "typo enveloped - dead the queue does not exist",
     ]
+    assert "Next step: Create the queue again, or delete the subscription." in shown
 
 
 def test_the_bench_finds_all_copies(node):
