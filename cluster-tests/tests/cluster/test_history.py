@@ -39,7 +39,8 @@ def test_history_counts_all_nodes_and_survives_their_failures(make_cluster):
     [sender] = get(first, f"{JOBS}/clients")["senders"]
     assert sender["messages_last_minute"] in range(1, 7)
     wait_for(lambda: all(get(it, f"{JOBS}/history")["visible"][-1:] == [6] for it in cluster.nodes))
-    wait_for(lambda: all(sent(node) == sent(node, "") == 6 for node in cluster.nodes))
+    wait_for(lambda: all(min(sent(node), sent(node, "")) >= 6 for node in cluster.nodes))
+    assert [(sent(node), sent(node, "")) for node in cluster.nodes] == [(6, 6)] * 3
     starts = {get(node, JOBS)["problems"][0]["since_ms"] for node in (first, second)}
 
     cluster.kill(2)

@@ -39,6 +39,9 @@ pub struct Series {
 pub(super) struct History {
     /// The slots of the last hour for which samples were taken.
     recorded: BTreeSet<u64>,
+    /// The last slot that was copied from another member. That member has counted the traffic of
+    /// all nodes up to this slot.
+    copied_slot: Option<u64>,
     totals: Ring<SLOTS>,
     coarse: BTreeMap<QueueId, Ring<MINUTES>>,
     /// Every queue in this map is also in `coarse`.
@@ -70,10 +73,12 @@ impl History {
         );
         let minute = slot / SLOTS_PER_MINUTE;
         self.forget_before(slot);
+        let flows = (self.copied_slot != Some(slot)).then_some(flows);
         let (mut totals, mut contenders) = (Sample::default(), Vec::new());
         for queue in queues {
             let id = queue.queue.id;
-            let sample = sample_of(queue, flows.get(&id)).scaled(1, elapsed_slots);
+            let flow = flows.and_then(|flows| flows.get(&id));
+            let sample = sample_of(queue, flow).scaled(1, elapsed_slots);
             totals.add(sample);
             let is_idle = sample == Sample::default();
             if !is_idle && self.coarse.len() < QUEUES_MAX {

@@ -34,6 +34,16 @@ fn record(history: &mut History, slot: u64, queues: &[QueueOverview], sent: u64)
     history.record(Timestamp((START + slot) * FINE_STEP_MS), queues, &flows);
 }
 
+fn copy_of(history: &History) -> History {
+    let mut page = history.page(None);
+    let mut copy = History::from_first_page(&page).unwrap();
+    for _ in 0..PAGES_MAX {
+        copy.add_page(&page);
+        page = history.page(page.queues.last().map(|last| QueueId(last.queue)));
+    }
+    copy
+}
+
 /// Returns the step of a queue's series, and its visible and sent messages.
 fn values(history: &History, queue: Option<u64>) -> (u64, Vec<Option<(u32, u32)>>) {
     let series = history.series(queue.map(QueueId));
@@ -103,11 +113,20 @@ fn the_largest_history_fits_in_24_mib_and_can_be_copied() {
     let samples = history.coarse.len() * MINUTES + (history.fine.len() + 1) * SLOTS;
     assert!(samples * size_of::<Sample>() + history.coarse.len() * 100 < 24 << 20);
 
-    let mut page = history.page(None);
-    let mut copy = History::from_first_page(&page).unwrap();
-    for _ in 0..PAGES_MAX {
-        copy.add_page(&page);
-        page = history.page(page.queues.last().map(|last| QueueId(last.queue)));
-    }
+    let mut copy = copy_of(&history);
+    copy.copied_slot = None;
     assert!(copy == history);
+}
+
+#[test]
+fn traffic_that_a_copied_history_includes_is_not_counted_again() {
+    let mut original = History::default();
+    record(&mut original, 0, &[], 0);
+    record(&mut original, 1, &[queue(1, 6, 0)], 6);
+    let mut copy = copy_of(&original);
+    record(&mut copy, 1, &[queue(1, 6, 0)], 6);
+    record(&mut copy, 2, &[queue(1, 7, 0)], 1);
+    let expected = (10, vec![Some((0, 0)), Some((6, 6)), Some((7, 1))]);
+    assert_eq!(values(&copy, Some(1)), expected);
+    assert_eq!(values(&copy, None), expected);
 }

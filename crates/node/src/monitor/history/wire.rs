@@ -51,6 +51,7 @@ impl History {
                 .copied()
                 .filter(is_recent)
                 .collect(),
+            copied_slot: Some(totals.last_slot()),
             totals,
             ..History::default()
         })
