@@ -107,7 +107,7 @@ fn failing_subscriptions(list: &ProblemList) -> String {
         .collect()
 }
 
-/// `without_problems` is the verdict if no queue has a problem.
+/// `without_problems` is the summary to print if no queue has a problem.
 fn format(list: &QueueList, without_problems: &str) -> String {
     let mut text = String::new();
     if !list.queues.is_empty() {

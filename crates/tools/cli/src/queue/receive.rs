@@ -152,7 +152,7 @@ fn receive(
         };
         first_at.get_or_insert_with(Instant::now);
         for message in batch.messages {
-            // If somebody releases a message meanwhile, it returns with a newer receipt handle.
+            // If another client releases a message meanwhile, it returns with a newer receipt handle.
             messages.retain(|it| it.message_id != message.message_id);
             messages.push(message);
         }
