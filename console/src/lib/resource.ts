@@ -16,8 +16,17 @@ export function parseArn(arn: string): Resource & { service: string } {
   return { service, region, account, name };
 }
 
-export function arnOf(service: "sqs" | "sns", { region, account, name }: Resource): string {
-  return `arn:aws:${service}:${region}:${account}:${name}`;
+/** The prefixes of the regions outside the `aws` partition, as in `Region::partition` on the node. */
+const PARTITIONS = Object.entries({
+  "cn-": "aws-cn",
+  "us-gov-": "aws-us-gov",
+  "us-iso-": "aws-iso",
+  "us-isob-": "aws-iso-b",
+});
+
+export function arnOf(service: "sqs" | "sns" | "lambda", { region, account, name }: Resource): string {
+  const partition = PARTITIONS.find(([prefix]) => region.startsWith(prefix))?.[1] ?? "aws";
+  return `arn:${partition}:${service}:${region}:${account}:${name}`;
 }
 
 /** Resolves a queue's name or ARN. A name refers to the given account and region. */

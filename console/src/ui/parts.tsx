@@ -109,7 +109,7 @@ export function PageHeader({ title, parent, badges, detail, children }: HeaderPr
 /** Links to the queue, topic or function that an ARN names. Anything else is shown as text. */
 export function ArnLink({ arn }: { arn: string }) {
   const resource = parseArn(arn);
-  if (!/^arn:aws:(sqs|sns|lambda):[\w:.$-]+$/.test(arn)) return <Text value={arn} />;
+  if (!/^arn:aws[a-z-]*:(sqs|sns|lambda):[\w:.$-]+$/.test(arn)) return <Text value={arn} />;
   if (resource.service === "lambda") {
     const name = arn.split(":").slice(6);
     return (

@@ -68,16 +68,18 @@ function Collecting({
   );
 }
 
-function extent(target: Target, total: number, isTruncated?: boolean): string {
+function extent(target: Target, { messages, isTruncated, unreadable }: Matches): string {
+  const total = messages.length;
   if (target.messages) return `${count(total)} selected`;
   if (isFiltered(target.filter)) return `${count(total)} matching`;
+  if (unreadable) return `${plural(total, "readable message")} in the queue`;
   if (total === 1) return "the only message in the queue";
   return `${isTruncated ? "the first" : "all"} ${count(total)} messages in the queue`;
 }
 
 export function BulkDialog({ target, action }: { target: Target; action: BulkAction }) {
   const [matches, setMatches] = useState<Matches | null>(
-    target.messages && { messages: target.messages, isTruncated: false },
+    target.messages && { messages: target.messages, isTruncated: false, unreadable: 0 },
   );
   const [running, setRunning] = useState<{ job: Job; plan: Plan }>();
   const total = matches?.messages.length ?? 0;
@@ -85,18 +87,23 @@ export function BulkDialog({ target, action }: { target: Target; action: BulkAct
     setRunning({ job, plan: { verb, total, ...plan } });
     return "stay" as const;
   };
-  const scope = (
+  const scope = matches && (
     <>
       <div class="scope">
         <Facts
           items={[
             ["Queue", <Named key="queue" resource={target.queue} />],
             ["Filter", describe(target.filter)],
-            ["Messages", extent(target, total, matches?.isTruncated)],
+            ["Messages", extent(target, matches)],
           ]}
         />
       </div>
-      {matches?.isTruncated && (
+      {matches.unreadable > 0 && (
+        <Notice tone="warning">
+          {plural(matches.unreadable, "message")} could not be decrypted and will be left unchanged.
+        </Notice>
+      )}
+      {matches.isTruncated && (
         <Notice tone="warning">
           One action can handle only the first {count(total)} messages. The queue may contain more.
         </Notice>

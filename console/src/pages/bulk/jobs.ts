@@ -1,5 +1,6 @@
 // Carries out an action on a list of messages, one request at a time.
 import { admin, type MessageAction } from "../../api/admin";
+import { toError } from "../../api/errors";
 import type { Message, MessageResult } from "../../api/types";
 import type { Resource } from "../../lib/resource";
 import { ATTEMPTS_MAX, pause, retrying } from "../../lib/retry";
@@ -32,15 +33,28 @@ export async function actOnBatch(
   report: Report,
 ) {
   let positions = batch.map((message) => message.Position);
+  // The positions for which an attempt may have taken effect without a confirmation.
+  const unconfirmed = new Set<Message["Position"]>();
+  const request = () =>
+    admin.act(queue, action, { ...options, positions }).catch((cause) => {
+      if (toError(cause).isOutage) for (const position of positions) unconfirmed.add(position);
+      throw cause;
+    });
+  const repeated = action === "release" ? "not-in-flight" : "not-found";
+  const isDone = ({ outcome, position }: MessageResult) =>
+    outcome === "done" || (outcome === repeated && unconfirmed.has(position));
+
   for (let attempt = 1; positions.length > 0; attempt++) {
-    const { results } = await retrying(() => admin.act(queue, action, { ...options, positions }), signal);
+    const { results } = await retrying(request, signal);
     const isLast = attempt >= ATTEMPTS_MAX || signal.aborted;
     // The rest of a FIFO group cannot proceed until the message before it has been settled.
     const hasRetry = !isLast && results.some(({ outcome }) => outcome === "retry");
     const isOpen = ({ outcome }: MessageResult) =>
       hasRetry && (outcome === "retry" || outcome === "not-first-in-group");
-    for (const result of results)
-      if (!isOpen(result)) report(result.outcome === "done" ? null : (result.reason ?? result.outcome));
+    for (const result of results) {
+      if (result.outcome === "retry") unconfirmed.add(result.position);
+      if (!isOpen(result)) report(isDone(result) ? null : (result.reason ?? result.outcome));
+    }
     positions = results.filter(isOpen).map(({ position }) => position);
     if (hasRetry) await pause();
   }

@@ -21,6 +21,8 @@ export interface Matches {
   messages: Message[];
   /** Whether a limit was reached before the end of the queue. */
   isTruncated: boolean;
+  /** The number of messages that were skipped because they could not be decrypted. */
+  unreadable: number;
 }
 
 export async function collect(
@@ -33,6 +35,7 @@ export async function collect(
   let token: string | null = null;
   let scanned = 0;
   let characters = 0;
+  let unreadable = 0;
   do {
     const page = await fetchPage(
       target.queue,
@@ -47,7 +50,8 @@ export async function collect(
     }
     token = page.next_token ?? null;
     scanned += page.scanned;
+    unreadable += page.unreadable?.length ?? 0;
     onProgress(messages.length, scanned);
   } while (token && messages.length < MESSAGES_MAX && characters < CHARACTERS_MAX);
-  return { messages, isTruncated: token !== null };
+  return { messages, isTruncated: token !== null, unreadable };
 }

@@ -16,7 +16,7 @@ const CLIENT_COLUMNS: Column<Client>[] = [
     title: "Client",
     cell: (client) => (
       <span title={client.principal}>
-        <Text value={client.principal.replace(/^arn:aws:\w+::(000000000000:)?/, "")} />
+        <Text value={client.principal.replace(/^arn:aws[a-z-]*:\w+::(000000000000:)?/, "")} />
         <small class="below mono">
           <Text value={client.address} />
         </small>

@@ -11,9 +11,7 @@ function endpointOf(kind: string, text: string, topic: Resource) {
   if (kind === "url") return { Protocol: text.startsWith("https:") ? "https" : "http", Endpoint: text };
   return {
     Protocol: kind,
-    Endpoint: text.startsWith("arn:")
-      ? text
-      : `arn:aws:lambda:${topic.region}:${topic.account}:function:${text}`,
+    Endpoint: text.startsWith("arn:") ? text : arnOf("lambda", { ...topic, name: `function:${text}` }),
   };
 }
 
