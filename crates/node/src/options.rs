@@ -177,6 +177,7 @@ mod tests {
             stage: Stage::Started,
             membership_version: 0,
             feature_level: 1,
+            placement: None,
         };
         let options = NodeOptions::new(node, PathBuf::new());
         assert_ne!(options.shard_count, record.shard_count);

@@ -80,5 +80,6 @@ pub(crate) fn transfer_target(queue: &QueueInfo, shard_count: u16) -> TransferTa
         queue: queue.id.0,
         partition_count: queue.partition_count.max(1).into(),
         shard_count: shard_count.into(),
+        shards: squorum_proto::encode_shards(&queue.shards),
     }
 }

@@ -4,7 +4,7 @@ use squorum_types::service::QueueInfo;
 use squorum_types::{
     AccountId, AttributeChanges, DeduplicationScope, FifoAttributes, FifoThroughputLimit,
     PolicyPrincipal, QueueAttributes, QueueId, QueueName, RedriveAllowPolicy, RedrivePolicy,
-    Region, Timestamp,
+    Region, ShardId, Timestamp,
 };
 
 use crate::{MalformedError, meta};
@@ -185,6 +185,19 @@ impl TryFrom<&meta::AttributeChanges> for AttributeChanges {
     }
 }
 
+pub fn encode_shards(shards: &[ShardId]) -> Vec<u32> {
+    shards.iter().map(|shard| shard.0.into()).collect()
+}
+
+pub fn decode_shard(shard: u32) -> Result<ShardId, MalformedError> {
+    let shard = u16::try_from(shard).map_err(|_| MalformedError("shard"));
+    shard.map(ShardId)
+}
+
+pub fn decode_shards(shards: &[u32]) -> Result<Vec<ShardId>, MalformedError> {
+    shards.iter().copied().map(decode_shard).collect()
+}
+
 impl From<&QueueInfo> for meta::QueueInfo {
     fn from(info: &QueueInfo) -> Self {
         meta::QueueInfo {
@@ -197,6 +210,8 @@ impl From<&QueueInfo> for meta::QueueInfo {
             deduplicates_by_group: info.deduplicates_by_group,
             deduplication_key: info.deduplication_key,
             partition_count: info.partition_count.into(),
+            shards: encode_shards(&info.shards),
+            extra_active_partitions: info.extra_active_partitions.into(),
             created_at_ms: info.created_at.0,
             modified_at_ms: info.modified_at.0,
         }
@@ -213,6 +228,12 @@ impl TryFrom<&meta::QueueInfo> for QueueInfo {
             .ok_or(MalformedError("queue attributes"))?;
         let partition_count =
             u16::try_from(info.partition_count).map_err(|_| MalformedError("partition count"))?;
+        let shards = decode_shards(&info.shards)?;
+        if !shards.is_empty() && shards.len() != usize::from(partition_count) {
+            return Err(MalformedError("list of shards"));
+        }
+        let extra_active_partitions = u16::try_from(info.extra_active_partitions)
+            .map_err(|_| MalformedError("number of active partitions"))?;
         Ok(QueueInfo {
             id: QueueId(info.id),
             account: AccountId::parse(&info.account).ok_or(MalformedError("account"))?,
@@ -223,6 +244,8 @@ impl TryFrom<&meta::QueueInfo> for QueueInfo {
             deduplicates_by_group: info.deduplicates_by_group,
             deduplication_key: info.deduplication_key,
             partition_count,
+            shards,
+            extra_active_partitions,
             created_at: Timestamp(info.created_at_ms),
             modified_at: Timestamp(info.modified_at_ms),
         })

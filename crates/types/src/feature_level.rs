@@ -5,7 +5,7 @@
 //! reaches that level. See `FeatureLevel` in `squorum-meta` for how the cluster's level is raised.
 
 /// The highest feature level that this build supports. Level 1 is the first release.
-pub const FEATURE_LEVEL: u32 = 9;
+pub const FEATURE_LEVEL: u32 = 10;
 
 /// A behaviour that the cluster enables when it reaches a feature level.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -61,6 +61,9 @@ pub enum Feature {
     Restore,
     /// Shards delete, release and redrive the messages that an operator selects.
     MessageActions,
+    /// The metadata group stores which nodes hold each shard, and which shard holds each partition.
+    /// This allows a cluster to have more nodes than replicas.
+    Placement,
 }
 
 impl Feature {
@@ -88,6 +91,7 @@ impl Feature {
             Feature::PushDelivery => 7,
             Feature::Restore => 8,
             Feature::MessageActions => 9,
+            Feature::Placement => 10,
         }
     }
 

@@ -30,8 +30,8 @@ impl GroupId {
     }
 }
 
-/// The ID of a shard, which is a Raft group that stores messages. The number of shards is fixed
-/// when the cluster is bootstrapped.
+/// The ID of a shard, which is a Raft group that stores messages. Shards are numbered from 0, and
+/// are never split or removed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct ShardId(pub u16);
 
@@ -47,8 +47,16 @@ pub struct PartitionId {
     pub index: u16,
 }
 
+/// A partition together with the shard that stores it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct Partition {
+    pub id: PartitionId,
+    pub shard: ShardId,
+}
+
 impl PartitionId {
-    /// Returns the shard that stores this partition in a cluster with `shard_count` shards.
+    /// Returns the shard that stores this partition if its queue has no list of shards.
+    /// `shard_count` is the number of shards that the cluster was bootstrapped with.
     ///
     /// The partitions of a queue map to different shards if there are enough shards. The mapping is
     /// part of the on-disk format and must never change.

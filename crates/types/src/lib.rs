@@ -39,7 +39,7 @@ pub use clock::{Clock, Timestamp};
 pub use entropy::Entropy;
 pub use feature_level::{FEATURE_LEVEL, Feature};
 pub use group_membership::GroupMembership;
-pub use id::{GroupId, MessageId, NodeId, PartitionId, QueueId, ShardId};
+pub use id::{GroupId, MessageId, NodeId, Partition, PartitionId, QueueId, ShardId};
 pub use log_clock::{LOG_CLOCK_STEP_MS_MAX, log_clock_after};
 pub use message::{DeduplicationHash, MessageEnvelope, tenant_of};
 pub use permission::{Permission, PermissionError};

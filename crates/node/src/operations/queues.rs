@@ -73,6 +73,7 @@ impl<S: Store> Gateway<S> {
             tags,
             allows_recent_deletion: self.limits.immediate_recreate_and_purge,
             deduplication_key,
+            shards: Vec::new(),
         }));
         let outcome = match self.groups.meta.propose_for(caller, &command).await? {
             Outcome::CreateQueue(outcome) => outcome,

@@ -17,6 +17,8 @@ pub(crate) fn queue(id: u64, name: &str) -> QueueInfo {
         partition_count: 1,
         created_at: Timestamp(0),
         modified_at: Timestamp(0),
+        extra_active_partitions: 0,
+        shards: Vec::new(),
     }
 }
 

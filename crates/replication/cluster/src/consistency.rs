@@ -45,6 +45,7 @@ fn create_single_node_record<S: Store>(
         shard_count: cluster.shard_count,
         bootstrap_node: node,
         stage: Stage::Started,
+        placement: None,
     };
     write_record(store, &record)?;
     Ok(Some(record))
@@ -104,6 +105,7 @@ mod tests {
             stage,
             membership_version: 0,
             feature_level: 1,
+            placement: None,
         };
         let store = MemoryStore::new();
         write_record(&store, &record).unwrap();

@@ -8,7 +8,7 @@
 
 use bytes::{BufMut, Bytes, BytesMut};
 use prost::Message;
-use squorum_meta::{ClusterId, ClusterMembership, Member};
+use squorum_meta::{ClusterId, ClusterMembership, Member, Placement};
 use squorum_proto::{MalformedError, cluster as proto};
 use squorum_store::{Store, StoreError, View, WriteBatch};
 use squorum_types::NodeId;
@@ -49,6 +49,9 @@ pub struct ClusterRecord {
     pub members: Vec<Member>,
     /// The membership version of `members`. Version 0 is the initial membership.
     pub membership_version: u64,
+    /// The placement as of `membership_version`, if the cluster has one.
+    pub placement: Option<Placement>,
+    /// The number of shards that the cluster was bootstrapped with.
     pub shard_count: u16,
     /// The member that generated the cluster ID.
     pub bootstrap_node: NodeId,
@@ -71,6 +74,7 @@ impl ClusterRecord {
             version: self.membership_version,
             members: self.members.clone(),
             removed: Vec::new(),
+            placement: self.placement.clone(),
         }
     }
 
@@ -79,6 +83,7 @@ impl ClusterRecord {
         ClusterRecord {
             members: membership.members.clone(),
             membership_version: membership.version,
+            placement: membership.placement.clone(),
             ..self.clone()
         }
     }
@@ -142,6 +147,7 @@ impl From<&ClusterRecord> for proto::ClusterRecord {
             bootstrap_node: record.bootstrap_node.0,
             stage: stage.into(),
             membership_version: record.membership_version,
+            placement: record.placement.as_ref().map(Into::into),
             feature_level: match record.feature_level {
                 // Omit the field for level 1, to match the encoding of version 0.1.0, which does
                 // not have this field.
@@ -180,6 +186,11 @@ impl TryFrom<proto::ClusterRecord> for ClusterRecord {
             bootstrap_node: NodeId(record.bootstrap_node),
             stage,
             membership_version: record.membership_version,
+            placement: record
+                .placement
+                .as_ref()
+                .map(TryInto::try_into)
+                .transpose()?,
             feature_level: record.feature_level.max(1),
         })
     }
@@ -203,6 +214,7 @@ mod tests {
             stage: Stage::Bootstrapping,
             membership_version: 0,
             feature_level: 1,
+            placement: None,
         }
     }
 

@@ -24,6 +24,7 @@ pub(super) fn membership_of(nodes: impl IntoIterator<Item = u64>) -> ClusterMemb
         version: 1,
         members: members.collect(),
         removed: Vec::new(),
+        placement: None,
     }
 }
 

@@ -65,6 +65,7 @@ impl Repair {
                     attributes: *attributes,
                     given: Default::default(),
                     partition_count,
+                    shards: Vec::new(),
                     request_id: RequestId(u128::from(queue.0).to_be_bytes()),
                     tags: Default::default(),
                     allows_recent_deletion: true,

@@ -20,13 +20,22 @@ impl fmt::Display for ClusterId {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Cluster {
     pub id: ClusterId,
-    /// Number of shards. The value is at least 1 and cannot change after bootstrap.
+    /// The number of shards that the cluster was bootstrapped with, at least 1. It never changes,
+    /// because queues and topics that have no stored shard use it to compute theirs.
     pub shard_count: u16,
+    /// The number of shards that were added as the cluster grew.
+    pub added_shard_count: u16,
     pub receipt_handle_key: ReceiptHandleKey,
     pub bootstrap_node: NodeId,
     pub bootstrapped_at: Timestamp,
     pub settings: ClusterSettings,
     pub feature_level: FeatureLevel,
+}
+
+impl Cluster {
+    pub fn total_shard_count(&self) -> u16 {
+        self.shard_count.saturating_add(self.added_shard_count)
+    }
 }
 
 /// Cluster-wide settings that an operator can change.
@@ -58,6 +67,7 @@ impl From<&Cluster> for proto::ClusterRow {
         proto::ClusterRow {
             cluster_id: Bytes::copy_from_slice(&cluster.id.0),
             shard_count: cluster.shard_count.into(),
+            added_shard_count: cluster.added_shard_count.into(),
             receipt_handle_key: Bytes::copy_from_slice(&cluster.receipt_handle_key.0),
             bootstrap_node_id: cluster.bootstrap_node.0,
             bootstrapped_at_ms: cluster.bootstrapped_at.0,
@@ -74,6 +84,8 @@ impl TryFrom<proto::ClusterRow> for Cluster {
         Ok(Cluster {
             id: decode_cluster_id(&row.cluster_id)?,
             shard_count: decode_shard_count(row.shard_count)?,
+            added_shard_count: u16::try_from(row.added_shard_count)
+                .map_err(|_| MalformedError("shard count"))?,
             receipt_handle_key: decode_receipt_handle_key(&row.receipt_handle_key)?,
             bootstrap_node: NodeId(row.bootstrap_node_id),
             bootstrapped_at: Timestamp(row.bootstrapped_at_ms),

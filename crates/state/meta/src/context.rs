@@ -94,7 +94,7 @@ impl<'v, V: View> Context<'v, V> {
         number: u64,
     ) {
         let queue = record.info.id;
-        let shards = work::shards_of(queue, record.info.partition_count, cluster.shard_count);
+        let shards = work::shards_of(&record.info, cluster.shard_count);
         let pending_shards: Vec<ShardId> = shards.into_iter().collect();
         let item = WorkItem {
             queue,

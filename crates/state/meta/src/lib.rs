@@ -31,6 +31,7 @@ mod keys;
 mod machine;
 mod membership;
 mod outcome;
+mod placement;
 pub mod plan;
 mod policy;
 mod queue_record;
@@ -49,6 +50,10 @@ pub use keys::key_range;
 pub use machine::Meta;
 pub use membership::{ACTIVE_MAX, ClusterMembership, Member, MemberState};
 pub use outcome::{MetaApplyResult, MetaRejection, Outcome, QueueChange};
+pub use placement::{
+    GroupPlacement, InvalidReplicationFactor, MEMBERS_MAX, PARTITIONS_MAX, Placement,
+    ReplicationFactor, SHARDS_MAX,
+};
 pub use queue_record::{QueueKey, QueueRecord};
 pub use request_id::RequestId;
 pub use restore_state::RestoreState;

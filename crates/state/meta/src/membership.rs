@@ -18,10 +18,12 @@
 use std::collections::BTreeSet;
 
 use squorum_proto::{MalformedError, meta as proto};
-use squorum_types::NodeId;
+use squorum_types::{GroupId, NodeId};
 
-/// Maximum number of active members. More members would slow down every write without making the
-/// cluster safer.
+use crate::{MEMBERS_MAX, Placement};
+
+/// Maximum number of active members in a cluster that has no replication factor. Every member of
+/// such a cluster stores every group, so more members would only slow down writes.
 pub const ACTIVE_MAX: usize = 5;
 /// Maximum number of removed node IDs that are retained.
 const REMOVED_MAX: usize = 1_024;
@@ -39,6 +41,8 @@ pub struct Member {
     /// The name that the member last reported. Empty if the name is unknown or the cluster is below
     /// feature level 5.
     pub name: String,
+    /// The zone that the member last reported, or empty if it has none.
+    pub zone: String,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -47,7 +51,7 @@ pub enum MemberState {
     Admitted,
     /// The node has acknowledged its admission and is catching up.
     Joining,
-    /// The node is a voter in every Raft group.
+    /// The node has joined. Without a replication factor, it is a voter in every Raft group.
     Active,
     /// The node is being removed from all Raft groups.
     Leaving,
@@ -62,6 +66,8 @@ pub struct ClusterMembership {
     pub members: Vec<Member>,
     /// The IDs of removed nodes, oldest first. These nodes cannot rejoin.
     pub removed: Vec<NodeId>,
+    /// The nodes that store each group, or `None` if every member stores every group.
+    pub placement: Option<Placement>,
 }
 
 impl Member {
@@ -72,6 +78,7 @@ impl Member {
             state: MemberState::Active,
             replaces: None,
             name: String::new(),
+            zone: String::new(),
         }
     }
 }
@@ -97,6 +104,34 @@ impl ClusterMembership {
     pub fn replacement_of(&self, node: NodeId) -> Option<&Member> {
         let mut members = self.members.iter();
         members.find(|member| member.replaces == Some(node))
+    }
+
+    /// Returns the largest number of members that the cluster accepts.
+    pub fn members_max(&self) -> usize {
+        self.placement.as_ref().map_or(ACTIVE_MAX, |_| MEMBERS_MAX)
+    }
+
+    /// Returns `true` if `node` must keep a replica of `group`. Every member keeps a replica of the
+    /// metadata group.
+    pub fn holds(&self, node: NodeId, group: GroupId) -> bool {
+        match &self.placement {
+            Some(placement) if group != GroupId::META => {
+                let group = placement.group(group);
+                group.is_some_and(|group| group.holders.contains(&node))
+            }
+            _ => self.member(node).is_some(),
+        }
+    }
+
+    /// Returns the nodes that vote in `group`. During a move, these are the old voters.
+    pub fn voters(&self, group: GroupId) -> BTreeSet<NodeId> {
+        match &self.placement {
+            Some(placement) => placement
+                .group(group)
+                .map(|it| it.replicas.clone())
+                .unwrap_or_default(),
+            None => self.active_set(),
+        }
     }
 
     pub fn is_removed(&self, node: NodeId) -> bool {
@@ -135,6 +170,7 @@ impl From<&Member> for proto::Member {
             state: proto::MemberState::from(member.state).into(),
             replaces: member.replaces.map(|node| node.0),
             name: member.name.clone(),
+            zone: member.zone.clone(),
         }
     }
 }
@@ -149,6 +185,7 @@ impl TryFrom<&proto::Member> for Member {
             state: decode_state(member.state)?,
             replaces: member.replaces.map(NodeId),
             name: member.name.clone(),
+            zone: member.zone.clone(),
         })
     }
 }
@@ -180,6 +217,7 @@ impl From<&ClusterMembership> for proto::MembershipRow {
             version: membership.version,
             members: membership.members.iter().map(Into::into).collect(),
             removed: membership.removed.iter().map(|node| node.0).collect(),
+            placement: membership.placement.as_ref().map(Into::into),
         }
     }
 }
@@ -193,6 +231,7 @@ impl TryFrom<proto::MembershipRow> for ClusterMembership {
             version: row.version,
             members: members.collect::<Result<_, _>>()?,
             removed: row.removed.into_iter().map(NodeId).collect(),
+            placement: row.placement.as_ref().map(TryInto::try_into).transpose()?,
         })
     }
 }

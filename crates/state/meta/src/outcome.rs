@@ -2,8 +2,8 @@ use squorum_types::QueueId;
 
 use crate::command::{
     AdmitRejection, BootstrapOutcome, CancelMoveOutcome, CreateQueueOutcome, DeleteQueueOutcome,
-    PermissionOutcome, PurgeOutcome, RaiseFeatureLevelOutcome, RecordsOutcome, RemoveRejection,
-    SetAttributesOutcome, StartMoveOutcome, TagsOutcome, WorkDoneOutcome,
+    PermissionOutcome, PlacementRejection, PurgeOutcome, RaiseFeatureLevelOutcome, RecordsOutcome,
+    RemoveRejection, SetAttributesOutcome, StartMoveOutcome, TagsOutcome, WorkDoneOutcome,
 };
 use crate::restore_state::RestoreState;
 use crate::{QueueKey, WorkKind};
@@ -61,6 +61,8 @@ pub enum Outcome {
     CancelMove(CancelMoveOutcome),
     AdmitNode(Result<(), AdmitRejection>),
     RemoveNode(Result<(), RemoveRejection>),
+    /// A placement change had no effect. A change that succeeds returns `Done`.
+    PlacementRejected(PlacementRejection),
     Permission(PermissionOutcome),
     Tags(TagsOutcome),
     Records(RecordsOutcome),

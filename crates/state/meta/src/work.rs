@@ -1,6 +1,7 @@
 use std::collections::BTreeSet;
 
-use squorum_types::{PartitionId, QueueId, ShardId};
+use squorum_types::service::QueueInfo;
+use squorum_types::{QueueId, ShardId};
 
 /// The kinds of queue changes that shards must apply.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -45,14 +46,7 @@ pub struct WorkItem {
 }
 
 /// Returns the shards that hold at least one partition of a queue.
-pub(crate) fn shards_of(
-    queue: QueueId,
-    partition_count: u16,
-    shard_count: u16,
-) -> BTreeSet<ShardId> {
-    // Partitions are assigned to shards round-robin, so the first `shard_count` partitions already
-    // cover every shard that the queue uses.
-    (0..partition_count.min(shard_count))
-        .map(|index| PartitionId { queue, index }.shard(shard_count))
-        .collect()
+pub(crate) fn shards_of(queue: &QueueInfo, initial_shard_count: u16) -> BTreeSet<ShardId> {
+    let partitions = queue.partitions(initial_shard_count);
+    partitions.map(|partition| partition.shard).collect()
 }

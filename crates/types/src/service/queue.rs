@@ -1,4 +1,7 @@
-use crate::{AccountId, QueueArn, QueueAttributes, QueueId, QueueName, Region, Timestamp};
+use crate::{
+    AccountId, Partition, PartitionId, QueueArn, QueueAttributes, QueueId, QueueName, Region,
+    ShardId, Timestamp,
+};
 
 /// A snapshot of a queue's metadata. The front end validates requests against this snapshot. The
 /// node then checks the snapshot's version to detect whether the metadata has changed in the
@@ -21,11 +24,40 @@ pub struct QueueInfo {
     /// Number of partitions in the queue. For a FIFO queue this number never changes, because it is
     /// used to map each message group to a partition.
     pub partition_count: u16,
+    /// The shard of each partition. Entries are only ever appended. If the list is empty, the
+    /// shards are computed by [`PartitionId::shard`].
+    pub shards: Vec<ShardId>,
+    /// The number of partitions, besides the first, that gateways spread new messages over.
+    pub extra_active_partitions: u16,
     pub created_at: Timestamp,
     pub modified_at: Timestamp,
 }
 
 impl QueueInfo {
+    /// Returns the partition with the given index, or `None` if this version of the queue does not
+    /// have it. `initial_shard_count` is the number of shards that the cluster was bootstrapped with.
+    pub fn partition(&self, index: u16, initial_shard_count: u16) -> Option<Partition> {
+        let queue = self.id;
+        let id = PartitionId { queue, index };
+        let shard = match self.shards.as_slice() {
+            [] if index < self.partition_count.max(1) => id.shard(initial_shard_count),
+            shards => *shards.get(usize::from(index))?,
+        };
+        Some(Partition { id, shard })
+    }
+
+    /// Returns all partitions in order. See [`partition`](Self::partition).
+    pub fn partitions(&self, initial_shard_count: u16) -> impl Iterator<Item = Partition> + Clone {
+        let indexes = 0..self.partition_count.max(1);
+        indexes.filter_map(move |index| self.partition(index, initial_shard_count))
+    }
+
+    /// Returns the number of partitions that gateways spread new messages over. These are the first
+    /// partitions of the queue.
+    pub fn active_partitions(&self) -> u16 {
+        self.extra_active_partitions.saturating_add(1)
+    }
+
     pub fn arn(&self) -> QueueArn {
         QueueArn {
             region: self.region.clone(),

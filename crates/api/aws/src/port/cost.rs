@@ -313,6 +313,8 @@ fn service() -> InstantBackend {
         partition_count: 1,
         created_at: Timestamp(0),
         modified_at: Timestamp(0),
+        extra_active_partitions: 0,
+        shards: Vec::new(),
     };
     let message = ReceivedMessage {
         id: MessageId::from_random([7; 16]),

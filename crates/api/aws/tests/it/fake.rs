@@ -188,6 +188,8 @@ impl Queues for Fake {
             partition_count: 1,
             created_at: Timestamp(1_700_000_000_123),
             modified_at: Timestamp(1_700_000_000_123),
+            extra_active_partitions: 0,
+            shards: Vec::new(),
         });
         let queue = state.queues.entry(key(&info)).or_insert(Queue {
             info,

@@ -341,6 +341,7 @@ fn create_cluster(own: &Introduction, replies: &[SeedReply], new_id: ClusterId) 
         // We can use our own feature level, because `disagreement` has already checked that every
         // seed has the same one.
         feature_level: own.feature_level,
+        placement: None,
     })
 }
 

@@ -129,6 +129,7 @@ fn record() -> ClusterRecord {
         stage: Stage::Started,
         membership_version: 1,
         feature_level: 1,
+        placement: None,
     }
 }
 

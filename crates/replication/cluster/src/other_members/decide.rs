@@ -138,6 +138,7 @@ mod tests {
             stage: Stage::Started,
             membership_version: 1,
             feature_level: 2,
+            placement: None,
         }
     }
 

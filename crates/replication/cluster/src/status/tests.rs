@@ -42,6 +42,7 @@ impl Scenario {
             stage: Stage::Started,
             membership_version: membership.version,
             feature_level: 1,
+            placement: None,
         };
         let members = [1, 2, 3].map(|node| ObservedMember {
             node: NodeId(node),

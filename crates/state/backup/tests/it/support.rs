@@ -51,6 +51,7 @@ impl Cluster {
             feature_level: FeatureLevel::at(FEATURE_LEVEL),
             members: Vec::new(),
             records: None,
+            replication_factor: None,
         }));
         for shard in 0..2 {
             let level = FEATURE_LEVEL;
@@ -102,6 +103,7 @@ impl Cluster {
             tags: Default::default(),
             allows_recent_deletion: false,
             deduplication_key: 0,
+            shards: Vec::new(),
         })))
     }
 
@@ -295,6 +297,7 @@ pub(crate) fn with_dead_letters() -> proto::QueueSettings {
                 queue: 2,
                 partition_count: 1,
                 shard_count: 2,
+                shards: Vec::new(),
             }),
             source_arn: "arn".to_owned(),
         }),

@@ -51,6 +51,7 @@ pub(super) fn encode(outcome: &Outcome) -> Option<StoredOutcome> {
         | Outcome::CancelMove(_)
         | Outcome::AdmitNode(_)
         | Outcome::RemoveNode(_)
+        | Outcome::PlacementRejected(_)
         | Outcome::Permission(_)
         | Outcome::Tags(_)
         | Outcome::Records(_)

@@ -2,6 +2,7 @@ use squorum_proto::meta as proto;
 use squorum_store::{StoreError, View};
 use squorum_types::{Feature, NodeId};
 
+use crate::MEMBERS_MAX;
 use crate::context::Context;
 use crate::membership::{ACTIVE_MAX, ClusterMembership, Member, MemberState};
 
@@ -31,8 +32,13 @@ pub enum AdmitRejection {
     /// Another node is already joining to replace this member. Contains the ID of that node.
     #[error("the member is already being replaced by node {0}; remove that node first")]
     BeingReplaced(NodeId),
-    #[error("a cluster can have at most {ACTIVE_MAX} members")]
+    #[error(
+        "a cluster can have at most {ACTIVE_MAX} members unless it has a replication factor; set \
+         one with `squorum cluster set --replication-factor 3`"
+    )]
     TooMany,
+    #[error("a cluster can have at most {MEMBERS_MAX} members")]
+    ClusterFull,
     #[error(
         "node {node} runs an older version that does not support the cluster's feature \
          level {needed}; start it with the same version as the other members"
@@ -94,7 +100,8 @@ fn check_member_limit(membership: &ClusterMembership) -> Result<(), AdmitRejecti
         .members
         .iter()
         .filter(|member| member.state != MemberState::Leaving && member.replaces.is_none());
-    match counted.nth(ACTIVE_MAX - 1) {
+    match counted.nth(membership.members_max() - 1) {
+        Some(_) if membership.placement.is_some() => Err(AdmitRejection::ClusterFull),
         Some(_) => Err(AdmitRejection::TooMany),
         None => Ok(()),
     }
@@ -147,6 +154,7 @@ impl AdmitNode {
             state: MemberState::Admitted,
             replaces,
             name: String::new(),
+            zone: String::new(),
         });
         Ok(())
     }

@@ -41,6 +41,9 @@ impl AdvanceMember {
 
     /// Advances the member, and returns `true` if `membership` changed.
     pub(crate) fn change(self, membership: &mut ClusterMembership) -> bool {
+        if self.removes_holder(membership) {
+            return false;
+        }
         let member = membership.member_mut(self.node);
         let Some(member) = member.filter(|member| member.state == self.from) else {
             return false;
@@ -57,5 +60,18 @@ impl AdvanceMember {
             MemberState::Active => return false,
         }
         true
+    }
+
+    /// Returns `true` if the step would remove a member that may still be in a group.
+    fn removes_holder(self, membership: &ClusterMembership) -> bool {
+        let removed = match self.from {
+            MemberState::Leaving => Some(self.node),
+            MemberState::Joining => membership.member(self.node).and_then(|it| it.replaces),
+            MemberState::Admitted | MemberState::Active => None,
+        };
+        let placement = membership.placement.as_ref();
+        removed
+            .zip(placement)
+            .is_some_and(|(node, placement)| placement.is_holder(node))
     }
 }

@@ -1,13 +1,13 @@
 use bytes::Bytes;
 use squorum_proto::{MalformedError, meta as proto};
 use squorum_store::View;
-use squorum_types::{NodeId, ReceiptHandleKey};
+use squorum_types::{Feature, NodeId, ReceiptHandleKey};
 
 use super::ChangeRecords;
 use crate::context::Context;
 use crate::{
     Cluster, ClusterId, ClusterMembership, ClusterSettings, FEATURE_LEVEL, FeatureLevel, Member,
-    MetaError, cluster, keys, rows,
+    MetaError, Placement, ReplicationFactor, cluster, keys, rows,
 };
 
 /// Initializes the cluster. It is safe to repeat this command, because a cluster is only
@@ -28,6 +28,9 @@ pub struct Bootstrap {
     /// authentication to be enforced from the very first request. If `None`, the cluster starts
     /// with authentication disabled.
     pub records: Option<Box<ChangeRecords>>,
+    /// If this is set, the cluster starts with a placement in which all initial members store every
+    /// group. The planner then removes the surplus replicas.
+    pub replication_factor: Option<ReplicationFactor>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -50,6 +53,7 @@ impl From<&Bootstrap> for proto::Bootstrap {
             feature_level: Some(bootstrap.feature_level.into()),
             members: bootstrap.members.iter().map(Into::into).collect(),
             records: bootstrap.records.as_deref().map(Into::into),
+            replication_factor: ReplicationFactor::encode(bootstrap.replication_factor),
         }
     }
 }
@@ -67,6 +71,7 @@ impl Bootstrap {
             feature_level: cluster::decode_feature_level(bootstrap.feature_level)?,
             members: members.collect::<Result<_, _>>()?,
             records: records.transpose()?.map(Box::new),
+            replication_factor: ReplicationFactor::decode(bootstrap.replication_factor)?,
         })
     }
 
@@ -82,7 +87,7 @@ impl Bootstrap {
             // Early versions did not store the membership at bootstrap, so add it now if it is
             // missing.
             if context.membership()?.members.is_empty() {
-                put_initial_members(context, self.members);
+                put_initial_members(context, self.members, None);
             }
             return Ok(bootstrapped);
         }
@@ -90,6 +95,7 @@ impl Bootstrap {
         let cluster = Cluster {
             id: self.cluster_id,
             shard_count: self.shard_count,
+            added_shard_count: 0,
             receipt_handle_key: self.receipt_handle_key,
             bootstrap_node: self.node,
             bootstrapped_at: context.state.wall(),
@@ -97,7 +103,12 @@ impl Bootstrap {
             feature_level: self.feature_level,
         };
         put_cluster(context, cluster.clone());
-        put_initial_members(context, self.members);
+        let nodes = self.members.iter().map(|member| member.node).collect();
+        let factor = self
+            .replication_factor
+            .filter(|_| self.feature_level.has(Feature::Placement));
+        let placement = factor.map(|it| Placement::everywhere(it, &nodes, self.shard_count));
+        put_initial_members(context, self.members, placement);
         if let Some(records) = self.records {
             records.apply(context, &cluster)?;
         }
@@ -105,10 +116,15 @@ impl Bootstrap {
     }
 }
 
-fn put_initial_members<V: View>(context: &mut Context<'_, V>, members: Vec<Member>) {
+fn put_initial_members<V: View>(
+    context: &mut Context<'_, V>,
+    members: Vec<Member>,
+    placement: Option<Placement>,
+) {
     if !members.is_empty() {
         context.put_membership(ClusterMembership {
             members,
+            placement,
             ..ClusterMembership::default()
         });
     }

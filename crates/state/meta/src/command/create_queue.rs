@@ -1,12 +1,13 @@
-use squorum_proto::{MalformedError, meta as proto};
+use squorum_proto::{MalformedError, decode_shards, encode_shards, meta as proto};
 use squorum_store::{StoreError, View};
 use squorum_types::service::QueueInfo;
 use squorum_types::{
     AccountId, AttributeChanges, DeduplicationScope, QueueAttributes, QueueId, QueueName,
-    QueueTags, RedriveError, Region, Timestamp,
+    QueueTags, RedriveError, Region, ShardId, Timestamp,
 };
 
 use super::attributes::{first_difference, first_fifo_only};
+use super::placement::are_open;
 use super::redrive;
 use super::tags::decode_tags;
 use crate::context::Context;
@@ -29,6 +30,8 @@ pub struct CreateQueue {
     /// Number of partitions, at least 1. Must be exactly 1 for a FIFO queue that deduplicates
     /// across message groups.
     pub partition_count: u16,
+    /// See [`QueueInfo::shards`]. Must be empty unless the cluster has a placement.
+    pub shards: Vec<ShardId>,
     pub request_id: RequestId,
     /// The queue's tags. If the queue already exists, it must have all of these tags.
     pub tags: QueueTags,
@@ -66,6 +69,7 @@ impl From<&CreateQueue> for proto::CreateQueue {
             attributes: Some((&create.attributes).into()),
             given: Some((&create.given).into()),
             partition_count: create.partition_count.into(),
+            shards: encode_shards(&create.shards),
             request_id: create.request_id.encode(),
             tags: rows::encode_tags(&create.tags),
             allows_recent_deletion: create.allows_recent_deletion,
@@ -95,11 +99,16 @@ impl CreateQueue {
             Ok(count) if count > 1 && can_be_partitioned(&attributes) => count,
             _ => return Err(MalformedError("partition count")),
         };
+        let shards = decode_shards(&create.shards)?;
+        if !shards.is_empty() && shards.len() != usize::from(partition_count) {
+            return Err(MalformedError("list of shards"));
+        }
         Ok(CreateQueue {
             key,
             attributes,
             given,
             partition_count,
+            shards,
             request_id: RequestId::decode(&create.request_id)?,
             tags: decode_tags(&create.tags)?,
             allows_recent_deletion: create.allows_recent_deletion,
@@ -116,6 +125,11 @@ impl CreateQueue {
             && let Some(attribute) = first_fifo_only(&self.given)
         {
             return Ok(Outcome::Rejected(MetaRejection::FifoOnly { attribute }));
+        }
+        if !self.shards.is_empty() && !are_open(&context.membership()?, &self.shards) {
+            return Ok(Outcome::Rejected(MetaRejection::Malformed(
+                "list of shards",
+            )));
         }
         let outcome = match self.existing(context)? {
             Some(record) => self.compare(context, record)?,
@@ -220,6 +234,8 @@ impl CreateQueue {
                 deduplication_key: self.deduplication_key,
                 attributes: self.attributes.clone(),
                 partition_count: self.partition_count,
+                shards: self.shards.clone(),
+                extra_active_partitions: 0,
                 created_at: now,
                 modified_at: now,
             },

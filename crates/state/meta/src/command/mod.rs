@@ -13,6 +13,7 @@ mod delete_queue;
 mod move_tasks;
 mod name_members;
 mod permissions;
+mod placement;
 mod purge;
 mod raise_feature_level;
 pub(crate) mod redrive;
@@ -35,6 +36,9 @@ pub use delete_queue::{DeleteQueue, DeleteQueueOutcome};
 pub use move_tasks::{CancelMove, CancelMoveOutcome, ReportMove, StartMove, StartMoveOutcome};
 pub use name_members::NameMembers;
 pub use permissions::{AddPermission, PermissionOutcome, RemovePermission};
+pub use placement::{
+    GroupMove, PlacementChange, PlacementRejection, SetPartitions, ZONE_BYTES_MAX,
+};
 pub use purge::{Purge, PurgeOutcome};
 pub use raise_feature_level::RaiseFeatureLevelOutcome;
 pub use remove_node::RemoveRejection;
@@ -74,6 +78,7 @@ pub enum Command {
     RemoveNode(NodeId),
     AdvanceMember(AdvanceMember),
     NameMembers(NameMembers),
+    ChangePlacement(PlacementChange),
     AddPermission(Box<AddPermission>),
     RemovePermission(Box<RemovePermission>),
     TagQueue(Box<TagQueue>),
@@ -107,6 +112,7 @@ impl From<&Command> for proto::Command {
             Command::RemoveNode(node) => Operation::RemoveNode(proto::RemoveNode { node: node.0 }),
             Command::AdvanceMember(advance) => Operation::AdvanceMember(advance.into()),
             Command::NameMembers(names) => Operation::NameMembers(names.into()),
+            Command::ChangePlacement(change) => Operation::ChangePlacement(change.into()),
             Command::AddPermission(add) => Operation::AddPermission(add.as_ref().into()),
             Command::RemovePermission(remove) => {
                 Operation::RemovePermission(remove.as_ref().into())
@@ -145,6 +151,9 @@ impl Command {
 
     /// Returns `true` if the command depends on queues or records, which a restore replaces.
     pub fn depends_on_definitions(&self) -> bool {
+        if let Command::ChangePlacement(change) = self {
+            return matches!(change, PlacementChange::SetPartitions(_));
+        }
         !matches!(
             self,
             Command::Tick
@@ -201,6 +210,13 @@ impl Command {
                 AdvanceMember::decode(advance).map(Command::AdvanceMember)
             }
             Operation::NameMembers(names) => NameMembers::decode(names).map(Command::NameMembers),
+            Operation::ChangePlacement(change) => {
+                let change = change
+                    .change
+                    .as_ref()
+                    .ok_or(unknown("a placement change"))?;
+                PlacementChange::decode(change).map(Command::ChangePlacement)
+            }
             Operation::AddPermission(add) => {
                 AddPermission::decode(add).map(|add| Command::AddPermission(Box::new(add)))
             }
@@ -256,6 +272,7 @@ pub(crate) fn run<V: View>(
             names.apply(context, cluster)?;
             Outcome::Done
         }
+        Command::ChangePlacement(change) => change.apply(context, cluster)?,
         Command::AddPermission(add) => Outcome::Permission(add.apply(context, cluster)?),
         Command::RemovePermission(remove) => Outcome::Permission(remove.apply(context, cluster)?),
         Command::TagQueue(tag) => Outcome::Tags(tag.apply(context)?),

@@ -153,6 +153,7 @@ impl ModelMembers {
                 state: known.state?,
                 replaces: known.replaces,
                 name: String::new(),
+                zone: String::new(),
             })
         });
         let mut members: Vec<_> = members.collect();
@@ -161,6 +162,7 @@ impl ModelMembers {
             version,
             members,
             removed: self.gone.clone(),
+            placement: None,
         }
     }
 }

@@ -117,6 +117,7 @@ impl From<&Outcome> for ModelOutcome {
         match outcome {
             Outcome::Done => ModelOutcome::Done,
             Outcome::Restore(_) => unreachable!("restores are not generated"),
+            Outcome::PlacementRejected(_) => unreachable!("placement changes are not generated"),
             Outcome::Rejected(rejection) => ModelOutcome::Rejected(*rejection),
             Outcome::Bootstrap(BootstrapOutcome::Bootstrapped(cluster)) => {
                 ModelOutcome::Bootstrapped(
@@ -316,7 +317,7 @@ impl Model {
         }
         let cluster = self.cluster.as_mut().unwrap();
         match command {
-            Command::Tick | Command::Bootstrap(_) => unreachable!(),
+            Command::Tick | Command::Bootstrap(_) | Command::ChangePlacement(_) => unreachable!(),
             Command::RaiseFeatureLevel(level) => {
                 let before = cluster.level;
                 cluster.level.level = before.level.max(level.level);
@@ -813,6 +814,8 @@ fn new_queue(create: &CreateQueue, id: QueueId, clock: u64) -> VisibleQueue {
             partition_count: create.partition_count,
             created_at: Timestamp(clock),
             modified_at: Timestamp(clock),
+            extra_active_partitions: 0,
+            shards: Vec::new(),
         },
         dropping: false,
         purge_id: 0,

@@ -23,6 +23,7 @@ pub(crate) fn bootstrap() -> Bootstrap {
         feature_level: FeatureLevel::at(1),
         members: [11, 12, 13].map(member).to_vec(),
         records: None,
+        replication_factor: None,
     }
 }
 
@@ -65,6 +66,7 @@ pub(crate) fn create(key: QueueKey, given: AttributeChanges, request_id: Request
         tags: QueueTags::default(),
         allows_recent_deletion: false,
         deduplication_key: 0,
+        shards: Vec::new(),
     }
 }
 

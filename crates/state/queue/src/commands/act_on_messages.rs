@@ -52,11 +52,15 @@ fn run_in<T: Txn>(
 }
 
 /// Returns the action for one message, or `None` if the command is malformed.
-fn action_of(command: &ActOnMessages, message: &SelectedMessage) -> Option<Action> {
+fn action_of<'a>(command: &ActOnMessages, message: &'a SelectedMessage) -> Option<Action<'a>> {
     match command.action() {
         MessageAction::Delete => Some(Action::Delete),
         MessageAction::Release => Some(Action::Release),
-        MessageAction::Redrive => message.target.filter(is_valid_target).map(Action::Redrive),
+        MessageAction::Redrive => message
+            .target
+            .as_ref()
+            .filter(|it| is_valid_target(it))
+            .map(Action::Redrive),
         MessageAction::Unspecified => None,
     }
 }

@@ -59,7 +59,7 @@ impl Partition {
         if !step.has_move_budget() {
             return Ok(Disposition::Blocked);
         }
-        let target = dead_letters.target.unwrap_or_default();
+        let target = dead_letters.target.clone().unwrap_or_default();
         let (partition, shard) = choose_target(&target, &candidate.group_id, candidate.seq);
         let stored = self.read_message(step, candidate.lane, candidate.seq)?;
         let stored = stored
@@ -105,12 +105,16 @@ impl Partition {
     }
 }
 
-/// Returns `true` if the target's partition count and shard count are both valid.
+/// Returns `true` if the target's partition count, shard count and list of shards are valid.
 pub(crate) fn is_valid_target(target: &TransferTarget) -> bool {
     let counts = [target.partition_count, target.shard_count];
-    counts
-        .iter()
-        .all(|count| (1..=u32::from(u16::MAX)).contains(count))
+    let is_count = |count: &u32| (1..=u32::from(u16::MAX)).contains(count);
+    counts.iter().all(is_count)
+        && [0, target.partition_count as usize].contains(&target.shards.len())
+        && target
+            .shards
+            .iter()
+            .all(|shard| *shard < u32::from(u16::MAX))
 }
 
 /// Returns the destination partition for a message, and the shard that hosts that partition.
@@ -130,5 +134,9 @@ pub(super) fn choose_target(
     } else {
         PartitionId::for_message_group(queue, count, group_id)
     };
-    (partition, partition.shard(target.shard_count as u16))
+    let shard = match target.shards.get(usize::from(partition.index)) {
+        Some(shard) => ShardId(*shard as u16),
+        None => partition.shard(target.shard_count as u16),
+    };
+    (partition, shard)
 }

@@ -16,10 +16,10 @@ use crate::stored_message::MessageHead;
 const NO_TASK: u64 = 0;
 
 #[derive(Clone, Copy, Debug)]
-pub(crate) enum Action {
+pub(crate) enum Action<'a> {
     Delete,
     Release,
-    Redrive(TransferTarget),
+    Redrive(&'a TransferTarget),
 }
 
 impl Partition {
@@ -28,7 +28,7 @@ impl Partition {
         &mut self,
         step: &mut Step<'_, T>,
         seq: u64,
-        action: Action,
+        action: Action<'_>,
         include_in_flight: bool,
     ) -> Result<ActionResult, StoreError> {
         let Some((lane, row)) = self.find_message(step.txn, seq)? else {
@@ -58,7 +58,7 @@ impl Partition {
                     group_id: head.group_id.clone(),
                     ..Candidate::fresh(seq, lane)
                 };
-                self.copy_to_outbox(step, &candidate, &target, NO_TASK)?;
+                self.copy_to_outbox(step, &candidate, target, NO_TASK)?;
                 self.remove_selected(step, lane, seq, &head, candidate.delivery)?;
             }
         }

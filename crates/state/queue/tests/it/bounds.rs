@@ -67,6 +67,7 @@ fn dead_letters() -> proto::QueueSettings {
         queue: 9,
         partition_count: 1,
         shard_count: 1,
+        shards: Vec::new(),
     };
     proto::QueueSettings {
         dead_letters: Some(proto::DeadLetters {

@@ -141,6 +141,7 @@ fn a_full_outbox_rejects_the_whole_publish_but_still_accepts_dead_letters() {
         queue: 2,
         partition_count: 1,
         shard_count: 1,
+        shards: Vec::new(),
     };
     let dead_letters = proto::DeadLetters {
         receives_max: 1,

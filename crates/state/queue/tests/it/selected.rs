@@ -27,10 +27,12 @@ fn redrive(seqs: impl IntoIterator<Item = u64>) -> proto::ActOnMessages {
         queue: 2,
         partition_count: 1,
         shard_count: 1,
+        shards: Vec::new(),
     });
-    let messages = seqs
-        .into_iter()
-        .map(|seq| proto::SelectedMessage { seq, target });
+    let messages = seqs.into_iter().map(|seq| proto::SelectedMessage {
+        seq,
+        target: target.clone(),
+    });
     proto::ActOnMessages {
         partition: PARTITION,
         version: 1,

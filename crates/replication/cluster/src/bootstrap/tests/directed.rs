@@ -28,6 +28,7 @@ fn record(nodes: &[u64], stage: Stage) -> ClusterRecord {
         stage,
         membership_version: 0,
         feature_level: 1,
+        placement: None,
     }
 }
 

@@ -321,6 +321,7 @@ pub(super) fn target(random: &mut Random) -> proto::TransferTarget {
         queue: 1 + random.below(5),
         partition_count: 1 + random.below(3) as u32,
         shard_count: 1 + random.below(4) as u32,
+        shards: Vec::new(),
     }
 }
 

@@ -29,6 +29,7 @@ pub(super) fn dead_letters() -> proto::DeadLetters {
             queue: 301,
             partition_count: 4,
             shard_count: 5,
+            shards: Vec::new(),
         }),
         source_arn: "arn".to_owned(),
     }

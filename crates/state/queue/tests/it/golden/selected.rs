@@ -12,6 +12,7 @@ fn command() {
         queue: 6,
         partition_count: 7,
         shard_count: 8,
+        shards: Vec::new(),
     };
     for (action, number) in [
         (MessageAction::Delete, 1),
@@ -27,7 +28,7 @@ fn command() {
             action: action.into(),
             messages: vec![proto::SelectedMessage {
                 seq: 5,
-                target: Some(target),
+                target: Some(target.clone()),
             }],
             include_in_flight: true,
         });

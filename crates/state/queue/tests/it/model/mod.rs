@@ -529,7 +529,7 @@ impl Model {
             }
             let configured_target = queue.settings.dead_letters.as_ref();
             let configured_target =
-                configured_target.map(|dead_letters| dead_letters.target.unwrap().queue);
+                configured_target.map(|dead_letters| dead_letters.target.clone().unwrap().queue);
             if !arrived && configured_target == transfer.target.map(|target| target.queue) {
                 queue.dead_letters_gone = true;
             }

@@ -60,7 +60,9 @@ impl Partition {
                 }),
                 ..message
             };
-            context.outbox.push(&route.target.unwrap(), seq, message);
+            context
+                .outbox
+                .push(&route.target.clone().unwrap(), seq, message);
             self.remove(at);
         }
         None

@@ -399,7 +399,7 @@ impl Partition {
         let to_transfer = self.to_transfer(context, at, dead_letters.source_arn.clone());
         context
             .outbox
-            .push(&dead_letters.target.unwrap(), seq, to_transfer);
+            .push(&dead_letters.target.clone().unwrap(), seq, to_transfer);
         self.remove(at);
         true
     }

@@ -78,7 +78,7 @@ impl Partition {
                 };
                 context
                     .outbox
-                    .push(&selected.target.unwrap(), selected.seq, transfer);
+                    .push(&selected.target.clone().unwrap(), selected.seq, transfer);
                 self.remove(at);
             }
         }

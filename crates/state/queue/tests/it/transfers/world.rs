@@ -143,6 +143,7 @@ impl World {
                 queue: target,
                 partition_count: PARTITIONS.into(),
                 shard_count: SHARDS.into(),
+                shards: Vec::new(),
             }),
             source_arn: format!("arn-of-{source}"),
         };

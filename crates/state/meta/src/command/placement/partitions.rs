@@ -1,0 +1,54 @@
+//! Widens and narrows standard queues.
+//!
+//! Partitions are never removed or closed, because dead letters and published messages may be on
+//! their way to any of them. Narrowing a queue only reduces the number of partitions that gateways
+//! prefer for new messages.
+
+use std::collections::BTreeSet;
+
+use squorum_store::{StoreError, View};
+use squorum_types::ShardId;
+
+use super::{PlacementRejection, SetPartitions};
+use crate::context::Context;
+use crate::{Cluster, ClusterMembership, PARTITIONS_MAX};
+
+/// Returns `true` if `shards` are distinct and may all store partitions.
+pub(in crate::command) fn are_open(membership: &ClusterMembership, shards: &[ShardId]) -> bool {
+    let is_open = |shard: &ShardId| {
+        let placement = membership.placement.as_ref();
+        placement.is_some_and(|it| it.shard(*shard).is_some_and(|shard| shard.is_open))
+    };
+    shards.iter().all(is_open) && BTreeSet::from_iter(shards).len() == shards.len()
+}
+
+impl SetPartitions {
+    /// Applies the change without changing the queue's version, which would make the shards reject
+    /// requests that are in flight. A new partition receives the queue's settings on first use.
+    pub(super) fn apply<V: View>(
+        self,
+        context: &mut Context<'_, V>,
+        cluster: &Cluster,
+        membership: &ClusterMembership,
+    ) -> Result<Result<(), PlacementRejection>, StoreError> {
+        let record = context.live_queue(self.queue)?;
+        let record = record.filter(|it| it.info.partition_count == self.known_count);
+        let Some(mut record) = record else {
+            return Ok(Err(PlacementRejection::Outdated));
+        };
+        let info = &mut record.info;
+        let shards = info.partitions(cluster.shard_count).map(|it| it.shard);
+        let shards = Vec::from_iter(shards.chain(self.added));
+        if info.attributes.is_fifo()
+            || shards.len() > usize::from(PARTITIONS_MAX)
+            || !(1..=shards.len()).contains(&usize::from(self.active_count))
+            || !are_open(membership, &shards)
+        {
+            return Ok(Err(PlacementRejection::Invalid("list of partitions")));
+        }
+        info.partition_count = shards.len() as u16;
+        (info.shards, info.extra_active_partitions) = (shards, self.active_count - 1);
+        context.put_queue(&record);
+        Ok(Ok(()))
+    }
+}

@@ -1,0 +1,74 @@
+//! Converts the placement to and from its stored form.
+
+use std::collections::BTreeSet;
+
+use squorum_proto::{MalformedError, meta as proto};
+use squorum_types::NodeId;
+
+use super::{GroupPlacement, Placement, ReplicationFactor};
+
+pub(crate) fn encode_nodes(nodes: &BTreeSet<NodeId>) -> Vec<u64> {
+    nodes.iter().map(|node| node.0).collect()
+}
+
+pub(crate) fn decode_nodes(nodes: &[u64]) -> BTreeSet<NodeId> {
+    nodes.iter().copied().map(NodeId).collect()
+}
+
+impl ReplicationFactor {
+    /// Encodes an optional replication factor, using 0 for `None`.
+    pub fn encode(factor: Option<ReplicationFactor>) -> u32 {
+        factor.map_or(0, |factor| factor as u32)
+    }
+
+    pub fn decode(value: u32) -> Result<Option<ReplicationFactor>, MalformedError> {
+        let factor = (value != 0).then(|| value.try_into()).transpose();
+        factor.map_err(|_| MalformedError("replication factor"))
+    }
+}
+
+impl From<&Placement> for proto::Placement {
+    fn from(placement: &Placement) -> Self {
+        let groups = placement.groups.iter().map(|group| proto::GroupPlacement {
+            replicas: encode_nodes(&group.replicas),
+            target: encode_nodes(&group.target),
+            holders: encode_nodes(&group.holders),
+            leader: group.leader.map(|node| node.0),
+            version: group.version,
+            settled_index: group.settled_index,
+            founders: encode_nodes(&group.founders),
+            is_open: group.is_open,
+        });
+        proto::Placement {
+            replication_factor: placement.replication_factor as u32,
+            is_paused: placement.is_paused,
+            groups: groups.collect(),
+        }
+    }
+}
+
+impl TryFrom<&proto::Placement> for Placement {
+    type Error = MalformedError;
+
+    fn try_from(placement: &proto::Placement) -> Result<Self, MalformedError> {
+        let factor = ReplicationFactor::decode(placement.replication_factor)?;
+        if !(2..=usize::from(u16::MAX) + 1).contains(&placement.groups.len()) {
+            return Err(MalformedError("number of placed groups"));
+        }
+        let groups = placement.groups.iter().map(|group| GroupPlacement {
+            replicas: decode_nodes(&group.replicas),
+            target: decode_nodes(&group.target),
+            holders: decode_nodes(&group.holders),
+            leader: group.leader.map(NodeId),
+            version: group.version,
+            settled_index: group.settled_index,
+            founders: decode_nodes(&group.founders),
+            is_open: group.is_open,
+        });
+        Ok(Placement {
+            replication_factor: factor.ok_or(MalformedError("replication factor"))?,
+            is_paused: placement.is_paused,
+            groups: groups.collect(),
+        })
+    }
+}
