@@ -14,9 +14,10 @@ def pytest_addoption(parser):
     parser.addoption(
         "--squorum-nodes",
         type=int,
-        choices=(1, 3),
+        choices=(1, 3, 6),
         default=1,
-        help="nodes behind the tests that only speak the protocol; each test talks to one of them",
+        help="nodes behind the tests that only speak the protocol; each test talks to one of them. "
+        "Six nodes have a replication factor of 3",
     )
     parser.addoption(
         "--squorum-every-client",

@@ -12,6 +12,7 @@ import pytest
 
 from squorum_tests.machines import network
 from squorum_tests.nodes.cluster import Cluster, in_namespaces, on_loopback
+from squorum_tests.nodes.large_cluster import LargeCluster
 from squorum_tests.nodes.node import Node, binary
 from squorum_tests.nodes.released import FIRST_RELEASE
 from squorum_tests.sqs import access_keys, client, encryption
@@ -49,6 +50,11 @@ def shared_nodes(request, tmp_path_factory):
     if request.config.getoption("--squorum-nodes") == 1:
         nodes = [Node(directory)]
         nodes[0].start()
+    elif (count := request.config.getoption("--squorum-nodes")) > 3:
+        large = LargeCluster(directory, count)
+        large.start()
+        large.wait_until_settled()
+        nodes = large.nodes
     else:
         cluster = on_loopback(directory)
         cluster.start()
@@ -118,6 +124,25 @@ def make_cluster(request, tmp_path):
             cluster = in_namespaces(tmp_path / f"cluster{len(nodes)}", machines, **more)
             nodes.extend(cluster.nodes)
             return cluster
+
+        yield make
+        remove(nodes)
+
+
+@pytest.fixture
+def make_large_cluster(request, tmp_path):
+    """Creates a `LargeCluster` without starting it. With `machines`, the nodes run in that many
+    network namespaces instead of on the loopback interface."""
+    nodes = request.node.stash.setdefault(NODES, [])
+    with contextlib.ExitStack() as networks:
+
+        def make(count: int, machines: int = 0, **more) -> LargeCluster:
+            if machines:
+                if reason := network.why_not_available():
+                    pytest.skip(reason)
+                more["network"] = networks.enter_context(network.Network(machines))
+            directory = tmp_path / f"cluster{len(nodes)}"
+            return LargeCluster(directory, count, on_node=nodes.append, **more)
 
         yield make
         remove(nodes)
