@@ -50,8 +50,8 @@ pub use squorum_cluster::{
     ReplicaStatus, Severity, Straggler, WaitingNode,
 };
 pub use squorum_consensus::SnapshotCounts;
-pub use squorum_meta::QueueKey;
 pub use squorum_meta::command::ChangeRecords;
+pub use squorum_meta::{QueueKey, ReplicationFactor};
 pub use squorum_proto::identity::EncryptionStart;
 pub use squorum_queue::Discards;
 

@@ -7,6 +7,7 @@ use squorum_cluster::ClusterRecord;
 use squorum_consensus::{ApplyOn, Timings};
 use squorum_encryption::MasterKeyRing;
 use squorum_functions::PushSettings;
+use squorum_meta::ReplicationFactor;
 use squorum_meta::command::ChangeRecords;
 use squorum_peer::{Incarnation, PeerTls};
 use squorum_queue::Limits;
@@ -21,6 +22,8 @@ pub struct NodeOptions {
     pub node: NodeId,
     /// The human-readable name of the node, or an empty string if it has none.
     pub name: String,
+    /// The failure domain that the node runs in, or an empty string if it has none.
+    pub zone: String,
     /// The directory for temporary files. It must be on the same file system as the state store.
     pub scratch: PathBuf,
     /// The directory that contains the write-ahead log and the state store. If this is `None`, the
@@ -44,6 +47,9 @@ pub struct NodeOptions {
     /// Number of shards to create if this node bootstraps a cluster. The number cannot be changed
     /// afterwards.
     pub shard_count: u16,
+    /// The replication factor to set if this node bootstraps a cluster. It has no effect on an
+    /// existing cluster.
+    pub replication_factor: Option<ReplicationFactor>,
     /// The highest feature level that this node advertises. Simulations lower it to model older
     /// versions.
     pub feature_level: u32,
@@ -121,6 +127,7 @@ impl NodeOptions {
         NodeOptions {
             node,
             name: String::new(),
+            zone: String::new(),
             scratch,
             data_directory: None,
             seeds: Vec::new(),
@@ -129,6 +136,7 @@ impl NodeOptions {
             replaces: None,
             incarnation: None,
             shard_count: 8,
+            replication_factor: None,
             feature_level: FEATURE_LEVEL,
             cores: 64,
             timings: Timings::default(),

@@ -254,6 +254,8 @@ async fn start(
         replaces: opened.replaces,
         incarnation: opened.start,
         shard_count: configuration.shards,
+        replication_factor: configuration.replication_factor,
+        zone: configuration.zone,
         cores: u16::try_from(cores()).unwrap_or(u16::MAX),
         quotas: configuration.limits.quotas,
         checkpoint,

@@ -5,6 +5,7 @@ use squorum_cluster::{
     Bootstrap, ClusterClock, ClusterRecord, ClusterView, Gossip, MembershipSender,
     MembershipUpdater, NotesWriter, SeedWatch,
 };
+use squorum_meta::ReplicationFactor;
 use squorum_store::Store;
 use tokio::sync::watch;
 
@@ -37,6 +38,7 @@ impl<S: Store> Starting<S> {
             progress: progress.clone(),
         };
         let record = bootstrap.run().await?;
+        warn_if_ignored(self.options.replication_factor, &record);
         let view = ClusterView::new(self.options.node, &record.membership());
         let membership = MembershipSender::new(record.membership());
         let membership_keeper = MembershipUpdater {
@@ -91,4 +93,19 @@ impl<S: Store> Starting<S> {
             seeds,
         })
     }
+}
+
+/// Logs a warning if the node is configured with a replication factor that its cluster does not use.
+fn warn_if_ignored(configured: Option<ReplicationFactor>, record: &ClusterRecord) {
+    let actual = record.replication_factor();
+    let Some(configured) = configured.filter(|it| Some(*it) != actual) else {
+        return;
+    };
+    let configured = configured.get();
+    let actual = actual.map_or("none".to_owned(), |it| it.get().to_string());
+    tracing::warn!(
+        "ignoring --replication-factor {configured}, which applies only to a new cluster; this \
+         cluster's replication factor is {actual}; to change it, run `squorum cluster set \
+         --replication-factor {configured}`"
+    );
 }

@@ -157,7 +157,7 @@ pub(super) async fn bootstrap_meta<S: Store>(
         feature_level: FeatureLevel::at(record.feature_level),
         members: record.members.clone(),
         records: None,
-        replication_factor: None,
+        replication_factor: record.replication_factor(),
     };
     loop {
         if let Some(cluster) = meta.cluster()?.filter(|_| membership.get().version > 0) {

@@ -35,6 +35,8 @@ impl<S: Store> Starting<S> {
             address: address.clone(),
             seeds: seeds.clone(),
             shard_count: options.shard_count,
+            replication_factor: options.replication_factor,
+            zone: options.zone.clone(),
             feature_level: options.feature_level,
             record,
             replaces: options.replaces,
@@ -54,6 +56,7 @@ impl<S: Store> Starting<S> {
         let reporter = Reporter {
             node,
             name: options.name.clone(),
+            zone: options.zone.clone(),
             address,
             feature_level: options.feature_level,
             clock: Arc::clone(&parts.clock),

@@ -8,7 +8,7 @@
 
 use bytes::{BufMut, Bytes, BytesMut};
 use prost::Message;
-use squorum_meta::{ClusterId, ClusterMembership, Member, Placement};
+use squorum_meta::{ClusterId, ClusterMembership, Member, Placement, ReplicationFactor};
 use squorum_proto::{MalformedError, cluster as proto};
 use squorum_store::{Store, StoreError, View, WriteBatch};
 use squorum_types::NodeId;
@@ -67,6 +67,10 @@ impl ClusterRecord {
 
     pub fn nodes(&self) -> impl Iterator<Item = NodeId> + '_ {
         self.members.iter().map(|member| member.node)
+    }
+
+    pub fn replication_factor(&self) -> Option<ReplicationFactor> {
+        self.placement.as_ref().map(|it| it.replication_factor)
     }
 
     pub fn membership(&self) -> ClusterMembership {

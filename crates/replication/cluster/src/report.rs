@@ -20,6 +20,8 @@ pub struct NodeReport {
     pub node: NodeId,
     /// The node's human-readable name. Empty if the node has no name.
     pub name: String,
+    /// The node's zone. Empty if the node has no zone.
+    pub zone: String,
     /// The node's advertised address. If `None`, peers use the address at which they reached the
     /// node.
     pub address: Option<String>,
@@ -143,6 +145,7 @@ pub trait ReportSource: Send + Sync + 'static {
 pub struct Reporter {
     pub node: NodeId,
     pub name: String,
+    pub zone: String,
     pub address: Option<String>,
     pub feature_level: u32,
     pub clock: Arc<dyn Clock>,
@@ -154,6 +157,7 @@ impl Reporter {
         NodeReport {
             node: self.node,
             name: self.name.clone(),
+            zone: self.zone.clone(),
             address: self.address.clone(),
             version: env!("CARGO_PKG_VERSION").to_owned(),
             wall_clock: self.clock.now(),
@@ -188,6 +192,7 @@ impl From<NodeReport> for proto::NodeReport {
         proto::NodeReport {
             node: report.node.0,
             name: report.name,
+            zone: report.zone,
             address: report.address.unwrap_or_default(),
             version: report.version,
             wall_clock_ms: report.wall_clock.0,
@@ -220,6 +225,7 @@ impl From<proto::NodeReport> for NodeReport {
         NodeReport {
             node: NodeId(report.node),
             name: report.name,
+            zone: report.zone,
             address: Some(report.address).filter(|address| !address.is_empty()),
             version: report.version,
             wall_clock: Timestamp(report.wall_clock_ms),

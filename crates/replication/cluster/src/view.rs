@@ -13,8 +13,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use parking_lot::Mutex;
-use squorum_meta::ClusterMembership;
-use squorum_types::NodeId;
+use squorum_meta::{ClusterMembership, Placement};
+use squorum_types::{GroupId, NodeId};
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep_until};
 
@@ -49,6 +49,7 @@ struct MemberTable {
     others: BTreeMap<NodeId, Observation>,
     /// The members that count toward a majority.
     active: BTreeSet<NodeId>,
+    placement: Option<Placement>,
 }
 
 /// The latest information about another member.
@@ -114,6 +115,7 @@ impl ClusterView {
                 new.or_insert_with(Observation::new);
             }
             members.active = membership.active_set();
+            members.placement.clone_from(&membership.placement);
         }
         self.inner.others.send_replace(others);
         self.publish_alive();
@@ -179,6 +181,24 @@ impl ClusterView {
             .is_some_and(|silence| silence < LIVENESS_TIMEOUT)
     }
 
+    /// Returns `false` if the cluster has a placement and no majority of the replicas of `group` is
+    /// alive. This is cheap enough to call for every request.
+    ///
+    /// A member that was added to the view less than [`LIVENESS_TIMEOUT`] ago counts as alive, so
+    /// a node that has just started does not skip any group.
+    pub fn is_group_available(&self, group: GroupId) -> bool {
+        let members = self.inner.members.lock();
+        let Some(group) = members.placement.as_ref().and_then(|it| it.group(group)) else {
+            return true;
+        };
+        let now = Instant::now();
+        let may_be_alive = |node: &&NodeId| match members.others.get(node) {
+            Some(other) => other.unreachable_at() > now,
+            None => **node == self.inner.node,
+        };
+        group.replicas.iter().filter(may_be_alive).count() >= majority(group.replicas.len())
+    }
+
     /// Waits until `node` has not responded for [`LIVENESS_TIMEOUT`]. For a member that has never
     /// responded, the time is measured from when it was added to the view.
     ///
@@ -195,8 +215,7 @@ impl ClusterView {
 
     fn unreachable_at(&self, node: NodeId) -> Option<Instant> {
         let members = self.inner.members.lock();
-        let other = members.others.get(&node)?;
-        Some(other.last_seen_at.unwrap_or(other.known_since) + LIVENESS_TIMEOUT)
+        Some(members.others.get(&node)?.unreachable_at())
     }
 
     /// Returns how many entries `node` is behind in the group where it lags the most. The lag is
@@ -343,6 +362,10 @@ impl Observation {
         }
     }
 
+    fn unreachable_at(&self) -> Instant {
+        self.last_seen_at.unwrap_or(self.known_since) + LIVENESS_TIMEOUT
+    }
+
     fn is_alive(&self, now: Instant) -> bool {
         self.last_seen_at
             .is_some_and(|at| now.saturating_duration_since(at) < LIVENESS_TIMEOUT)
@@ -381,6 +404,7 @@ mod tests {
     fn report(node: u64) -> NodeReport {
         NodeReport {
             name: String::new(),
+            zone: String::new(),
             node: NodeId(node),
             address: None,
             version: "1".to_owned(),

@@ -178,11 +178,29 @@ pub(crate) struct ServeArguments {
 
     /// Number of shards in a new cluster, from 1 to 256 [default: 8]
     ///
-    /// The number cannot be changed after the cluster is bootstrapped.
+    /// This setting has no effect on an existing cluster. A cluster that has a replication factor
+    /// adds shards automatically as it grows.
     #[arg(long, env = "SQUORUM_SHARDS", value_name = "NUMBER")]
     #[arg(value_parser = clap::value_parser!(u16).range(SHARDS))]
     #[arg(help_heading = CLUSTER)]
     pub(super) shards: Option<u16>,
+
+    /// Number of nodes that store each shard in a new cluster
+    ///
+    /// If this is not set, every node stores every shard, and the cluster can have at most 5 nodes.
+    /// With a replication factor, it can have up to 50. All seeds must use the same value. To
+    /// change an existing cluster, run `squorum cluster set --replication-factor`.
+    #[arg(long, env = "SQUORUM_REPLICATION_FACTOR", value_name = "3|5")]
+    #[arg(help_heading = CLUSTER)]
+    pub(super) replication_factor: Option<u32>,
+
+    /// Failure domain of this node, such as an availability zone or a rack
+    ///
+    /// A cluster that has a replication factor spreads the replicas of each shard over the zones.
+    /// With three or more zones, every shard keeps its majority when one zone fails.
+    #[arg(long, env = "SQUORUM_ZONE", value_name = "NAME")]
+    #[arg(help_heading = CLUSTER)]
+    pub(super) zone: Option<String>,
 
     /// TLS certificate chain for the SQS port and the admin port, in PEM format
     ///
@@ -539,6 +557,8 @@ impl ServeArguments {
             root_credentials_file: self.root_credentials_file.or(file.root_credentials_file),
             public_url: self.public_url.or(file.public_url),
             shards: self.shards.or(file.shards),
+            replication_factor: self.replication_factor.or(file.replication_factor),
+            zone: self.zone.or(file.zone),
             memtable_mib: self.memtable_mib.or(file.memtable_mib),
             block_cache_mib: self.block_cache_mib.or(file.block_cache_mib),
             log_tail_mib: self.log_tail_mib.or(file.log_tail_mib),

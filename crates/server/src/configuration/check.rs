@@ -1,5 +1,6 @@
 //! Validation of setting values and of their combinations.
 
+use squorum_node::ReplicationFactor;
 use squorum_pipeline::AllowedHosts;
 
 use super::ServeArguments;
@@ -8,8 +9,8 @@ use super::arguments::{
     CHECKPOINT_MIB, LOG_RETENTION_MIB, MEMORY_MIB, SHARDS, SNAPSHOT_MIB_PER_SECOND,
 };
 
-/// Returns `true` if `name` is a valid node name. The rules match those for host and container
-/// names.
+/// Returns `true` if `name` is a valid name for a node or a zone. The rules match those for host
+/// and container names.
 fn is_valid_name(name: &str) -> bool {
     let is_allowed = |c: char| c.is_ascii_alphanumeric() || matches!(c, '-' | '_' | '.');
     (1..=63).contains(&name.len()) && name.chars().all(is_allowed)
@@ -86,10 +87,30 @@ impl ServeArguments {
             anyhow::bail!("invalid value for allowed-hosts: {error}");
         }
         self.check_encryption()?;
+        self.check_zone()?;
         anyhow::ensure!(
             self.seeds.is_empty() || !self.accept_loss,
             "--accept-loss cannot be used with seeds, because a cluster member that loses \
              data automatically recovers it from the other members"
+        );
+        Ok(())
+    }
+
+    pub(super) fn replication_factor(&self) -> anyhow::Result<Option<ReplicationFactor>> {
+        let parse = |value| {
+            ReplicationFactor::try_from(value).map_err(|_| {
+                anyhow::anyhow!("invalid value {value} for replication-factor: must be 3 or 5")
+            })
+        };
+        self.replication_factor.map(parse).transpose()
+    }
+
+    fn check_zone(&self) -> anyhow::Result<()> {
+        let zone = self.zone.as_deref().unwrap_or_default();
+        anyhow::ensure!(
+            zone.is_empty() || is_valid_name(zone),
+            "invalid value \"{zone}\" for zone: expected 1 to 63 letters, digits, hyphens, \
+             underscores or dots, for example eu-west-1a"
         );
         Ok(())
     }

@@ -23,6 +23,7 @@ use std::path::PathBuf;
 use squorum_aws_client::http_client::Address;
 use squorum_functions::PushSettings;
 use squorum_http::Ingress;
+use squorum_node::ReplicationFactor;
 use squorum_pipeline::AllowedHosts;
 use squorum_tls::PairFiles;
 
@@ -67,6 +68,9 @@ pub(crate) struct Configuration {
     /// node's own ports.
     pub(crate) push: PushSettings,
     pub(crate) shards: u16,
+    pub(crate) replication_factor: Option<ReplicationFactor>,
+    /// The zone of the node, or an empty string if it has none.
+    pub(crate) zone: String,
     pub(crate) memtable_bytes: usize,
     pub(crate) block_cache_bytes: usize,
     pub(crate) log_tail_bytes: usize,
@@ -137,6 +141,8 @@ impl ServeArguments {
         Ok(Configuration {
             limits: given.client_limits()?,
             push: given.push()?,
+            replication_factor: given.replication_factor()?,
+            zone: given.zone.unwrap_or_default(),
             cluster_listen,
             advertise: given
                 .advertise

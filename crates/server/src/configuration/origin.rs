@@ -80,6 +80,7 @@ impl Configuration {
         };
         let [listen, network, proxy_protocol, trusted_proxies] = ingress::formatted(&self.ingress);
         let [functions, push_allow] = push::formatted(&self.push);
+        let factor = self.replication_factor.map(|it| it.get().to_string());
         vec![
             ("data-dir", self.data_dir.display().to_string()),
             ("name", self.name.clone()),
@@ -112,6 +113,8 @@ impl Configuration {
             ("root-credentials-file", file(&self.root_credentials_file)),
             ("public-url", self.public_url.clone().unwrap_or_default()),
             ("shards", self.shards.to_string()),
+            ("replication-factor", factor.unwrap_or_default()),
+            ("zone", self.zone.clone()),
             ("memtable-mib", mib(self.memtable_bytes as u64)),
             ("block-cache-mib", mib(self.block_cache_bytes as u64)),
             ("log-tail-mib", mib(self.log_tail_bytes as u64)),

@@ -180,3 +180,21 @@ fn accept_loss_is_rejected_with_seeds() {
     let error = member.resolve().unwrap_err().to_string();
     assert!(error.contains("--accept-loss"), "{error}");
 }
+
+#[test]
+fn the_replication_factor_and_the_zone_are_validated() {
+    let resolve = |flag: &str| Parsed::parse_from(["serve", flag]).arguments.resolve();
+    let factor = resolve("--replication-factor=5")
+        .unwrap()
+        .replication_factor;
+    assert_eq!(factor, Some(ReplicationFactor::Five));
+    assert_eq!(resolve("--zone=eu-west-1a").unwrap().zone, "eu-west-1a");
+    for (flag, expected) in [
+        ("--replication-factor=4", "must be 3 or 5"),
+        ("--replication-factor=0", "must be 3 or 5"),
+        ("--zone=rack 1", "for zone: expected 1 to 63 letters"),
+    ] {
+        let error = resolve(flag).unwrap_err().to_string();
+        assert!(error.contains(expected), "{error}");
+    }
+}

@@ -124,6 +124,7 @@ async fn advance_with_reports(view: &ClusterView, nodes: &[(u64, u64)], millisec
             };
             let report = NodeReport {
                 name: String::new(),
+                zone: String::new(),
                 node: NodeId(*node),
                 address: None,
                 version: String::new(),

@@ -23,8 +23,8 @@
 
 use std::collections::BTreeSet;
 
-use squorum_meta::{ClusterId, Member, MemberState};
-use squorum_types::NodeId;
+use squorum_meta::{ClusterId, FeatureLevel, Member, MemberState, Placement, ReplicationFactor};
+use squorum_types::{Feature, NodeId};
 
 use super::disagreement::disagreement;
 use super::introduction::Introduction;
@@ -307,7 +307,7 @@ fn create_cluster(own: &Introduction, replies: &[SeedReply], new_id: ClusterId) 
         match &reply.introduction {
             Ok(seed) => {
                 let address = seed.address.as_ref().unwrap_or(address);
-                members.push(Member::active(seed.node, address.clone()));
+                members.push(initial_member(seed, address.clone()));
             }
             Err(reason) => return BootstrapStep::Wait(waiting_for(address, reason)),
         }
@@ -317,7 +317,7 @@ fn create_cluster(own: &Introduction, replies: &[SeedReply], new_id: ClusterId) 
     }
     if replies.is_empty() {
         let address = own.address.clone().unwrap_or_default();
-        members.push(Member::active(own.node, address));
+        members.push(initial_member(own, address));
     }
     members.sort_by_key(|member| member.node);
     let bootstrap_node = members[0].node;
@@ -331,6 +331,9 @@ fn create_cluster(own: &Introduction, replies: &[SeedReply], new_id: ClusterId) 
         1 => Stage::Bootstrapped,
         _ => Stage::Bootstrapping,
     };
+    let nodes = members.iter().map(|member| member.node).collect();
+    let placement = replication_factor(own)
+        .map(|factor| Placement::everywhere(factor, &nodes, own.shard_count));
     BootstrapStep::Write(ClusterRecord {
         cluster_id: new_id,
         members,
@@ -341,8 +344,24 @@ fn create_cluster(own: &Introduction, replies: &[SeedReply], new_id: ClusterId) 
         // We can use our own feature level, because `disagreement` has already checked that every
         // seed has the same one.
         feature_level: own.feature_level,
-        placement: None,
+        placement,
     })
+}
+
+/// Returns the replication factor of a cluster that `seed` takes part in bootstrapping.
+fn replication_factor(seed: &Introduction) -> Option<ReplicationFactor> {
+    let is_supported = FeatureLevel::at(seed.feature_level).has(Feature::Placement);
+    seed.replication_factor.filter(|_| is_supported)
+}
+
+/// Returns the member that `seed` becomes. Its zone is stored from the start, so that the first
+/// moves already spread the replicas over the zones.
+fn initial_member(seed: &Introduction, address: String) -> Member {
+    let zone = replication_factor(seed).map(|_| seed.zone.clone());
+    Member {
+        zone: zone.unwrap_or_default(),
+        ..Member::active(seed.node, address)
+    }
 }
 
 fn waiting_for(address: &str, reason: &str) -> String {

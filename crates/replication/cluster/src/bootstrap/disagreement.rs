@@ -1,5 +1,6 @@
 use std::collections::BTreeMap;
 
+use squorum_meta::{ACTIVE_MAX, MEMBERS_MAX, ReplicationFactor};
 use squorum_types::NodeId;
 
 use super::decide::SeedReply;
@@ -33,6 +34,14 @@ pub(super) fn disagreement(own: &Introduction, replies: &[SeedReply]) -> Option<
                 seed.shard_count, own.shard_count
             ));
         }
+        if seed.replication_factor != own.replication_factor {
+            return Some(format!(
+                "seed {address} has {}, but this node has {}; use the same \
+                 --replication-factor on all seeds",
+                describe(seed.replication_factor),
+                describe(own.replication_factor)
+            ));
+        }
         if seed.root_keys_digest != own.root_keys_digest {
             return Some(format!(
                 "seed {address} and this node have different root credentials; use the \
@@ -54,5 +63,27 @@ pub(super) fn disagreement(own: &Introduction, replies: &[SeedReply]) -> Option<
             own.seeds
         ));
     }
-    None
+    too_many_seeds(own)
+}
+
+fn too_many_seeds(own: &Introduction) -> Option<String> {
+    let count = own.seeds.addresses().len();
+    if count > MEMBERS_MAX {
+        return Some(format!(
+            "there are {count} seeds, but a cluster can have at most {MEMBERS_MAX} members"
+        ));
+    }
+    (count > ACTIVE_MAX && own.replication_factor.is_none()).then(|| {
+        format!(
+            "there are {count} seeds, but a cluster without a replication factor can have at \
+             most {ACTIVE_MAX} members; start all seeds with --replication-factor 3"
+        )
+    })
+}
+
+fn describe(factor: Option<ReplicationFactor>) -> String {
+    match factor {
+        Some(factor) => format!("replication factor {}", factor.get()),
+        None => "no replication factor".to_owned(),
+    }
 }

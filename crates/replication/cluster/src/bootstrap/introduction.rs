@@ -1,4 +1,6 @@
 use bytes::Bytes;
+use squorum_meta::ReplicationFactor;
+use squorum_meta::command::ZONE_BYTES_MAX;
 use squorum_proto::{MalformedError, cluster as proto};
 use squorum_types::NodeId;
 
@@ -15,6 +17,10 @@ pub struct Introduction {
     pub seeds: Seeds,
     /// Number of shards that this node would create in a new cluster.
     pub shard_count: u16,
+    /// The replication factor that this node would set in a new cluster.
+    pub replication_factor: Option<ReplicationFactor>,
+    /// The node's zone, or an empty string if it has none.
+    pub zone: String,
     pub feature_level: u32,
     /// The cluster record on the node's disk, or `None` if the node has never been in a cluster.
     pub record: Option<ClusterRecord>,
@@ -32,6 +38,8 @@ impl From<&Introduction> for proto::Introduction {
             address: introduction.address.clone().unwrap_or_default(),
             seeds: introduction.seeds.addresses().to_vec(),
             shard_count: introduction.shard_count.into(),
+            replication_factor: ReplicationFactor::encode(introduction.replication_factor),
+            zone: introduction.zone.clone(),
             feature_level: introduction.feature_level,
             record: introduction.record.as_ref().map(Into::into),
             replaces: introduction.replaces.map(|node| node.0),
@@ -46,7 +54,12 @@ impl TryFrom<proto::Introduction> for Introduction {
     fn try_from(introduction: proto::Introduction) -> Result<Self, MalformedError> {
         let shard_count = u16::try_from(introduction.shard_count);
         let record = introduction.record.map(ClusterRecord::try_from);
+        if introduction.zone.len() > ZONE_BYTES_MAX {
+            return Err(MalformedError("zone"));
+        }
         Ok(Introduction {
+            replication_factor: ReplicationFactor::decode(introduction.replication_factor)?,
+            zone: introduction.zone,
             node: NodeId(introduction.node),
             address: Some(introduction.address).filter(|address| !address.is_empty()),
             seeds: Seeds::new(introduction.seeds),

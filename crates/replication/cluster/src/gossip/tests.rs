@@ -160,6 +160,7 @@ fn start_with_disk(
     let clock: Arc<dyn Clock> = Arc::new(clock);
     let reporter = Reporter {
         name: String::new(),
+        zone: String::new(),
         node,
         address: own_address.clone(),
         feature_level: 2,
@@ -171,6 +172,8 @@ fn start_with_disk(
         address: own_address,
         seeds: Seeds::default(),
         shard_count: 1,
+        replication_factor: None,
+        zone: String::new(),
         feature_level: 1,
         record: Some(record()),
         replaces: None,

@@ -159,6 +159,7 @@ mod tests {
         };
         MemberReply::Report(Box::new(NodeReport {
             name: String::new(),
+            zone: String::new(),
             node: NodeId(node),
             address: None,
             version: String::new(),

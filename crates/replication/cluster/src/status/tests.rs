@@ -141,6 +141,7 @@ fn report(node: u64) -> NodeReport {
     };
     NodeReport {
         name: String::new(),
+        zone: String::new(),
         node: NodeId(node),
         address: None,
         version: env!("CARGO_PKG_VERSION").to_owned(),

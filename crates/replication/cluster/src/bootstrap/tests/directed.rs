@@ -1,5 +1,5 @@
-use squorum_meta::{ClusterId, Member, MemberState};
-use squorum_types::NodeId;
+use squorum_meta::{ClusterId, Member, MemberState, ReplicationFactor};
+use squorum_types::{FEATURE_LEVEL, NodeId};
 
 use super::super::Introduction;
 use super::super::decide::{BootstrapStep, SeedReply, addresses_to_poll, decide};
@@ -282,4 +282,50 @@ fn addresses_in_the_record_are_polled_as_well_as_seeds() {
         addresses_to_poll(&own),
         ["a:9326", "b:9326", "c:9326", "x:1"]
     );
+}
+
+/// Returns the replies of `count` empty seeds that are spread over three zones.
+fn many_seeds(count: u64, replication_factor: Option<ReplicationFactor>) -> Vec<SeedReply> {
+    let address = |node| format!("node{node}:9326");
+    let seeds = Seeds::new((1..=count).map(address));
+    let reply = |node| SeedReply {
+        address: address(node),
+        introduction: Ok(Introduction {
+            seeds: seeds.clone(),
+            replication_factor,
+            zone: format!("zone-{}", node % 3),
+            feature_level: FEATURE_LEVEL,
+            ..empty(node, 0)
+        }),
+    };
+    (1..=count).map(reply).collect()
+}
+
+fn first(replies: &[SeedReply]) -> &Introduction {
+    replies[0].introduction.as_ref().unwrap()
+}
+
+#[test]
+fn more_than_five_seeds_need_a_replication_factor() {
+    let round = many_seeds(6, None);
+    assert_waits(first(&round), &round, "with --replication-factor 3");
+    let round = many_seeds(51, Some(ReplicationFactor::Three));
+    assert_waits(first(&round), &round, "at most 50 members");
+
+    let round = many_seeds(50, Some(ReplicationFactor::Five));
+    let BootstrapStep::Write(record) = decide(first(&round), &round, NEW).unwrap() else {
+        panic!();
+    };
+    assert_eq!(record.members[1].zone, "zone-2");
+    let placement = record.placement.unwrap();
+    assert_eq!(placement.replication_factor, ReplicationFactor::Five);
+    assert_eq!(placement.shard_count(), 8);
+}
+
+#[test]
+fn seeds_must_agree_on_the_replication_factor() {
+    let mut round = many_seeds(3, Some(ReplicationFactor::Three));
+    round[2].introduction.as_mut().unwrap().replication_factor = None;
+    let expected = "node3:9326 has no replication factor, but this node has replication factor 3";
+    assert_waits(first(&round), &round, expected);
 }

@@ -18,6 +18,8 @@ fn empty(node: u64, seed_count: usize) -> Introduction {
         address: None,
         seeds: Seeds::new(&ADDRESSES[..seed_count]),
         shard_count: 8,
+        replication_factor: None,
+        zone: String::new(),
         feature_level: 1,
         record: None,
         replaces: None,
