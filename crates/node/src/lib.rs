@@ -41,6 +41,7 @@ mod records;
 mod replicas;
 mod routing;
 mod start;
+mod testing;
 mod traffic;
 mod workers;
 

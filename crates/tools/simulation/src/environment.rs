@@ -29,6 +29,10 @@ impl SimClock {
         self.later_ms.store(later_ms, Ordering::Relaxed);
     }
 
+    pub fn has_offset(&self) -> bool {
+        self.offset_ms.load(Ordering::Relaxed) != 0
+    }
+
     /// Sets the offset of the wall clock from the simulated time.
     pub fn set_offset_ms(&self, offset_ms: i64) {
         self.offset_ms.store(offset_ms, Ordering::Relaxed);

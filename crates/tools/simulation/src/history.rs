@@ -150,6 +150,11 @@ pub struct History {
     pub redrive_sources: BTreeSet<QueueNumber>,
     /// The invalid responses that clients noticed while the simulation was running.
     pub faults: Vec<String>,
+    /// The requests that failed as unavailable or were interrupted, and the reasons.
+    pub failures: Vec<(Interval, String)>,
+    /// The periods in which a fault may have made single shards unavailable. They are recorded only
+    /// for clusters with a replication factor, which keep serving the other shards.
+    pub outages: Vec<Interval>,
 }
 
 /// A history that is shared by all clients. Clones refer to the same history.
@@ -265,6 +270,11 @@ impl<'a> Message<'a> {
 }
 
 impl History {
+    pub fn overlaps_outage(&self, call: Interval) -> bool {
+        let mut outages = self.outages.iter();
+        outages.any(|outage| outage.began_ms <= call.ended_ms && call.began_ms <= outage.ended_ms)
+    }
+
     /// Groups the recorded operations by message, keyed by source queue and tag. A message that was
     /// received but never sent also gets an entry.
     pub fn messages(&self) -> BTreeMap<(QueueNumber, Tag), Message<'_>> {

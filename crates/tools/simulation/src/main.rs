@@ -6,14 +6,17 @@ mod campaign;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
+use clap::builder::RangedU64ValueParser;
 use clap::{Parser, ValueEnum};
 use rand::SeedableRng;
 use rand::rngs::StdRng;
 use squorum_simulation::oracle::Rule;
+use squorum_simulation::queues::scale;
+use squorum_simulation::world::MACHINES_MAX;
 use squorum_simulation::{Trace, assertions, backups, ledger, queues, threads};
 use tracing_subscriber::EnvFilter;
 
-use self::campaign::{Campaign, Seeds, regressions};
+use self::campaign::{Campaign, Seeds, idle_traffic, regressions};
 
 /// Run deterministic simulations of a cluster. The same seed always produces the same run.
 #[derive(Debug, Parser)]
@@ -27,6 +30,12 @@ struct Arguments {
     /// Layer to simulate
     #[arg(long, default_value = "queues")]
     layer: Layer,
+    /// Number of nodes in the scale and idle layers, from 5 to 50
+    #[arg(long, value_parser = RangedU64ValueParser::<usize>::new().range(5..=MACHINES_MAX as u64))]
+    nodes: Option<usize>,
+    /// Measure the idle traffic of 25 and 50 nodes, and fail if it grows more than 2.5 times
+    #[arg(long, exclusive = true)]
+    idle_traffic: bool,
     /// Print every event in the run
     #[arg(long)]
     trace: bool,
@@ -52,6 +61,10 @@ enum Layer {
     Queues,
     /// Backups of one cluster, and a restore into another
     Backups,
+    /// Clusters with more nodes than replicas, which grow, shrink and rebalance
+    Scale,
+    /// The traffic between the nodes of a cluster without clients
+    Idle,
 }
 
 impl Layer {
@@ -60,6 +73,8 @@ impl Layer {
             Layer::Groups => "groups",
             Layer::Queues => "queues",
             Layer::Backups => "backups",
+            Layer::Scale => "scale",
+            Layer::Idle => "idle",
         }
     }
 }
@@ -78,6 +93,13 @@ fn main() -> ExitCode {
 
 fn simulate() -> anyhow::Result<()> {
     let arguments = Arguments::parse();
+    if arguments.idle_traffic {
+        return idle_traffic::compare();
+    }
+    anyhow::ensure!(
+        arguments.nodes.is_none() || matches!(arguments.layer, Layer::Scale | Layer::Idle),
+        "--nodes applies only to the scale and idle layers"
+    );
     match (arguments.seed, &arguments.seeds) {
         (Some(seed), _) => run(seed, &arguments),
         (None, Some(seeds)) => run_many(seeds, &arguments),
@@ -96,6 +118,7 @@ fn run_many(seeds: &Seeds, arguments: &Arguments) -> anyhow::Result<()> {
     let campaign = Campaign {
         seeds,
         layer,
+        nodes: arguments.nodes,
         parallel: arguments.parallel,
     };
     match arguments.expect {
@@ -122,6 +145,8 @@ fn run(seed: u64, arguments: &Arguments) -> anyhow::Result<()> {
         Layer::Groups => ledger::run(seed, trace),
         Layer::Queues => queues::run(seed, trace),
         Layer::Backups => backups::run(seed, trace),
+        Layer::Scale => scale::run(seed, arguments.nodes, trace),
+        Layer::Idle => scale::idle::run(seed, arguments.nodes.unwrap_or(MACHINES_MAX), trace),
     };
     report.violations.extend(threads::violation());
     println!("{report}");

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use bytes::Bytes;
 use squorum_consensus::testing::Position;
 use squorum_consensus::{FIRST_STATE_BYTE, group_key_range};
+use squorum_store::memory::MemoryStore;
 use squorum_store::{StoreError, View, digest_range};
 use squorum_types::GroupId;
 
@@ -22,6 +23,8 @@ pub(crate) struct Replicas {
     snapshots: u64,
     /// For each Raft group, the terms in which the group has applied entries.
     terms: BTreeSet<(GroupId, u64)>,
+    /// For each Raft group, the term of every index at which a replica was seen.
+    applied: BTreeMap<GroupId, BTreeMap<u64, u64>>,
 }
 
 /// The state of one machine's replica of a Raft group.
@@ -41,6 +44,7 @@ impl Replicas {
             installed: BTreeMap::new(),
             snapshots: 0,
             terms: BTreeSet::new(),
+            applied: BTreeMap::new(),
         }
     }
 
@@ -55,33 +59,76 @@ impl Replicas {
         machines: &[Machine],
         now_ms: u64,
     ) -> Result<bool, Violation> {
-        if !now_ms.is_multiple_of(CHECK_INTERVAL_MS) {
+        if !Replicas::is_due(now_ms) {
             return Ok(false);
         }
+        self.compare(machines, now_ms, |_, _| true)
+    }
+
+    pub(crate) fn is_due(now_ms: u64) -> bool {
+        now_ms.is_multiple_of(CHECK_INTERVAL_MS)
+    }
+
+    pub(crate) fn set_groups(&mut self, groups: impl Iterator<Item = GroupId>) {
+        self.groups = groups.collect();
+    }
+
+    /// Like [`have_converged`](Self::have_converged), but compares at once, and only the replicas
+    /// that `holds` selects.
+    pub(crate) fn compare(
+        &mut self,
+        machines: &[Machine],
+        now_ms: u64,
+        holds: impl Fn(&Machine, GroupId) -> bool,
+    ) -> Result<bool, Violation> {
+        let violation = |text| Violation::new(Rule::Replicas, format!("at {now_ms} ms {text}"));
         let mut is_converged = true;
         for group in self.groups.clone() {
-            let mut replicas = Vec::new();
-            for machine in machines {
-                let replica = read(machine, group)
-                    .map_err(|error| Violation::new(Rule::Replicas, error.to_string()))?;
-                self.record_event(machine.number(), group, replica.position);
-                replicas.push(replica);
-            }
-            let pairs =
-                (0..machines.len()).flat_map(|other| (0..other).map(move |one| (one, other)));
-            for (one, other) in pairs {
-                let (a, b) = (&replicas[one], &replicas[other]);
-                is_converged &= a.applied == b.applied;
-                if a.applied == b.applied && a.digest != b.digest {
-                    let text = format!(
-                        "at {now_ms} ms {group} differs between {} ({:016x}) and {} ({:016x})",
-                        machines[one].name, a.digest, machines[other].name, b.digest
-                    );
-                    return Err(Violation::new(Rule::Replicas, text));
+            let mut replicas: Vec<(&str, Replica)> = Vec::new();
+            for machine in machines.iter().filter(|machine| holds(machine, group)) {
+                let b = read(machine, group).map_err(|error| violation(error.to_string()))?;
+                self.record_event(machine.number(), group, b.position);
+                self.check_history(machine.name, group, b.position)
+                    .map_err(violation)?;
+                for (name, a) in &replicas {
+                    is_converged &= a.applied == b.applied;
+                    if a.applied == b.applied && a.digest != b.digest {
+                        return Err(violation(format!(
+                            "{group} differs between {name} ({:016x}) and {} ({:016x})",
+                            a.digest, machine.name, b.digest
+                        )));
+                    }
                 }
+                replicas.push((machine.name, b));
             }
         }
         Ok(is_converged)
+    }
+
+    /// Checks that all applied entries of a group fit into one log, in which terms never decrease.
+    fn check_history(
+        &mut self,
+        name: &str,
+        group: GroupId,
+        position: Position,
+    ) -> Result<(), String> {
+        let Some((term, index)) = position.applied else {
+            return Ok(());
+        };
+        let applied = self.applied.entry(group).or_default();
+        let before = applied
+            .range(..=index)
+            .next_back()
+            .filter(|it| *it.1 > term);
+        let after = applied.range(index..).next().filter(|it| *it.1 < term);
+        if let Some((other_index, other_term)) = before.or(after) {
+            return Err(format!(
+                "{group} has two histories: {name} applied entry {index} of term {term}, but entry \
+                 {other_index} of term {other_term} was applied before"
+            ));
+        }
+        applied.insert(index, term);
+        Ok(())
     }
 
     fn record_event(&mut self, machine: usize, group: GroupId, position: Position) {
@@ -114,6 +161,12 @@ impl Replicas {
             ("leader changes", changes as u64),
         ]
     }
+}
+
+/// Returns `true` if a machine stores any replicated state of `group`.
+pub(crate) fn has_state(machine: &Machine, group: GroupId) -> bool {
+    let empty = digest_range(&MemoryStore::new(), &[0][..]..&[1][..]).ok();
+    read(machine, group).is_ok_and(|it| it.position.applied.is_some() || Some(it.digest) != empty)
 }
 
 fn read(machine: &Machine, group: GroupId) -> Result<Replica, StoreError> {

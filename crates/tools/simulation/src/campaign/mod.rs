@@ -1,5 +1,6 @@
 //! Runs a campaign, which repeats one kind of simulation with many different seeds.
 
+pub(crate) mod idle_traffic;
 mod run;
 mod seeds;
 
@@ -23,6 +24,8 @@ const FULL_COVERAGE_SEEDS: usize = 100;
 pub(crate) struct Campaign {
     pub(crate) seeds: Vec<u64>,
     pub(crate) layer: &'static str,
+    /// The number of nodes, if it is not left to the seed.
+    pub(crate) nodes: Option<usize>,
     pub(crate) parallel: usize,
 }
 
@@ -131,7 +134,7 @@ impl Campaign {
                 let Some(seed) = seeds.get(position) else {
                     return Ok(());
                 };
-                let run_result = run(self.layer, *seed)?;
+                let run_result = run(self.layer, *seed, self.nodes)?;
                 is_over.fetch_or(is_last(&run_result), Ordering::Relaxed);
                 let mut results = results.lock().map_err(|_| anyhow::anyhow!("poisoned"))?;
                 results.insert(*seed, run_result);

@@ -7,7 +7,7 @@ use std::thread;
 use std::time::Duration;
 
 /// How long one simulation may run, in real time, before we assume that it has hung.
-const SEED_SECONDS_MAX: u64 = 600;
+const SEED_SECONDS_MAX: u64 = 1_800;
 /// Number of trailing log lines to show if the process exits without a report.
 const LINES_KEPT: usize = 8;
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
@@ -50,9 +50,10 @@ impl SeedResult {
     }
 }
 
-pub(super) fn run(layer: &str, seed: u64) -> anyhow::Result<SeedResult> {
+pub(super) fn run(layer: &str, seed: u64, nodes: Option<usize>) -> anyhow::Result<SeedResult> {
     let mut child = Command::new(std::env::current_exe()?)
         .args(["--layer", layer, "--seed", &seed.to_string()])
+        .args(nodes.map(|nodes| format!("--nodes={nodes}")))
         .stdin(Stdio::null())
         .stdout(Stdio::piped())
         .stderr(Stdio::piped())

@@ -4,6 +4,7 @@
 //! Each guarantee is a [`Rule`]. When the outcome of an operation is unknown, the checks accept
 //! every possible outcome, so there are no false positives.
 
+pub(crate) mod availability;
 mod delivery;
 mod existence;
 mod fifo;

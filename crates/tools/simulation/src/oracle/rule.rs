@@ -41,6 +41,14 @@ pub enum Rule {
     StaleQuorumRead,
     /// Replicas at the same log position have identical state
     Replicas,
+    /// No term of a Raft group has two leaders
+    Leaders,
+    /// An undisturbed cluster settles on a placement that keeps the replication factor and the zone rule
+    Placement,
+    /// A request does not fail unless there is a fault, even if replicas move
+    Interrupted,
+    /// Dead letters are not moved to a disk that has no room
+    Overflow,
     /// After faults are healed, all messages are delivered and all replicas converge
     Liveness,
     /// A node can restart from any state that a crash leaves on disk

@@ -50,7 +50,8 @@ fn hidden(
             && unknown.interval.began_ms <= ended_ms
             && unknown.interval.ended_ms + doubt_ms >= began_ms
     });
-    if in_doubt {
+    // A receive skips the partitions on unavailable shards.
+    if in_doubt || history.overlaps_outage(nothing.interval) {
         return None;
     }
     let of_queue = (nothing.queue, Tag(0))..(nothing.queue + 1, Tag(0));
@@ -105,6 +106,16 @@ fn miscounted(
         let may_be_dead = message.can_be_dead_lettered && was_received;
         least += u64::from(existed && !may_be_gone && !may_be_dead);
         most += u64::from(may_exist && !is_gone);
+    }
+    // The count of a standard queue omits the partitions on unavailable shards.
+    let is_standard = || {
+        history
+            .sends
+            .iter()
+            .any(|it| it.queue == counted.queue && it.group.is_none())
+    };
+    if history.overlaps_outage(counted.interval) && is_standard() {
+        least = 0;
     }
     if (least..=most).contains(&counted.messages) {
         return None;

@@ -4,11 +4,15 @@ mod body;
 pub(crate) mod call;
 mod client;
 mod copies;
+mod drain;
+mod gateways;
+mod layout;
 pub(crate) mod members;
 pub(crate) mod node;
 pub(crate) mod plan;
 mod push;
 mod redrive;
+pub mod scale;
 mod versions;
 
 use std::collections::VecDeque;
@@ -19,6 +23,9 @@ use squorum_types::{GroupId, Random};
 
 use self::call::Call;
 use self::copies::Copy;
+use self::drain::Drain;
+use self::gateways::Gateways;
+use self::layout::Layout;
 use self::plan::{DiskLoss, Plan};
 use self::push::{Progress, PushRecorder};
 use self::versions::Versions;
@@ -28,22 +35,12 @@ use crate::history::{History, Published, Recorder, SendOutcome};
 use crate::oracle::{self, OracleOptions, Rule, Violation};
 use crate::replicas::Replicas;
 use crate::report::Report;
-use crate::trace::event;
 use crate::world::{NODE_NAMES, World};
 
 /// Number of shards. It is small so that every shard is busy.
 const SHARDS: u16 = 3;
 /// Maximum time for the cluster to bootstrap and create the queues.
 const BOOTSTRAP_MS_MAX: u64 = 20_000;
-/// At the end of a run, the clients drain the queues. We consider them stuck if they make no
-/// progress for this long plus the longest visibility timeout.
-const DELIVERY_MS_MAX: u64 = 10_000;
-/// The maximum total time for draining the queues, as a multiple of the time that is allowed
-/// without any progress.
-const DRAIN_LIMITS_MAX: u64 = 5;
-/// Time for which the queues must stay empty before they are considered drained.
-const EMPTY_MS: u64 = 2_000;
-const DRAINED_INTERVAL_MS: u64 = 100;
 /// Maximum time for idle replicas to converge.
 const CONVERGENCE_MS_MAX: u64 = 10_000;
 
@@ -52,7 +49,8 @@ const CONVERGENCE_MS_MAX: u64 = 10_000;
 struct Shared {
     plan: Arc<Plan>,
     versions: Versions,
-    endpoints: [Endpoint<Call>; 3],
+    endpoints: Arc<[Endpoint<Call>]>,
+    gateways: Gateways,
     recorder: Recorder,
     push: PushRecorder,
     trace: Trace,
@@ -67,22 +65,53 @@ struct Shared {
     is_drained: Arc<AtomicBool>,
 }
 
+impl Shared {
+    fn new(plan: Plan, seed: u64, trace: Trace) -> Shared {
+        let Layout {
+            machines, founders, ..
+        } = plan.layout;
+        Shared {
+            versions: Versions::new(plan.starts_with_old_version, founders, seed),
+            plan: Arc::new(plan),
+            endpoints: (0..machines).map(|_| Endpoint::default()).collect(),
+            gateways: Gateways::first(founders),
+            recorder: Recorder::default(),
+            push: PushRecorder::default(),
+            trace,
+            is_ready: Arc::default(),
+            is_healed: Arc::default(),
+            is_sent: Arc::default(),
+            is_drained: Arc::default(),
+        }
+    }
+
+    /// Checks the history of the clients.
+    fn violations(&self) -> Vec<Violation> {
+        let rules = OracleOptions {
+            is_drained: self.is_drained.load(Ordering::Relaxed),
+            ..self.plan.rules()
+        };
+        let mut violations = self.recorder.read(|history| oracle::check(history, &rules));
+        violations.extend(push::check(&self.push.lock()));
+        violations
+    }
+
+    fn stats(&self, world: &World, replicas: &Replicas) -> Vec<(&'static str, u64)> {
+        let mut stats = self.recorder.read(stats);
+        stats.extend(replicas.stats());
+        stats.extend(world.stats());
+        stats.extend(self.versions.stats());
+        stats.push(("lost disks", world.lost_disks()));
+        stats.push(("copies of nodes", world.copies()));
+        stats
+    }
+}
+
 /// Runs the simulation for one seed.
 pub fn run(seed: u64, trace: Trace) -> Report {
     let mut random = Random::new(seed);
-    let plan = Arc::new(Plan::new(&mut Random::new(random.next_u64())));
-    let shared = Shared {
-        plan: Arc::clone(&plan),
-        versions: Versions::new(plan.starts_with_old_version, random.next_u64()),
-        endpoints: Default::default(),
-        recorder: Recorder::default(),
-        push: PushRecorder::default(),
-        trace: trace.clone(),
-        is_ready: Arc::default(),
-        is_healed: Arc::default(),
-        is_sent: Arc::default(),
-        is_drained: Arc::default(),
-    };
+    let plan = Plan::new(&mut Random::new(random.next_u64()));
+    let shared = Shared::new(plan, random.next_u64(), trace.clone());
     let software = {
         let shared = shared.clone();
         move |machine| node::run(machine, shared.clone())
@@ -94,21 +123,10 @@ pub fn run(seed: u64, trace: Trace) -> Report {
     if let Err(violation) = drive(&mut world, &mut replicas, &shared, &mut random) {
         violations.push(violation);
     }
-    let history = shared.recorder.history();
-    let rules = OracleOptions {
-        is_drained: shared.is_drained.load(Ordering::Relaxed),
-        ..plan.rules()
-    };
-    violations.extend(oracle::check(&history, &rules));
-    violations.extend(push::check(&shared.push.lock()));
+    violations.extend(shared.violations());
     replicas.absorb_into(&trace, world.machines());
-    let mut stats = stats(&history);
+    let mut stats = shared.stats(&world, &replicas);
     stats.extend(shared.push.lock().stats());
-    stats.extend(replicas.stats());
-    stats.extend(world.stats());
-    stats.extend(shared.versions.stats());
-    stats.push(("lost disks", world.lost_disks()));
-    stats.push(("copies of nodes", world.copies()));
     Report::new(seed, &trace, world.now_ms(), violations, stats)
 }
 
@@ -143,43 +161,6 @@ enum Phase {
     Faults { until_ms: u64 },
     Draining(Drain),
     Comparing { since_ms: u64 },
-}
-
-/// The progress of draining the queues.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-struct Drain {
-    since_ms: u64,
-    /// The smallest backlog that we have seen so far. `stuck_since_ms` is the time at which this
-    /// value last decreased.
-    left: usize,
-    stuck_since_ms: u64,
-    empty_since_ms: Option<u64>,
-}
-
-impl Drain {
-    fn begin(now_ms: u64) -> Drain {
-        Drain {
-            since_ms: now_ms,
-            left: usize::MAX,
-            stuck_since_ms: now_ms,
-            empty_since_ms: None,
-        }
-    }
-
-    fn observe(&mut self, left: usize, is_empty: bool, now_ms: u64) {
-        if left < self.left {
-            (self.left, self.stuck_since_ms) = (left, now_ms);
-        }
-        self.empty_since_ms = is_empty.then(|| self.empty_since_ms.unwrap_or(now_ms));
-    }
-
-    /// Returns `true` if draining has stalled or is taking too long overall. Slow clients need time
-    /// to clear the backlog, but they must make steady progress.
-    fn is_stuck(&self, now_ms: u64, limit_ms: u64) -> bool {
-        let is_stuck = now_ms > self.stuck_since_ms + limit_ms;
-        let is_endless = now_ms > self.since_ms + DRAIN_LIMITS_MAX * limit_ms;
-        self.empty_since_ms.is_none() && (is_stuck || is_endless)
-    }
 }
 
 fn drive(
@@ -258,27 +239,10 @@ fn next_phase(
             shared.is_healed.store(true, Ordering::Relaxed);
             Ok(Phase::Draining(Drain::begin(now_ms)))
         }
-        Phase::Draining(mut drain) if now_ms.is_multiple_of(DRAINED_INTERVAL_MS) => {
-            let left = undelivered(shared);
-            let is_empty = left.is_empty() && shared.is_sent.load(Ordering::Relaxed);
-            let limit_ms = DELIVERY_MS_MAX + shared.plan.visibility_timeout_ms_max();
-            drain.observe(left.len(), is_empty, now_ms);
-            if drain.is_stuck(now_ms, limit_ms) {
-                let text = format!(
-                    "{} ms after all faults were healed, {}",
-                    now_ms - drain.since_ms,
-                    describe(&left)
-                );
-                return Err(liveness(text));
-            }
-            let empty_since_ms = drain.empty_since_ms;
-            if empty_since_ms.is_some_and(|at_ms| now_ms > at_ms + EMPTY_MS) {
-                event!(shared.trace, now_ms, "the queues are empty");
-                shared.is_drained.store(true, Ordering::Relaxed);
-                return Ok(Phase::Comparing { since_ms: now_ms });
-            }
-            Ok(Phase::Draining(drain))
-        }
+        Phase::Draining(mut drain) => Ok(match drain.step(shared, now_ms)? {
+            true => Phase::Comparing { since_ms: now_ms },
+            false => Phase::Draining(drain),
+        }),
         // The push workload can take longer to drain, and its clients have their own time limit.
         Phase::Comparing { .. }
             if shared.plan.push.is_some() && shared.push.lock().progress == Progress::Running =>
@@ -287,26 +251,4 @@ fn next_phase(
         }
         same => Ok(same),
     }
-}
-
-/// Returns the queue and tag of every message that is known to exist and has not been deleted.
-fn undelivered(shared: &Shared) -> Vec<(usize, u64)> {
-    shared.recorder.read(|history| {
-        let messages = history.messages();
-        let left = messages.iter().filter(|(_, message)| {
-            message.existed_ms().is_some() && message.may_be_deleted_ms().is_none()
-        });
-        let left = left
-            .map(|(key, _)| *key)
-            .chain(oracle::topics::missing_copies(history, &messages));
-        left.map(|(queue, tag)| (queue, tag.0)).collect()
-    })
-}
-
-fn describe(left: &[(usize, u64)]) -> String {
-    if left.is_empty() {
-        return "some nodes still do not accept messages for every queue".to_owned();
-    }
-    let shown = &left[..left.len().min(8)];
-    format!("{} messages have not been delivered: {shown:?}", left.len())
 }

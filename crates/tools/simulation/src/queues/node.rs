@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use futures::StreamExt;
 use squorum_consensus::ApplyOn;
+use squorum_meta::MEMBERS_MAX;
 use squorum_node::{CheckpointOptions, Disk, DiskSpace, Node, NodeOptions, NodeParts};
 use squorum_types::{FEATURE_LEVEL, Feature, Random};
 use tokio::sync::watch;
@@ -12,7 +13,7 @@ use tokio::sync::watch;
 use super::push::{self, PushPlan};
 use super::{SHARDS, Shared, call};
 use crate::machine::{Machine, Process, SimStore, write_log};
-use crate::world::{NODE_NAMES, SimDialer, address_of, listen};
+use crate::world::{SimDialer, address_of, listen, node_names};
 
 const CHECKPOINT_LOG_BYTES: u64 = 64 << 10;
 
@@ -33,7 +34,16 @@ impl Disk for LogDisk {
 pub(super) async fn run(machine: Machine, shared: Shared) -> turmoil::Result {
     let feature_level = shared.versions.start(machine.number());
     let node = start(&machine, &shared, feature_level).await?;
-    push::start_runner(&node, &shared, machine.number());
+    serve(node, &machine, &shared).await
+}
+
+/// Serves the calls of the clients.
+pub(super) async fn serve(
+    node: Node<SimStore>,
+    machine: &Machine,
+    shared: &Shared,
+) -> turmoil::Result {
+    push::start_runner(&node, shared, machine.number());
     let mut calls = shared.endpoints[machine.number()].open();
     while let Some(call) = calls.recv().await {
         tokio::spawn(call::serve(node.clone(), call));
@@ -48,15 +58,17 @@ pub(super) async fn run_copy(machine: Machine, shared: Shared) -> turmoil::Resul
     std::future::pending().await
 }
 
-async fn start(
+pub(super) async fn start(
     machine: &Machine,
     shared: &Shared,
     feature_level: u32,
 ) -> Result<Node<SimStore>, Box<dyn Error>> {
     let process = machine.boot()?;
     let push = shared.plan.push.as_ref().map(PushPlan::settings);
-    let options = NodeOptions {
-        seeds: NODE_NAMES.map(address_of).into(),
+    let layout = shared.plan.layout;
+    let seeds = node_names(layout.founders).iter().copied();
+    let mut options = NodeOptions {
+        seeds: seeds.map(address_of).collect(),
         advertise: address_of(machine.name),
         replaces: machine.replaces(),
         // The first release does not track incarnations.
@@ -74,6 +86,9 @@ async fn start(
         push: Arc::new(push.unwrap_or_default()),
         ..NodeOptions::new(machine.node_id(), machine.scratch())
     };
+    if layout.scales_session_limit {
+        options.limits.sessions_max = options.limits.sessions_max * layout.machines / MEMBERS_MAX;
+    }
     start_process(machine, process, options).await
 }
 

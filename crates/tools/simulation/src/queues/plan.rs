@@ -8,10 +8,11 @@ use squorum_types::{
 };
 
 use super::copies::CopyPlan;
+use super::layout::Layout;
 use super::push::PushPlan;
 use crate::history::QueueNumber;
 use crate::oracle::OracleOptions;
-use crate::world::{self, NODE_NAMES, Planned};
+use crate::world::{self, Planned};
 
 /// The largest error that we tolerate in a delay or timeout if the run includes clock jumps.
 const DURATION_OFF_MS_MAX: u64 = 1_000;
@@ -28,6 +29,7 @@ pub(super) struct QueuePlan {
 
 #[derive(Clone, Debug)]
 pub(super) struct Plan {
+    pub(super) layout: Layout,
     pub(super) queues: Vec<QueuePlan>,
     pub(super) producers: u64,
     pub(super) consumers: u64,
@@ -79,6 +81,7 @@ impl Plan {
             }
         }
         let mut plan = Plan {
+            layout: Layout::THREE_NODES,
             queues,
             producers: 2 + random.below(3),
             consumers: 3 + random.below(4),
@@ -103,7 +106,7 @@ impl Plan {
     }
 
     pub(super) fn faults(&self, random: &mut Random, begin_ms: u64, end_ms: u64) -> Vec<Planned> {
-        let mut faults = world::plan(random, NODE_NAMES.len(), begin_ms, end_ms);
+        let mut faults = world::plan(random, self.layout.machines, begin_ms, end_ms);
         if !self.has_clock_steps {
             faults.retain(|planned| !matches!(planned.fault, world::Fault::ClockStep { .. }));
         }
@@ -119,7 +122,7 @@ impl Plan {
         let mut losses: Vec<_> = (0..self.disk_losses)
             .map(|_| DiskLoss {
                 at_ms: begin_ms + random.below(end_ms - begin_ms),
-                node: random.below(NODE_NAMES.len() as u64) as usize,
+                node: random.below(self.layout.machines as u64) as usize,
                 down_ms: random.below(1_000),
             })
             .collect();
@@ -136,7 +139,7 @@ impl Plan {
         let is_known = self.has_copy && !self.starts_with_old_version;
         is_known.then(|| CopyPlan {
             at_ms: begin_ms + random.below(1_000),
-            node: random.below(NODE_NAMES.len() as u64) as usize,
+            node: random.below(self.layout.founders as u64) as usize,
         })
     }
 

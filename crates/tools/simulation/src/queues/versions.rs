@@ -1,12 +1,11 @@
 //! Chooses which version each machine runs, in order to simulate rolling upgrades and rollbacks
 //! while other faults are being injected.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use parking_lot::Mutex;
 use squorum_types::{FEATURE_LEVEL, Random};
-
-use crate::world::NODE_NAMES;
 
 /// The feature level of the previous version.
 const OLDER: u32 = FEATURE_LEVEL - 1;
@@ -20,8 +19,10 @@ pub(super) struct Versions {
 #[derive(Debug)]
 struct Inner {
     random: Random,
-    /// The feature level of the binary on each machine, or `None` before its first start.
-    levels: [Option<u32>; NODE_NAMES.len()],
+    /// The feature level of the binary on each machine that has started.
+    levels: BTreeMap<usize, u32>,
+    /// Number of machines that bootstrap the cluster.
+    founders: usize,
     /// Whether the cluster is bootstrapped with the previous version.
     starts_with_old_version: bool,
     /// Whether rollbacks have been disabled, so that every process starts with the new version.
@@ -31,10 +32,11 @@ struct Inner {
 }
 
 impl Versions {
-    pub(super) fn new(starts_with_old_version: bool, seed: u64) -> Versions {
+    pub(super) fn new(starts_with_old_version: bool, founders: usize, seed: u64) -> Versions {
         let inner = Inner {
             random: Random::new(seed),
-            levels: Default::default(),
+            levels: BTreeMap::new(),
+            founders,
             starts_with_old_version,
             is_settled: !starts_with_old_version,
             changes: 0,
@@ -49,7 +51,7 @@ impl Versions {
     /// level.
     pub(super) fn start(&self, machine: usize) -> u32 {
         let mut inner = self.inner.lock();
-        let before = inner.levels[machine];
+        let before = inner.levels.get(&machine).copied();
         let level = match before {
             _ if inner.is_settled => FEATURE_LEVEL,
             None => OLDER,
@@ -58,7 +60,7 @@ impl Versions {
             Some(_) => FEATURE_LEVEL,
         };
         inner.changes += u64::from(before.is_some_and(|before| before != level));
-        inner.levels[machine] = Some(level);
+        inner.levels.insert(machine, level);
         level
     }
 
@@ -72,7 +74,8 @@ impl Versions {
     /// are now disabled.
     pub(super) fn settle_if_new(&self) -> bool {
         let mut inner = self.inner.lock();
-        inner.is_settled |= inner.levels == [Some(FEATURE_LEVEL); NODE_NAMES.len()];
+        let new = inner.levels.values().filter(|it| **it == FEATURE_LEVEL);
+        inner.is_settled |= new.count() == inner.founders;
         inner.is_settled
     }
 
@@ -80,9 +83,8 @@ impl Versions {
     pub(super) fn settle(&self) -> Vec<usize> {
         let mut inner = self.inner.lock();
         inner.is_settled = true;
-        let levels = inner.levels.iter().enumerate();
-        let older = levels.filter(|(_, level)| **level == Some(OLDER));
-        older.map(|(machine, _)| machine).collect()
+        let older = inner.levels.iter().filter(|(_, level)| **level == OLDER);
+        older.map(|(machine, _)| *machine).collect()
     }
 
     /// Records that the cluster has raised its feature level.

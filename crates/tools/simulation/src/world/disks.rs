@@ -12,6 +12,10 @@ pub(super) struct Disks {
 }
 
 impl Disks {
+    pub(super) fn has_faults(&self) -> bool {
+        !self.slow.is_empty() || !self.full.is_empty()
+    }
+
     /// Starts a fault on a machine's disk. Returns `false` if the disk already has a fault of the
     /// same type.
     pub(super) fn begin(&mut self, machine: &Machine, kind: DiskFaultKind, until_ms: u64) -> bool {

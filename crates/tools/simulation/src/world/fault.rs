@@ -51,8 +51,8 @@ pub enum Fault {
     AllDisks { kind: DiskFaultKind, for_ms: u64 },
     /// A node's wall clock jumps, so that it differs from the simulated time by `offset_ms`.
     ///
-    /// All clock jumps in a run affect the same node. The other two clocks stay correct, so the
-    /// median of the three clocks stays correct too.
+    /// All clock jumps in a run affect the same node. The other clocks stay correct, so their
+    /// median stays correct too.
     ClockStep { node: NodeNumber, offset_ms: i64 },
 }
 

@@ -24,6 +24,10 @@ struct ActiveFault {
 }
 
 impl Links {
+    pub(super) fn has_faults(&self) -> bool {
+        !self.active.is_empty()
+    }
+
     pub(super) fn has_fault_between(&self, a: NodeNumber, b: NodeNumber) -> bool {
         self.active.contains_key(&(a, b)) || self.active.contains_key(&(b, a))
     }

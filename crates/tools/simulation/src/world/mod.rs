@@ -6,10 +6,13 @@ mod fault;
 mod fault_counts;
 mod links;
 mod network;
+mod power;
+pub mod traffic;
 
 use std::collections::VecDeque;
 use std::fmt;
 use std::future::{Future, pending};
+use std::sync::LazyLock;
 use std::time::Duration;
 
 use squorum_types::Random;
@@ -23,12 +26,25 @@ pub use self::fault::{
 use self::fault_counts::FaultCounts;
 use self::links::{LATENCY_MS_MAX, Links};
 pub use self::network::{PEER_PORT, SimDialer, address_of, listen};
+use self::power::NEVER_MS;
 use crate::Trace;
 use crate::machine::{CrashKind, Machine};
 use crate::oracle::{Rule, Violation};
 use crate::trace::event;
 
 pub const NODE_NAMES: [&str; 3] = ["node1", "node2", "node3"];
+
+/// Maximum number of machines in a world.
+pub const MACHINES_MAX: usize = squorum_meta::MEMBERS_MAX;
+
+/// Returns the host names of the first `count` machines.
+pub fn node_names(count: usize) -> &'static [&'static str] {
+    static NAMES: LazyLock<Vec<&str>> = LazyLock::new(|| {
+        let name = |number| &*format!("node{number}").leak();
+        (1..=MACHINES_MAX).map(name).collect()
+    });
+    &NAMES[..count]
+}
 
 /// Maximum duration of a run, in simulated time.
 const SIMULATED_MAX: Duration = Duration::from_secs(600);
@@ -51,6 +67,7 @@ pub struct World {
     pending_power_cuts: Vec<Option<u64>>,
     /// The faults that have not been injected yet, in time order.
     faults: VecDeque<Planned>,
+    is_planned: bool,
     /// The host names of any cloned nodes that are currently running.
     copies: Vec<&'static str>,
     trace: Trace,
@@ -111,6 +128,7 @@ impl World {
             pending_power_cuts: vec![None; machines.len()],
             machines,
             faults: VecDeque::new(),
+            is_planned: false,
             copies: Vec::new(),
             trace,
             fault_counts: FaultCounts::default(),
@@ -120,6 +138,7 @@ impl World {
     /// Replaces the schedule of future faults.
     pub fn plan(&mut self, faults: Vec<Planned>) {
         self.faults = faults.into();
+        self.is_planned = true;
     }
 
     pub fn now_ms(&self) -> u64 {
@@ -208,14 +227,14 @@ impl World {
             self.names[node]
         );
         self.end(node, CrashKind::Kill, down_ms);
-        self.machines[node].lose_disk();
-        self.fault_counts.lost_disk();
+        self.erase_disk(node);
     }
 
     /// Heals all active faults immediately and cancels any that are still scheduled.
     pub fn heal(&mut self) {
         event!(self.trace, self.now_ms(), "healing all faults");
         self.faults.clear();
+        self.is_planned = false;
         for copy in self.copies.drain(..) {
             self.sim.crash(copy);
         }
@@ -226,7 +245,7 @@ impl World {
             if self.pending_power_cuts[node].take().is_some() {
                 self.machines[node].cancel_power_cut();
             }
-            if self.down[node].is_some() {
+            if self.down[node].is_some_and(|until_ms| until_ms != NEVER_MS) {
                 self.start(node);
             }
         }

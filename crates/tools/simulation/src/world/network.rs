@@ -8,6 +8,8 @@ use futures::stream::{self, Stream};
 use squorum_peer::{BoxedIo, Dialer};
 use turmoil::net::{TcpListener, TcpStream};
 
+use super::traffic::CountedStream;
+
 /// The port on which every node listens for peer connections.
 pub const PEER_PORT: u16 = 9326;
 
@@ -20,7 +22,7 @@ impl Dialer for SimDialer {
         let address = address.to_owned();
         async move {
             let stream = TcpStream::connect(address).await?;
-            Ok(Box::new(stream) as BoxedIo)
+            Ok(Box::new(CountedStream(stream)) as BoxedIo)
         }
         .boxed()
     }
@@ -31,7 +33,7 @@ pub async fn listen() -> io::Result<impl Stream<Item = io::Result<BoxedIo>> + Se
     let listener = TcpListener::bind(("0.0.0.0", PEER_PORT)).await?;
     Ok(stream::unfold(listener, async |listener| {
         let accepted = listener.accept().await;
-        let io = accepted.map(|(stream, _)| Box::new(stream) as BoxedIo);
+        let io = accepted.map(|(stream, _)| Box::new(CountedStream(stream)) as BoxedIo);
         Some((io, listener))
     }))
 }

@@ -295,7 +295,7 @@ impl Consumer {
     ) -> ChangeOutcome {
         let (call_outcome, interval) = self.client.call(TIMEOUT, make).await;
         let outcome = match call_outcome {
-            CallOutcome::Done(results) => self.outcome(&results),
+            CallOutcome::Done(results) => self.outcome(&results, interval),
             CallOutcome::Unknown => ChangeOutcome::Unknown,
             CallOutcome::Rejected => ChangeOutcome::Rejected,
         };
@@ -314,10 +314,13 @@ impl Consumer {
         outcome
     }
 
-    fn outcome(&self, results: &[Result<(), MessageError>]) -> ChangeOutcome {
+    fn outcome(&self, results: &[Result<(), MessageError>], interval: Interval) -> ChangeOutcome {
         match results {
             [Ok(())] => ChangeOutcome::Done,
-            [Err(MessageError::Unavailable)] => ChangeOutcome::Unknown,
+            [Err(error @ MessageError::Unavailable)] => {
+                self.client.record_failure(interval, error);
+                ChangeOutcome::Unknown
+            }
             [
                 Err(
                     MessageError::Throttled

@@ -6,7 +6,6 @@ use tokio::time::sleep;
 
 use super::{Call, CallOutcome, Client, TIMEOUT};
 use crate::history::Counted;
-use crate::world::NODE_NAMES;
 
 const INTERVAL: Duration = Duration::from_millis(150);
 
@@ -24,7 +23,7 @@ impl Counter {
             sleep(INTERVAL).await;
             // Every node must return an up-to-date count or an error, even if it is partitioned
             // from the others. To test that, pick a random node for each request.
-            self.client.node = self.client.random.below(NODE_NAMES.len() as u64) as usize;
+            self.client.switch_node();
             let queue = self.client.any_source();
             let name = self.client.queue_name(queue);
             let make = |respond| Call::Count {

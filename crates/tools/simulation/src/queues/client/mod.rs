@@ -24,6 +24,7 @@ use self::counter::Counter;
 use self::mover::Mover;
 use self::operator::Operator;
 use self::producer::Producer;
+pub(super) use self::producer::standard_entry;
 use self::publisher::Publisher;
 use self::pusher::Pusher;
 use super::Shared;
@@ -33,12 +34,15 @@ use crate::endpoint::CallResult;
 use crate::environment::elapsed_ms;
 use crate::history::{Interval, QueueNumber};
 use crate::trace::event;
-use crate::world::NODE_NAMES;
+use crate::world::node_names;
 
 /// How long a client waits for a response. This is longer than a node's proposal timeout, so a node
 /// should always respond in time, if only with an error. If it doesn't, the run fails.
 const TIMEOUT: Duration = Duration::from_secs(12);
 const RETRY_PAUSE_MS: u64 = 100;
+/// Average number of successful calls after which a client switches to another node, in a cluster
+/// of more than three nodes. Such a cluster has too many nodes for each to have its own clients.
+const CALLS_PER_NODE: u64 = 8;
 
 /// The outcome of a call from the client's point of view.
 #[derive(Clone, Debug)]
@@ -56,7 +60,8 @@ pub(super) async fn run(shared: Shared, seed: u64) -> turmoil::Result {
     let mut base = |number| Client {
         shared: shared.clone(),
         random: Random::new(random.next_u64()),
-        node: number as usize % NODE_NAMES.len(),
+        node: shared.gateways.nth(number as usize),
+        called: 0,
     };
     let mut creator = base(0);
     // Create the queues in reverse order. Dead-letter queues are last in the plan but must exist
@@ -107,6 +112,8 @@ struct Client {
     /// The node that this client sends its requests to. After a failure, the client picks a node at
     /// random.
     node: usize,
+    /// The node that received the last request.
+    called: usize,
 }
 
 impl Client {
@@ -155,9 +162,25 @@ impl Client {
     fn fault(&self, what: String) {
         self.record_event(format_args!("{what}"));
         self.shared.recorder.record(|history| {
-            let text = format!("at {} ms, {}: {what}", elapsed_ms(), NODE_NAMES[self.node]);
+            let node = node_names(self.shared.plan.layout.machines)[self.called];
+            let text = format!("at {} ms, {node}: {what}", elapsed_ms());
             history.faults.push(text);
         });
+    }
+
+    fn switch_node(&mut self) {
+        self.node = self.shared.gateways.any(&mut self.random);
+    }
+
+    /// Records why a call failed, unless the operator has taken its node out of service.
+    fn record_failure(&self, interval: Interval, error: impl std::fmt::Display) {
+        if self.shared.gateways.contains(self.called) {
+            let node = node_names(self.shared.plan.layout.machines)[self.called];
+            let failure = (interval, format!("{node} returned: {error}"));
+            self.shared
+                .recorder
+                .record(|history| history.failures.push(failure));
+        }
     }
 
     /// Sends a call to the client's current node and returns its outcome and timing. After a
@@ -167,8 +190,12 @@ impl Client {
         time_limit: Duration,
         make: impl FnOnce(ReplySender<T>) -> Call,
     ) -> (CallOutcome<T>, Interval) {
-        let began_ms = elapsed_ms();
-        let endpoint = self.shared.endpoints[self.node].clone();
+        if !self.shared.gateways.contains(self.node) {
+            self.switch_node();
+        }
+        let (began_ms, node) = (elapsed_ms(), self.node);
+        self.called = node;
+        let endpoint = self.shared.endpoints[node].clone();
         let respond = endpoint
             .call(
                 time_limit,
@@ -179,8 +206,16 @@ impl Client {
             began_ms,
             ended_ms: elapsed_ms(),
         };
+        if let CallResult::Response(Err(error @ ServiceError::Unavailable { .. })) = &respond {
+            self.record_failure(interval, error);
+        }
         let call_outcome = match respond {
-            CallResult::Response(Ok(value)) => return (CallOutcome::Done(value), interval),
+            CallResult::Response(Ok(value)) => {
+                if self.shared.plan.layout.machines > 3 && self.random.once_in(CALLS_PER_NODE) {
+                    self.switch_node();
+                }
+                return (CallOutcome::Done(value), interval);
+            }
             // If a retried receive is rejected, treat its outcome as unknown too. The rejection may
             // have come from just one of the queue's partitions, and the other partitions may have
             // restarted the visibility timeouts of their messages.
@@ -201,7 +236,7 @@ impl Client {
                 CallOutcome::Unknown
             }
         };
-        self.node = self.random.below(NODE_NAMES.len() as u64) as usize;
+        self.switch_node();
         self.pause(RETRY_PAUSE_MS).await;
         (call_outcome, interval)
     }

@@ -6,9 +6,8 @@
 use squorum_types::service::{MessageError, SendEntry};
 
 use super::{Call, CallOutcome, Client, TIMEOUT};
-use crate::history::{QueueNumber, SendOutcome, Sent, Tag};
+use crate::history::{Interval, QueueNumber, SendOutcome, Sent, Tag};
 use crate::queues::body;
-use crate::world::NODE_NAMES;
 
 const BATCH_MAX: u64 = 4;
 const GROUPS: u64 = 4;
@@ -47,7 +46,7 @@ impl Producer {
         }
         // After the faults are healed, every node must accept messages for every queue.
         for queue in self.client.sources() {
-            for node in 0..NODE_NAMES.len() {
+            for node in self.client.shared.gateways.all() {
                 loop {
                     self.client.node = node;
                     let message = self.message(queue);
@@ -108,7 +107,7 @@ impl Producer {
         let outcomes: Vec<SendOutcome> = match call_outcome {
             CallOutcome::Done(results) if results.len() == messages.len() => results
                 .into_iter()
-                .map(|result| self.outcome(result))
+                .map(|result| self.outcome(result, interval))
                 .collect(),
             CallOutcome::Done(results) => {
                 let count = results.len();
@@ -146,6 +145,7 @@ impl Producer {
     fn outcome(
         &self,
         result: Result<squorum_types::service::SentMessage, MessageError>,
+        interval: Interval,
     ) -> SendOutcome {
         match result {
             Ok(sent) => SendOutcome::Acknowledged {
@@ -153,7 +153,10 @@ impl Producer {
                 sequence: sent.sequence_number,
             },
             Err(MessageError::Throttled) => SendOutcome::Rejected,
-            Err(MessageError::Unavailable) => SendOutcome::Unknown,
+            Err(error @ MessageError::Unavailable) => {
+                self.client.record_failure(interval, error);
+                SendOutcome::Unknown
+            }
             Err(error) => {
                 self.client
                     .fault(format!("a valid message was rejected: {error}"));
@@ -164,7 +167,7 @@ impl Producer {
 }
 
 /// Returns a message for a standard queue.
-pub(super) fn standard_entry(tag: Tag) -> SendEntry {
+pub(in crate::queues) fn standard_entry(tag: Tag) -> SendEntry {
     entry(&OutgoingMessage { tag, group: None })
 }
 

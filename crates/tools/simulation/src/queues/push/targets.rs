@@ -23,7 +23,7 @@ use crate::history::Tag;
 use crate::queues::plan::arn_of;
 use crate::queues::{Shared, body};
 use crate::trace::event;
-use crate::world::NODE_NAMES;
+use crate::world::node_names;
 
 /// One in this many messages can never be processed, and must become a dead letter.
 const POISON_INTERVAL: u64 = 29;
@@ -160,7 +160,7 @@ impl Targets {
 
     fn record_call(&self, route: Route, items: &[Item], behavior: &Behavior, duration_ms: u64) {
         let tags = Vec::from_iter(items.iter().map(|item| item.tag.0));
-        let node = NODE_NAMES[self.node];
+        let node = node_names(self.shared.plan.layout.machines)[self.node];
         event!(
             self.shared.trace,
             elapsed_ms(),

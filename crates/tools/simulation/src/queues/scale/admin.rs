@@ -1,0 +1,39 @@
+//! The requests that the operator sends to a node. This module takes the place of the admin API.
+
+use squorum_meta::command::PlacementChange;
+use squorum_node::Node;
+use squorum_types::NodeId;
+use tokio::sync::oneshot;
+
+use crate::endpoint::respond;
+use crate::machine::SimStore;
+
+#[derive(Clone, Debug)]
+pub(super) enum AdminRequest {
+    Add(NodeId),
+    Drain(NodeId),
+    Remove(NodeId),
+    Change(PlacementChange),
+}
+
+#[derive(Debug)]
+pub(super) struct AdminCall {
+    pub(super) request: AdminRequest,
+    pub(super) respond: oneshot::Sender<Result<(), String>>,
+}
+
+pub(super) async fn serve(node: Node<SimStore>, call: AdminCall) {
+    let work = async {
+        match call.request {
+            AdminRequest::Add(id) => text(node.add_node(id).await),
+            AdminRequest::Drain(id) => text(node.drain_node(id).await),
+            AdminRequest::Remove(id) => text(node.remove_node(id).await),
+            AdminRequest::Change(change) => text(node.force_placement(change).await),
+        }
+    };
+    respond(call.respond, work).await;
+}
+
+fn text<T>(result: Result<T, impl ToString>) -> Result<(), String> {
+    result.map(drop).map_err(|error| error.to_string())
+}

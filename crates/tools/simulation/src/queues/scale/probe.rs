@@ -1,0 +1,117 @@
+//! The requests that scenarios make to queues of their own, which the oracle does not check.
+
+use std::time::Duration;
+
+use squorum_types::service::ReceiveRequest;
+use squorum_types::{GroupId, QueueAttributes, QueueName};
+
+use super::operator::{Operator, Step, sleep_ms};
+use crate::endpoint::CallResult;
+use crate::environment::elapsed_ms;
+use crate::history::Tag;
+use crate::oracle::{Rule, Violation};
+use crate::queues::SHARDS;
+use crate::queues::call::{Call, ReplySender};
+use crate::queues::client::standard_entry;
+use crate::queues::plan::QueuePlan;
+
+const CALL_TIMEOUT: Duration = Duration::from_secs(12);
+const RETRY_PAUSE_MS: u64 = 50;
+
+/// A standard queue with one partition.
+#[derive(Debug)]
+pub(super) struct Probe {
+    pub(super) name: QueueName,
+    pub(super) group: GroupId,
+}
+
+impl Operator {
+    pub(super) async fn create_probe(
+        &mut self,
+        name: &str,
+        attributes: QueueAttributes,
+    ) -> Step<Probe> {
+        let queue = QueuePlan {
+            name: QueueName::parse(name).expect("the queue name should be valid"),
+            attributes,
+            source: None,
+        };
+        let machine = self.shared.gateways.any(&mut self.random);
+        let make = |respond| Call::Create {
+            queue: Box::new(queue.clone()),
+            respond,
+        };
+        self.call(machine, make, |()| true).await?;
+        let mut reader = self.fork();
+        let first = || reader.queue_info(&queue.name)?.partition(0, SHARDS);
+        let partition = self.wait(format!("{name} exists"), first).await?;
+        Ok(Probe {
+            name: queue.name,
+            group: GroupId::for_shard(partition.shard),
+        })
+    }
+
+    pub(super) async fn send(&self, machine: usize, probe: &Probe) -> Step {
+        let make = |respond| Call::Send {
+            queue: probe.name.clone(),
+            entries: vec![standard_entry(Tag(0))],
+            respond,
+        };
+        let is_sent = |results: &Vec<Result<_, _>>| results.iter().all(Result::is_ok);
+        self.call(machine, make, is_sent).await.map(drop)
+    }
+
+    /// Receives a message and leaves it visible. Returns `false` if the queue had none.
+    pub(super) async fn receive(&self, machine: usize, probe: &Probe) -> Step<bool> {
+        let make = |respond| Call::Receive {
+            queue: probe.name.clone(),
+            request: ReceiveRequest {
+                messages_max: 1,
+                visibility_timeout_seconds: Some(0),
+                wait_time_seconds: Some(0),
+                attempt_id: String::new(),
+            },
+            is_disconnected: false,
+            respond,
+        };
+        Ok(!self.call(machine, make, |_| true).await?.is_empty())
+    }
+
+    /// Repeats a count of the messages until `accept` returns `true` for it.
+    pub(super) async fn count(
+        &self,
+        machine: usize,
+        probe: &Probe,
+        accept: fn(&u64) -> bool,
+    ) -> Step<u64> {
+        let make = |respond| Call::Count {
+            queue: probe.name.clone(),
+            respond,
+        };
+        self.call(machine, make, accept).await
+    }
+
+    /// Repeats a call until it returns a value that `accept` returns `true` for.
+    async fn call<T: std::fmt::Debug>(
+        &self,
+        machine: usize,
+        make: impl Fn(ReplySender<T>) -> Call,
+        accept: impl Fn(&T) -> bool,
+    ) -> Step<T> {
+        let deadline_ms = self.deadline_ms();
+        loop {
+            match self.shared.endpoints[machine]
+                .call(CALL_TIMEOUT, &make)
+                .await
+            {
+                CallResult::Response(Ok(value)) if accept(&value) => return Ok(value),
+                other if elapsed_ms() > deadline_ms => {
+                    let name = self.control.machines()[machine].name;
+                    let text = format!("at {deadline_ms} ms, {name} still returns {other:?}");
+                    return Err(Violation::new(Rule::Liveness, text));
+                }
+                _ => sleep_ms(RETRY_PAUSE_MS).await,
+            }
+        }
+    }
+}
