@@ -4,12 +4,13 @@
 //!
 //! 1. The live entries are exactly `first ..= last.index`, with no gaps. There are none if `last`
 //!    is `None` or has been purged.
-//! 2. `purged` never decreases, and `last` is never less than `purged`.
+//! 2. `purged` only decreases when the group is forgotten, and `last` is never less than `purged`.
 //! 3. A group that has never been purged may start at any index.
 
 use bytes::Bytes;
 
 use crate::entry::LogId;
+use crate::tombstone::Tombstone;
 
 /// The vote and log boundaries of one group.
 ///
@@ -23,6 +24,7 @@ pub(crate) struct GroupRecord {
     /// The index of the first live entry. The value is meaningless if there are no live entries.
     pub(crate) first: u64,
     pub(crate) last: Option<LogId>,
+    pub(crate) tombstone: Option<Tombstone>,
 }
 
 impl GroupRecord {
@@ -72,6 +74,15 @@ impl GroupRecord {
         self.purged = Some(upto);
     }
 
+    /// Drops everything except the vote, and stores `tombstone`.
+    pub(crate) fn forget(&mut self, tombstone: Tombstone) {
+        *self = GroupRecord {
+            vote: self.vote.take(),
+            tombstone: Some(tombstone),
+            ..GroupRecord::default()
+        };
+    }
+
     /// Returns the index range of the live entries.
     pub(crate) fn live(&self) -> std::ops::Range<u64> {
         match self.last {
@@ -94,4 +105,13 @@ pub struct GroupState {
     pub last: Option<LogId>,
     /// The index up to which all entries have been synced, or `None` if no entry has been synced.
     pub synced_index: Option<u64>,
+    /// The record of the last deletion, if this node has ever deleted its replica of the group.
+    pub tombstone: Option<Tombstone>,
+}
+
+impl GroupState {
+    /// Returns `true` if the group's replica has been deleted and not recreated.
+    pub fn is_deleted(&self) -> bool {
+        self.tombstone.is_some_and(|it| !it.is_recreated)
+    }
 }

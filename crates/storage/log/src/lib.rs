@@ -55,6 +55,7 @@ pub mod sim;
 mod state;
 mod stepper;
 mod tail;
+mod tombstone;
 mod writer;
 mod writer_thread;
 
@@ -71,3 +72,4 @@ pub use operation::Completion;
 pub use options::{OnFatal, Options};
 pub use squorum_types::GroupId;
 pub use stepper::Stepper;
+pub use tombstone::Tombstone;

@@ -22,6 +22,7 @@ use crate::reader;
 use crate::recovery;
 use crate::shared::Shared;
 use crate::stepper::Stepper;
+use crate::tombstone::Tombstone;
 use crate::writer_thread;
 
 /// A handle to the write-ahead log. Clones refer to the same log.
@@ -154,6 +155,19 @@ impl Log {
         self.submit(group, Operation::Purge { group, upto }, done)
     }
 
+    /// Drops a group's entries and its purged and committed IDs, and stores `tombstone`. The vote
+    /// is kept, and the next append may start at any index.
+    ///
+    /// `done` is called with `Ok` once the record is durable and is covered by the marker.
+    pub fn forget(
+        &self,
+        group: GroupId,
+        tombstone: Tombstone,
+        done: Completion,
+    ) -> Result<(), LogError> {
+        self.submit(group, Operation::Forget { group, tombstone }, done)
+    }
+
     /// Saves a group's vote, which may be at most [`Options::VOTE_BYTES_MAX`] bytes long. `done` is
     /// called with `Ok` once the vote is durable in both the log and the marker.
     pub fn save_vote(&self, group: GroupId, vote: Bytes, done: Completion) -> Result<(), LogError> {
@@ -212,7 +226,8 @@ impl Log {
         self.handle.shared.state.lock().group_state(group)
     }
 
-    /// Returns the IDs of all groups in the log, in ascending order.
+    /// Returns the IDs of all groups in the log in ascending order, including those whose
+    /// replica has been deleted.
     pub fn groups(&self) -> Vec<GroupId> {
         self.handle
             .shared
@@ -222,6 +237,21 @@ impl Log {
             .keys()
             .copied()
             .collect()
+    }
+
+    /// Returns the IDs of the groups that have a replica, in ascending order.
+    pub fn live_groups(&self) -> Vec<GroupId> {
+        let state = self.handle.shared.state.lock();
+        let groups = state.groups.keys().copied();
+        groups
+            .filter(|group| !state.group_state(*group).is_deleted())
+            .collect()
+    }
+
+    /// Returns the record of the last deletion of a group's replica, if there has been one.
+    pub fn tombstone(&self, group: GroupId) -> Option<Tombstone> {
+        let state = self.handle.shared.state.lock();
+        state.groups.get(&group)?.record.tombstone
     }
 
     pub fn health(&self) -> Health {

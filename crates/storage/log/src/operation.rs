@@ -5,7 +5,8 @@ use squorum_types::GroupId;
 
 use crate::entry::{Entry, LogId};
 use crate::error::LogError;
-use crate::format::record;
+use crate::format::{record, tombstone};
+use crate::tombstone::Tombstone;
 
 /// A callback that receives the result of an operation. `Ok` means that the operation is durable.
 ///
@@ -16,11 +17,30 @@ pub type Completion = Box<dyn FnOnce(Result<(), LogError>) + Send>;
 
 #[derive(Debug)]
 pub(crate) enum Operation {
-    Append { group: GroupId, entries: Vec<Entry> },
-    Vote { group: GroupId, vote: Bytes },
-    Committed { group: GroupId, committed: LogId },
-    TruncateAfter { group: GroupId, kept: Option<LogId> },
-    Purge { group: GroupId, upto: LogId },
+    Append {
+        group: GroupId,
+        entries: Vec<Entry>,
+    },
+    Vote {
+        group: GroupId,
+        vote: Bytes,
+    },
+    Committed {
+        group: GroupId,
+        committed: LogId,
+    },
+    TruncateAfter {
+        group: GroupId,
+        kept: Option<LogId>,
+    },
+    Purge {
+        group: GroupId,
+        upto: LogId,
+    },
+    Forget {
+        group: GroupId,
+        tombstone: Tombstone,
+    },
 }
 
 impl Operation {
@@ -33,6 +53,7 @@ impl Operation {
                 .map(|entry| record::HEADER_BYTES + entry.payload.len())
                 .sum(),
             Operation::Vote { vote, .. } => record::HEADER_BYTES + vote.len(),
+            Operation::Forget { .. } => record::HEADER_BYTES + tombstone::BYTES_MAX,
             _ => record::HEADER_BYTES,
         }
     }

@@ -88,6 +88,15 @@ impl Queue {
         place.insert(group, committed);
     }
 
+    /// Discards a group's queued committed log IDs. They are written at the end of a batch, so they
+    /// would otherwise outlive an operation in the same batch that forgets the group.
+    pub(crate) fn discard_committed(&mut self, group: GroupId) {
+        self.committed.remove(&group);
+        for submission in &mut self.submissions {
+            submission.committed.remove(&group);
+        }
+    }
+
     /// Removes and returns a batch of up to roughly `limit_bytes` bytes, or `None` if the queue is
     /// empty.
     pub(crate) fn take(&mut self, limit_bytes: usize) -> Option<Batch> {

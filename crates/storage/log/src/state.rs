@@ -110,6 +110,7 @@ impl State {
             purged: record.purged,
             last: record.last,
             synced_index,
+            tombstone: record.tombstone,
         }
     }
 
@@ -187,6 +188,12 @@ impl State {
                 known.record.purge(*upto);
                 known.positions.purge(known.record.first);
                 self.tails.purge(*group, upto.index);
+            }
+            Operation::Forget { group, tombstone } => {
+                let record = &mut self.groups.entry(*group).or_default().record;
+                record.forget(*tombstone);
+                self.tails.truncate_after(*group, None);
+                self.queue.discard_committed(*group);
             }
         }
     }

@@ -68,11 +68,15 @@ pub(crate) fn reclaim(db: &DB, bytes_max: u64) -> Result<bool, StoreError> {
     let Some((start, end)) = choose(&tables, bytes_max) else {
         return Ok(false);
     };
+    compact(db, &start, &end);
+    Ok(true)
+}
+
+pub(crate) fn compact(db: &DB, start: &[u8], end: &[u8]) {
     let mut options = CompactOptions::default();
     // Let automatic compactions run concurrently.
     options.set_exclusive_manual_compaction(false);
-    db.compact_range_opt(Some(&start), Some(&end), &options);
-    Ok(true)
+    db.compact_range_opt(Some(start), Some(end), &options);
 }
 
 /// Enables or disables automatic compactions. On a nearly full disk, a compaction could use up the

@@ -232,6 +232,10 @@ impl Store for RocksStore {
         disk::reclaim(&self.db, bytes_max)
     }
 
+    fn reclaim_range(&self, range: Range<Bytes>) {
+        disk::compact(&self.db, &range.start, &range.end);
+    }
+
     fn allow_compactions(&self, allowed: bool) -> Result<(), StoreError> {
         disk::allow_compactions(&self.db, allowed)
     }

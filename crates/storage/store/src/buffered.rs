@@ -283,6 +283,10 @@ impl<S: Store> Store for Buffered<S> {
         self.base().reclaim(bytes_max)
     }
 
+    fn reclaim_range(&self, range: Range<Bytes>) {
+        self.base().reclaim_range(range);
+    }
+
     fn allow_compactions(&self, allowed: bool) -> Result<(), StoreError> {
         self.base().allow_compactions(allowed)
     }

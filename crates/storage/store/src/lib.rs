@@ -128,6 +128,10 @@ pub trait Store: View + Clone + Send + Sync + 'static {
         Ok(false)
     }
 
+    /// Frees the disk space of the rows that [`replace_range`](Self::replace_range) has removed
+    /// from `range`. This method blocks.
+    fn reclaim_range(&self, _range: Range<Bytes>) {}
+
     /// Enables or disables automatic compactions, which temporarily need additional disk space.
     fn allow_compactions(&self, _allowed: bool) -> Result<(), StoreError> {
         Ok(())

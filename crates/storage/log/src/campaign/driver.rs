@@ -223,7 +223,8 @@ impl Driver {
             self.oracle.submit(action.clone());
             self.has_submitted = true;
             self.stats.actions += 1;
-            let done = self.oracle.completion(matches!(action, Action::Vote(..)));
+            let is_marked = matches!(action, Action::Vote(..) | Action::Forget(..));
+            let done = self.oracle.completion(is_marked);
             match action {
                 Action::Append(group, entry) => entries.push((group, entry)),
                 Action::Vote(group, vote) => result = log.save_vote(group, vote, done),
@@ -231,6 +232,11 @@ impl Driver {
                     result = log.truncate_after(group, kept, done)
                 }
                 Action::Purge(group, upto) => result = log.purge(group, upto, done),
+                Action::Forget(group, tombstone) => {
+                    self.committed.remove(&group);
+                    self.stats.forgotten_groups += 1;
+                    result = log.forget(group, tombstone, done);
+                }
                 Action::Committed(..) => {}
             }
         }

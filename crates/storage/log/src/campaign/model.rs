@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 
-use crate::{Entry, GroupId, Log, LogId};
+use crate::{Entry, GroupId, Log, LogId, Tombstone};
 
 /// A change that corresponds to a single log record.
 #[derive(Clone, Debug)]
@@ -14,6 +14,7 @@ pub(super) enum Action {
     Committed(GroupId, LogId),
     TruncateAfter(GroupId, Option<LogId>),
     Purge(GroupId, LogId),
+    Forget(GroupId, Tombstone),
 }
 
 #[derive(Clone, Default, PartialEq, Eq)]
@@ -21,6 +22,7 @@ pub(super) struct ModelGroup {
     pub(super) vote: Option<Bytes>,
     pub(super) committed: Option<LogId>,
     pub(super) purged: Option<LogId>,
+    pub(super) tombstone: Option<Tombstone>,
     pub(super) entries: BTreeMap<u64, Entry>,
 }
 
@@ -38,6 +40,7 @@ impl std::fmt::Debug for ModelGroup {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         let first = self.entries.keys().next();
         write!(f, "vote {:?}, committed {:?}, ", self.vote, self.committed)?;
+        write!(f, "tombstone {:?}, ", self.tombstone)?;
         write!(
             f,
             "purged {:?}, entries {first:?}..={:?}",
@@ -66,6 +69,12 @@ impl Model {
                 group
                     .entries
                     .retain(|index, _| kept.is_some_and(|kept| *index <= kept));
+            }
+            Action::Forget(group, tombstone) => {
+                let group = self.group(*group);
+                (group.committed, group.purged) = (None, None);
+                group.entries.clear();
+                group.tombstone = Some(*tombstone);
             }
             Action::Purge(group, upto) => {
                 let group = self.group(*group);
@@ -114,6 +123,7 @@ impl Model {
                 vote: state.vote,
                 committed: state.committed,
                 purged: state.purged,
+                tombstone: state.tombstone,
                 entries,
             };
             if observed.last() != state.last {

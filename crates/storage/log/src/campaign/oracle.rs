@@ -46,7 +46,7 @@ impl Oracle {
     }
 
     /// Returns a completion that acknowledges all actions submitted so far.
-    pub(super) fn completion(&self, is_vote: bool) -> Completion {
+    pub(super) fn completion(&self, is_marked: bool) -> Completion {
         let actions = self.actions.len();
         let acknowledged = Arc::clone(&self.acknowledged);
         Box::new(move |result: Result<(), LogError>| {
@@ -61,7 +61,7 @@ impl Oracle {
                 }
                 Ok(()) => {
                     known.actions = actions;
-                    if is_vote {
+                    if is_marked {
                         known.marked = actions;
                     }
                 }

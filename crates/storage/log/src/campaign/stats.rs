@@ -20,11 +20,12 @@ pub(super) struct Stats {
     pub(super) damage_harmless: u64,
     pub(super) losses_accepted: u64,
     pub(super) freed_segments: u64,
+    pub(super) forgotten_groups: u64,
     pub(super) operations: u64,
 }
 
 impl Stats {
-    fn fields(&self) -> [u64; 18] {
+    fn fields(&self) -> [u64; 19] {
         [
             self.actions,
             self.acknowledged,
@@ -43,6 +44,7 @@ impl Stats {
             self.damage_harmless,
             self.losses_accepted,
             self.freed_segments,
+            self.forgotten_groups,
             self.operations,
         ]
     }
@@ -65,6 +67,7 @@ impl Stats {
         self.damage_harmless += other.damage_harmless;
         self.losses_accepted += other.losses_accepted;
         self.freed_segments += other.freed_segments;
+        self.forgotten_groups += other.forgotten_groups;
         self.operations += other.operations;
     }
 

@@ -4,7 +4,7 @@ use bytes::Bytes;
 use squorum_types::Random;
 
 use super::model::{Action, Model};
-use crate::{Entry, GroupId, LogId};
+use crate::{Entry, GroupId, LogId, Tombstone};
 
 const GROUPS: u64 = 5;
 
@@ -19,8 +19,18 @@ pub(super) fn operation(random: &mut Random, now: &Model, payload_max: u64) -> V
         }
         70..77 => committed(now, group),
         77..84 => truncate(random, now, group),
+        84..86 => forget(random, now, group),
         _ => purge(random, now, group),
     }
+}
+
+fn forget(random: &mut Random, now: &Model, group: GroupId) -> Vec<Action> {
+    let tombstone = Tombstone {
+        settled_index: random.next_u64(),
+        last: now.get(group).last(),
+        is_recreated: random.percent(50),
+    };
+    vec![Action::Forget(group, tombstone)]
 }
 
 fn bytes(random: &mut Random, length: u64) -> Bytes {

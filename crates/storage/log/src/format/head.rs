@@ -5,25 +5,28 @@
 //!
 //! The payload starts with `count: u32`. Each group follows in order of its ID, with the fields
 //! `group: u32`, `flags: u8` and `first: u64`. The flags indicate which optional fields come next:
-//! 1 for the vote, 2 for the committed ID, 4 for the purged ID and 8 for the last ID. A vote is
-//! encoded as a `u16` length followed by its bytes, and an ID as `term: u64` and `index: u64`.
+//! 1 for the vote, 2 for the committed ID, 4 for the purged ID, 8 for the last ID and 16 for a
+//! [`tombstone`]. A vote is encoded as a `u16` length followed by its bytes, and an ID as
+//! `term: u64` and `index: u64`.
 
 use std::collections::BTreeMap;
 
 use bytes::{Buf, BufMut, Bytes};
 use squorum_types::GroupId;
 
-use super::{Malformed, put_id, put_short, take_id, take_short};
+use super::{Malformed, put_id, put_short, take_id, take_short, tombstone};
 use crate::group::GroupRecord;
 
 /// Maximum number of bytes needed to encode the state of one group, whether in a segment's first
 /// record or in the marker file.
-pub(crate) const GROUP_BYTES_MAX: usize = 4 + 1 + 8 + 2 + crate::Options::VOTE_BYTES_MAX + 3 * 16;
+pub(crate) const GROUP_BYTES_MAX: usize =
+    4 + 1 + 8 + 2 + crate::Options::VOTE_BYTES_MAX + 3 * 16 + tombstone::BYTES_MAX;
 
 const VOTE: u8 = 1;
 const COMMITTED: u8 = 2;
 const PURGED: u8 = 4;
 const LAST: u8 = 8;
+const TOMBSTONE: u8 = 16;
 
 pub(crate) fn encode(groups: &BTreeMap<GroupId, GroupRecord>) -> Vec<u8> {
     let mut buffer = Vec::with_capacity(4 + groups.len() * GROUP_BYTES_MAX);
@@ -37,7 +40,8 @@ pub(crate) fn encode(groups: &BTreeMap<GroupId, GroupRecord>) -> Vec<u8> {
             flag(record.vote.is_some(), VOTE)
                 | flag(record.committed.is_some(), COMMITTED)
                 | flag(record.purged.is_some(), PURGED)
-                | flag(record.last.is_some(), LAST),
+                | flag(record.last.is_some(), LAST)
+                | flag(record.tombstone.is_some(), TOMBSTONE),
         );
         buffer.put_u64_le(record.first);
         if let Some(vote) = &record.vote {
@@ -49,6 +53,9 @@ pub(crate) fn encode(groups: &BTreeMap<GroupId, GroupRecord>) -> Vec<u8> {
         {
             put_id(&mut buffer, id);
         }
+        if let Some(tombstone) = record.tombstone {
+            tombstone::put(&mut buffer, tombstone);
+        }
     }
     buffer
 }
@@ -59,7 +66,7 @@ pub(crate) fn decode(mut bytes: Bytes) -> Result<BTreeMap<GroupId, GroupRecord>,
     for _ in 0..count {
         let group = GroupId(bytes.try_get_u32_le()?);
         let flags = bytes.try_get_u8()?;
-        if flags & !(VOTE | COMMITTED | PURGED | LAST) != 0 {
+        if flags & !(VOTE | COMMITTED | PURGED | LAST | TOMBSTONE) != 0 {
             return Err(Malformed);
         }
         let mut record = GroupRecord {
@@ -77,6 +84,9 @@ pub(crate) fn decode(mut bytes: Bytes) -> Result<BTreeMap<GroupId, GroupRecord>,
             if flags & flag != 0 {
                 *field = Some(take_id(&mut bytes)?);
             }
+        }
+        if flags & TOMBSTONE != 0 {
+            record.tombstone = Some(tombstone::take(&mut bytes)?);
         }
         groups.insert(group, record);
     }
@@ -101,6 +111,7 @@ mod tests {
             purged: Some(LogId::new(1, 4)),
             first: 5,
             last: Some(LogId::new(2, 9)),
+            tombstone: None,
         };
         let groups = BTreeMap::from([(GroupId(1), full), (GroupId(9), GroupRecord::default())]);
         let bytes = encode(&groups);

@@ -17,6 +17,7 @@ pub(crate) mod head;
 pub(crate) mod marker;
 pub(crate) mod record;
 pub(crate) mod segment_header;
+pub(crate) mod tombstone;
 
 use crate::entry::LogId;
 

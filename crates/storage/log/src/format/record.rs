@@ -30,7 +30,7 @@ pub(crate) const VERSION: u8 = 1;
 /// Flag for a truncation record that removes all entries. The record's term and index are ignored.
 pub(crate) const FLAG_NOTHING_KEPT: u8 = 1;
 
-/// The type of a record. Values 7 to 15 are reserved for node-level records, such as snapshot
+/// The type of a record. Values 8 to 15 are reserved for node-level records, such as snapshot
 /// intents.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(u8)]
@@ -42,6 +42,8 @@ pub(crate) enum Kind {
     Committed = 4,
     Truncate = 5,
     Purge = 6,
+    /// Drops a group's entries. The payload is a [`tombstone`](super::tombstone).
+    Forget = 7,
 }
 
 impl Kind {
@@ -53,6 +55,7 @@ impl Kind {
             4 => Kind::Committed,
             5 => Kind::Truncate,
             6 => Kind::Purge,
+            7 => Kind::Forget,
             _ => return None,
         })
     }

@@ -6,6 +6,7 @@ use squorum_types::GroupId;
 use super::replay::Replay;
 use crate::error::OpenError;
 use crate::format::record::{FLAG_NOTHING_KEPT, Header, Kind};
+use crate::format::tombstone;
 use crate::group::GroupRecord;
 use crate::index::Position;
 
@@ -14,7 +15,7 @@ impl Replay {
         &mut self,
         kind: Kind,
         header: &Header,
-        payload: Bytes,
+        mut payload: Bytes,
         offset: u64,
     ) -> Result<(), &'static str> {
         let group = GroupId(header.group);
@@ -31,6 +32,10 @@ impl Replay {
                 let kept = (header.flags & FLAG_NOTHING_KEPT == 0).then_some(header.id);
                 record.truncate_after(kept);
                 self.truncate_after(group, kept.map(|kept| kept.index));
+            }
+            Kind::Forget => {
+                record.forget(tombstone::take(&mut payload).map_err(|_| "malformed tombstone")?);
+                self.truncate_after(group, None);
             }
             Kind::Append => {
                 if !record.follows(header.id.index) {

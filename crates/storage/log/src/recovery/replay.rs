@@ -199,10 +199,11 @@ impl Replay {
         if record::verify(bytes).is_err() || header.version == 0 {
             return Ok(None);
         }
-        // Recovery only needs the payloads of vote records and head records, so don't copy the
-        // payloads of log entries.
+        // Recovery does not need the payloads of log entries, so don't copy them.
         let payload = match header.kind() {
-            Some(Kind::Vote | Kind::Head) => Bytes::copy_from_slice(&bytes[record::HEADER_BYTES..]),
+            Some(Kind::Vote | Kind::Head | Kind::Forget) => {
+                Bytes::copy_from_slice(&bytes[record::HEADER_BYTES..])
+            }
             _ => Bytes::new(),
         };
         Ok(Some((header, payload)))

@@ -7,7 +7,7 @@
 //!
 //! 1. A segment is fully synced before the next segment is started.
 //! 2. The marker is only written after the records that it covers have been synced. If a batch
-//!    contains a vote, the marker is written before `step` returns.
+//!    contains a vote or a tombstone, the marker is written before `step` returns.
 //! 3. A segment is only freed after the purge that made it obsolete has been synced and is covered
 //!    by the marker.
 //! 4. After a failure, the caller must poison the log and stop using the writer. The exception is a
@@ -23,6 +23,7 @@ use crate::directory::{Directory, IoFailure, segment_name};
 use crate::entry::LogId;
 use crate::format::marker::Marker;
 use crate::format::record::{self, Header, Kind};
+use crate::format::tombstone;
 use crate::fs::{DirectoryLock, File};
 use crate::group::GroupRecord;
 use crate::index::{Position, Sampler};
@@ -31,6 +32,7 @@ use crate::operation::Operation;
 use crate::options::Options;
 use crate::queue::Batch;
 use crate::segment::Segment;
+use crate::tombstone::Tombstone;
 
 mod next_file;
 mod segments;
@@ -127,10 +129,12 @@ impl Writer {
                 Operation::Purge { .. } | Operation::TruncateAfter { .. }
             )
         });
-        if has_vote {
+        let mut operations = batch.operations.iter();
+        let forgets = operations.any(|operation| matches!(operation, Operation::Forget { .. }));
+        if has_vote || forgets {
             self.write_marker()?;
         }
-        if may_free {
+        if may_free || forgets {
             self.free_segments()?;
         }
         Ok(std::mem::take(&mut self.events))
@@ -196,6 +200,7 @@ impl Writer {
                 self.put(Header::new(Kind::Purge, group.0, *upto), &[])?;
                 self.group(*group).purge(*upto);
             }
+            Operation::Forget { group, tombstone } => self.forget(*group, *tombstone)?,
         }
         Ok(())
     }
@@ -226,13 +231,29 @@ impl Writer {
         }
         self.put(header, &[])?;
         self.group(group).truncate_after(kept);
-        let kept = kept.map(|kept| kept.index);
+        self.unindex_after(group, kept.map(|kept| kept.index));
+        Ok(())
+    }
+
+    fn forget(&mut self, group: GroupId, tombstone: Tombstone) -> Result<(), Blocked> {
+        let mut payload = Vec::with_capacity(tombstone::BYTES_MAX);
+        tombstone::put(&mut payload, tombstone);
+        self.put(
+            Header::new(Kind::Forget, group.0, LogId::default()),
+            &payload,
+        )?;
+        self.group(group).forget(tombstone);
+        self.unindex_after(group, None);
+        Ok(())
+    }
+
+    /// Removes a group's entries after index `kept` from the segments' metadata and from the index.
+    fn unindex_after(&mut self, group: GroupId, kept: Option<u64>) {
         for segment in &mut self.segments {
             segment.truncate_after(group, kept);
         }
         self.sampler.truncate(group);
         self.events.push(Event::Truncated { group, kept });
-        Ok(())
     }
 
     fn group(&mut self, group: GroupId) -> &mut GroupRecord {
