@@ -1,6 +1,7 @@
 use std::fmt;
 use std::sync::Arc;
 
+use squorum_log::LogError;
 use squorum_store::StoreError;
 use squorum_types::{GroupId, NodeId};
 use thiserror::Error;
@@ -31,12 +32,27 @@ pub enum StartError {
         log: String,
     },
 
+    /// The state store still contains rows of a deleted replica. See
+    /// [`finish_deletions`](crate::finish_deletions).
+    #[error("the previous replica of group {} has not been deleted completely", group.0)]
+    DeletionUnfinished { group: GroupId },
+
     #[error("could not start the apply thread: {0}")]
     Thread(String),
 
     /// The log and the state store are corrupt or inconsistent with each other.
     #[error("could not start group {}: {reason}", group.0)]
     Raft { group: GroupId, reason: String },
+}
+
+/// Error returned when a replica cannot be deleted. The deletion may be repeated.
+#[derive(Debug, Clone, Error)]
+pub enum DeleteError {
+    #[error(transparent)]
+    Log(#[from] LogError),
+
+    #[error(transparent)]
+    Store(#[from] StoreError),
 }
 
 /// Error returned when a Raft group cannot be bootstrapped.

@@ -23,10 +23,14 @@
 //!    [`Group::begin_checkpoint`]).
 //! 4. An error reports that an entry was not applied only if that is certain (see
 //!    [`ProposeError`]).
+//! 5. A replica that was deleted and created again takes no part in elections until it has applied
+//!    the entry that removed it from the group (see [`delete_replica`]).
 
 mod campaign;
 mod codec;
 mod core_state;
+mod deletion;
+mod election_fence;
 mod entry_buffer;
 mod entry_log;
 mod error;
@@ -45,11 +49,12 @@ pub mod testing;
 mod transport;
 
 pub use self::codec::CodecError;
+pub use self::deletion::{delete_replica, finish_deletions};
 pub use self::entry_buffer::EntryBuffer;
 pub use self::entry_log::EntryLog;
 pub use self::error::{
-    CheckpointError, FatalError, FatalHook, InitializeError, MembershipError, ProposeError,
-    ReadError, StartError, TransferError, UnknownReason,
+    CheckpointError, DeleteError, FatalError, FatalHook, InitializeError, MembershipError,
+    ProposeError, ReadError, StartError, TransferError, UnknownReason,
 };
 pub use self::group::{
     CheckpointMark, Group, Leadership, ReplicaProgress, holds_entry, purge_stored,

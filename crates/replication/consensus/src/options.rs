@@ -144,6 +144,9 @@ impl GroupOptions {
             // immediately, so the restarted leader's state may be missing some of them. The node
             // must first win a new election and apply an entry from the new term.
             enable_leader_restore: Some(false),
+            // A shard's replica can be deleted and created again without this leader noticing, for
+            // example while the leader is partitioned. Its log then starts from the beginning.
+            allow_log_reversion: Some(self.group != GroupId::META),
             // A leader that has lost its quorum must pause its heartbeats, or it could prevent the
             // other members from ever holding an election. openraft can do this for us, but it
             // treats slow responses as a lost quorum, so it would trigger an election whenever a

@@ -10,7 +10,7 @@ mod sync_progress;
 use std::ops::Range;
 
 use bytes::Bytes;
-use squorum_log::{Completion, Entry, GroupState, Log, LogError, LogId};
+use squorum_log::{Completion, Entry, GroupState, Log, LogError, LogId, Tombstone};
 use squorum_types::GroupId;
 
 pub(crate) use self::holds::{HoldGuard, Holds};
@@ -42,6 +42,14 @@ pub trait EntryLog: Send + Sync + 'static {
 
     /// Removes all entries up to and including the given log ID.
     fn purge(&self, group: GroupId, upto: LogId) -> Result<(), LogError>;
+
+    /// Removes everything except the vote, and stores `tombstone`.
+    fn forget(
+        &self,
+        group: GroupId,
+        tombstone: Tombstone,
+        completion: Completion,
+    ) -> Result<(), LogError>;
 
     fn save_vote(
         &self,
@@ -91,6 +99,15 @@ impl EntryLog for Log {
         Log::purge(self, group, upto, Box::new(ignore))
     }
 
+    fn forget(
+        &self,
+        group: GroupId,
+        tombstone: Tombstone,
+        completion: Completion,
+    ) -> Result<(), LogError> {
+        Log::forget(self, group, tombstone, completion)
+    }
+
     fn save_vote(
         &self,
         group: GroupId,
@@ -124,6 +141,17 @@ impl EntryLog for Log {
     fn write_blocks(&self, bytes: usize) -> bool {
         !Log::has_capacity(self, bytes)
     }
+}
+
+/// Submits an operation to the log and waits until it is durable.
+pub(crate) async fn durably(
+    submit: impl FnOnce(Completion) -> Result<(), LogError>,
+) -> Result<(), LogError> {
+    let (sender, receiver) = tokio::sync::oneshot::channel();
+    submit(Box::new(move |result| {
+        let _ = sender.send(result);
+    }))?;
+    receiver.await.unwrap_or(Err(LogError::Closed))
 }
 
 /// A completion that discards its result. This is safe because a failure poisons the log, so the

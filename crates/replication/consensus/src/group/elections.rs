@@ -19,6 +19,7 @@ use squorum_types::NodeId;
 use tokio::time::Instant;
 
 use crate::core_state::core_state;
+use crate::election_fence::ElectionFence;
 use crate::raft_types::TypeConfig;
 use crate::runtime::Runtime;
 use crate::state_machine::StateMachine;
@@ -33,6 +34,7 @@ pub(super) struct ElectionTimer {
     metrics: WatchReceiverOf<TypeConfig, RaftServerMetrics<TypeConfig>>,
     lease: Duration,
     ballots: Arc<Ballots>,
+    fence: ElectionFence,
 }
 
 impl ElectionTimer {
@@ -40,12 +42,14 @@ impl ElectionTimer {
         raft: &Raft<TypeConfig, StateMachine>,
         lease: Duration,
         ballots: Arc<Ballots>,
+        fence: ElectionFence,
     ) -> ElectionTimer {
         ElectionTimer {
             raft: raft.clone(),
             metrics: raft.server_metrics(),
             lease,
             ballots,
+            fence,
         }
     }
 
@@ -91,7 +95,7 @@ impl ElectionTimer {
         if !remaining.is_zero() && !self.is_sole_voter() {
             return Ok(responded_at + remaining);
         }
-        if self.is_voter() {
+        if self.is_voter() && self.fence.is_open() {
             self.begin_pre_vote();
             self.raft.trigger().elect(true).await?;
         }

@@ -7,7 +7,7 @@ use crate::error::StartError;
 use crate::rows::StoredState;
 
 /// Returns `true` if this node has the given committed entry, either in its log or as part of its
-/// applied state.
+/// applied state. An entry of a replica that the node has deleted counts too.
 ///
 /// A node never loses a committed entry that it has acknowledged, unless its disk is replaced with
 /// an older copy.
@@ -34,5 +34,8 @@ pub fn holds_entry<S: Store>(
     let purged = log.state(group).purged.map(|purged| purged.index);
     let installed = StoredState::read(store, group)?.installed.log_id;
     let installed = installed.map(|installed| installed.index());
-    Ok(purged.max(installed) >= Some(entry.index))
+    // Read the tombstone last, because it is written before the entries and rows are deleted.
+    let deleted = log.state(group).tombstone.and_then(|it| it.last);
+    let deleted = deleted.map(|last| last.index);
+    Ok(purged.max(installed).max(deleted) >= Some(entry.index))
 }

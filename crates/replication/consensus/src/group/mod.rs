@@ -87,17 +87,25 @@ impl<O: Send + 'static> Group<O> {
 
     /// Returns `true` if the group has been bootstrapped, either by this node or by another member.
     pub async fn is_initialized(&self) -> bool {
-        self.inner.raft.is_initialized().await.unwrap_or(false)
+        self.has_tombstone() || self.inner.raft.is_initialized().await.unwrap_or(false)
+    }
+
+    fn has_tombstone(&self) -> bool {
+        let state = self.inner.entries.state(self.inner.group);
+        state.tombstone.is_some()
     }
 
     /// Bootstraps the group with `members` as its voters.
     ///
     /// A group is only bootstrapped once. Several members may call this method, provided that they
-    /// all pass the same voters.
+    /// all pass the same voters. A node that has deleted an earlier replica cannot call it.
     pub async fn initialize(
         &self,
         members: impl IntoIterator<Item = NodeId>,
     ) -> Result<(), InitializeError> {
+        if self.has_tombstone() {
+            return Err(InitializeError::AlreadyInitialized);
+        }
         let members: BTreeSet<u64> = members.into_iter().map(|node| node.0).collect();
         self.inner
             .raft

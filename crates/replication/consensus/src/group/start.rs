@@ -16,6 +16,8 @@ use super::leadership::LeadershipWatch;
 use super::leadership_transfer::TransferFence;
 use super::{Group, Inner};
 use crate::campaign::Campaign;
+use crate::deletion::recreate;
+use crate::election_fence::ElectionFence;
 use crate::entry_log::{EntryLog, LogStorage, LogView, from_log};
 use crate::error::{FatalHook, StartError};
 use crate::options::{ApplyOn, GroupOptions};
@@ -52,6 +54,7 @@ impl<O: Send + 'static> Group<O> {
     {
         let config = options.config()?;
         let (group, node) = (options.group, options.node);
+        recreate(&*log, &store, group, options.apply_on).await?;
         let stored = StoredState::read(&store, group)?;
         check_state_not_ahead_of_log(&options, &*log, &stored)?;
         discard_conflicting_log(group, &*log, &stored)?;
@@ -90,7 +93,9 @@ impl<O: Send + 'static> Group<O> {
             Duration::ZERO
         };
         let may_vote_at = Instant::now() + vote_delay;
-        let timer = ElectionTimer::new(&raft, lease, Arc::clone(&ballots));
+        let fence =
+            ElectionFence::new(entries.state(group).tombstone, Arc::clone(&published_state));
+        let timer = ElectionTimer::new(&raft, lease, Arc::clone(&ballots), fence.clone());
         let elections = tokio::spawn(timer.run(may_vote_at));
         let running = RunningGroup {
             id: group,
@@ -98,6 +103,7 @@ impl<O: Send + 'static> Group<O> {
             store: snapshots,
             apply_on: options.apply_on,
             may_vote_at,
+            fence,
             lease,
             ballots,
             leader_term: Mutex::new(None),

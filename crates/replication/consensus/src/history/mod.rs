@@ -38,7 +38,8 @@ pub enum Comparison {
     Absent,
     /// The node's history cannot contain the entry. Raft alone never produces this result.
     Conflict,
-    /// The node has reached the entry's index, but one of the two logs has been purged there.
+    /// The node has reached the entry's index, but one of the two logs has been purged there, or
+    /// the node has deleted its replica since.
     Purged,
 }
 
@@ -62,9 +63,14 @@ impl<S: Store> History<'_, S> {
         Ok(Some(CommittedEntry { id, checksum }))
     }
 
-    /// Returns the index of the last entry in the log or the state, or 0 if there is none.
+    /// Returns the index of the last entry in the log or the state, or 0 if there is none. The
+    /// entries of a deleted replica count too.
     pub fn last_index(&self) -> Result<u64, StartError> {
-        let ends = [self.log.state(self.group).last, self.applied()?];
+        let ends = [
+            self.log.state(self.group).last,
+            self.applied()?,
+            self.deleted(),
+        ];
         let indexes = ends.into_iter().flatten().map(|id| id.index);
         Ok(indexes.max().unwrap_or(0))
     }
@@ -101,9 +107,20 @@ impl<S: Store> History<'_, S> {
             // Read the position again, because the entry may have been purged in the meantime.
             _ => Ok(match self.committed_id()? {
                 Some(own) if own.index >= entry.id.index => Comparison::Purged,
+                _ if self
+                    .deleted()
+                    .is_some_and(|own| own.index >= entry.id.index) =>
+                {
+                    Comparison::Purged
+                }
                 _ => Comparison::Absent,
             }),
         }
+    }
+
+    /// Returns the last entry of the replica that this node has deleted, if any.
+    fn deleted(&self) -> Option<LogId> {
+        self.log.state(self.group).tombstone?.last
     }
 
     fn committed_id(&self) -> Result<Option<LogId>, StartError> {

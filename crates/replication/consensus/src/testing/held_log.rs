@@ -3,7 +3,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use parking_lot::Mutex;
-use squorum_log::{Completion, Entry, GroupState, Log, LogError, LogId};
+use squorum_log::{Completion, Entry, GroupState, Log, LogError, LogId, Tombstone};
 use squorum_types::GroupId;
 
 use super::slow_disk::SlowDisk;
@@ -108,6 +108,15 @@ impl EntryLog for std::sync::Arc<HeldLog> {
 
     fn purge(&self, group: GroupId, upto: LogId) -> Result<(), LogError> {
         EntryLog::purge(&self.log, group, upto)
+    }
+
+    fn forget(
+        &self,
+        group: GroupId,
+        tombstone: Tombstone,
+        completion: Completion,
+    ) -> Result<(), LogError> {
+        EntryLog::forget(&self.log, group, tombstone, completion)
     }
 
     fn save_vote(

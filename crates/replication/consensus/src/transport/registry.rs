@@ -14,6 +14,7 @@ use super::contacts::Contacts;
 use super::leader_gate::LeaderGate;
 use super::snapshot_metrics::SnapshotMetrics;
 use super::ticker;
+use crate::election_fence::ElectionFence;
 use crate::options::ApplyOn;
 use crate::raft_types::TypeConfig;
 use crate::snapshot::SnapshotStore;
@@ -46,6 +47,7 @@ pub(crate) struct RunningGroup {
     /// The earliest time at which this node may vote. Until then, a leader may still rely on a
     /// lease that this node granted before it restarted.
     pub(crate) may_vote_at: Instant,
+    pub(crate) fence: ElectionFence,
     pub(crate) lease: Duration,
     pub(crate) ballots: Arc<Ballots>,
     /// The term in which this node is the leader, and the time at which the heartbeat ticker first

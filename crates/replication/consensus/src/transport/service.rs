@@ -64,6 +64,7 @@ impl RaftService {
     /// allowed to vote in that group.
     fn group_for_vote(&self, request: &wire::VoteRequest) -> Result<Arc<RunningGroup>, Status> {
         let group = self.registry.get(request.group)?;
+        check_fence(&group)?;
         // A restarted node normally waits until any lease that it granted has expired. This is
         // unnecessary during a leadership transfer, because the old leader has given up its lease.
         if !request.leadership_transfer && Instant::now() < group.may_vote_at {
@@ -79,6 +80,15 @@ impl RaftService {
             )),
             _ => Ok(group),
         }
+    }
+}
+
+fn check_fence(group: &RunningGroup) -> Result<(), Status> {
+    match group.fence.is_open() {
+        true => Ok(()),
+        false => Err(Status::unavailable(
+            "this replica was recreated and has not caught up yet",
+        )),
     }
 }
 
@@ -141,6 +151,9 @@ async fn take_over(
 ) -> Result<(), Status> {
     let until = Instant::now() + TAKE_OVER_TIMEOUT;
     let successor = NodeId(*request.to_node_id());
+    if successor.0 == group.raft.metrics().borrow_watched().id {
+        check_fence(group)?;
+    }
     let _take_over = group.ballots.campaign.transfer_to(successor);
     // This is not a busy loop, because each attempt waits for the log.
     loop {
