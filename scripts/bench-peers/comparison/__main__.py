@@ -8,7 +8,14 @@ from pathlib import Path
 
 from comparison import machine, table
 from comparison.measurement import Measurement, MeasurementError, measure
-from comparison.systems import SYSTEMS, WITH_CROWD, WITH_RABBITMQ, WORKLOADS
+from comparison.systems import (
+    BASELINE,
+    OPTIONAL_SYSTEMS,
+    SYSTEMS,
+    WITH_CROWD,
+    WITH_RABBITMQ,
+    WORKLOADS,
+)
 
 
 def main() -> int:
@@ -53,10 +60,12 @@ def parse_arguments() -> argparse.Namespace:
             metavar="NAME",
             help=f"some of {', '.join(known)}",
         )
-    parser.set_defaults(systems=[name for name in SYSTEMS if name != "squorum-crowded"])
+    parser.set_defaults(systems=[name for name in SYSTEMS if name not in OPTIONAL_SYSTEMS])
     arguments = parser.parse_args()
     if arguments.rounds < 1 or arguments.duration < 2 or arguments.warm_up < 0:
         parser.error("at least one round and two seconds")
+    if "squorum-baseline" in arguments.systems and not BASELINE:
+        parser.error("squorum-baseline needs the path of another build in BASELINE_BINARY")
     return arguments
 
 

@@ -56,6 +56,8 @@ WORKLOADS = {
 OF_PEERS = frozenset(name for name in WORKLOADS if not name.startswith("fifo"))
 
 BENCH = (os.environ.get("SQUORUM_BINARY", "squorum"), "bench")
+BASELINE = os.environ.get("BASELINE_BINARY", "")
+OPTIONAL_SYSTEMS = ("squorum-placed", "squorum-baseline", "squorum-crowded")
 WITH_NATS = ("scripts/bench-peers/with-nats", "3")
 WITH_RABBITMQ = ("scripts/bench-peers/with-rabbitmq", "3")
 WITH_CROWD = ("scripts/with-nodes", "3", sys.executable, "-m", "comparison.crowd")
@@ -84,6 +86,20 @@ SYSTEMS = {
                 frozenset(("pipeline-1", "pipeline-10")),
             )
             for protection in ("closed", "encrypted")
+        ),
+        System(
+            "squorum-placed",
+            "Squorum x3, replication factor 3",
+            ("env", "SQUORUM_REPLICATION_FACTOR=3", "scripts/with-nodes", "3"),
+            BENCH,
+            frozenset(WORKLOADS),
+        ),
+        System(
+            "squorum-baseline",
+            "Squorum x3, baseline build",
+            ("env", f"SQUORUM_BINARY={BASELINE}", "scripts/with-nodes", "3"),
+            BENCH,
+            frozenset(WORKLOADS),
         ),
         # It is filled once. Fresh nodes idle beside it, as it idles beside them.
         System(
