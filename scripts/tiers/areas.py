@@ -31,7 +31,7 @@ AREAS = {
         crates=["aws", "http", "proto", "topics", "types"],
         tests=["acceptance", "topics", "differential"],
         steps=[Step("install moto", ["scripts/install-peer-servers", "moto"])],
-        runs=[["--numprocesses=4"]],
+        runs=[["--numprocesses=4"], ["--numprocesses=2", "--squorum-nodes=6"]],
     ),
     "functions": Area(
         "event source mappings and Lambda runtimes",
@@ -83,6 +83,10 @@ AREAS = {
             "server",
         ],
         tests=["cluster", "commands", "faults", "checker"],
+    ),
+    "scale": Area(
+        "clusters with more nodes than replicas: rebalancing, zones, throughput and storage",
+        tests=["scale"],
     ),
     "console": Area("the web console in Chromium", tests=["console"], runs=[["--numprocesses=2"]]),
     "simulation": Area(

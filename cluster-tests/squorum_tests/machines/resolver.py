@@ -49,6 +49,12 @@ def resolving(name: str, addresses: list[str]) -> Iterator[str]:
             socket.getaddrinfo = _SYSTEM_GETADDRINFO
 
 
+def update(name: str, addresses: list[str]) -> None:
+    """Changes the addresses of a name inside a `resolving` block."""
+    assert name in _NAMES, f"{name} is not in use"
+    _NAMES[name] = list(addresses)
+
+
 def install(names: dict[str, list[str]]) -> None:
     """For good, in a program that a test started."""
     _NAMES.update(names)

@@ -3,6 +3,7 @@
 Nodes keep their index for the whole test, so `nodes` also contains those that have left or died.
 """
 
+import json
 import time
 from collections.abc import Callable, Sequence
 from pathlib import Path
@@ -10,7 +11,7 @@ from pathlib import Path
 from squorum_tests.machines.network import Network
 from squorum_tests.nodes.cluster import ADMIN_PORT, CLUSTER_PORT, PORT, Cluster
 from squorum_tests.nodes.leaders import settled
-from squorum_tests.nodes.node import Node, NodeFailed, Place, free_port
+from squorum_tests.nodes.node import ADMIN_DEADLINE_SECONDS, Node, NodeFailed, Place, free_port
 from squorum_tests.nodes.placement import Placement, read_placement
 
 SETTLE_DEADLINE_SECONDS = 240.0
@@ -122,8 +123,7 @@ class LargeCluster(Cluster):
         for index in indexes:
             self.run("node", "add", self.id_of(index))
             self.members.append(index)
-            node = self.nodes[index]
-            settled(lambda node=node: node.is_ready() or None, f"node {index} is not ready", 60)
+            self.nodes[index].wait_until_ready(SETTLE_DEADLINE_SECONDS * len(indexes))
 
     def grow(self, count: int = 1) -> list[int]:
         indexes = self.start_joining(count)
@@ -143,8 +143,18 @@ class LargeCluster(Cluster):
             self.members.remove(index)
             self.run("node", command, self.id_of(index))
 
+    def wait_until_well(self, deadline_seconds: float = SETTLE_DEADLINE_SECONDS) -> float:
+        members = Cluster([self.nodes[index] for index in self.members])
+        return members.wait_until_well(deadline_seconds)
+
     def placement(self) -> Placement:
         return read_placement(self.running_nodes[0])
+
+    def rebalancing(self) -> dict:
+        """Returns the moves that are in progress, planned and blocked."""
+        status, text = self.running_nodes[0].admin_get("/rebalance", ADMIN_DEADLINE_SECONDS)
+        assert status == 200, f"/rebalance: {status} {text}"
+        return json.loads(text)
 
     def shards_of(self, queue: str) -> list[int]:
         """Returns the shard of each partition of a queue."""
@@ -172,6 +182,8 @@ class LargeCluster(Cluster):
         return self.placement()
 
     def _why_not_settled(self) -> str | None:
+        if self.replication_factor is not None and not (plan := self.rebalancing())["is_balanced"]:
+            return f"rebalancing is not finished: {plan}"
         placement = self.placement()
         members = {self.id_of(index) for index in self.members}
         factor = min(self.replication_factor or len(members), len(members))
@@ -180,6 +192,10 @@ class LargeCluster(Cluster):
                 return f"shard {number} is {shard}"
         if set(placement.replica_counts) != members:
             return f"the replicas are on {placement.replica_counts}"
+        leaders = [placement.leader_counts[member] for member in members]
+        # Leadership moves to the preferred leaders a few seconds after the replicas have moved.
+        if max(leaders) - min(leaders) > 1:
+            return f"the leaders are on {placement.leader_counts}"
         return None
 
     def _peer_address(self, index: int) -> str:

@@ -16,6 +16,7 @@ from squorum_tests.reports.row import (
     total,
 )
 from squorum_tests.reports.rows_of_machines import SECTIONS_OF_MACHINES
+from squorum_tests.reports.rows_of_scale import SECTIONS_OF_SCALE
 
 FAILOVER = highest("Maximum", "max")
 FIRST_NODE_BACK = highest("First node serving after", "first_node_back_seconds")
@@ -313,6 +314,7 @@ SECTIONS = (
         ),
     ),
     *SECTIONS_OF_MACHINES,
+    *SECTIONS_OF_SCALE,
     Section(
         "Noisy tenant",
         """This test checks that a fair queue protects quiet tenants from another tenant's backlog.

@@ -1,6 +1,7 @@
 """What the runs of one test found, as squorum_tests/reports/figures.py keeps them."""
 
 import json
+import math
 import statistics
 from collections.abc import Sequence
 from dataclasses import dataclass
@@ -54,6 +55,11 @@ def read(directory: Path, test: str) -> Runs:
     path = directory / f"{test}.json"
     found = [json.loads(path.read_text())] if path.exists() else []
     return Runs(test, tuple(run for run in found if run["size"] == "full"))
+
+
+def percentile(values: Sequence[float], percent: float) -> float:
+    """Uses the nearest-rank method."""
+    return sorted(values)[max(0, math.ceil(len(values) * percent / 100) - 1)]
 
 
 def median_and_range(runs: Sequence[float], digits: int) -> str:

@@ -29,11 +29,18 @@ class SendProbe:
     """Use as a context manager: it probes in a thread of its own until the block ends. An attempt
     without an answer within the timeout is given up and made again on a new connection."""
 
-    def __init__(self, place: Place, queue_url: str, timeout_seconds: float = 15.0):
+    def __init__(
+        self,
+        place: Place,
+        queue_url: str,
+        timeout_seconds: float = 15.0,
+        period_seconds: float = PERIOD_SECONDS,
+    ):
         self.attempts: list[Attempt] = []
         self._place = place
         self._queue_url = queue_url
         self._timeout_seconds = timeout_seconds
+        self._period_seconds = period_seconds
         self._running = threading.Event()
         self._thread = threading.Thread(target=self._run, daemon=True)
         self._connection: RawConnection | None = None
@@ -68,6 +75,17 @@ class SendProbe:
         edges = [since, *times, time.monotonic()]
         return max(later - earlier for earlier, later in itertools.pairwise(edges))
 
+    def latencies(self, since: float, until: float) -> list[float]:
+        """Returns the latency of each send that was due in this time. A slow send also counts for
+        the sends that became due while the probe was waiting for it."""
+        found = []
+        for attempt in self.attempts[:]:
+            due = attempt.started
+            while since <= attempt.started <= until and due < attempt.ended:
+                found.append(attempt.ended - due)
+                due += self._period_seconds
+        return found
+
     def _run(self) -> None:
         for number in itertools.count():
             if not self._running.is_set():
@@ -75,7 +93,7 @@ class SendProbe:
             started = time.monotonic()
             status = self._send(number)
             self.attempts.append(Attempt(started, time.monotonic(), status))
-            time.sleep(max(0.0, started + PERIOD_SECONDS - time.monotonic()))
+            time.sleep(max(0.0, started + self._period_seconds - time.monotonic()))
         self._hang_up()
 
     def _send(self, number: int) -> int:

@@ -7,6 +7,7 @@ import time
 import pytest
 
 from squorum_tests.nodes.leaders import wait_for_leader
+from squorum_tests.reports.runs import percentile
 from squorum_tests.size import LONG, size
 from squorum_tests.sqs import client
 from squorum_tests.workloads.probe import SendProbe
@@ -15,12 +16,6 @@ KILLS = size(5, 100)
 P50_SECONDS_MAX = 0.5
 P99_SECONDS_MAX = 1.2
 SETTLE_SECONDS = 1.0
-
-
-def percentile(values: list[float], share: float) -> float:
-    """By nearest rank."""
-    ranked = sorted(values)
-    return ranked[max(0, -(-len(ranked) * share // 100).__trunc__() - 1)]
 
 
 @pytest.mark.timeout(1800)
