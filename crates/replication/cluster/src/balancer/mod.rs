@@ -102,7 +102,11 @@ impl<L: Leaderships> Balancer<L> {
                 })
                 .collect();
             let members = self.members();
-            let transfers = plan::leader_transfers(self.view.node(), &members, &led);
+            let node = self.view.node();
+            let transfers = match &self.membership.get().placement {
+                Some(placement) => plan::placed_transfers(node, &members, placement, &led),
+                None => plan::leader_transfers(node, &members, &led),
+            };
             let Some(transfer) = transfers.first() else {
                 continue;
             };

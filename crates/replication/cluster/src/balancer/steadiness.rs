@@ -24,8 +24,9 @@ impl Steadiness {
     /// falls behind and recovers between two calls goes unnoticed.
     pub(super) fn observe(&mut self, led: &[LedGroup], view: &ClusterView, now: Instant) {
         let mut since = BTreeMap::new();
-        let others = view.others().into_iter();
-        let caught_up: BTreeSet<NodeId> = others
+        let followers = led.iter().flat_map(|led| led.matched_indexes.keys());
+        let caught_up: BTreeSet<NodeId> = BTreeSet::from_iter(followers.copied())
+            .into_iter()
             .filter(|node| view.is_alive(*node) && view.entries_behind(*node) <= LAG_ENTRIES_MAX)
             .collect();
         for led in led {

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use squorum_types::{GroupId, NodeId};
 
-use crate::ClusterMembership;
+use crate::{ClusterMembership, Placement};
 
 /// How long a member must have been reachable and caught up before we transfer leadership to it.
 /// Every transfer briefly pauses clients, so we avoid transferring to an unstable member.
@@ -22,6 +22,13 @@ pub struct LedGroup {
     /// How long each member has been continuously reachable and caught up. Members that are
     /// unreachable or lagging are omitted.
     pub steady_ms: BTreeMap<NodeId, u64>,
+}
+
+impl LedGroup {
+    fn is_steady(&self, member: NodeId) -> bool {
+        let steady_ms = self.steady_ms.get(&member);
+        steady_ms.is_some_and(|ms| *ms >= STEADY_MS_MIN)
+    }
 }
 
 /// A member that could take over as leader.
@@ -68,10 +75,7 @@ pub fn preferred_leader(group: GroupId, members: &[NodeId]) -> Option<NodeId> {
 pub fn leader_transfers(node: NodeId, members: &[NodeId], led: &[LedGroup]) -> Vec<Transfer> {
     let stays = members.contains(&node);
     let transfers = led.iter().filter_map(|led| {
-        let is_steady = |member: &NodeId| {
-            let steady_ms = led.steady_ms.get(member);
-            steady_ms.is_some_and(|ms| *ms >= STEADY_MS_MIN)
-        };
+        let is_steady = |member: &NodeId| led.is_steady(*member);
         let to = if stays {
             preferred_leader(led.group, members).filter(is_steady)
         } else {
@@ -82,6 +86,28 @@ pub fn leader_transfers(node: NodeId, members: &[NodeId], led: &[LedGroup]) -> V
             group: led.group,
             to,
         })
+    });
+    transfers.collect()
+}
+
+/// Like [`leader_transfers`], but for a cluster whose placement names the preferred leaders.
+///
+/// Leadership goes only to nodes that vote both before and after the group's current move.
+pub fn placed_transfers(
+    node: NodeId,
+    members: &[NodeId],
+    placement: &Placement,
+    led: &[LedGroup],
+) -> Vec<Transfer> {
+    let transfers = led.iter().filter_map(|led| {
+        let (group, placed) = (led.group, placement.group(led.group)?);
+        let voters = placed.target.intersection(&placed.replicas).copied();
+        let steady = voters.filter(|it| *it != node && members.contains(it) && led.is_steady(*it));
+        let steady: Vec<_> = steady.collect();
+        let stays = members.contains(&node) && placed.target.contains(&node);
+        let preferred = placed.leader.filter(|leader| steady.contains(leader));
+        let to = preferred.or_else(|| preferred_leader(group, &steady).filter(|_| !stays))?;
+        Some(Transfer { group, to })
     });
     transfers.collect()
 }
@@ -186,6 +212,27 @@ mod tests {
         );
         assert_eq!(plan(steady([(10, STEADY_MS_MIN)])), to(10));
         assert_eq!(plan(steady([(10, 1)])), []);
+    }
+
+    #[test]
+    fn a_placed_group_goes_only_to_voters_in_its_target() {
+        let members = [10, 20, 30, 40].map(NodeId);
+        let led = [LedGroup {
+            group: GroupId(1),
+            steady_ms: steady([20, 30, 40].map(|node| (node, STEADY_MS_MIN))),
+        }];
+        let plan = |target: [u64; 3], leader| {
+            let factor = crate::ReplicationFactor::Three;
+            let mut placement = Placement::everywhere(factor, &MEMBERS.into(), 1);
+            placement.groups[1].move_to(target.map(NodeId).into(), Some(NodeId(leader)));
+            let transfers = placed_transfers(NodeId(10), &members, &placement, &led);
+            transfers.first().map(|transfer| transfer.to.0)
+        };
+        assert_eq!(plan([10, 20, 30], 10), None);
+        assert_eq!(plan([10, 20, 30], 20), Some(20));
+        // Node 40 is still a learner.
+        assert_eq!(plan([10, 20, 40], 40), None);
+        assert_eq!(plan([20, 30, 40], 40), Some(30));
     }
 
     #[test]

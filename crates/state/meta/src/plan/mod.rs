@@ -3,10 +3,15 @@
 mod leaders;
 mod membership;
 mod partitions;
+mod rebalance;
 
 pub use self::leaders::{
-    Candidate, LedGroup, STEADY_MS_MIN, Transfer, leader_transfers, leaders, preferred_leader,
-    successor,
+    Candidate, LedGroup, STEADY_MS_MIN, Transfer, leader_transfers, leaders, placed_transfers,
+    preferred_leader, successor,
 };
 pub use self::membership::{MembershipChange, ObservedGroup, membership_change, next_step};
 pub use self::partitions::partition_count;
+pub use self::rebalance::{
+    DiskUsage, Forecast, MoveReason, MoveRejection, NodeCondition, Observations, Obstacle,
+    PlannedMove, RebalancePlan, forecast, manual_move, rebalance,
+};
