@@ -52,7 +52,8 @@ pub use squorum_cluster::{
 };
 pub use squorum_consensus::SnapshotCounts;
 pub use squorum_meta::command::ChangeRecords;
-pub use squorum_meta::{QueueKey, ReplicationFactor};
+pub use squorum_meta::plan::Obstacle;
+pub use squorum_meta::{Placement, QueueKey, ReplicationFactor};
 pub use squorum_proto::identity::EncryptionStart;
 pub use squorum_queue::Discards;
 
@@ -60,6 +61,7 @@ pub use self::administration::{
     AdministrationError, ClusterKeyInfo, ExposureReport, KeyOverview, KmsKeyUse, MessageScan,
     NeededKmsKeys, NodeKeys, Secret, UpgradeError, certificate_finding,
 };
+pub use self::administration::{Assumptions, PlacementError, RebalanceForecast};
 pub use self::ballast::Ballast;
 pub use self::encryption::KmsOptions;
 pub use self::error::NodeError;
@@ -75,7 +77,7 @@ pub use self::operations::{Gateway, PartitionPlacement};
 pub use self::operations::{
     GroupOverview, GroupPosition, GroupsOverview, MessageAddress, Selection, SelectionResults,
 };
-pub use self::options::{BootstrapKeys, CheckpointOptions, NodeOptions};
+pub use self::options::{BootstrapKeys, CheckpointOptions, NodeOptions, RebalanceOptions};
 pub use self::quotas::{QuotaObservation, QuotaOptions};
 pub use self::records::{is_bootstrapped, requires_peer_tls};
 pub use self::traffic::{Client, LastCall, QueueCounters, QueueCounts, QueueTraffic, RecentCalls};

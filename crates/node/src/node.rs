@@ -17,6 +17,7 @@ use tokio::task::JoinSet;
 
 use crate::health::Health;
 use crate::operations::Gateway;
+use crate::options::RebalanceOptions;
 use crate::replicas::RestoreFence;
 use crate::workers::{SYNC_SLOW, transfer_all_leaderships};
 
@@ -57,6 +58,7 @@ pub(crate) struct Inner<S> {
     pub(crate) transport: Arc<RaftTransport>,
     /// The highest feature level that this binary supports.
     pub(crate) feature_level: u32,
+    pub(crate) rebalance: RebalanceOptions,
     pub(crate) peer_tls: Option<PeerTls>,
     pub(crate) stop: watch::Sender<bool>,
     pub(crate) tasks: tokio::sync::Mutex<JoinSet<()>>,

@@ -61,6 +61,7 @@ pub struct NodeOptions {
     pub limits: Limits,
     pub quotas: QuotaOptions,
     pub checkpoint: CheckpointOptions,
+    pub rebalance: RebalanceOptions,
     /// Maximum rate at which this node sends snapshots, across all groups.
     pub snapshot_bytes_per_second: u64,
     /// Maximum total size of pending sends, across all shards. Sends that would exceed this limit
@@ -122,6 +123,27 @@ impl CheckpointOptions {
     }
 }
 
+/// The delays after which the leader of the metadata group changes the placement.
+#[derive(Clone, Copy, Debug)]
+pub struct RebalanceOptions {
+    /// Time without a response after which a member's replicas are rebuilt on other nodes.
+    pub replace_after: Duration,
+    /// Time for which a standard queue must be busy before it gets more active partitions.
+    pub widen_after: Duration,
+    /// Time for which a standard queue must be calm before it gets fewer active partitions.
+    pub narrow_after: Duration,
+}
+
+impl Default for RebalanceOptions {
+    fn default() -> RebalanceOptions {
+        RebalanceOptions {
+            replace_after: Duration::from_secs(15 * 60),
+            widen_after: Duration::from_secs(10),
+            narrow_after: Duration::from_secs(5 * 60),
+        }
+    }
+}
+
 impl NodeOptions {
     pub fn new(node: NodeId, scratch: PathBuf) -> NodeOptions {
         NodeOptions {
@@ -148,6 +170,7 @@ impl NodeOptions {
                 interval: Duration::from_secs(60),
                 log_bytes_kept: 256 << 20,
             },
+            rebalance: RebalanceOptions::default(),
             snapshot_bytes_per_second: 16 << 20,
             send_bytes_max: 64 << 20,
             receives_max: 16 * 1024,

@@ -255,6 +255,7 @@ async fn start(
         incarnation: opened.start,
         shard_count: configuration.shards,
         replication_factor: configuration.replication_factor,
+        rebalance: configuration.rebalance,
         zone: configuration.zone,
         cores: u16::try_from(cores()).unwrap_or(u16::MAX),
         quotas: configuration.limits.quotas,

@@ -16,6 +16,7 @@ mod nodes;
 pub mod policy;
 pub mod problems;
 pub mod queues;
+pub mod rebalance;
 mod renamed;
 pub mod restore;
 pub mod session;

@@ -9,6 +9,7 @@ mod keys;
 mod kms_findings;
 mod kms_keys;
 mod members;
+mod placement;
 mod upgrade;
 
 pub(crate) use self::access::access_finding;
@@ -18,4 +19,5 @@ pub use self::exposure::{ExposureReport, Secret};
 pub use self::keys::{KeyOverview, NodeKeys};
 pub use self::kms_keys::{KmsKeyUse, MessageScan, NeededKmsKeys};
 pub use self::members::AdministrationError;
+pub use self::placement::{Assumptions, PlacementError, RebalanceForecast};
 pub use self::upgrade::UpgradeError;

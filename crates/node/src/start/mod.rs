@@ -186,6 +186,7 @@ impl<S: Store> Starting<S> {
             log: self.log,
             transport: parts.transport,
             feature_level: options.feature_level,
+            rebalance: options.rebalance,
             peer_tls: options.peer_tls,
             stop: self.stop,
             tasks: tokio::sync::Mutex::new(self.tasks),

@@ -13,7 +13,7 @@ use crate::replicas::GroupParts;
 use crate::workers::{
     Checkpointer, Confirmer, Controller, KeyRewrapper, KeyUseRecorder, KmsKeyManager,
     LevelUpgrader, MembershipWorker, Mover, NodeLeaderships, OutboxRelay, PrincipalSweeper,
-    RestoreFollower, TlsEnforcer, Watchdog,
+    Rebalancer, RestoreFollower, TlsEnforcer, Watchdog,
 };
 
 /// Spawns the background workers after the Raft groups have started.
@@ -67,6 +67,7 @@ impl<S: Store> Workers<'_, S> {
         let gateway = self.started.clone();
         tasks.spawn(RestoreFollower { gateway }.run(shutdown.clone()));
         self.spawn_security_workers(shutdown, tasks);
+        self.spawn_placement_workers(shutdown, tasks);
         self.spawn_transfer_workers(shutdown, tasks);
         let checkpointer = Checkpointer {
             options: self.options.checkpoint,
@@ -105,6 +106,15 @@ impl<S: Store> Workers<'_, S> {
             };
             tasks.spawn(outbox_relay.run(shutdown.clone()));
         }
+    }
+
+    fn spawn_placement_workers(&self, shutdown: &watch::Receiver<bool>, tasks: &mut JoinSet<()>) {
+        let rebalancer = Rebalancer {
+            meta: self.gateway.groups.meta.clone(),
+            members: self.members.clone(),
+            options: self.options.rebalance,
+        };
+        tasks.spawn(rebalancer.run(shutdown.clone()));
     }
 
     fn spawn_security_workers(&self, shutdown: &watch::Receiver<bool>, tasks: &mut JoinSet<()>) {

@@ -52,6 +52,8 @@ pub struct NodeReport {
     /// Whether the node uses TLS for its connections to all other members.
     pub uses_peer_tls: bool,
     pub encryption: proto::EncryptionReport,
+    /// The backlog and load of the node's replicas. Empty unless the cluster has a placement.
+    pub load: Vec<proto::ShardLoad>,
     /// The node's disk space state. `None` if the node cannot measure its data directory or runs an
     /// older version.
     pub space: Option<proto::SpaceReport>,
@@ -130,6 +132,11 @@ pub trait ReportSource: Send + Sync + 'static {
     /// Returns `true` if this node uses TLS for its connections to all other members.
     fn uses_peer_tls(&self) -> bool;
 
+    /// Returns the backlog and load of the node's replicas.
+    fn load(&self) -> Vec<proto::ShardLoad> {
+        Vec::new()
+    }
+
     /// Returns the state of encryption at rest.
     fn encryption(&self) -> proto::EncryptionReport;
 
@@ -173,6 +180,7 @@ impl Reporter {
             master_keys: self.source.master_keys(),
             uses_peer_tls: self.source.uses_peer_tls(),
             encryption: self.source.encryption(),
+            load: self.source.load(),
             space: self.source.space(),
             push: self.source.push(),
         }
@@ -213,6 +221,7 @@ impl From<NodeReport> for proto::NodeReport {
             master_keys: report.master_keys,
             uses_peer_tls: report.uses_peer_tls,
             encryption: Some(report.encryption),
+            load: report.load,
             space: report.space,
             push: report.push,
         }
@@ -246,6 +255,7 @@ impl From<proto::NodeReport> for NodeReport {
             master_keys: report.master_keys,
             uses_peer_tls: report.uses_peer_tls,
             encryption: report.encryption.unwrap_or_default(),
+            load: report.load,
             space: report.space,
             push: report.push,
         }

@@ -167,7 +167,7 @@ impl ClusterView {
 
     /// Returns how long it has been since `node` last responded. If it has never responded, the
     /// time is measured from when it was added to the view.
-    pub(super) fn silence(&self, node: NodeId) -> Duration {
+    pub fn silence(&self, node: NodeId) -> Duration {
         let members = self.inner.members.lock();
         let other = members.others.get(&node);
         let since = other.map(|other| other.last_seen_at.unwrap_or(other.known_since));
@@ -421,6 +421,7 @@ mod tests {
             master_keys: Vec::new(),
             uses_peer_tls: false,
             encryption: Default::default(),
+            load: Vec::new(),
             space: None,
             push: None,
         }

@@ -19,6 +19,7 @@ use super::push::FunctionTable;
 /// Valid range of the `shards` setting. Like the ranges below, it applies whether the value comes
 /// from a flag, an environment variable or the configuration file.
 pub(super) const SHARDS: RangeInclusive<i64> = 1..=256;
+pub(super) const REPLACE_AFTER_SECONDS: RangeInclusive<i64> = 1..=31_536_000;
 pub(super) const MEMORY_MIB: RangeInclusive<i64> = 8..=65_536;
 pub(super) const CHECKPOINT_MIB: RangeInclusive<i64> = 1..=65_536;
 pub(super) const LOG_RETENTION_MIB: RangeInclusive<i64> = 1..=1_048_576;
@@ -193,6 +194,16 @@ pub(crate) struct ServeArguments {
     #[arg(long, env = "SQUORUM_REPLICATION_FACTOR", value_name = "3|5")]
     #[arg(help_heading = CLUSTER)]
     pub(super) replication_factor: Option<u32>,
+
+    /// Time after which the replicas of an unreachable node are rebuilt on other nodes, in seconds
+    /// [default: 900]
+    ///
+    /// This applies only to a cluster that has a replication factor. Use the same value on every
+    /// node.
+    #[arg(long, env = "SQUORUM_REPLACE_AFTER", value_name = "SECONDS")]
+    #[arg(value_parser = clap::value_parser!(u32).range(REPLACE_AFTER_SECONDS))]
+    #[arg(help_heading = CLUSTER)]
+    pub(super) replace_after: Option<u32>,
 
     /// Failure domain of this node, such as an availability zone or a rack
     ///
@@ -558,6 +569,7 @@ impl ServeArguments {
             public_url: self.public_url.or(file.public_url),
             shards: self.shards.or(file.shards),
             replication_factor: self.replication_factor.or(file.replication_factor),
+            replace_after: self.replace_after.or(file.replace_after),
             zone: self.zone.or(file.zone),
             memtable_mib: self.memtable_mib.or(file.memtable_mib),
             block_cache_mib: self.block_cache_mib.or(file.block_cache_mib),

@@ -6,7 +6,8 @@ use squorum_pipeline::AllowedHosts;
 use super::ServeArguments;
 use super::address::{has_host_and_port, is_url, service_address};
 use super::arguments::{
-    CHECKPOINT_MIB, LOG_RETENTION_MIB, MEMORY_MIB, SHARDS, SNAPSHOT_MIB_PER_SECOND,
+    CHECKPOINT_MIB, LOG_RETENTION_MIB, MEMORY_MIB, REPLACE_AFTER_SECONDS, SHARDS,
+    SNAPSHOT_MIB_PER_SECOND,
 };
 
 /// Returns `true` if `name` is a valid name for a node or a zone. The rules match those for host
@@ -35,6 +36,7 @@ impl ServeArguments {
     pub(super) fn check(&self) -> anyhow::Result<()> {
         let numbers = [
             ("shards", self.shards.map(u32::from), SHARDS),
+            ("replace-after", self.replace_after, REPLACE_AFTER_SECONDS),
             ("memtable-mib", self.memtable_mib, MEMORY_MIB),
             ("block-cache-mib", self.block_cache_mib, MEMORY_MIB),
             ("log-tail-mib", self.log_tail_mib, MEMORY_MIB),

@@ -19,11 +19,12 @@ mod tests;
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
+use std::time::Duration;
 
 use squorum_aws_client::http_client::Address;
 use squorum_functions::PushSettings;
 use squorum_http::Ingress;
-use squorum_node::ReplicationFactor;
+use squorum_node::{RebalanceOptions, ReplicationFactor};
 use squorum_pipeline::AllowedHosts;
 use squorum_tls::PairFiles;
 
@@ -69,6 +70,7 @@ pub(crate) struct Configuration {
     pub(crate) push: PushSettings,
     pub(crate) shards: u16,
     pub(crate) replication_factor: Option<ReplicationFactor>,
+    pub(crate) rebalance: RebalanceOptions,
     /// The zone of the node, or an empty string if it has none.
     pub(crate) zone: String,
     pub(crate) memtable_bytes: usize,
@@ -142,6 +144,7 @@ impl ServeArguments {
             limits: given.client_limits()?,
             push: given.push()?,
             replication_factor: given.replication_factor()?,
+            rebalance: rebalance_options(given.replace_after),
             zone: given.zone.unwrap_or_default(),
             cluster_listen,
             advertise: given
@@ -188,4 +191,13 @@ impl ServeArguments {
 
 fn local(port: u16) -> SocketAddr {
     SocketAddr::from(([127, 0, 0, 1], port))
+}
+
+fn rebalance_options(replace_after_seconds: Option<u32>) -> RebalanceOptions {
+    let defaults = RebalanceOptions::default();
+    let replace_after = replace_after_seconds.map(|it| Duration::from_secs(it.into()));
+    RebalanceOptions {
+        replace_after: replace_after.unwrap_or(defaults.replace_after),
+        ..defaults
+    }
 }

@@ -80,6 +80,7 @@ impl Configuration {
         };
         let [listen, network, proxy_protocol, trusted_proxies] = ingress::formatted(&self.ingress);
         let [functions, push_allow] = push::formatted(&self.push);
+        let replace_after = self.rebalance.replace_after.as_secs();
         let factor = self.replication_factor.map(|it| it.get().to_string());
         vec![
             ("data-dir", self.data_dir.display().to_string()),
@@ -114,6 +115,7 @@ impl Configuration {
             ("public-url", self.public_url.clone().unwrap_or_default()),
             ("shards", self.shards.to_string()),
             ("replication-factor", factor.unwrap_or_default()),
+            ("replace-after", replace_after.to_string()),
             ("zone", self.zone.clone()),
             ("memtable-mib", mib(self.memtable_bytes as u64)),
             ("block-cache-mib", mib(self.block_cache_bytes as u64)),

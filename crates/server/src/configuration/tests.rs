@@ -57,6 +57,7 @@ fn numbers_have_the_same_ranges_in_the_file_as_on_the_command_line() {
     let path = directory.path().join("squorum.toml");
     for (key, too_small, too_large) in [
         ("shards", 0, 257),
+        ("replace-after", 0, 31_536_001),
         ("memtable-mib", 7, 65_537),
         ("block-cache-mib", 7, 65_537),
         ("log-tail-mib", 7, 65_537),

@@ -1,4 +1,4 @@
-//! Asks the user to confirm an action that cannot be undone.
+//! Asks the user to confirm an action that cannot be undone or that reduces redundancy.
 
 use std::io::{self, BufRead, IsTerminal, Read};
 
@@ -29,23 +29,35 @@ impl ConfirmArguments {
             return Ok(());
         }
         let effect = effect()?;
-        if !io::stdin().is_terminal() {
-            return Err(RequestError::Other(format!(
-                "this would {effect}; add --yes to confirm, because standard input is not a terminal"
-            )));
-        }
-        complain(format!("This will {effect}. It cannot be undone."));
-        prompt(&format!("Type {} to confirm: ", resource.name));
-        let mut answer = String::new();
-        let read = io::stdin()
-            .lock()
-            .take(ANSWER_BYTES_MAX)
-            .read_line(&mut answer);
-        match read.is_ok() && answer.trim() == resource.name {
+        match is_typed(&resource.name, &effect, " It cannot be undone.")? {
             true => Ok(()),
             false => Err(RequestError::other(
                 "the name does not match, so nothing was changed",
             )),
         }
     }
+
+    /// Succeeds if --yes is set or the user types "yes". `effect` follows "This will".
+    pub(crate) fn ask_yes(&self, effect: &str) -> Result<(), RequestError> {
+        match self.yes || is_typed("yes", effect, "")? {
+            true => Ok(()),
+            false => Err(RequestError::other("not confirmed, so nothing was changed")),
+        }
+    }
+}
+
+fn is_typed(expected: &str, effect: &str, warning: &str) -> Result<bool, RequestError> {
+    if !io::stdin().is_terminal() {
+        return Err(RequestError::Other(format!(
+            "this would {effect}; add --yes to confirm, because standard input is not a terminal"
+        )));
+    }
+    complain(format!("This will {effect}.{warning}"));
+    prompt(&format!("Type {expected} to confirm: "));
+    let mut answer = String::new();
+    let read = io::stdin()
+        .lock()
+        .take(ANSWER_BYTES_MAX)
+        .read_line(&mut answer);
+    Ok(read.is_ok() && answer.trim() == expected)
 }

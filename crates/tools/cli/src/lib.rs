@@ -8,6 +8,7 @@ mod backoff;
 pub mod backup;
 mod certificates;
 mod client;
+mod cluster;
 mod confirm;
 mod connection_flags;
 pub mod credentials;
@@ -56,6 +57,8 @@ pub enum Command {
     Top(top::TopArguments),
     /// Add, replace, decommission or remove a node
     Node(node::NodeArguments),
+    /// Set the replication factor and control rebalancing
+    Cluster(cluster::ClusterArguments),
     /// Finish a rolling upgrade
     Upgrade(upgrade::UpgradeArguments),
     /// Create, inspect, change and delete queues, and send and receive messages
@@ -85,6 +88,7 @@ impl Command {
             Command::Status(arguments) => status::run(arguments),
             Command::Top(arguments) => top::run(arguments),
             Command::Node(arguments) => node::run(arguments),
+            Command::Cluster(arguments) => cluster::run(arguments),
             Command::Upgrade(arguments) => upgrade::run(arguments),
             Command::Queue(arguments) => queue::run(arguments),
             Command::Message(arguments) => message::run(arguments),

@@ -10,6 +10,7 @@ use squorum_admin_api::keys::{ClusterKeysRotated, KeyReport, KeyRotated, KeyRota
 use squorum_admin_api::policy::Explanation;
 use squorum_admin_api::problems::ProblemList;
 use squorum_admin_api::queues::{QueueClients, QueueLinks, QueueList, QueueSummary};
+use squorum_admin_api::rebalance::{ClusterChange, RebalanceStatus, RebalanceStep};
 use squorum_admin_api::restore::{
     GroupProgress, RestoreFinished, RestoreNumber, RestoreStatus, RestoreStep,
 };
@@ -236,6 +237,25 @@ fn administration() -> Vec<RouteDoc> {
                  new feature level.")
             .request::<UpgradeStep>()
             .response::<Upgraded>(),
+        route("POST /cluster", "Sets the replication factor.")
+            .details("Replicas are then added or removed in the background. The request fails with \
+                 status 409 if an upgrade has not been finished. The first such request also fails \
+                 while a member is joining or leaving.")
+            .request::<ClusterChange>()
+            .response::<RebalanceStatus>(),
+        route("GET /rebalance", "Returns the moves of replicas that are in progress or planned.")
+            .details("The parameters change only the prediction, not the cluster. See \
+                 [Rebalancing](../operate/rebalancing.md).")
+            .parameters(&[
+                ("replication-factor", "Assumes that the replication factor is set to this value."),
+                ("without", "Assumes that the member with this name or ID is drained or removed. Can be repeated."),
+            ])
+            .response::<RebalanceStatus>(),
+        route("POST /rebalance", "Pauses or resumes rebalancing, or moves one replica.")
+            .details("The request fails with status 409 if the cluster has no replication factor, or \
+                 if the move is unsafe or would be reversed.")
+            .request::<RebalanceStep>()
+            .response::<RebalanceStatus>(),
     ]
 }
 

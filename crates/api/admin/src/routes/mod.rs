@@ -14,6 +14,7 @@ mod nodes;
 mod policy;
 mod problems;
 mod queues;
+mod rebalance;
 mod request;
 mod response;
 mod restore;
@@ -33,6 +34,7 @@ pub(crate) use self::topic_access::all_topics;
 use squorum_admin_api::access::AccessStep;
 use squorum_admin_api::backup::BackupStep;
 use squorum_admin_api::keys::KeyRotation;
+use squorum_admin_api::rebalance::{ClusterChange, RebalanceStep};
 use squorum_admin_api::restore::RestoreStep;
 use squorum_admin_api::{NodeChange, UpgradeStep};
 
@@ -73,6 +75,9 @@ pub(crate) fn all<S: Store>() -> Vec<Route<S>> {
         Route::post::<KeyRotation, _>("/keys", Cluster("squorum:RotateKeys"), keys::rotate),
         Route::post::<NodeChange, _>("/nodes", Cluster(CHANGE_MEMBERS), nodes::change),
         Route::post::<UpgradeStep, _>("/upgrade", Cluster(CHANGE_MEMBERS), upgrade::upgrade),
+        Route::post::<ClusterChange, _>("/cluster", Cluster(CHANGE_MEMBERS), rebalance::change_cluster),
+        Route::get("/rebalance", Cluster(GET_STATUS), rebalance::show),
+        Route::post::<RebalanceStep, _>("/rebalance", Cluster(CHANGE_MEMBERS), rebalance::step),
         Route::post::<BackupStep, _>("/backup", Cluster(BACKUP), backup::step),
         Route::get("/backup/chunks", Cluster(BACKUP), backup::list_chunks),
         Route::get("/backup/chunk", Cluster(BACKUP), backup::read_chunk),

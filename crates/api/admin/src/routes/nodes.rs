@@ -107,7 +107,7 @@ async fn apply_change<S: Store>(
 /// A replacement node may have the same name as the member that it replaces. While the replacement
 /// is still joining, we ignore it when looking up a name. This means that the name continues to
 /// refer to the old member, so the user can safely repeat the command.
-fn member(members: &[NodeStatus], text: &str) -> Result<NodeId, String> {
+pub(super) fn member(members: &[NodeStatus], text: &str) -> Result<NodeId, String> {
     if let Ok(id) = parse_node_id(text) {
         return Ok(id);
     }

@@ -154,7 +154,7 @@ impl<S: Store> Route<S> {
             Rule::Status(_) | Rule::Metrics(_) | Rule::Queues(_) | Rule::Queue(_) => {
                 self.is_read_only
             }
-            _ => matches!(self.path, "/problems" | "/history"),
+            _ => matches!(self.path, "/problems" | "/history" | "/rebalance") && self.is_read_only,
         }
     }
 

@@ -141,6 +141,7 @@ async fn advance_with_reports(view: &ClusterView, nodes: &[(u64, u64)], millisec
                 master_keys: Vec::new(),
                 uses_peer_tls: false,
                 encryption: Default::default(),
+                load: Vec::new(),
                 space: None,
                 push: None,
             };

@@ -176,6 +176,7 @@ mod tests {
             master_keys: Vec::new(),
             uses_peer_tls: false,
             encryption: Default::default(),
+            load: Vec::new(),
             space: None,
             push: None,
         }))

@@ -161,6 +161,7 @@ fn report(node: u64) -> NodeReport {
         master_keys: Vec::new(),
         uses_peer_tls: false,
         encryption: Default::default(),
+        load: Vec::new(),
         space: None,
         push: None,
     }

@@ -11,6 +11,7 @@ use clap::Args;
 use serde::de::DeserializeOwned;
 use squorum_admin_api::status::{ClusterHealth, ClusterStatus};
 
+pub(crate) use self::cluster_table::bytes as format_bytes;
 pub(crate) use self::cluster_table::conclusion;
 use crate::client::{AdminClient, RequestError};
 use crate::output::{Output, OutputArguments, render, write};

@@ -1,0 +1,239 @@
+//! `squorum cluster`: sets the replication factor and controls rebalancing.
+
+mod report;
+
+use std::process::ExitCode;
+use std::time::{Duration, Instant};
+
+use clap::{Args, Subcommand};
+use squorum_admin_api::rebalance::{ClusterChange, RebalanceStatus, RebalanceStep, parse_group};
+use squorum_types::GroupId;
+
+use crate::client::{AdminClient, RequestError, TIMEOUT, percent_encode};
+use crate::confirm::ConfirmArguments;
+use crate::node_names::NodeNames;
+use crate::output::{OutputArguments, complain, print_result, render};
+
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
+/// Time for which `--wait` keeps trying after the node has stopped responding.
+const OUTAGE_MAX: Duration = Duration::from_secs(30);
+/// Time for which `--wait` tolerates blocked moves, because a node may only be restarting.
+const BLOCKED_MAX: Duration = Duration::from_secs(15);
+
+#[derive(Debug, Args)]
+pub struct ClusterArguments {
+    #[command(flatten)]
+    admin: AdminClient,
+
+    #[command(flatten)]
+    format: OutputArguments,
+
+    #[command(subcommand)]
+    command: ClusterCommand,
+}
+
+#[derive(Debug, Subcommand)]
+enum ClusterCommand {
+    /// Set the number of nodes that store each shard
+    ///
+    /// Until a cluster has a replication factor, every node stores every shard, and the cluster can
+    /// have at most 5 nodes. With one, it can have up to 50. You can change the factor later, but
+    /// you cannot remove it. Replicas are added or removed in the background.
+    Set(SetArguments),
+    /// Show, preview, pause or resume the moves of replicas between nodes
+    ///
+    /// A cluster that has a replication factor rebalances automatically. Without a subcommand, this
+    /// shows the status.
+    Rebalance(RebalanceArguments),
+    /// Move one replica to another node
+    ///
+    /// The move is rejected if it is unsafe, or if rebalancing would reverse its effect. Pause
+    /// rebalancing to keep an uneven placement.
+    Move {
+        /// Name of the Raft group, such as shard-3 or meta
+        #[arg(value_parser = parse_group)]
+        group: GroupId,
+        /// Name or ID of the member that has the replica
+        #[arg(long, value_name = "NODE")]
+        from: String,
+        /// Name or ID of the member that receives the replica
+        #[arg(long, value_name = "NODE")]
+        to: String,
+    },
+}
+
+#[derive(Debug, Args)]
+struct SetArguments {
+    /// Number of nodes that store each shard
+    #[arg(long, value_name = "3|5", value_parser = parse_factor)]
+    replication_factor: u32,
+
+    /// List the moves that would follow, without changing anything
+    #[arg(long)]
+    dry_run: bool,
+
+    #[command(flatten)]
+    confirm: ConfirmArguments,
+}
+
+#[derive(Debug, Args)]
+struct RebalanceArguments {
+    /// List every move that rebalancing would make
+    #[arg(long)]
+    dry_run: bool,
+
+    /// With --dry-run, assume that this member is drained or removed; can be repeated
+    #[arg(long, value_name = "NODE", requires = "dry_run")]
+    without: Vec<String>,
+
+    #[command(subcommand)]
+    command: Option<RebalanceCommand>,
+}
+
+#[derive(Debug, Subcommand)]
+enum RebalanceCommand {
+    /// Show the moves in progress and the share of each node
+    Status {
+        /// Report progress until the cluster is balanced; fail if rebalancing is paused or blocked
+        #[arg(long)]
+        wait: bool,
+    },
+    /// Stop starting moves, except for repairs and drains
+    Pause,
+    /// Resume rebalancing
+    Resume,
+}
+
+fn parse_factor(text: &str) -> Result<u32, &'static str> {
+    let factor = text.parse().ok().filter(|factor| matches!(factor, 3 | 5));
+    factor.ok_or("the replication factor must be 3 or 5")
+}
+
+pub(crate) fn run(arguments: &ClusterArguments) -> ExitCode {
+    let result = match &arguments.command {
+        ClusterCommand::Set(set) => arguments.set(set),
+        ClusterCommand::Rebalance(rebalance) => arguments.rebalance(rebalance),
+        ClusterCommand::Move { group, from, to } => {
+            let done = format!(
+                "Moving the replica of {group} from {from} to {to}.\n{}",
+                report::FOLLOW
+            );
+            let (group, from, to) = (group.to_string(), from.clone(), to.clone());
+            arguments.step(&RebalanceStep::Move { group, from, to }, done)
+        }
+    };
+    print_result(result.map_err(|error| match error {
+        // Every version that lacks these routes responds to them with status 404.
+        RequestError::Rejected { status: 404, .. } => RequestError::OlderNode,
+        error => arguments.admin.explain_older_node(error),
+    }))
+}
+
+impl ClusterArguments {
+    fn set(&self, arguments: &SetArguments) -> Result<String, RequestError> {
+        let replication_factor = arguments.replication_factor;
+        let path = format!("/rebalance?replication-factor={replication_factor}");
+        if arguments.dry_run {
+            return self.show(&self.admin.get(&path, TIMEOUT)?, report::dry_run);
+        }
+        let before: RebalanceStatus = self.admin.get("/rebalance", TIMEOUT)?;
+        let members = before.nodes.len() as u32;
+        let copies = before.replication_factor.unwrap_or(members).min(members);
+        if replication_factor < copies {
+            arguments.confirm.ask_yes(&format!(
+                "reduce the copies of each message from {copies} to {replication_factor}, so that a \
+                 shard tolerates the failure of only one of its nodes"
+            ))?;
+        }
+        let change = ClusterChange { replication_factor };
+        let status: RebalanceStatus = self.admin.post("/cluster", &change, TIMEOUT)?;
+        if members < replication_factor {
+            complain(format!(
+                "warning: the cluster has fewer than {replication_factor} members, so every member \
+                 stores every shard until you add more"
+            ));
+        }
+        self.format.output.choose(&status, || {
+            let follow = if status.is_balanced {
+                ""
+            } else {
+                report::FOLLOW
+            };
+            format!("The replication factor is {replication_factor}.\n{follow}")
+        })
+    }
+
+    fn rebalance(&self, arguments: &RebalanceArguments) -> Result<String, RequestError> {
+        match (&arguments.command, arguments.dry_run) {
+            (None, true) => {
+                let without = arguments.without.iter();
+                let query =
+                    Vec::from_iter(without.map(|it| format!("without={}", percent_encode(it))));
+                let path = format!("/rebalance?{}", query.join("&"));
+                let status = self.admin.get(path.trim_end_matches('?'), TIMEOUT)?;
+                self.show(&status, report::dry_run)
+            }
+            (Some(_), true) => Err(RequestError::other(
+                "--dry-run cannot be combined with a subcommand",
+            )),
+            (Some(RebalanceCommand::Status { wait: true }), _) => {
+                self.show(&self.wait()?, report::status)
+            }
+            (Some(RebalanceCommand::Status { .. }) | None, _) => {
+                self.show(&self.admin.get("/rebalance", TIMEOUT)?, report::status)
+            }
+            (Some(RebalanceCommand::Pause), _) => {
+                let done =
+                    "Rebalancing is paused. Repairs, drains and the moves in progress continue.";
+                self.step(&RebalanceStep::Pause, done.to_owned())
+            }
+            (Some(RebalanceCommand::Resume), _) => self.step(
+                &RebalanceStep::Resume,
+                "Rebalancing has resumed.".to_owned(),
+            ),
+        }
+    }
+
+    fn step(&self, step: &RebalanceStep, done: String) -> Result<String, RequestError> {
+        let status: RebalanceStatus = self.admin.post("/rebalance", step, TIMEOUT)?;
+        self.format.output.choose(&status, || done)
+    }
+
+    fn show(
+        &self,
+        status: &RebalanceStatus,
+        format: fn(&RebalanceStatus, &NodeNames) -> String,
+    ) -> Result<String, RequestError> {
+        let text = || render(status, |it| format(it, &NodeNames::fetch(&self.admin)));
+        self.format.output.choose(status, text)
+    }
+
+    /// Polls until the cluster is balanced, and prints a line whenever the progress changes.
+    fn wait(&self) -> Result<RebalanceStatus, RequestError> {
+        let mut status: RebalanceStatus = self.admin.get("/rebalance", TIMEOUT)?;
+        let names = NodeNames::fetch(&self.admin);
+        let (mut printed, mut responded_at) = (String::new(), Instant::now());
+        let mut unblocked_at = Instant::now();
+        while !status.is_balanced {
+            let summary = render(&status, |status| report::summary(status, &names));
+            if !report::needs_operator(&status) {
+                unblocked_at = Instant::now();
+            } else if status.is_paused || unblocked_at.elapsed() > BLOCKED_MAX {
+                return Err(RequestError::other(format!(
+                    "rebalancing cannot finish; run `squorum cluster rebalance` for details\n{summary}"
+                )));
+            }
+            if summary != printed {
+                complain(&summary);
+                printed = summary;
+            }
+            std::thread::sleep(POLL_INTERVAL);
+            match self.admin.get("/rebalance", TIMEOUT) {
+                Ok(latest) => (status, responded_at) = (latest, Instant::now()),
+                Err(error) if responded_at.elapsed() > OUTAGE_MAX => return Err(error),
+                Err(_) => {}
+            }
+        }
+        Ok(status)
+    }
+}

@@ -1,0 +1,160 @@
+//! Formats the state of rebalancing as text.
+
+use squorum_admin_api::rebalance::{RebalanceStatus, ReplicaMove};
+
+use crate::node_names::NodeNames;
+use crate::output::count;
+use crate::status::format_bytes;
+use crate::table;
+
+pub(super) const FOLLOW: &str =
+    "Run `squorum cluster rebalance status --wait` to follow the progress.";
+
+const NO_FACTOR: &str = "\
+The cluster has no replication factor, so every node stores every shard and nothing is rebalanced.
+To set one, run `squorum cluster set --replication-factor 3`.";
+
+/// Maximum number of blocked groups that are named in one line.
+const NAMED_MAX: usize = 8;
+
+/// Returns `true` if the cluster cannot become balanced on its own.
+pub(super) fn needs_operator(status: &RebalanceStatus) -> bool {
+    let is_automatic = |it: &ReplicaMove| matches!(it.reason.as_deref(), Some("repair" | "drain"));
+    let is_idle = status.moving.is_empty() && !status.planned.iter().any(is_automatic);
+    let is_blocked = !status.blocked.is_empty() && status.planned.is_empty();
+    !status.is_balanced && is_idle && (status.is_paused || is_blocked)
+}
+
+/// Returns one line that describes the progress.
+pub(super) fn summary(status: &RebalanceStatus, names: &NodeNames) -> String {
+    let (moving, planned) = (status.moving.len(), status.planned.len());
+    let progress = format!("{} in progress, {planned} planned", count(moving, "move"));
+    let waiting_for = names.list(&status.waiting_for);
+    if status.is_paused {
+        format!("PAUSED: {progress}. Only repairs and drains start.")
+    } else if status.is_balanced {
+        "BALANCED: no replica needs to move.".to_owned()
+    } else if moving + planned > 0 {
+        let bytes = copied_bytes(status.moving.iter().chain(&status.planned));
+        format!("REBALANCING: {progress}, about {bytes} to copy.")
+    } else if !status.blocked.is_empty() {
+        let groups = count(status.blocked.len(), "group");
+        format!("BLOCKED: {groups} cannot be repaired or drained.")
+    } else if !waiting_for.is_empty() {
+        format!("WAITING: members are down, joining or leaving: {waiting_for}.")
+    } else {
+        "REBALANCING: starting shards and choosing leaders.".to_owned()
+    }
+}
+
+pub(super) fn status(status: &RebalanceStatus, names: &NodeNames) -> String {
+    let Some(factor) = status.replication_factor else {
+        return NO_FACTOR.to_owned();
+    };
+    let summary = summary(status, names);
+    let sections = [
+        format!(
+            "{summary}\nThe replication factor is {factor}. {}\n",
+            shards(status)
+        ),
+        moves(&status.moving, names),
+        blocked(status),
+        nodes(status, names),
+    ];
+    join(sections)
+}
+
+pub(super) fn dry_run(status: &RebalanceStatus, names: &NodeNames) -> String {
+    let has_placement = status.nodes.iter().any(|node| node.planned_leaders > 0);
+    if status.replication_factor.is_none() && !has_placement {
+        return NO_FACTOR.to_owned();
+    }
+    let all = [&status.moving[..], &status.planned].concat();
+    let sections = [
+        format!(
+            "Rebalancing would make {} and copy about {}. {}\nNothing was changed.\n",
+            count(all.len(), "move"),
+            copied_bytes(all.iter()),
+            shards(status),
+        ),
+        moves(&all, names),
+        blocked(status),
+        nodes(status, names),
+    ];
+    join(sections)
+}
+
+fn join(sections: [String; 4]) -> String {
+    Vec::from_iter(sections.into_iter().filter(|it| !it.is_empty())).join("\n")
+}
+
+fn copied_bytes<'a>(moves: impl Iterator<Item = &'a ReplicaMove>) -> String {
+    format_bytes(moves.map(|it| it.bytes * it.to.len() as u64).sum())
+}
+
+fn shards(status: &RebalanceStatus) -> String {
+    let shards = count(status.shard_count.into(), "shard");
+    match status.planned_shard_count {
+        planned if planned > status.shard_count => {
+            format!("The cluster grows from {shards} to {planned}.")
+        }
+        _ => format!("The cluster has {shards}."),
+    }
+}
+
+fn moves(moves: &[ReplicaMove], names: &NodeNames) -> String {
+    if moves.is_empty() {
+        return String::new();
+    }
+    let list = |ids: &[String]| match ids {
+        [] => "-".to_owned(),
+        ids => names.list(ids),
+    };
+    let mut table = table::plain(&["GROUP", "FROM", "TO", "BACKLOG", "REASON"]);
+    for it in moves {
+        let reason = it.reason.as_deref().unwrap_or("in progress").to_owned();
+        let size = format_bytes(it.bytes);
+        table.add_row([it.group.clone(), list(&it.from), list(&it.to), size, reason]);
+    }
+    table::text(&table)
+}
+
+fn blocked(status: &RebalanceStatus) -> String {
+    let explanations = [
+        (
+            "no-majority",
+            "Too many voters are down. Start them, or see `squorum status`.",
+        ),
+        (
+            "no-destination",
+            "No running node in a suitable zone has room. Add a node, or remove a lost one.",
+        ),
+    ];
+    let lines = explanations.iter().filter_map(|(reason, explanation)| {
+        let groups = status.blocked.iter().filter(|it| it.reason == *reason);
+        let mut named = Vec::from_iter(groups.clone().take(NAMED_MAX).map(|it| it.group.clone()));
+        let others = groups.count() - named.len();
+        named.extend((others > 0).then(|| format!("and {others} more")));
+        (!named.is_empty()).then(|| format!("Cannot move {}.\n{explanation}\n", named.join(", ")))
+    });
+    lines.collect()
+}
+
+fn nodes(status: &RebalanceStatus, names: &NodeNames) -> String {
+    let mut table = table::plain(&["NODE", "ZONE", "REPLICAS", "LEADERS", "BACKLOG"]);
+    let mut nodes = Vec::from_iter(&status.nodes);
+    nodes.sort_by_key(|it| (names.get(&it.node).len(), names.get(&it.node)));
+    for node in nodes {
+        table.add_row([
+            names.get(&node.node).to_owned(),
+            node.zone.as_deref().unwrap_or("-").to_owned(),
+            match node.planned_replicas {
+                planned if planned == node.replicas => planned.to_string(),
+                planned => format!("{} -> {planned}", node.replicas),
+            },
+            node.planned_leaders.to_string(),
+            format_bytes(node.bytes),
+        ]);
+    }
+    table::text(&table)
+}
