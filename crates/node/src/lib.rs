@@ -40,6 +40,7 @@ mod quotas;
 mod records;
 mod replicas;
 mod routing;
+mod shards;
 mod start;
 mod testing;
 mod traffic;

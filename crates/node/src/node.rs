@@ -123,7 +123,12 @@ impl<S: Store> Node<S> {
         if !has_usable_leader(&gateway.groups.meta.group) {
             return Health::no_leader("the metadata group");
         }
-        let mut shards = gateway.groups.shards.iter();
+        // With a placement, a shard without a leader affects only its own partitions, and sending
+        // clients to another node would not help them.
+        if membership.placement.is_some() {
+            return Health::READY;
+        }
+        let mut shards = gateway.groups.shards.replicas().into_iter();
         match shards.find(|shard| !has_usable_leader(&shard.group)) {
             Some(shard) => Health::no_leader(shard.group.id()),
             None => Health::READY,
@@ -150,8 +155,8 @@ impl<S: Store> Node<S> {
         }
     }
 
-    /// Waits until this node has fully replaced the member `lost`. At that point this node is a
-    /// voter in every Raft group, and the old member is no longer a voter in any of them.
+    /// Waits until this node has fully replaced the member `lost`. At that point the old
+    /// member is no longer a voter in any Raft group.
     pub async fn replaced(&self, lost: NodeId) {
         let mut membership = self.inner.members.membership.clone();
         let node = self.inner.members.node_id();
@@ -189,8 +194,8 @@ impl<S: Store> Node<S> {
         let mut tasks = self.inner.tasks.lock().await;
         while tasks.join_next().await.is_some() {}
         let groups = &self.inner.gateway.groups;
-        for shard in groups.shards.iter() {
-            shard.group.clone().shutdown().await;
+        for replica in groups.shards.replicas() {
+            replica.stop().await;
         }
         groups.meta.group.clone().shutdown().await;
     }

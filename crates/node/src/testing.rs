@@ -14,7 +14,7 @@ impl<S: Store> Node<S> {
     #[doc(hidden)]
     pub fn leaderships(&self) -> Vec<(GroupId, Leadership)> {
         let groups = &self.inner.gateway.groups;
-        let shards = groups.shards.iter();
+        let shards = groups.shards.replicas().into_iter();
         let shards = shards.map(|it| (it.group.id(), it.group.leadership()));
         let meta = (GroupId::META, groups.meta.group.leadership());
         std::iter::once(meta).chain(shards).collect()

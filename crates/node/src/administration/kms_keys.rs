@@ -81,7 +81,10 @@ impl<S: Store> Node<S> {
 
     async fn add_keys_of_messages(&self, keys: &mut BTreeMap<String, KmsKeyUse>) -> MessageScan {
         let gateway = self.gateway();
-        let (store, shards) = (gateway.groups.store.clone(), gateway.groups.shards.len());
+        let (store, shards) = (
+            gateway.groups.store.clone(),
+            gateway.groups.shards.replicas().len(),
+        );
         let counted = tokio::task::spawn_blocking(move || count_data_keys(&store, shards));
         let Ok(Ok((counts, is_exhaustive))) = counted.await else {
             return MessageScan::default();

@@ -57,12 +57,12 @@ impl<S: Store> Node<S> {
         } else if needed > levels.lowest {
             let reason = format!("the shards have not reached feature level {needed} yet");
             return Err(BackupError::Unavailable(reason));
-        } else if usize::from(plan.shard_count) != groups.shards.len() {
+        } else if usize::from(plan.shard_count) != usize::from(groups.shards.count()) {
             format!(
                 "the backup has {0} shards, but the cluster has {1}; create a new cluster with \
                  --shards {0}",
                 plan.shard_count,
-                groups.shards.len()
+                usize::from(groups.shards.count())
             )
         } else if plan.metadata_bytes > RESTORED_BYTES_MAX {
             let limit_mib = RESTORED_BYTES_MAX >> 20;

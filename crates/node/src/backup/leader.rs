@@ -10,13 +10,14 @@ use squorum_proto::gateway::{
     PauseGroupsRequest, PauseGroupsResponse, ResumeGroupsRequest, ResumeGroupsResponse,
 };
 use squorum_store::Store;
-use squorum_types::GroupId;
+use squorum_types::{GroupId, ShardId};
 use tokio::time::Instant;
 
 use super::PAUSE_MAX;
 use super::snapshots::{DISK_TIGHT, or_failure};
 use crate::operations::Gateway;
-use crate::proposals::{Pause, ShardHandle};
+use crate::proposals::Pause;
+use crate::shards::{Replica, ShardHandle};
 
 /// Maximum time to confirm leadership with a quorum. The groups have already resumed by then.
 const CONFIRM_TIMEOUT: Duration = Duration::from_secs(3);
@@ -42,11 +43,11 @@ impl<S: Store> Gateway<S> {
         let until = Instant::now() + Duration::from_millis(request.pause_ms_max).min(PAUSE_MAX);
         let mut pauses = Vec::new();
         for id in request.groups.into_iter().map(GroupId) {
-            let (leads, gate) = match self.shard_of_group(id)? {
-                Some(shard) => (shard.group.can_serve_locally(), &shard.proposer.gate),
+            let (leads, gate) = match self.replica_of_group(id)? {
+                Some(shard) => (shard.group.can_serve_locally(), shard.proposer.gate.clone()),
                 None => (
                     self.groups.meta.group.can_serve_locally(),
-                    &self.groups.meta.gate,
+                    self.groups.meta.gate.clone(),
                 ),
             };
             if !leads {
@@ -69,7 +70,7 @@ impl<S: Store> Gateway<S> {
                 term: applied.term,
                 index: applied.index,
                 clock_ms: self
-                    .shard_of_group(id)?
+                    .replica_of_group(id)?
                     .map_or(0, |it| it.log_clock.now().0),
             };
             paused.push(PausedGroup {
@@ -93,7 +94,7 @@ impl<S: Store> Gateway<S> {
             let confirmations =
                 paused
                     .into_iter()
-                    .map(async |group| match self.shard_of_group(group.id)? {
+                    .map(async |group| match self.replica_of_group(group.id)? {
                         Some(shard) => resume(&shard.group, group).await,
                         None => resume(&self.groups.meta.group, group).await,
                     });
@@ -103,12 +104,24 @@ impl<S: Store> Gateway<S> {
         ResumeGroupsResponse { failure }
     }
 
+    /// Returns the local replica of a shard's group, or `None` for the metadata group.
+    fn replica_of_group(&self, id: GroupId) -> Result<Option<Arc<Replica>>, String> {
+        let replica = |shard: &ShardHandle| {
+            shard
+                .replica()
+                .ok_or_else(|| format!("it is not the leader of {id}"))
+        };
+        self.shard_of_group(id)?.map(replica).transpose()
+    }
+
     /// Returns the shard that a group replicates, or `None` for the metadata group.
     pub(super) fn shard_of_group(&self, id: GroupId) -> Result<Option<&ShardHandle>, String> {
         let Some(index) = id.0.checked_sub(1) else {
             return Ok(None);
         };
-        let shard = self.groups.shards.get(index as usize);
+        let shard = u16::try_from(index)
+            .ok()
+            .and_then(|it| self.groups.shards.get(ShardId(it)));
         shard
             .map(Some)
             .ok_or_else(|| format!("the cluster has no group {}", id.0))

@@ -106,7 +106,7 @@ impl<S: Store> Node<S> {
     fn groups_by_leader(&self) -> Result<BTreeMap<NodeId, Vec<GroupId>>, BackupError> {
         let gateway = &self.inner.gateway;
         let (meta, shards) = (&gateway.groups.meta.group, gateway.groups.shards.iter());
-        let shards = shards.map(|shard| (shard.group.id(), shard.group.leadership()));
+        let shards = shards.map(|shard| (shard.group_id(), shard.leadership()));
         let mut leaders = BTreeMap::<_, Vec<_>>::new();
         for (id, leadership) in [(meta.id(), meta.leadership())].into_iter().chain(shards) {
             let no_leader = || BackupError::Unavailable(format!("{id} has no leader"));
@@ -174,7 +174,8 @@ impl<S: Store> Node<S> {
         let totals = gateway
             .groups
             .shards
-            .iter()
+            .replicas()
+            .into_iter()
             .map(|shard| shard.readiness.totals());
         let groups = BTreeMap::from_iter(groups.into_iter().flatten());
         Ok(Moment {
@@ -193,7 +194,8 @@ impl<S: Store> Node<S> {
         let groups = &self.inner.gateway.groups;
         let shards = groups
             .shards
-            .iter()
+            .replicas()
+            .into_iter()
             .map(|shard| shard.group.applied_index());
         shards
             .chain([groups.meta.group.applied_index()])

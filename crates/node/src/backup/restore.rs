@@ -31,7 +31,8 @@ use super::BackupError;
 use super::admission::{RestorePlan, not_empty};
 use crate::error::unexpected_outcome;
 use crate::node::Node;
-use crate::proposals::{OperationError, ShardHandle, unexpected};
+use crate::proposals::{OperationError, unexpected};
+use crate::shards::ShardHandle;
 
 /// Maximum number of access keys that the result of a restore lists.
 const LISTED_KEYS_MAX: usize = 1000;
@@ -132,10 +133,11 @@ impl<S: Store> Node<S> {
         contents: Bytes,
     ) -> Result<GroupProgress, BackupError> {
         // No queue has this ID, so the chunk is admitted like a send to an empty queue.
-        self.inner
-            .gateway
-            .disks
-            .admit(QueueId(u64::MAX), contents.len() as u64)?;
+        self.inner.gateway.disks.admit(
+            group.shard().unwrap_or(squorum_types::ShardId(0)),
+            QueueId(u64::MAX),
+            contents.len() as u64,
+        )?;
         let rows = chunk::decode(contents).map_err(|it| BackupError::Rejected(it.to_string()))?;
         match self.shard(group)? {
             Some(shard) => {
@@ -265,7 +267,7 @@ async fn step_shard(
             other => Err(unexpected(&other).into()),
         },
         Err(OperationError::Rejected(RejectionReason::Malformed)) => {
-            let reason = format!("{} rejected the backup's rows as invalid", shard.group.id());
+            let reason = format!("{} rejected the backup's rows as invalid", shard.group_id());
             Err(BackupError::Rejected(reason))
         }
         Err(error) => Err(error.into()),

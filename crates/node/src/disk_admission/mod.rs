@@ -17,14 +17,14 @@ use squorum_log::{Log, Space};
 use squorum_proto::cluster::SpaceReport;
 use squorum_store::Store;
 use squorum_types::service::ServiceError;
-use squorum_types::{NodeId, QueueId};
+use squorum_types::{NodeId, QueueId, ShardId};
 use tokio::time::Instant;
 
 use self::allowance::{Allowance, MemberDisk};
 use self::queue_sizes::queue_sizes;
 use self::standby::{Standby, usable_after_catch_up};
 use crate::disk_budget::{Budget, SpaceLevel};
-use crate::proposals::ShardHandle;
+use crate::shards::Shards;
 
 /// Time for which the result of a disk space check is cached.
 const CHECK_INTERVAL: Duration = Duration::from_millis(250);
@@ -39,7 +39,7 @@ const RATIONING_THRESHOLD_BYTES: u64 = 4 << 30;
 pub(crate) struct DiskAdmission<S> {
     store: S,
     log: Log,
-    shards: Arc<[ShardHandle]>,
+    shards: Shards,
     view: ClusterView,
     pub(crate) standby: Standby,
     // This lock is only held briefly, and never during I/O.
@@ -68,12 +68,7 @@ fn is_due(last: &mut Option<Instant>, interval: Duration) -> bool {
 }
 
 impl<S: Store> DiskAdmission<S> {
-    pub(crate) fn new(
-        store: S,
-        log: Log,
-        shards: Arc<[ShardHandle]>,
-        view: ClusterView,
-    ) -> DiskAdmission<S> {
+    pub(crate) fn new(store: S, log: Log, shards: Shards, view: ClusterView) -> DiskAdmission<S> {
         DiskAdmission {
             store,
             log,
@@ -85,7 +80,12 @@ impl<S: Store> DiskAdmission<S> {
     }
 
     /// Admits `bytes` of new messages for `queue`, or returns [`ServiceError::DiskFull`].
-    pub(crate) fn admit(&self, queue: QueueId, bytes: u64) -> Result<(), ServiceError> {
+    pub(crate) fn admit(
+        &self,
+        _shard: ShardId,
+        queue: QueueId,
+        bytes: u64,
+    ) -> Result<(), ServiceError> {
         // Only the first caller after the interval expires checks the disks. Concurrent callers use
         // the previous result.
         let should_check = is_due(&mut self.last.lock().checked_at, CHECK_INTERVAL);
@@ -97,11 +97,19 @@ impl<S: Store> DiskAdmission<S> {
         allowance.map_or(Ok(()), |allowance| allowance.admit(queue, bytes))
     }
 
+    pub(crate) fn has_room(&self, _shard: ShardId) -> bool {
+        true
+    }
+
+    pub(crate) fn has_room_for(&self, _shard: ShardId, _queue: QueueId) -> bool {
+        true
+    }
+
     /// If the disks are so full that every send is being rejected, returns the reason. Returns
     /// `None` if at least an empty queue would still accept a message.
     pub(crate) fn rejection_of_all_sends(&self) -> Option<String> {
         // Probe with a queue ID that is never assigned, so that it is treated as an empty queue.
-        match self.admit(QueueId(u64::MAX), 1) {
+        match self.admit(ShardId(0), QueueId(u64::MAX), 1) {
             Err(ServiceError::DiskFull { reason }) => Some(reason),
             _ => None,
         }

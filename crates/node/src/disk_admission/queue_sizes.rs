@@ -5,17 +5,18 @@ use std::collections::BTreeMap;
 
 use squorum_queue::messages_range;
 use squorum_store::Store;
-use squorum_types::{QueueId, ShardId};
+use squorum_types::QueueId;
 
-use crate::proposals::ShardHandle;
+use crate::shards::Shards;
 
 /// Maximum number of partitions to measure in each shard. The partitions with the most messages are
 /// chosen.
 const PARTITIONS_MAX: usize = 256;
 
-pub(crate) fn queue_sizes<S: Store>(store: &S, shards: &[ShardHandle]) -> BTreeMap<QueueId, u64> {
+pub(crate) fn queue_sizes<S: Store>(store: &S, shards: &Shards) -> BTreeMap<QueueId, u64> {
     let mut sizes = BTreeMap::new();
-    for (id, shard) in (0..).map(ShardId).zip(shards) {
+    for shard in shards.replicas() {
+        let id = shard.id;
         let partitions = shard.readiness.largest(PARTITIONS_MAX);
         let ranges = partitions.iter();
         let ranges: Vec<_> = ranges

@@ -160,7 +160,7 @@ fn carry_onsets(queue: QueueId, problems: &mut [Diagnosis], known: &Onsets, next
 
 fn expiries<S: Store>(gateway: &Gateway<S>, now: Timestamp) -> BTreeMap<QueueId, Expiry> {
     let mut all = BTreeMap::<QueueId, Expiry>::new();
-    for shard in gateway.groups.shards.iter() {
+    for shard in gateway.groups.shards.replicas() {
         for (queue, expiry) in shard.incidents.expiries(now) {
             all.entry(queue)
                 .and_modify(|sum| sum.add(expiry))

@@ -46,7 +46,7 @@ impl Inspections {
         gateway: &Gateway<S>,
         messages: &BTreeMap<QueueId, QueueMessages>,
     ) -> Result<(), ServiceError> {
-        let shards = gateway.groups.shards.iter();
+        let shards = gateway.groups.shards.replicas().into_iter();
         let suspects = Suspects::from_iter(shards.flat_map(|shard| shard.incidents.suspects()));
         let slow = messages.iter().filter(|(queue, messages)| {
             let was_received = messages.in_flight > 0
@@ -85,7 +85,10 @@ impl<S: Store> Gateway<S> {
         let mut partitions = BTreeSet::from_iter(with_suspects.map(|(id, _)| *id));
         let info = self.groups.meta.live_queue(queue)?;
         for partition in info.iter().flat_map(|info| routing::partitions(info)) {
-            let status = self.shard_of(partition)?.readiness.status(partition);
+            let replica = self.find_shard(partition)?.replica();
+            let status = replica
+                .map(|it| it.readiness.status(partition))
+                .unwrap_or_default();
             if status.visible + status.in_flight > 0 {
                 partitions.insert(partition);
             }
@@ -114,16 +117,14 @@ impl<S: Store> Gateway<S> {
         partition: PartitionId,
         suspects: &[u64],
     ) -> Result<Vec<StuckMessage>, ServiceError> {
-        let (view, shard) = (
-            self.groups.store.snapshot(),
-            partition.shard(self.cluster.shard_count),
-        );
+        let Some(replica) = self.find_shard(partition)?.replica() else {
+            return Ok(Vec::new());
+        };
+        let (view, shard) = (self.groups.store.snapshot(), replica.id);
         let found = inspect(&view, shard, partition, suspects).map_err(failed_read)?;
-        self.shard_of(partition)?
-            .incidents
-            .clear_suspects(partition, |seq| {
-                suspects.contains(&seq) && !found.iter().any(|message| message.seq == seq)
-            });
+        replica.incidents.clear_suspects(partition, |seq| {
+            suspects.contains(&seq) && !found.iter().any(|message| message.seq == seq)
+        });
         let identified = found.into_iter().map(|delivery| {
             let stored = read_message(&view, shard, partition, delivery.lane, delivery.seq);
             let id = stored.map_err(failed_read)?.as_ref().and_then(id_and_group);

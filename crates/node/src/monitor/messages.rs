@@ -8,9 +8,9 @@ use squorum_types::service::QueueInfo;
 use squorum_types::{QueueId, Timestamp};
 
 use crate::operations::Gateway;
-use crate::proposals::ShardHandle;
 use crate::replicas::ReadinessTotals;
 use crate::routing;
+use crate::shards::Replica;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct QueueMessages {
@@ -40,7 +40,11 @@ impl<S: Store> Gateway<S> {
     pub fn messages_of(&self, queue: &QueueInfo) -> QueueMessages {
         let mut messages = QueueMessages::default();
         for partition in routing::partitions(queue) {
-            if let Ok(shard) = self.shard_of(partition) {
+            if let Some(shard) = self
+                .shard_of(queue, partition)
+                .ok()
+                .and_then(|it| it.replica())
+            {
                 let mut totals = ReadinessTotals::default();
                 totals.add(&shard.readiness.status(partition));
                 messages.add(&totals, shard.log_clock.now());
@@ -53,10 +57,16 @@ impl<S: Store> Gateway<S> {
     /// `true`.
     pub(crate) fn queue_messages(
         &self,
-        include: impl Fn(&ShardHandle) -> bool,
+        include: impl Fn(&Replica) -> bool,
     ) -> BTreeMap<QueueId, QueueMessages> {
         let mut queues: BTreeMap<QueueId, QueueMessages> = BTreeMap::new();
-        for shard in self.groups.shards.iter().filter(|shard| include(shard)) {
+        for shard in self
+            .groups
+            .shards
+            .replicas()
+            .into_iter()
+            .filter(|shard| include(shard))
+        {
             let now = shard.log_clock.now();
             for (queue, totals) in shard.readiness.queues() {
                 queues.entry(queue).or_default().add(&totals, now);

@@ -11,7 +11,7 @@ use super::observation::{
 };
 use crate::disk_budget::Budget;
 use crate::node::{Inner, Node};
-use crate::proposals::ShardHandle;
+use crate::shards::{Replica, Shards};
 
 impl<S: Store> Node<S> {
     /// Returns a snapshot of this node's metrics.
@@ -24,7 +24,8 @@ impl<S: Store> Node<S> {
         let shards = gateway
             .groups
             .shards
-            .iter()
+            .replicas()
+            .into_iter()
             .map(|shard| inner.group(&shard.group));
         Observation {
             node: inner.members.node_id(),
@@ -103,8 +104,8 @@ impl<S: Store> Inner<S> {
     }
 }
 
-fn message_totals(shards: &[ShardHandle]) -> MessageTotals {
-    let led = shards.iter().filter(|shard| leads(shard));
+fn message_totals(shards: &Shards) -> MessageTotals {
+    let led = shards.replicas().into_iter().filter(|shard| leads(shard));
     let mut totals = MessageTotals::default();
     for shard in led {
         let readiness = shard.readiness.totals();
@@ -122,7 +123,7 @@ fn message_totals(shards: &[ShardHandle]) -> MessageTotals {
     totals
 }
 
-pub(super) fn leads(shard: &ShardHandle) -> bool {
+pub(super) fn leads(shard: &Replica) -> bool {
     shard.group.leadership().leader == Some(shard.group.node())
 }
 

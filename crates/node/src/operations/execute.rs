@@ -13,7 +13,8 @@ use squorum_types::{PartitionId, restore_of_version};
 
 use crate::error::{internal, unavailable};
 use crate::operations::Gateway;
-use crate::proposals::{CommandResult, OperationError, RequestOptions, ShardHandle, unexpected};
+use crate::proposals::{CommandResult, OperationError, RequestOptions, unexpected};
+use crate::shards::ShardHandle;
 
 /// Maximum number of times to try an operation. A temporary rejection normally clears within a few
 /// attempts.
@@ -35,8 +36,11 @@ impl<S: Store> Gateway<S> {
         terms: RequestOptions,
         build: impl Fn(&QueueInfo) -> Operation + Send + Sync,
     ) -> Result<(CommandResult, Arc<QueueInfo>), OperationError> {
-        let session = &self.shard_of(partition)?.session;
         let mut queue = Arc::clone(queue);
+        if partition.index >= queue.partition_count {
+            queue = Box::pin(self.load_new_partitions(queue)).await?;
+        }
+        let session = &self.shard_of(&queue, partition)?.session;
         for _ in 0..ATTEMPTS_MAX {
             let rejection = match session.propose_with(build(&queue), terms.clone()).await {
                 Err(OperationError::Rejected(rejection)) => rejection,
@@ -82,12 +86,50 @@ impl<S: Store> Gateway<S> {
         }
     }
 
-    pub(crate) fn shard_of(&self, partition: PartitionId) -> Result<&ShardHandle, ServiceError> {
-        let shard = partition.shard(self.cluster.shard_count);
-        self.groups
-            .shards
-            .get(usize::from(shard.0))
-            .ok_or_else(|| internal("the partition maps to a shard that does not exist"))
+    /// Loads the current list of a queue's partitions. A receipt handle from another node can refer
+    /// to a partition that this node has not learned of yet.
+    async fn load_new_partitions(
+        &self,
+        queue: Arc<QueueInfo>,
+    ) -> Result<Arc<QueueInfo>, ServiceError> {
+        self.groups.meta.confirm().await?;
+        let found = self.groups.meta.queue(queue.id)?;
+        let is_same = |it: &Arc<QueueInfo>| {
+            restore_of_version(it.version) == restore_of_version(queue.version)
+        };
+        Ok(found.filter(is_same).unwrap_or_else(|| Arc::clone(&queue)))
+    }
+
+    /// Returns the shard that stores a partition of `queue`.
+    pub(crate) fn shard_of(
+        &self,
+        queue: &QueueInfo,
+        partition: PartitionId,
+    ) -> Result<&ShardHandle, ServiceError> {
+        let count = self.cluster.shard_count;
+        // A handle from before a restore can name a partition that the queue does not have. Any of
+        // the queue's shards will report that the message is gone.
+        let found = queue
+            .partition(partition.index, count)
+            .or_else(|| queue.partition(0, count));
+        let found = found.ok_or_else(|| internal("the queue has no partitions"))?;
+        self.groups.shards.require(found.shard)
+    }
+
+    /// Like [`shard_of`](Self::shard_of), but looks up the queue in the local metadata. Fails if
+    /// this node has not learned of the partition yet.
+    pub(crate) fn find_shard(&self, partition: PartitionId) -> Result<&ShardHandle, ServiceError> {
+        let count = self.cluster.shard_count;
+        if self.cluster.membership.get().placement.is_none() {
+            return self.groups.shards.require(partition.shard(count));
+        }
+        let queue = self.groups.meta.queue(partition.queue)?;
+        let queue = queue.ok_or(ServiceError::QueueDoesNotExist)?;
+        let found = queue.partition(partition.index, count);
+        let found = found.ok_or(unavailable(
+            "this node has not learned of the partition yet",
+        ))?;
+        self.groups.shards.require(found.shard)
     }
 }
 

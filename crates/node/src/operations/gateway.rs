@@ -19,9 +19,10 @@ use crate::disk_admission::DiskAdmission;
 use crate::encryption::Encryptor;
 use crate::metrics::NodeMetrics;
 use crate::monitor::Monitor;
-use crate::proposals::{LeaderClient, MetaHandle, ShardHandle, WorkDriver};
+use crate::proposals::{LeaderClient, MetaHandle, WorkDriver};
 use crate::quotas::AccountQuotas;
 use crate::records::RecordStore;
+use crate::shards::Shards;
 use crate::traffic::Traffic;
 
 /// Executes the requests of the clients that are connected to this node.
@@ -61,7 +62,7 @@ pub(crate) struct ClusterContext {
 /// This node's replicas of the Raft groups, and the state store that they share.
 pub(crate) struct LocalGroups<S> {
     pub(crate) meta: MetaHandle<S>,
-    pub(crate) shards: Arc<[ShardHandle]>,
+    pub(crate) shards: Shards,
     /// Propagates changes to a queue from the metadata group to the shards.
     pub(crate) work: WorkDriver<S>,
     pub(crate) store: S,

@@ -82,13 +82,13 @@ impl<S: Store> Gateway<S> {
         request: ListGroupsRequest,
     ) -> Result<GroupList, ServiceError> {
         let deadline = Instant::now() + PROPOSAL_TIMEOUT;
-        let level = *self.shard_of(partition)?.feature_level.borrow();
-        if !Feature::MessageActions.is_enabled_at(level) {
+        let shard = self.find_shard(partition)?;
+        if !shard.has_feature(Feature::MessageActions) {
             // The leader may run a version that cannot list groups, so use the local replica.
             let permit = timeout_at(deadline, self.limits.peeks.acquire()).await;
             let _permit = permit.map_err(|_| unavailable(TOO_MANY_PEEKS))?;
             let read = move |store: &S, shard| read(store, shard, partition, &request);
-            let list = self.inspect_replica(partition, read).await;
+            let list = self.inspect_replica(shard.id, partition, read).await;
             return list.ok_or_else(|| internal("could not read the message groups"));
         }
         let local = || self.list_groups_locally(partition, request.clone(), deadline);

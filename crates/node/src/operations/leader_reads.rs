@@ -3,8 +3,10 @@
 //! These reads do not go through the log. The only command that they may propose is a tick, which
 //! processes expired timers.
 
+use std::sync::Arc;
 use std::time::Duration;
 
+use squorum_consensus::Leadership;
 use squorum_proto::queue::Tick;
 use squorum_proto::queue::command::Operation;
 use squorum_store::{Store, StoreError};
@@ -14,10 +16,14 @@ use tokio::time::{Instant, timeout_at};
 
 use crate::error::unavailable;
 use crate::operations::Gateway;
-use crate::proposals::{ShardHandle, SubmitError};
+use crate::proposals::SubmitError;
+use crate::shards::{Replica, ShardHandle};
 
 /// Delay between attempts to reach the leader of a partition.
 const RETRY_PAUSE: Duration = Duration::from_millis(20);
+
+/// How long after its deadline an RPC is abandoned. The RPC normally times out by itself first.
+const LEADER_GRACE: Duration = Duration::from_secs(1);
 
 /// The error message returned when the limit on concurrent peeks has been reached.
 pub(super) const TOO_MANY_PEEKS: &str = "too many peek requests are in progress; try again later";
@@ -33,25 +39,39 @@ impl<S: Store> Gateway<S> {
         deadline: Instant,
         read: impl FnOnce(&S, ShardId) -> Result<T, StoreError> + Send + 'static,
     ) -> Result<Option<T>, Option<NodeId>> {
-        let shard = self.shard_of(partition).map_err(|_| None)?;
+        let (shard, replica) = self.replica_of(partition)?;
         // Acquire the permit first, so that a waiting request does not hold any resources.
         let Ok(permit) = timeout_at(deadline, self.limits.peeks.acquire()).await else {
             return Ok(None);
         };
         let _permit = permit.map_err(|_| None)?;
-        self.process_due_timers(shard, partition).await?;
-        let found = self.inspect_replica(partition, read).await.ok_or(None)?;
-        check_leader(shard).map(|()| Some(found))
+        self.process_due_timers(shard, &replica, partition).await?;
+        let found = self
+            .inspect_replica(shard.id, partition, read)
+            .await
+            .ok_or(None)?;
+        check_leader(&replica).map(|()| Some(found))
+    }
+
+    /// Returns the shard of a partition and its local replica. If there is no replica, the error
+    /// contains the current leader, if known.
+    pub(super) fn replica_of(
+        &self,
+        partition: PartitionId,
+    ) -> Result<(&ShardHandle, Arc<Replica>), Option<NodeId>> {
+        let shard = self.find_shard(partition).map_err(|_| None)?;
+        let replica = shard.replica().ok_or_else(|| shard.leadership().leader)?;
+        Ok((shard, replica))
     }
 
     /// Runs `read` on the local replica of a partition. Returns `None` if the read fails.
     pub(super) async fn inspect_replica<T: Send + 'static>(
         &self,
+        shard: ShardId,
         partition: PartitionId,
         read: impl FnOnce(&S, ShardId) -> Result<T, StoreError> + Send + 'static,
     ) -> Option<T> {
         let store = self.groups.store.clone();
-        let shard = partition.shard(self.cluster.shard_count);
         // Use a blocking thread, because a large disk read on a runtime thread would delay
         // heartbeats.
         let found = tokio::task::spawn_blocking(move || read(&store, shard)).await;
@@ -64,8 +84,8 @@ impl<S: Store> Gateway<S> {
 
     /// Runs a query on the leader of the partition's shard, retrying until `deadline`.
     ///
-    /// `local` is tried first. If it reports that another node is the leader, `remote` is called
-    /// with that node's ID.
+    /// `local` is tried first. If it fails and another node is the leader, `remote` is called with
+    /// that node's ID.
     pub(super) async fn query_leader<T, Local, Remote>(
         &self,
         partition: PartitionId,
@@ -77,24 +97,30 @@ impl<S: Store> Gateway<S> {
         Local: Future<Output = Result<T, Option<NodeId>>>,
         Remote: Future<Output = Result<T, SubmitError>>,
     {
-        let shard = self.shard_of(partition)?;
         loop {
-            let leader = match local().await {
-                Ok(response) => return Ok(response),
-                Err(leader) => leader,
-            };
-            if let Some(leader) = leader.filter(|leader| *leader != shard.group.node()) {
+            if let Ok(response) = local().await {
+                return Ok(response);
+            }
+            // Look up the shard every time, so that we notice if the queue has been deleted.
+            let shard = self.find_shard(partition)?;
+            let Leadership { leader, term, .. } = shard.leadership();
+            if let Some(leader) = leader.filter(|leader| *leader != shard.node()) {
                 let response = tokio::select! {
                     response = remote(leader) => response,
+                    () = shard.check_until(deadline + LEADER_GRACE, |now| now.term > term) => {
+                        Err(SubmitError::OutcomeUnknown)
+                    }
                     () = self.cluster.view.cut_off() => Err(SubmitError::OutcomeUnknown),
                 };
                 if let Ok(response) = response {
                     return Ok(response);
                 }
             }
-            if self.cluster.view.is_cut_off() || Instant::now() >= deadline {
+            if self.cluster.view.is_cut_off() || !shard.is_available() || Instant::now() >= deadline
+            {
                 return Err(unavailable("could not reach the leader of the shard"));
             }
+            shard.search_leader();
             tokio::time::sleep(RETRY_PAUSE).await;
         }
     }
@@ -107,17 +133,18 @@ impl<S: Store> Gateway<S> {
     pub(super) async fn process_due_timers(
         &self,
         shard: &ShardHandle,
+        replica: &Replica,
         partition: PartitionId,
     ) -> Result<(), Option<NodeId>> {
-        check_leader(shard)?;
-        let due = shard.readiness.status(partition).next_due;
-        if due.is_some_and(|due| due <= shard.log_clock.now()) {
+        check_leader(replica)?;
+        let due = replica.readiness.status(partition).next_due;
+        if due.is_some_and(|due| due <= replica.log_clock.now()) {
             let tick = Tick {
                 partitions: vec![partition.into()],
             };
             let ticked = shard.session.propose(Operation::Tick(tick)).await;
             ticked.map_err(|_| None)?;
-            check_leader(shard)?;
+            check_leader(replica)?;
         }
         Ok(())
     }
@@ -125,10 +152,10 @@ impl<S: Store> Gateway<S> {
 
 /// Checks that this node is the shard's leader and may serve reads from its local state. The error
 /// contains the current leader, if known.
-pub(super) fn check_leader(shard: &ShardHandle) -> Result<(), Option<NodeId>> {
-    if shard.group.can_serve_locally() {
+pub(super) fn check_leader(replica: &Replica) -> Result<(), Option<NodeId>> {
+    if replica.group.can_serve_locally() {
         Ok(())
     } else {
-        Err(shard.group.leadership().leader)
+        Err(replica.group.leadership().leader)
     }
 }

@@ -3,6 +3,7 @@
 use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
 
+use futures::stream::BoxStream;
 use prost::Message;
 use squorum_proto::gateway::gateway_server::Gateway as GatewayRpc;
 use squorum_proto::gateway::{
@@ -12,12 +13,12 @@ use squorum_proto::gateway::{
     SubmitRequest, SubmitResponse, confirm_meta_response, count_response, list_groups_response,
     peek_response, propose_meta_response, read_sources_response,
 };
-use squorum_proto::{gateway as proto, meta, queue};
+use squorum_proto::{decode_shard, gateway as proto, meta, queue};
 use squorum_queue::SELECTED_MESSAGES_MAX;
 use squorum_store::Store;
 use squorum_types::PartitionId;
 use tokio::time::Instant;
-use tonic::{Request, Response, Status};
+use tonic::{Request, Response, Status, Streaming};
 
 use super::denials;
 use super::leader_reads::TOO_MANY_PEEKS;
@@ -25,6 +26,7 @@ use super::{Gateway, WeakGateway};
 use crate::proposals::leader::convert::{self, not_leader_message};
 use crate::proposals::leader::peek;
 use crate::proposals::{MetaHandle, SubmitError};
+use crate::shards::{Replica, report_leader, serve_board};
 
 /// Timeout for RPCs that do not specify their own deadline.
 const TIMEOUT: Duration = Duration::from_secs(2);
@@ -48,6 +50,12 @@ impl<S: Store> LeaderService<S> {
         let gateway = self.started.get();
         gateway.ok_or_else(|| Status::unavailable("the node is still starting"))
     }
+
+    fn replica(&self, shard: u32) -> Result<Arc<Replica>, Status> {
+        let shard = decode_shard(shard).map_err(|_| malformed("shard"))?;
+        let replica = self.gateway()?.groups.shards.replica(shard);
+        replica.ok_or_else(|| Status::unavailable("the node has no replica of the shard"))
+    }
 }
 
 #[tonic::async_trait]
@@ -62,16 +70,36 @@ impl<S: Store> GatewayRpc for LeaderService<S> {
         if batch.after_transfers {
             gateway.transferred(shard).await;
         }
-        let shard = gateway.groups.shards.get(usize::from(shard.0));
-        let shard = shard.ok_or(malformed("shard"))?;
-        let leadership = shard.group.leadership();
-        let outcomes = if leadership.leader == Some(shard.group.node()) {
-            shard.proposer.submit(batch).await
-        } else {
-            let leader = leadership.leader;
-            Err(SubmitError::NotLeader { leader })
+        let outcomes = match gateway.groups.shards.replica(shard) {
+            Some(replica) if replica.is_leader() => replica.proposer.submit(batch).await,
+            replica => {
+                let leader = replica.and_then(|it| it.group.leadership().leader);
+                Err(SubmitError::NotLeader { leader })
+            }
         };
         Ok(Response::new(convert::submit_response(outcomes)))
+    }
+
+    async fn find_leader(
+        &self,
+        request: Request<proto::FindLeaderRequest>,
+    ) -> Result<Response<proto::ShardLeader>, Status> {
+        let request = request.into_inner();
+        let replica = self.replica(request.shard)?;
+        Ok(Response::new(report_leader(&replica, request).await))
+    }
+
+    type WatchBoardStream = BoxStream<'static, Result<proto::BoardUpdate, Status>>;
+
+    async fn watch_board(
+        &self,
+        request: Request<Streaming<proto::BoardRequest>>,
+    ) -> Result<Response<Self::WatchBoardStream>, Status> {
+        let mut requests = request.into_inner();
+        let first = tokio::time::timeout(TIMEOUT, requests.message()).await;
+        let first = first.unwrap_or(Ok(None))?.ok_or(malformed("stream"))?;
+        let replica = self.replica(first.shard)?;
+        Ok(Response::new(serve_board(replica, first, requests)))
     }
 
     async fn count(

@@ -1,12 +1,12 @@
 //! Reports which shards and leaders serve a queue. This is used by operators and tests.
 
+use futures::future::join_all;
 use squorum_meta::QueueKey;
 use squorum_store::Store;
 use squorum_types::service::ServiceError;
-use squorum_types::{AccountId, NodeId, QueueName, Region, ShardId};
+use squorum_types::{AccountId, NodeId, Partition, QueueName, Region, ShardId};
 
 use crate::operations::Gateway;
-use crate::routing;
 
 /// The location of one partition of a queue.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -31,19 +31,23 @@ impl<S: Store> Gateway<S> {
             name,
         };
         let queue = self.groups.meta.find(&key).await?;
-        let places = routing::partitions(&queue).map(|partition| {
-            let shard = partition.shard(self.cluster.shard_count);
-            let handle = self.groups.shards.get(usize::from(shard.0));
-            PartitionPlacement {
-                partition: partition.index,
-                shard,
-                leader: handle
-                    .and_then(|handle| handle.group.leadership().leader)
-                    // Ignore a leader that we cannot reach. A replica that is cut off from the
-                    // cluster keeps reporting the last leader that it saw.
-                    .filter(|leader| self.cluster.view.is_alive(*leader)),
-            }
-        });
-        Ok(places.collect())
+        let places =
+            queue
+                .partitions(self.cluster.shard_count)
+                .map(async |Partition { id, shard }| {
+                    let leader = match self.groups.shards.get(shard) {
+                        Some(handle) => handle.find_leader().await,
+                        None => None,
+                    };
+                    PartitionPlacement {
+                        partition: id.index,
+                        shard,
+                        leader: leader
+                            // Ignore a leader that we cannot reach. A replica that is cut off from the
+                            // cluster keeps reporting the last leader that it saw.
+                            .filter(|leader| self.cluster.view.is_alive(*leader)),
+                    }
+                });
+        Ok(join_all(places).await)
     }
 }

@@ -28,6 +28,7 @@ mod partition_order;
 mod peek;
 mod permissions;
 mod publish;
+mod publish_routes;
 mod push;
 mod queue_service;
 mod queues;

@@ -8,8 +8,8 @@ use squorum_types::PartitionId;
 use squorum_types::service::QueueInfo;
 
 use crate::operations::Gateway;
-use crate::proposals::ShardHandle;
 use crate::routing;
+use crate::shards::ShardHandle;
 
 /// Polls normally try the partitions that this node leads first. Once every `FAIR_POLL_INTERVAL`
 /// polls, we ignore that preference. Otherwise a partition could starve if no consumers were
@@ -61,37 +61,56 @@ fn sort_key(availability: Availability, distance: Distance, fair: bool) -> impl 
 }
 
 fn distance(shard: &ShardHandle) -> Distance {
-    let leadership = shard.group.leadership();
-    match leadership.leader {
-        Some(leader) if leader == shard.group.node() && leadership.ready_to_serve => {
-            Distance::Local
-        }
-        Some(_) => Distance::Remote,
-        None => Distance::Leaderless,
+    if !shard.has_leader() {
+        return Distance::Leaderless;
+    }
+    match shard.leadership().ready_to_serve {
+        true => Distance::Local,
+        false => Distance::Remote,
     }
 }
 
 impl<S: Store> Gateway<S> {
     /// Chooses the partition of a standard queue that will store a request's messages.
     ///
-    /// All gateways prefer the first partition, so that their sends are batched into large log
-    /// entries. If a gateway already has many sends pending for one partition, it tries the next.
-    /// If all partitions are busy, it takes turns among the nearest ones, preferring those that
-    /// this node leads.
+    /// Sends are spread over the queue's active partitions. Most queues have only one, so that the
+    /// sends of all gateways are batched into large log entries. If a partition has no leader or no
+    /// disk space, or the gateway already has many sends pending for it, the next one is tried. If
+    /// all partitions are busy, the gateway takes turns among the nearest ones.
     pub(super) fn partition_for_send(&self, queue: &QueueInfo) -> PartitionId {
-        let has_capacity = |partition: &PartitionId| {
-            self.shard_of(*partition).is_ok_and(|shard| {
-                distance(shard) < Distance::Leaderless && shard.sends.has_capacity()
-            })
+        let has_room = |partition: &PartitionId| {
+            let shard = self.shard_of(queue, *partition);
+            shard.is_ok_and(|shard| self.disks.has_room_for(shard.id, queue.id))
         };
-        if let Some(partition) = routing::partitions(queue).find(has_capacity) {
+        let has_capacity = |partition: &PartitionId| {
+            let shard = self.shard_of(queue, *partition);
+            shard.is_ok_and(|shard| shard.has_leader() && shard.sends.has_capacity())
+        };
+        let next_turn = || self.dispatch.rotation.fetch_add(1, Ordering::Relaxed);
+        let active = usize::from(queue.active_partitions());
+        let first = match active {
+            1 => 0,
+            // Hash the counter, because a regular pattern of requests could otherwise keep choosing
+            // the same partition.
+            _ => (next_turn().wrapping_mul(0x9E37_79B9_7F4A_7C15) >> 32) as usize % active,
+        };
+        let all = routing::partitions(queue);
+        let from_first = all.clone().take(active).skip(first);
+        let mut preferred = from_first
+            .chain(all.clone().take(first))
+            .chain(all.skip(active));
+        if let Some(partition) = preferred.find(|it| has_capacity(it) && has_room(it)) {
             return partition;
         }
-        let partitions = self.rotated(
-            queue,
-            self.dispatch.rotation.fetch_add(1, Ordering::Relaxed),
-        );
-        let nearest = partitions.min_by_key(|partition| self.distance(*partition));
+        let partitions = self.rotated(queue, next_turn());
+        let nearest = partitions.min_by_key(|partition| {
+            let distance = self.distance(queue, *partition);
+            (
+                distance == Distance::Leaderless,
+                !has_room(partition),
+                distance,
+            )
+        });
         nearest.expect("a queue has at least one partition")
     }
 
@@ -105,16 +124,29 @@ impl<S: Store> Gateway<S> {
         let mut partitions: Vec<_> = self.rotated(queue, rotation / FAIR_POLL_INTERVAL).collect();
         let fair = rotation.is_multiple_of(FAIR_POLL_INTERVAL);
         partitions.sort_by_cached_key(|partition| {
-            let shard = self.shard_of(*partition);
-            let status = shard.map(|shard| shard.readiness.status(*partition));
+            let shard = self.shard_of(queue, *partition);
+            let status = shard.map(|shard| shard.status(*partition));
             let availability = Availability::from_status(&status.unwrap_or_default());
-            sort_key(availability, self.distance(*partition), fair)
+            sort_key(availability, self.distance(queue, *partition), fair)
         });
         partitions
     }
 
-    fn distance(&self, partition: PartitionId) -> Distance {
-        self.shard_of(partition)
+    /// Returns the partitions whose shards have a majority, or all partitions if none has. The
+    /// other partitions of a queue keep working while some of its shards are unavailable.
+    pub(super) fn available_partitions(&self, queue: &QueueInfo) -> Vec<PartitionId> {
+        let is_available = |partition: &PartitionId| {
+            (self.shard_of(queue, *partition)).is_ok_and(|shard| shard.is_available())
+        };
+        let available = Vec::from_iter(routing::partitions(queue).filter(is_available));
+        match available.is_empty() {
+            true => routing::partitions(queue).collect(),
+            false => available,
+        }
+    }
+
+    fn distance(&self, queue: &QueueInfo, partition: PartitionId) -> Distance {
+        self.shard_of(queue, partition)
             .map_or(Distance::Leaderless, distance)
     }
 

@@ -14,7 +14,7 @@ use squorum_proto::queue::outcome::Kind;
 use squorum_store::Store;
 use squorum_topics::{Publication, Publish, Recipient, notification};
 use squorum_types::service::{SentMessage, ServiceError};
-use squorum_types::{Feature, PartitionId, tenant_of};
+use squorum_types::{Feature, Partition, ShardId, tenant_of};
 use tokio::time::timeout;
 
 use super::send::reported_id;
@@ -37,12 +37,8 @@ impl<S: Store> Gateway<S> {
         &self,
         publish: &Publish,
     ) -> Result<Vec<SentMessage>, ServiceError> {
-        if self
-            .groups
-            .shards
-            .iter()
-            .any(|shard| !Feature::Topics.is_enabled_at(*shard.feature_level.borrow()))
-        {
+        let mut shards = self.groups.shards.iter();
+        if shards.any(|shard| !shard.has_feature(Feature::Topics) && shard.is_open()) {
             return Err(unavailable(
                 "topics are not available until every shard has finished upgrading",
             ));
@@ -69,7 +65,7 @@ impl<S: Store> Gateway<S> {
             admission: Some(self.admit_to_memory(command.publications.len(), bytes)?),
             fresh: None,
         };
-        let topic_shard = &self.groups.shards[topic_shard];
+        let topic_shard = self.groups.shards.require(topic_shard)?;
         let applied = topic_shard
             .publish_session
             .propose_with(Operation::Publish(command), terms)
@@ -80,12 +76,14 @@ impl<S: Store> Gateway<S> {
         // Applications often read from a subscribed queue right after publishing, so wait for the
         // message to reach those queues. Skip the wait if this node is in standby. It does not
         // apply shard entries in that state, so it would never see the message arrive.
-        if !self.disks.standby.is_on() {
-            let _ = timeout(
-                ARRIVAL_TIMEOUT,
-                topic_shard.arrivals.wait_for(&published.transfers),
-            )
-            .await;
+        if !self.disks.standby.is_on() && !published.transfers.is_empty() {
+            match topic_shard.current_replica() {
+                Some(replica) => {
+                    let arrived = replica.arrivals.wait_for(&published.transfers);
+                    let _ = timeout(ARRIVAL_TIMEOUT, arrived).await;
+                }
+                None => self.await_transfers(topic_shard).await,
+            }
         }
         let sent = publish.publications.iter().zip(&published.messages);
         let sent = sent.map(|(publication, sent)| {
@@ -97,41 +95,12 @@ impl<S: Store> Gateway<S> {
         sent.collect()
     }
 
-    /// Returns the index of the shard to which the publish command is proposed.
-    ///
-    /// A FIFO topic always uses the same shard, which stores its deduplication state. A standard
-    /// topic has no state, so it uses the shard that hosts the most partitions of its subscribed
-    /// queues.
-    fn topic_shard(&self, publish: &Publish) -> usize {
-        let Publish {
-            topic_id,
-            publications,
-            ..
-        } = publish;
-        if publications
-            .iter()
-            .any(|it| it.deduplication_hash.is_some())
-        {
-            // This mapping is part of the on-disk format and must not change.
-            return (topic_id % self.groups.shards.len() as u128) as usize;
-        }
-        let mut recipients = vec![0; self.groups.shards.len()];
-        for recipient in publications.iter().flat_map(|it| &it.recipients) {
-            for partition in routing::partitions(&recipient.queue) {
-                recipients[usize::from(partition.shard(self.cluster.shard_count).0)] += 1;
-            }
-        }
-        (0..self.groups.shards.len())
-            .max_by_key(|shard| recipients[*shard])
-            .unwrap_or_default()
-    }
-
     /// Groups the subscribed queues by encryption key and builds one fan-out batch for each key.
     /// This way, each queue's copy is encrypted just as if it had been sent to that queue directly.
     async fn fan_out_batches(
         &self,
         publication: &Publication,
-        topic_shard: usize,
+        topic_shard: ShardId,
         reservations: &mut Vec<Reservation>,
     ) -> Result<Vec<proto::FanOutBatch>, ServiceError> {
         let envelope = notification::stored_envelope(publication);
@@ -140,9 +109,10 @@ impl<S: Store> Gateway<S> {
         for recipient in &publication.recipients {
             let account = &recipient.queue.account;
             reservations.extend(self.quotas.reserve(&self.groups.store, account, bytes)?);
-            self.admit_to_disks(recipient.queue.id, bytes)?;
+            let partition = self.partition_for_copy(&recipient.queue, publication, topic_shard)?;
+            self.admit_to_disks(partition.shard, recipient.queue.id, bytes)?;
             let key = self.encryptor.message_key(&recipient.queue).await?;
-            let recipient = self.address_copy(publication, recipient, topic_shard)?;
+            let recipient = self.address_copy(publication, recipient, partition)?;
             let identity = |key: &Option<_>| key.as_ref().map(Arc::as_ptr);
             match by_key
                 .iter_mut()
@@ -176,7 +146,7 @@ impl<S: Store> Gateway<S> {
         &self,
         publication: &Publication,
         recipient: &Recipient,
-        topic_shard: usize,
+        partition: Partition,
     ) -> Result<proto::Recipient, ServiceError> {
         let Publication {
             id,
@@ -184,33 +154,14 @@ impl<S: Store> Gateway<S> {
             deduplication_id,
             ..
         } = publication;
-        let (queue, shard_count) = (&recipient.queue, self.cluster.shard_count);
-        let partition = if queue.attributes.is_fifo() {
-            PartitionId::for_message_group(queue.id, queue.partition_count, group_id)
-        } else {
-            // The body is transferred once to each target shard, so we try to choose partitions on
-            // the same few shards for all subscribed queues. A queue with n partitions occupies n
-            // consecutive shards. Of those, we prefer the shard whose distance from the topic's
-            // shard is a multiple of n, so that different queues tend to make the same choice.
-            let offset = |partition: &PartitionId| {
-                let shard = usize::from(partition.shard(shard_count).0);
-                let distance =
-                    (shard + self.groups.shards.len() - topic_shard) % self.groups.shards.len();
-                (
-                    distance % usize::from(queue.partition_count.max(1)),
-                    distance,
-                )
-            };
-            let chosen = routing::partitions(queue).min_by_key(offset);
-            chosen.expect("a queue has at least one partition")
-        };
+        let queue = &recipient.queue;
         let key = self
             .cluster_keys
             .deduplication_key(queue.deduplication_key)?;
         let hash = routing::deduplication_hash(queue, key.as_deref(), group_id, deduplication_id);
         Ok(proto::Recipient {
-            partition: Some(partition.into()),
-            shard: partition.shard(shard_count).0.into(),
+            partition: Some(partition.id.into()),
+            shard: partition.shard.0.into(),
             subscription: Bytes::copy_from_slice(&recipient.subscription.0),
             is_raw: recipient.is_raw,
             id: Bytes::copy_from_slice(&recipient.subscription.message_id_for(*id).0),

@@ -27,7 +27,6 @@ use tokio::time::Instant;
 use crate::error::unexpected_outcome;
 use crate::operations::Gateway;
 use crate::proposals::PROPOSAL_TIMEOUT;
-use crate::routing;
 
 /// When a dead-letter queue changes, at most this many of its source queues are reconfigured
 /// concurrently.
@@ -244,7 +243,8 @@ impl<S: Store> Gateway<S> {
         let current = self.groups.meta.queue(queue.id)?;
         let queue = current.ok_or(ServiceError::QueueDoesNotExist)?;
         let deadline = Instant::now() + PROPOSAL_TIMEOUT;
-        let counts = routing::partitions(&queue).map(|partition| self.count(partition, deadline));
+        let partitions = self.available_partitions(&queue).into_iter();
+        let counts = partitions.map(|partition| self.count(partition, deadline));
         let mut counters = QueueCounters::default();
         for counts in try_join_all(counts).await? {
             counters.visible += counts.visible;
@@ -276,9 +276,9 @@ impl<S: Store> Gateway<S> {
         &self,
         partition: PartitionId,
     ) -> Result<Counts, Option<NodeId>> {
-        let shard = self.shard_of(partition).map_err(|_| None)?;
-        self.process_due_timers(shard, partition).await?;
-        let status = shard.readiness.status(partition);
+        let (shard, replica) = self.replica_of(partition)?;
+        self.process_due_timers(shard, &replica, partition).await?;
+        let status = replica.readiness.status(partition);
         Ok(Counts {
             visible: status.visible,
             in_flight: status.in_flight,

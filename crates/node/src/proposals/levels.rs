@@ -1,19 +1,22 @@
 use squorum_cluster::FeatureLevels;
 
-use super::{MetaHandle, ShardHandle};
+use super::MetaHandle;
+use crate::shards::Shards;
 
 /// Returns the feature levels of the local replicas. `known` is the highest level that this binary
-/// supports.
+/// supports. A replica that is still being copied to this node is ignored.
 pub(crate) fn feature_levels<S>(
     known: u32,
     meta: &MetaHandle<S>,
-    shards: &[ShardHandle],
+    shards: &Shards,
 ) -> FeatureLevels {
     let meta = *meta.feature_level.borrow();
-    let shards = shards.iter().map(|shard| *shard.feature_level.borrow());
+    let replicas = shards.iter().filter(|shard| shard.is_open());
+    let replicas = replicas.filter_map(|shard| shard.current_replica());
+    let levels = replicas.map(|replica| *replica.feature_level.borrow());
     FeatureLevels {
         supported: known,
         meta,
-        lowest: shards.fold(meta, u32::min),
+        lowest: levels.fold(meta, u32::min),
     }
 }

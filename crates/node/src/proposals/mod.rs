@@ -20,7 +20,6 @@ mod proposer;
 mod request;
 mod route;
 mod session;
-mod shard;
 mod work;
 
 use std::time::Duration;
@@ -31,9 +30,11 @@ pub(crate) use self::levels::feature_levels;
 pub(crate) use self::meta::MetaHandle;
 pub(crate) use self::outcome::{CommandResult, OperationError, unexpected};
 pub(crate) use self::pause::{Pause, ProposalGate};
+pub(crate) use self::pending_sends::PendingSends;
+pub(crate) use self::proposer::{Proposer, ProposerHandle};
 pub(crate) use self::request::{Admission, RequestOptions};
-pub(crate) use self::session::SessionHandle;
-pub(crate) use self::shard::ShardHandle;
+pub(crate) use self::route::{Route, RouteError};
+pub(crate) use self::session::{GatewaySession, SessionHandle};
 pub(crate) use self::work::WorkDriver;
 
 /// Maximum time that an operation is retried while no leader is available.

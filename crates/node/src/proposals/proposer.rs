@@ -13,12 +13,12 @@ use std::time::Duration;
 
 use futures::StreamExt;
 use futures::stream::FuturesUnordered;
-use squorum_cluster::{LogClock, stopped};
+use squorum_cluster::LogClock;
 use squorum_consensus::{Group, ProposeError};
 use squorum_proto::queue::outcome::Kind;
 use squorum_queue::CommandOutcome;
 use squorum_types::{PartitionId, Timestamp};
-use tokio::sync::{mpsc, oneshot, watch};
+use tokio::sync::{mpsc, oneshot};
 use tokio::time::{Instant, timeout};
 
 use super::batch::{Batch, CommandResponse, SubmitError, SubmittedBatch};
@@ -92,7 +92,7 @@ impl ProposerHandle {
     }
 }
 
-/// The task that proposes entries for one shard. It runs until shutdown or until all of its handles
+/// The task that proposes entries for one shard. It runs until it is cancelled or all of its handles
 /// are dropped.
 pub(crate) struct Proposer {
     group: Group<Outcomes>,
@@ -163,11 +163,8 @@ impl Proposer {
         )
     }
 
-    pub(crate) async fn run(mut self, mut shutdown: watch::Receiver<bool>) {
-        tokio::select! {
-            () = self.log_clock.wait_until_known() => {}
-            () = stopped(&mut shutdown) => return,
-        }
+    pub(crate) async fn run(mut self) {
+        self.log_clock.wait_until_known().await;
         let mut pending = FuturesUnordered::new();
         let mut builder = EntryBuilder::default();
         let mut linger = Linger::for_proposer();
@@ -188,7 +185,6 @@ impl Proposer {
                 }
                 () = linger.expired(), if waits => {}
                 () = gate.pause_ended(), if is_paused => is_paused = false,
-                () = stopped(&mut shutdown) => return,
             }
             while self.can_add_batch(&builder)
                 && let Ok(submission) = self.submissions.try_recv()

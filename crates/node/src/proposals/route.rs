@@ -3,17 +3,14 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use squorum_cluster::ClusterView;
-use squorum_consensus::{Group, Leadership};
-use squorum_types::{GroupId, ShardId};
+use squorum_consensus::Leadership;
+use squorum_types::{GroupId, NodeId, ShardId};
 use tokio::sync::watch;
 use tokio::time::Instant;
 
 use super::batch::{Batch, CommandResponse, SubmitError, SubmittedBatch};
-use super::proposer::ProposerHandle;
 use crate::metrics::NodeMetrics;
-use crate::proposals::LeaderClient;
-use crate::replicas::Outcomes;
+use crate::shards::Link;
 
 /// How long to sleep before submitting a batch again.
 const RETRY_PAUSE: Duration = Duration::from_millis(10);
@@ -21,12 +18,7 @@ const RETRY_PAUSE: Duration = Duration::from_millis(10);
 /// Submits batches to the leader of one shard, whether it is local or remote. Cheap to clone.
 #[derive(Clone)]
 pub(crate) struct Route {
-    pub(super) shard: ShardId,
-    pub(super) group: Group<Outcomes>,
-    pub(super) proposer: ProposerHandle,
-    pub(super) leaders: LeaderClient,
-    pub(super) view: ClusterView,
-    pub(super) metrics: Arc<NodeMetrics>,
+    link: Arc<Link>,
 }
 
 /// The reason that a batch was abandoned. Its commands may have been applied already, or may still
@@ -37,6 +29,8 @@ pub(crate) enum RouteError {
     NoLeader,
     /// This node cannot reach a majority, so it is unlikely to find a leader soon.
     CutOff,
+    /// A majority of the shard's replicas is down.
+    ShardUnavailable,
     Stopped,
 }
 
@@ -45,18 +39,27 @@ impl RouteError {
         match self {
             RouteError::NoLeader => "no leader could be reached",
             RouteError::CutOff => "this node cannot reach a majority of the cluster",
+            RouteError::ShardUnavailable => "a majority of the shard's replicas is unreachable",
             RouteError::Stopped => "node is stopping",
         }
     }
 }
 
 impl Route {
+    pub(crate) fn new(link: Arc<Link>) -> Route {
+        Route { link }
+    }
+
     pub(crate) fn metrics(&self) -> &NodeMetrics {
-        &self.metrics
+        &self.link.context.metrics
+    }
+
+    pub(crate) fn shard(&self) -> ShardId {
+        self.link.id
     }
 
     pub(crate) fn group_id(&self) -> GroupId {
-        self.group.id()
+        self.link.group_id()
     }
 
     /// Submits a batch to the leader, retrying until it is applied or the deadline passes.
@@ -68,6 +71,7 @@ impl Route {
         mut batch: Batch,
         deadline: Instant,
     ) -> Result<(Vec<CommandResponse>, bool), RouteError> {
+        let (metrics, group) = (self.metrics(), self.group_id());
         let mut may_be_applied = false;
         loop {
             let error = match self.submit_once(&batch, deadline).await {
@@ -82,53 +86,70 @@ impl Route {
                 // have to propose them again to get their recorded outcomes.
                 batch.fresh_receives.clear();
             }
-            if self.view.is_cut_off() {
-                self.metrics.batches_abandoned.increment();
-                return Err(RouteError::CutOff);
+            if let Some(error) = self.lack_of_majority() {
+                metrics.batches_abandoned.increment();
+                return Err(error);
             }
             if Instant::now() + RETRY_PAUSE >= deadline {
-                tracing::warn!(group = %self.group.id(), %error, "could not submit commands to the shard leader before the timeout");
-                self.metrics.batches_abandoned.increment();
+                tracing::warn!(%group, %error, "could not submit commands to the shard leader before the timeout");
+                metrics.batches_abandoned.increment();
                 return Err(RouteError::NoLeader);
             }
-            tracing::debug!(group = %self.group.id(), %error, "resubmitting commands");
+            tracing::debug!(%group, %error, "resubmitting commands");
             let resubmitted = match error {
-                SubmitError::OutcomeUnknown => &self.metrics.batches_resubmitted_unknown,
-                _ => &self.metrics.batches_resubmitted_not_leader,
+                SubmitError::OutcomeUnknown => &metrics.batches_resubmitted_unknown,
+                _ => &metrics.batches_resubmitted_not_leader,
             };
             resubmitted.increment();
+            self.link.search_leader();
             tokio::time::sleep(RETRY_PAUSE).await;
         }
     }
 
+    fn lack_of_majority(&self) -> Option<RouteError> {
+        if self.link.context.view.is_cut_off() {
+            return Some(RouteError::CutOff);
+        }
+        (!self.link.is_available()).then_some(RouteError::ShardUnavailable)
+    }
+
     async fn submit_once(&self, batch: &Batch, deadline: Instant) -> SubmittedBatch {
-        let mut watch = self.group.watch_leadership();
+        let (link, view) = (&self.link, &self.link.context.view);
+        let mut watch = link.watch_leadership();
         let leadership = *watch.borrow_and_update();
         let Some(leader) = leadership.leader else {
-            self.wait_for_leader(&mut watch, deadline).await;
+            link.search_leader();
+            // The caller retries regardless of why the wait ended.
+            tokio::select! {
+                Ok(_) = watch.wait_for(|leadership| leadership.leader.is_some()) => {}
+                () = link.check_until(deadline, |now| now.leader.is_some()) => {}
+                () = view.cut_off() => {}
+            }
             return Err(SubmitError::NotLeader { leader: None });
         };
-        let submit = async {
-            if leader == self.group.node() {
-                self.proposer.submit(batch.clone()).await
-            } else {
-                self.leaders.submit(leader, batch.clone(), deadline).await
-            }
-        };
+        let is_replaced = |now: Leadership| now.term > leadership.term;
         tokio::select! {
-            response = submit => response,
+            response = self.submit_to(leader, batch.clone(), deadline) => response,
             () = deposed(&mut watch, leadership.term) => Err(SubmitError::OutcomeUnknown),
-            () = self.view.cut_off() => Err(SubmitError::OutcomeUnknown),
-            () = tokio::time::sleep_until(deadline) => Err(SubmitError::OutcomeUnknown),
+            () = link.check_until(deadline, is_replaced) => Err(SubmitError::OutcomeUnknown),
+            () = view.cut_off() => Err(SubmitError::OutcomeUnknown),
         }
     }
 
-    async fn wait_for_leader(&self, watch: &mut watch::Receiver<Leadership>, deadline: Instant) {
-        let found = watch.wait_for(|leadership| leadership.leader.is_some());
-        // We can ignore the result, because the caller retries regardless of why the wait ended.
-        tokio::select! {
-            _ = tokio::time::timeout_at(deadline, found) => {}
-            () = self.view.cut_off() => {}
+    async fn submit_to(&self, leader: NodeId, batch: Batch, deadline: Instant) -> SubmittedBatch {
+        let link = &self.link;
+        if leader != link.node() {
+            return link.context.leaders.submit(leader, batch, deadline).await;
+        }
+        let not_leader = Err(SubmitError::NotLeader { leader: None });
+        let Some(replica) = link.replica() else {
+            return not_leader;
+        };
+        match replica.proposer.submit(batch).await {
+            // The shard has moved to other nodes. An earlier attempt may have been applied, so the
+            // batch must be resubmitted there instead of failing.
+            Err(SubmitError::Stopped) if replica.is_stopping() => not_leader,
+            response => response,
         }
     }
 }
@@ -141,8 +162,7 @@ async fn deposed(watch: &mut watch::Receiver<Leadership>, term: u64) {
         .await
         .is_err()
     {
-        // The group has stopped, so the term will never change. Wait forever and let the caller
-        // time out.
+        // The replica has stopped, so its term will never change.
         std::future::pending().await
     }
 }

@@ -8,6 +8,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use futures::future::join_all;
 use parking_lot::Mutex;
 use squorum_meta::command::WorkDone;
 use squorum_meta::{Command, WorkItem, WorkKind};
@@ -17,8 +18,8 @@ use squorum_store::Store;
 use squorum_types::service::ServiceError;
 use squorum_types::{QueueId, ShardId};
 
-use super::{MetaHandle, OperationError, ShardHandle};
-use crate::error::unavailable;
+use super::{MetaHandle, OperationError};
+use crate::shards::Shards;
 
 /// The work items that tasks on this node are currently processing.
 type ActiveItems = Arc<Mutex<BTreeSet<(QueueId, WorkKind)>>>;
@@ -50,12 +51,12 @@ impl Drop for ActiveItemGuard {
 #[derive(Clone)]
 pub(crate) struct WorkDriver<S> {
     meta: MetaHandle<S>,
-    shards: Arc<[ShardHandle]>,
+    shards: Shards,
     driven: ActiveItems,
 }
 
 impl<S: Store> WorkDriver<S> {
-    pub(crate) fn new(meta: MetaHandle<S>, shards: Arc<[ShardHandle]>) -> WorkDriver<S> {
+    pub(crate) fn new(meta: MetaHandle<S>, shards: Shards) -> WorkDriver<S> {
         WorkDriver {
             meta,
             shards,
@@ -76,23 +77,30 @@ impl<S: Store> WorkDriver<S> {
 
     async fn drive_items(&self, queue: QueueId, kind: WorkKind) -> Result<(), ServiceError> {
         while let Some(item) = self.meta.work_of(queue, kind)? {
-            for shard in &item.pending_shards {
-                self.apply_to_shard(&item, *shard).await?;
-            }
+            // Let every shard finish, so that one without a leader does not hold back the others.
+            let shards = item.pending_shards.iter();
+            let applied = join_all(shards.map(|shard| self.apply_to_shard(&item, *shard))).await;
+            let failure = applied.iter().find_map(|result| result.clone().err());
+            let succeeded = item.pending_shards.iter().zip(&applied);
+            let succeeded =
+                succeeded.filter_map(|(shard, result)| result.is_ok().then_some(*shard));
+            let succeeded = BTreeSet::from_iter(succeeded);
             let done = WorkDone {
                 queue,
                 kind,
                 number: item.number,
-                shards: None,
+                shards: failure.is_some().then(|| succeeded.clone()),
             };
-            self.meta.propose(&Command::WorkDone(done)).await?;
+            if !succeeded.is_empty() {
+                self.meta.propose(&Command::WorkDone(done)).await?;
+            }
+            failure.map_or(Ok(()), Err)?;
         }
         Ok(())
     }
 
     async fn apply_to_shard(&self, item: &WorkItem, shard: ShardId) -> Result<(), ServiceError> {
-        let handle = self.shards.get(usize::from(shard.0));
-        let handle = handle.ok_or(unavailable("the shard does not exist"))?;
+        let handle = self.shards.require(shard)?;
         let operation = match item.kind {
             WorkKind::Configure => {
                 // There is nothing to configure if the queue has been deleted in the meantime. A

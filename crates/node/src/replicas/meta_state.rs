@@ -42,6 +42,7 @@ pub(crate) struct MetaState {
     applied: Vec<AppliedCommand>,
     has_new_work: bool,
     moves_changed: bool,
+    partitions_added: bool,
     new_membership: Option<ClusterMembership>,
     /// The new identity revision, if identities have changed since the last commit.
     new_identities: Option<u64>,
@@ -56,6 +57,8 @@ pub(crate) struct TaskNotifiers {
     pub(crate) work: Arc<Notify>,
     /// Wakes the worker that runs move tasks whenever one of those tasks changes.
     pub(crate) moves: Arc<Notify>,
+    /// Wakes the waiting long polls when a queue gains partitions.
+    pub(crate) routing: watch::Sender<()>,
 }
 
 impl MetaState {
@@ -86,6 +89,7 @@ impl MetaState {
             applied: Vec::new(),
             has_new_work: false,
             moves_changed: false,
+            partitions_added: false,
             new_membership: None,
             new_identities: None,
             fence,
@@ -135,6 +139,7 @@ impl<S: Store> ReplicatedState<S> for MetaState {
             changed_queues,
             new_work,
             moves_changed,
+            partitions_added,
             members_changed,
             records_changed,
             restore_changed,
@@ -143,6 +148,7 @@ impl<S: Store> ReplicatedState<S> for MetaState {
         self.changed.extend(changed_queues);
         self.has_new_work |= new_work;
         self.moves_changed |= moves_changed;
+        self.partitions_added |= partitions_added;
         if members_changed {
             self.new_membership = Some(read::membership(txn)?);
         }
@@ -173,6 +179,9 @@ impl<S: Store> ReplicatedState<S> for MetaState {
         if std::mem::take(&mut self.moves_changed) {
             self.notifiers.moves.notify_one();
         }
+        if std::mem::take(&mut self.partitions_added) {
+            self.notifiers.routing.send_replace(());
+        }
         if let Some(membership) = self.new_membership.take() {
             self.membership.publish(membership);
         }
@@ -197,6 +206,7 @@ impl<S: Store> ReplicatedState<S> for MetaState {
         self.recent.clear();
         self.notifiers.work.notify_one();
         self.notifiers.moves.notify_one();
+        self.notifiers.routing.send_replace(());
         Ok(())
     }
 }

@@ -5,11 +5,14 @@ use std::sync::Arc;
 
 use squorum_cluster::{ClusterClock, ClusterView, MembershipSender};
 use squorum_consensus::{
-    ApplyOn, EntryLog, FatalHook, Group, GroupOptions, RaftTransport, ReplicatedState, StartError,
-    Timings,
+    ApplyOn, DeleteError, FatalHook, Group, GroupOptions, RaftTransport, ReplicatedState,
+    StartError, Timings, delete_replica,
 };
+use squorum_log::Log;
+use squorum_queue::Limits;
 use squorum_store::Store;
 use squorum_types::{Entropy, GroupId, NodeId};
+use tokio::sync::watch;
 
 use crate::metrics::NodeMetrics;
 use crate::quotas::AccountQuotas;
@@ -19,11 +22,12 @@ use crate::replicas::RestoreFence;
 pub(crate) struct GroupParts<S> {
     pub(crate) node: NodeId,
     pub(crate) store: S,
-    pub(crate) log: Arc<dyn EntryLog>,
+    pub(crate) log: Log,
     pub(crate) scratch: PathBuf,
     pub(crate) timings: Timings,
     pub(crate) apply_on: ApplyOn,
     pub(crate) log_bytes_kept: u64,
+    pub(crate) limits: Limits,
     pub(crate) clocks: ClusterClock,
     pub(crate) entropy: Arc<dyn Entropy>,
     pub(crate) on_fatal: FatalHook,
@@ -31,6 +35,8 @@ pub(crate) struct GroupParts<S> {
     pub(crate) view: ClusterView,
     pub(crate) membership: MembershipSender,
     pub(crate) fence: RestoreFence,
+    /// See [`ShardContext::routing`](crate::shards::ShardContext::routing).
+    pub(crate) routing: watch::Sender<()>,
     pub(crate) metrics: Arc<NodeMetrics>,
     pub(crate) quotas: Arc<AccountQuotas>,
 }
@@ -46,12 +52,39 @@ impl<S: Store> GroupParts<S> {
             apply_on: self.apply_on,
             log_bytes_kept: self.log_bytes_kept,
             sleep: Some(self.clocks.sleep_watch()),
-            ..GroupOptions::new(group, self.node, self.scratch.join(group.to_string()))
+            ..GroupOptions::new(group, self.node, self.scratch_of(group))
         };
-        let (log, store) = (Arc::clone(&self.log), self.store.clone());
+        let (log, store) = (Arc::new(self.log.clone()), self.store.clone());
         let (transport, on_fatal) = (Arc::clone(&self.transport), self.on_fatal.clone());
         let group = Group::start(options, log, store, state, transport, on_fatal).await?;
         self.metrics.watch_leader(&group);
         Ok(group)
+    }
+
+    /// Returns `true` if the log contains a replica of `group` that has not been deleted.
+    pub(crate) fn has_replica(&self, group: GroupId) -> bool {
+        self.log.live_groups().contains(&group)
+    }
+
+    /// Deletes the log and the rows of a replica that has stopped.
+    pub(crate) async fn delete_replica(
+        &self,
+        group: GroupId,
+        settled_index: u64,
+    ) -> Result<(), DeleteError> {
+        let (log, store) = (&self.log, &self.store);
+        delete_replica(
+            log,
+            store,
+            group,
+            settled_index,
+            &self.scratch,
+            self.apply_on,
+        )
+        .await
+    }
+
+    fn scratch_of(&self, group: GroupId) -> PathBuf {
+        self.scratch.join(group.to_string())
     }
 }

@@ -55,11 +55,11 @@ pub(super) fn new_gateway<S: Store>(
         disks: Arc::new(DiskAdmission::new(
             parts.store.clone(),
             log.clone(),
-            Arc::clone(&groups.shards),
+            groups.shards.clone(),
             parts.view.clone(),
         )),
         groups: LocalGroups {
-            work: WorkDriver::new(groups.meta.clone(), Arc::clone(&groups.shards)),
+            work: WorkDriver::new(groups.meta.clone(), groups.shards.clone()),
             meta: groups.meta,
             shards: groups.shards,
             store: parts.store.clone(),

@@ -4,22 +4,21 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use squorum_cluster::{ClusterRecord, Introducer, MembershipWatch, Stage};
-use squorum_consensus::{Group, InitializeError};
+use squorum_consensus::{Group, InitializeError, finish_deletions};
 use squorum_log::Log;
 use squorum_meta::command::{Bootstrap, BootstrapOutcome};
 use squorum_meta::{Cluster, ClusterSettings, Command, FeatureLevel, MemberState, Outcome};
 use squorum_store::Store;
-use squorum_types::{NodeId, ReceiptHandleKey, ShardId};
+use squorum_types::{NodeId, ReceiptHandleKey};
 use tokio::sync::watch;
-use tokio::task::JoinSet;
 use tokio::time::Instant;
 
 use super::initial_records::InitialRecords;
 use crate::error::{NodeError, unexpected_outcome};
-use crate::options::NodeOptions;
-use crate::proposals::{LeaderClient, MetaHandle, ShardHandle};
+use crate::proposals::{LeaderClient, MetaHandle};
 use crate::replicas::GroupParts;
-use crate::workers::{Ticker, free_space_before_start};
+use crate::shards::{ShardContext, Shards};
+use crate::workers::{free_space_before_start, start_replica};
 
 /// Delay between attempts to bootstrap the metadata group, which requires a quorum.
 const RETRY_PAUSE: Duration = Duration::from_millis(100);
@@ -31,7 +30,7 @@ const GROUPS_POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 pub(super) struct Groups<S> {
     pub(super) meta: MetaHandle<S>,
-    pub(super) shards: Arc<[ShardHandle]>,
+    pub(super) shards: Shards,
     pub(super) leaders: LeaderClient,
 }
 
@@ -43,30 +42,45 @@ pub(super) struct Groups<S> {
 pub(super) async fn start_groups<S: Store>(
     parts: &GroupParts<S>,
     leaders: LeaderClient,
-    options: &NodeOptions,
     record: &ClusterRecord,
     shutdown: &watch::Receiver<bool>,
-    tasks: &mut JoinSet<()>,
 ) -> Result<Groups<S>, NodeError> {
+    finish_deletions(&parts.log, &parts.store, &parts.scratch)?;
     free_space_before_start(parts, record)?;
     let meta = MetaHandle::start(parts, &leaders).await?;
     let bootstraps = is_bootstrap_node(record, parts.node);
     if bootstraps {
         initialize_group(&meta.group, record).await?;
     }
-    let mut shards = Vec::new();
-    for id in (0..record.shard_count).map(ShardId) {
-        let limits = options.limits.clone();
-        let shard = ShardHandle::start(parts, &leaders, id, limits, shutdown, tasks).await?;
-        tasks.spawn(Ticker::new(&shard).run(shutdown.clone()));
-        if bootstraps {
-            initialize_group(&shard.group, record).await?;
+    let context = ShardContext {
+        membership: parts.membership.watch(),
+        view: parts.view.clone(),
+        leaders: leaders.clone(),
+        entropy: Arc::clone(&parts.entropy),
+        fence: parts.fence.clone(),
+        metrics: Arc::clone(&parts.metrics),
+        routing: parts.routing.clone(),
+        shutdown: shutdown.clone(),
+    };
+    let shards = Shards::new(context, record.shard_count);
+    let membership = parts.membership.watch().get();
+    for shard in shards.iter() {
+        let group = shard.group_id();
+        // A replica that has moved away is started too, because only the replica manager can find
+        // out whether it is safe to delete.
+        if membership.placement.is_none()
+            || membership.holds(parts.node, group)
+            || parts.has_replica(group)
+        {
+            let replica = start_replica(parts, shard, &membership).await?;
+            if bootstraps && shard.id.0 < record.shard_count {
+                initialize_group(&replica.group, record).await?;
+            }
         }
-        shards.push(shard);
     }
     Ok(Groups {
         meta,
-        shards: shards.into(),
+        shards,
         leaders,
     })
 }

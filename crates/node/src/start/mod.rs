@@ -113,11 +113,13 @@ impl<S: Store> Starting<S> {
         GroupParts {
             node: options.node,
             store: self.store.clone(),
-            log: Arc::new(self.log.clone()),
+            log: self.log.clone(),
             scratch: options.scratch.clone(),
             timings: options.timings,
             apply_on: options.apply_on,
             log_bytes_kept: options.checkpoint.retained_bytes_per_group(&joined.record),
+            limits: options.limits.clone(),
+            routing: watch::Sender::default(),
             clocks: joined.clocks.clone(),
             entropy: Arc::clone(&self.entropy),
             on_fatal: FatalHook::new(move |error| on_fatal(error.to_string())),
@@ -137,8 +139,7 @@ impl<S: Store> Starting<S> {
     ) -> Result<Groups<S>, NodeError> {
         let (record, tasks) = (&joined.record, &mut self.tasks);
         let leaders = LeaderClient::new(self.peers.clone());
-        let groups =
-            start_groups(parts, leaders, &self.options, record, &self.shutdown, tasks).await?;
+        let groups = start_groups(parts, leaders, record, &self.shutdown).await?;
         let (log, introducer) = (self.log.clone(), self.introducer.clone());
         let recorded = record_started(log, introducer, self.store.clone());
         if is_bootstrap_node(record, parts.node) {

@@ -38,7 +38,7 @@ impl<S: Store> ReportSource for Reports<S> {
             return Vec::new();
         };
         let meta = report(&gateway.groups.meta.group, None);
-        let shards = gateway.groups.shards.iter();
+        let shards = gateway.groups.shards.replicas().into_iter();
         let shards = shards.map(|shard| report(&shard.group, Some(&shard.digests)));
         std::iter::once(meta).chain(shards).collect()
     }
@@ -48,7 +48,7 @@ impl<S: Store> ReportSource for Reports<S> {
             return Vec::new();
         };
         let meta = gateway.groups.meta.group.acknowledged_by(member);
-        let shards = gateway.groups.shards.iter();
+        let shards = gateway.groups.shards.replicas().into_iter();
         let shards = shards.map(|shard| (shard.group.id(), shard.group.acknowledged_by(member)));
         let all = std::iter::once((gateway.groups.meta.group.id(), meta)).chain(shards);
         all.filter_map(|(group, entry)| Some((group, entry?)))

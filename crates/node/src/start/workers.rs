@@ -3,7 +3,6 @@ use std::sync::Arc;
 use squorum_cluster::{Balancer, ClusterPeers};
 use squorum_log::Log;
 use squorum_store::Store;
-use squorum_types::ShardId;
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 
@@ -12,8 +11,8 @@ use crate::options::NodeOptions;
 use crate::replicas::GroupParts;
 use crate::workers::{
     Checkpointer, Confirmer, Controller, KeyRewrapper, KeyUseRecorder, KmsKeyManager,
-    LevelUpgrader, MembershipWorker, Mover, NodeLeaderships, OutboxRelay, PrincipalSweeper,
-    Rebalancer, RestoreFollower, TlsEnforcer, Watchdog,
+    LevelUpgrader, MembershipWorker, Mover, NodeLeaderships, PrincipalSweeper, Rebalancer,
+    ReplicaManager, RestoreFollower, ShardOpener, TlsEnforcer, Watchdog,
 };
 
 /// Spawns the background workers after the Raft groups have started.
@@ -36,14 +35,14 @@ impl<S: Store> Workers<'_, S> {
             clocks: self.parts.clocks.clone(),
             leaderships: NodeLeaderships {
                 meta: meta.group.clone(),
-                shards: Arc::clone(shards),
+                shards: shards.clone(),
                 draining: self.gateway.dispatch.draining.subscribe(),
             },
         };
         tasks.spawn(balancer.run(shutdown.clone()));
         let worker = MembershipWorker {
             meta: meta.clone(),
-            shards: Arc::clone(shards),
+            shards: shards.clone(),
             membership: self.members.membership.clone(),
             view: self.members.view.clone(),
             introducer: self.members.introducer.clone(),
@@ -52,7 +51,7 @@ impl<S: Store> Workers<'_, S> {
         tasks.spawn(worker.run(shutdown.clone()));
         let levels = LevelUpgrader {
             meta: meta.clone(),
-            shards: Arc::clone(shards),
+            shards: shards.clone(),
             members: self.members.clone(),
             store: self.parts.store.clone(),
             supported: self.options.feature_level,
@@ -68,14 +67,14 @@ impl<S: Store> Workers<'_, S> {
         tasks.spawn(RestoreFollower { gateway }.run(shutdown.clone()));
         self.spawn_security_workers(shutdown, tasks);
         self.spawn_placement_workers(shutdown, tasks);
-        self.spawn_transfer_workers(shutdown, tasks);
+        self.spawn_shard_workers(shutdown, tasks);
         let checkpointer = Checkpointer {
             options: self.options.checkpoint,
             apply_on: self.parts.apply_on,
             store: self.parts.store.clone(),
             log: self.log.clone(),
             meta: meta.clone(),
-            shards: shards.to_vec(),
+            shards: shards.clone(),
             metrics: Arc::clone(&self.parts.metrics),
             disks: Arc::clone(&self.gateway.disks),
         };
@@ -83,7 +82,7 @@ impl<S: Store> Workers<'_, S> {
         let watchdog = Watchdog {
             log: self.log.clone(),
             meta: meta.clone(),
-            shards: Arc::clone(shards),
+            shards: shards.clone(),
             view: self.members.view.clone(),
             disks: Arc::clone(&self.gateway.disks),
             on_fatal: self.on_fatal,
@@ -91,21 +90,25 @@ impl<S: Store> Workers<'_, S> {
         tasks.spawn(watchdog.run(shutdown.clone()));
     }
 
-    fn spawn_transfer_workers(&self, shutdown: &watch::Receiver<bool>, tasks: &mut JoinSet<()>) {
+    fn spawn_shard_workers(&self, shutdown: &watch::Receiver<bool>, tasks: &mut JoinSet<()>) {
         let (meta, shards) = (&self.gateway.groups.meta, &self.gateway.groups.shards);
         let quotas = Arc::clone(&self.parts.quotas);
-        let mover = Mover::new(meta.clone(), Arc::clone(shards), quotas);
+        let mover = Mover::new(meta.clone(), shards.clone(), quotas);
         tasks.spawn(mover.run(shutdown.clone()));
-        for shard in (0..self.members.record.shard_count).map(ShardId) {
-            let outbox_relay = OutboxRelay {
-                shard,
-                store: self.parts.store.clone(),
-                shards: Arc::clone(shards),
-                meta: meta.clone(),
-                traffic: Arc::clone(&self.gateway.activity.traffic),
-            };
-            tasks.spawn(outbox_relay.run(shutdown.clone()));
-        }
+        let replicas = ReplicaManager {
+            parts: self.parts.clone(),
+            meta: meta.clone(),
+            shards: shards.clone(),
+            disks: Arc::clone(&self.gateway.disks),
+            traffic: Arc::clone(&self.gateway.activity.traffic),
+            on_fatal: Arc::clone(&self.on_fatal),
+        };
+        tasks.spawn(replicas.run(shutdown.clone()));
+        let opener = ShardOpener {
+            gateway: self.started.clone(),
+            membership: self.members.membership.clone(),
+        };
+        tasks.spawn(opener.run(shutdown.clone()));
     }
 
     fn spawn_placement_workers(&self, shutdown: &watch::Receiver<bool>, tasks: &mut JoinSet<()>) {

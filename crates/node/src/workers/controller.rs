@@ -45,31 +45,30 @@ impl<S: Store> Controller<S> {
             return std::future::pending().await;
         }
         self.meta.fence.opened().await;
-        let more = match self.meta.work(None, ITEMS_MAX) {
-            Ok(items) => self.finish(items).await,
-            Err(error) => {
+        // Page through all items, because some may be waiting for a shard that has no majority.
+        let mut after = None;
+        loop {
+            let items = self.meta.work(after, ITEMS_MAX).unwrap_or_else(|error| {
                 tracing::warn!(%error, "could not read the pending queue changes");
-                false
+                Vec::new()
+            });
+            self.finish(&items).await;
+            match items.get(ITEMS_MAX - 1) {
+                Some(last) => after = Some((last.queue, last.kind)),
+                None => break,
             }
-        };
-        if !more {
-            let _ = tokio::time::timeout(ROUND_INTERVAL, self.meta.new_work()).await;
-            tokio::time::sleep(ROUND_PAUSE).await;
         }
+        let _ = tokio::time::timeout(ROUND_INTERVAL, self.meta.new_work()).await;
+        tokio::time::sleep(ROUND_PAUSE).await;
     }
 
-    /// Processes the given work items. Returns `true` if the caller should fetch more immediately,
-    /// which is the case when we were given a full page of items and completed all of them.
-    async fn finish(&self, items: Vec<WorkItem>) -> bool {
-        let mut more = items.len() == ITEMS_MAX;
+    async fn finish(&self, items: &[WorkItem]) {
         for item in items {
-            if self.work.is_driven(&item) {
-                more = false;
-            } else if let Err(error) = self.work.drive(item.queue, item.kind).await {
+            if !self.work.is_driven(item)
+                && let Err(error) = self.work.drive(item.queue, item.kind).await
+            {
                 tracing::warn!(%error, queue = %item.queue, "could not apply a queue change to all shards; will retry");
-                more = false;
             }
         }
-        more
     }
 }

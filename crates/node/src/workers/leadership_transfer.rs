@@ -11,7 +11,7 @@ use squorum_store::Store;
 use squorum_types::NodeId;
 
 use crate::proposals::MetaHandle;
-use crate::proposals::ShardHandle;
+use crate::shards::Shards;
 
 /// Maximum time to spend transferring leadership. If this node still leads a group after that, the
 /// group elects a new leader once the node stops.
@@ -22,11 +22,13 @@ const PAUSE: Duration = Duration::from_millis(20);
 /// Transfers the leadership of every group that this node leads to another member.
 pub(crate) async fn transfer_all_leaderships<S: Store>(
     meta: &MetaHandle<S>,
-    shards: &[ShardHandle],
+    shards: &Shards,
     view: &ClusterView,
 ) {
-    let shards = shards.iter();
-    let shards = shards.map(|shard| transfer_group(&shard.group, view));
+    let replicas = shards.replicas();
+    let shards = replicas
+        .iter()
+        .map(|shard| transfer_group(&shard.group, view));
     let all = join(transfer_group(&meta.group, view), join_all(shards));
     if tokio::time::timeout(TIMEOUT, all).await.is_err() {
         tracing::warn!(

@@ -1,7 +1,5 @@
 //! Gives the leadership balancer access to the Raft groups that this node leads.
 
-use std::sync::Arc;
-
 use futures::FutureExt;
 use futures::future::BoxFuture;
 use squorum_cluster::{Leaderships, LedGroup};
@@ -9,12 +7,12 @@ use squorum_consensus::{Group, TransferError};
 use squorum_meta::plan::Transfer;
 use tokio::sync::watch;
 
-use crate::proposals::ShardHandle;
+use crate::shards::Shards;
 
 /// The Raft groups of this node. `M` is the outcome type of the metadata group.
 pub(crate) struct NodeLeaderships<M> {
     pub(crate) meta: Group<M>,
-    pub(crate) shards: Arc<[ShardHandle]>,
+    pub(crate) shards: Shards,
     /// Whether the node is shutting down. In that case it transfers all of its leaderships itself,
     /// and the balancer is not involved.
     pub(crate) draining: watch::Receiver<bool>,
@@ -25,7 +23,11 @@ impl<M: Send + 'static> Leaderships for NodeLeaderships<M> {
         if *self.draining.borrow() {
             return Vec::new();
         }
-        let shards = self.shards.iter().filter_map(|shard| led(&shard.group));
+        let shards = self
+            .shards
+            .replicas()
+            .into_iter()
+            .filter_map(|shard| led(&shard.group));
         led(&self.meta).into_iter().chain(shards).collect()
     }
 
@@ -33,8 +35,8 @@ impl<M: Send + 'static> Leaderships for NodeLeaderships<M> {
         let Transfer { group, to } = transfer;
         match group.shard() {
             None => self.meta.transfer_leadership(to).boxed(),
-            Some(shard) => match self.shards.get(usize::from(shard.0)) {
-                Some(shard) => shard.group.transfer_leadership(to).boxed(),
+            Some(shard) => match self.shards.replica(shard) {
+                Some(replica) => async move { replica.group.transfer_leadership(to).await }.boxed(),
                 None => std::future::ready(Err(TransferError::NotLeader { leader: None })).boxed(),
             },
         }

@@ -12,7 +12,6 @@ use std::time::Duration;
 
 use futures::StreamExt;
 use futures::stream::FuturesUnordered;
-use squorum_cluster::stopped;
 use squorum_proto::queue::command::Operation;
 use squorum_proto::queue::outcome::Kind;
 use squorum_proto::queue::{
@@ -21,12 +20,13 @@ use squorum_proto::queue::{
 use squorum_queue::{read_outbox, read_outbox_targets, targets_of};
 use squorum_store::Store;
 use squorum_types::service::ServiceError;
-use squorum_types::{QueueId, ShardId};
-use tokio::sync::watch;
+use squorum_types::{GroupId, QueueId, ShardId};
 use tokio::time::timeout;
 
+use crate::disk_admission::DiskAdmission;
 use crate::error::{failed_read, unavailable};
-use crate::proposals::{MetaHandle, OperationError, ShardHandle, unexpected};
+use crate::proposals::{MetaHandle, OperationError, unexpected};
+use crate::shards::{Replica, Shards};
 use crate::traffic::Traffic;
 
 /// Maximum number of transfers to send to a target shard at a time. A message that is larger than
@@ -41,27 +41,19 @@ const RETRY_PAUSE: Duration = Duration::from_millis(100);
 
 /// The outbox relay of one shard.
 pub(crate) struct OutboxRelay<S> {
-    pub(crate) shard: ShardId,
+    pub(crate) own: Arc<Replica>,
     pub(crate) store: S,
-    pub(crate) shards: Arc<[ShardHandle]>,
+    pub(crate) shards: Shards,
     pub(crate) meta: MetaHandle<S>,
+    pub(crate) disks: Arc<DiskAdmission<S>>,
     pub(crate) traffic: Arc<Traffic>,
 }
 
 impl<S: Store> OutboxRelay<S> {
-    pub(crate) async fn run(self, mut shutdown: watch::Receiver<bool>) {
-        tokio::select! {
-            () = self.work() => {}
-            () = stopped(&mut shutdown) => {}
-        }
-    }
-
     /// Delivers to each target shard independently, so that a shard without a leader does not block
     /// delivery to the others.
-    async fn work(&self) {
-        let Ok(own) = self.handle(self.shard) else {
-            return;
-        };
+    pub(crate) async fn run(self) {
+        let own = &self.own;
         let mut waiting = own.transfers.clone();
         let mut leadership = own.group.watch_leadership();
         let mut busy = BTreeSet::new();
@@ -84,15 +76,15 @@ impl<S: Store> OutboxRelay<S> {
                 changed = leadership.changed() => changed.is_err(),
             };
             if ended {
-                // The group has stopped, which means that the node is shutting down.
+                // The group has stopped.
                 return;
             }
         }
     }
 
     fn targets(&self) -> BTreeMap<ShardId, Range<u64>> {
-        read_outbox_targets(&self.store, self.shard).unwrap_or_else(|error| {
-            tracing::warn!(shard = self.shard.0, %error, "could not read the outbox");
+        read_outbox_targets(&self.store, self.own.id).unwrap_or_else(|error| {
+            tracing::warn!(shard = self.own.id.0, %error, "could not read the outbox");
             BTreeMap::new()
         })
     }
@@ -100,7 +92,7 @@ impl<S: Store> OutboxRelay<S> {
     /// Runs one transfer to `target`, and sleeps briefly if it fails.
     async fn transfer_or_pause(&self, target: ShardId) -> ShardId {
         if let Err(error) = self.transfer(target).await {
-            let (source, target) = (self.shard.0, target.0);
+            let (source, target) = (self.own.id.0, target.0);
             tracing::debug!(source, target, %error, "could not transfer messages to another shard; will retry");
             tokio::time::sleep(RETRY_PAUSE).await;
         }
@@ -120,8 +112,12 @@ impl<S: Store> OutboxRelay<S> {
             let are_fan_out_batches = transfers
                 .iter()
                 .all(|transfer| transfer.fan_out_batch.is_some());
+            // Published messages were admitted to the target's disks before they were proposed.
+            if !are_fan_out_batches && !self.has_room_at(target) {
+                return Err(unavailable("the target shard is out of disk space"));
+            }
             let Transferred { below, gone } = self.deliver(target, first, transfers).await?;
-            self.handle(self.shard)?.arrivals.record(target, below);
+            self.own.arrivals.record(target, below);
             if are_fan_out_batches
                 && below < first + TRANSFERS_MAX as u64
                 && let Ok(more) = timeout(LINGER, self.next(target, below)).await
@@ -135,16 +131,26 @@ impl<S: Store> OutboxRelay<S> {
                 below,
                 gone,
             });
-            self.propose(self.shard, truncate).await?;
+            self.propose(self.own.id, truncate).await?;
             self.record_dead_letters(dead_letters);
             return Ok(());
+        }
+    }
+
+    /// Returns `false` if moving messages to `target` would fill a disk. A move between shards on
+    /// the same nodes is always allowed, because it frees as much space as it takes.
+    fn has_room_at(&self, target: ShardId) -> bool {
+        self.disks.has_room(target) || {
+            let membership = self.shards.membership();
+            let voters = |shard| membership.voters(GroupId::for_shard(shard));
+            voters(target).is_subset(&voters(self.own.id))
         }
     }
 
     fn read(&self, target: ShardId, from: u64) -> Result<Vec<Transfer>, ServiceError> {
         read_outbox(
             &self.store,
-            self.shard,
+            self.own.id,
             target,
             from,
             TRANSFERS_MAX,
@@ -155,7 +161,7 @@ impl<S: Store> OutboxRelay<S> {
 
     /// Waits until the outbox contains transfers numbered `from` or higher, and returns them.
     async fn next(&self, target: ShardId, from: u64) -> Result<Vec<Transfer>, ServiceError> {
-        let mut waiting = self.handle(self.shard)?.transfers.clone();
+        let mut waiting = self.own.transfers.clone();
         loop {
             waiting.mark_unchanged();
             let transfers = self.read(target, from)?;
@@ -180,7 +186,7 @@ impl<S: Store> OutboxRelay<S> {
         transfers: Vec<Transfer>,
     ) -> Result<Transferred, ServiceError> {
         let accept = AcceptTransfers {
-            source_shard: self.shard.0.into(),
+            source_shard: self.own.id.0.into(),
             settled_below,
             transfers,
         };
@@ -240,12 +246,13 @@ impl<S: Store> OutboxRelay<S> {
     }
 
     async fn propose(&self, shard: ShardId, operation: Operation) -> Result<Kind, OperationError> {
-        Ok(self.handle(shard)?.session.propose(operation).await?.kind)
-    }
-
-    fn handle(&self, shard: ShardId) -> Result<&ShardHandle, ServiceError> {
-        let handle = self.shards.get(usize::from(shard.0));
-        handle.ok_or(unavailable("the shard does not exist"))
+        Ok(self
+            .shards
+            .require(shard)?
+            .session
+            .propose(operation)
+            .await?
+            .kind)
     }
 }
 

@@ -120,10 +120,14 @@ fn has_messages<S: Store>(gateway: &Gateway<S>, queue: QueueId) -> bool {
         return false;
     };
     routing::partitions(&queue).any(|partition| {
-        gateway.shard_of(partition).is_ok_and(|shard| {
-            let status = shard.readiness.status(partition);
-            status.visible + status.in_flight + status.delayed > 0
-        })
+        gateway
+            .shard_of(&queue, partition)
+            .ok()
+            .and_then(|it| it.replica())
+            .is_some_and(|shard| {
+                let status = shard.readiness.status(partition);
+                status.visible + status.in_flight + status.delayed > 0
+            })
     })
 }
 

@@ -3,14 +3,15 @@
 
 use std::time::Duration;
 
-use squorum_cluster::{LogClock, stopped};
+use squorum_cluster::LogClock;
 use squorum_consensus::Group;
 use squorum_proto::queue::Tick;
 use squorum_proto::queue::command::Operation;
 use tokio::sync::watch;
 
-use crate::proposals::{SessionHandle, ShardHandle};
+use crate::proposals::SessionHandle;
 use crate::replicas::{Outcomes, ReadinessIndex};
+use crate::shards::Replica;
 
 /// Maximum number of partitions in one tick.
 const PARTITIONS_MAX: usize = 256;
@@ -28,22 +29,19 @@ pub(crate) struct Ticker {
 }
 
 impl Ticker {
-    pub(crate) fn new(shard: &ShardHandle) -> Ticker {
+    pub(crate) fn new(shard: &Replica, session: SessionHandle) -> Ticker {
         Ticker {
             group: shard.group.clone(),
             readiness: shard.readiness.clone(),
-            session: shard.session.clone(),
+            session,
             log_clock: shard.log_clock.clone(),
         }
     }
 
-    pub(crate) async fn run(self, mut shutdown: watch::Receiver<bool>) {
+    pub(crate) async fn run(self) {
         let mut jumps = self.log_clock.watch_jumps();
         loop {
-            tokio::select! {
-                () = self.tick(&mut jumps) => {}
-                () = stopped(&mut shutdown) => return,
-            }
+            self.tick(&mut jumps).await;
         }
     }
 
@@ -55,7 +53,7 @@ impl Ticker {
             .await
             .is_err()
         {
-            // The group has stopped, which means that the node is shutting down.
+            // The group has stopped, so this task is about to be cancelled.
             return std::future::pending().await;
         }
         self.log_clock.wait_until_known().await;

@@ -17,7 +17,8 @@ use tokio::time::Instant;
 
 use super::leadership_transfer::transfer_all_leaderships;
 use crate::disk_admission::DiskAdmission;
-use crate::proposals::{MetaHandle, ShardHandle};
+use crate::proposals::MetaHandle;
+use crate::shards::Shards;
 
 /// If writing and syncing a log batch takes longer than this, the node reports that it is not ready
 /// and transfers leadership of its groups to other members.
@@ -37,7 +38,7 @@ const PAUSE_THRESHOLD: Duration = Duration::from_secs(1);
 pub(crate) struct Watchdog<S> {
     pub(crate) log: Log,
     pub(crate) meta: MetaHandle<S>,
-    pub(crate) shards: Arc<[ShardHandle]>,
+    pub(crate) shards: Shards,
     pub(crate) view: ClusterView,
     pub(crate) disks: Arc<DiskAdmission<S>>,
     pub(crate) on_fatal: Arc<dyn Fn(String) + Send + Sync>,
@@ -87,7 +88,7 @@ impl<S: Store> Watchdog<S> {
 
     async fn transfer_leaderships(&self, shutdown: &mut watch::Receiver<bool>) {
         let leads_meta = leads(&self.meta.group);
-        if !leads_meta && !self.shards.iter().any(|shard| leads(&shard.group)) {
+        if !leads_meta && !self.shards.replicas().iter().any(|it| it.is_leader()) {
             return;
         }
         tracing::warn!("the disk is full or unresponsive; transferring leadership to other nodes");

@@ -19,6 +19,8 @@ pub struct MetaApplyResult {
     pub new_work: bool,
     /// Whether a message move task was started or cancelled.
     pub moves_changed: bool,
+    /// Whether a queue gained partitions.
+    pub partitions_added: bool,
     /// Whether the membership changed.
     pub members_changed: bool,
     /// Whether any record in the generic record store changed. If so, cached users, roles, access

@@ -15,6 +15,7 @@ use squorum_identities::Identities;
 use squorum_records::RecordError;
 use squorum_store::Store;
 use squorum_types::service::{QueueInfo, ServiceError};
+use tokio::sync::watch;
 
 use crate::operations::Gateway;
 
@@ -60,9 +61,14 @@ impl<S: Store> PushHost for Gateway<S> {
 
     async fn next_assignment(&self, seen: &Assignment) -> Assignment {
         let (meta, shards) = (&self.groups.meta, &self.groups.shards);
-        let leaderships = shards.iter().map(|shard| shard.group.watch_leadership());
-        let mut leaderships = Vec::from_iter(leaderships.chain([meta.group.watch_leadership()]));
         loop {
+            let replicas = shards.replicas().into_iter();
+            let leaderships = replicas.map(|replica| replica.group.watch_leadership());
+            let mut leaderships =
+                Vec::from_iter(leaderships.chain([meta.group.watch_leadership()]));
+            leaderships
+                .iter_mut()
+                .for_each(watch::Receiver::mark_unchanged);
             let applied = meta.next_applied();
             let assignment = self.assignment();
             if assignment != *seen {
@@ -92,12 +98,18 @@ impl<S: Store> Gateway<S> {
     fn assignment(&self) -> Assignment {
         let is_active = !self.cluster.view.is_cut_off();
         let (meta, shards) = (&self.groups.meta, &self.groups.shards);
-        let leads = shards
-            .iter()
-            .map(|shard| shard.group.leadership().ready_to_serve);
+        let leads_metadata = is_active && meta.group.leadership().ready_to_serve;
+        // The leader of the metadata group stands in for a shard that has lost its majority, because
+        // the jobs of that shard mostly read queues on other shards.
+        let leads = shards.iter().map(|shard| match shard.is_available() {
+            true => shard
+                .replica()
+                .is_some_and(|it| it.group.leadership().ready_to_serve),
+            false => leads_metadata,
+        });
         Assignment {
             metadata_version: meta.group.applied_index().unwrap_or_default(),
-            leads_metadata: is_active && meta.group.leadership().ready_to_serve,
+            leads_metadata,
             leads_shard: leads.map(|leads| is_active && leads).collect(),
         }
     }

@@ -7,10 +7,12 @@ use std::time::Duration;
 
 use squorum_queue::read_outbox_targets;
 use squorum_store::Store;
+use squorum_types::service::QueueInfo;
 use squorum_types::{PartitionId, ShardId};
 use tokio::time::Instant;
 
 use crate::operations::Gateway;
+use crate::shards::ShardHandle;
 
 /// Maximum time to wait for messages to reach the dead-letter queue.
 ///
@@ -25,13 +27,21 @@ const ARRIVAL_PAUSE: Duration = Duration::from_millis(1);
 impl<S: Store> Gateway<S> {
     /// Waits briefly until the messages that have already left `partition` have reached their
     /// target queues.
-    pub(in crate::operations) async fn await_dead_letters(&self, partition: PartitionId) {
-        let shard = partition.shard(self.cluster.shard_count);
-        let Ok(handle) = self.shard_of(partition) else {
-            return;
-        };
-        match handle.group.leadership().leader {
-            Some(leader) if leader != handle.group.node() => {
+    pub(in crate::operations) async fn await_dead_letters(
+        &self,
+        queue: &QueueInfo,
+        partition: PartitionId,
+    ) {
+        if let Ok(shard) = self.shard_of(queue, partition) {
+            self.await_transfers(shard).await;
+        }
+    }
+
+    /// Waits briefly until the messages in a shard's outbox have reached their target queues.
+    pub(in crate::operations) async fn await_transfers(&self, handle: &ShardHandle) {
+        let shard = handle.id;
+        match handle.leadership().leader {
+            Some(leader) if leader != handle.node() => {
                 let transferred = self.cluster.leaders.transferred(leader, shard);
                 let _ = tokio::time::timeout(RPC_TIMEOUT, transferred).await;
             }

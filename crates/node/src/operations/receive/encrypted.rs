@@ -51,7 +51,7 @@ impl<S: Store> Gateway<S> {
     /// levels, an unreadable message causes the whole receive to fail and be undone.
     pub(super) fn can_defer(&self) -> bool {
         let mut shards = self.groups.shards.iter();
-        shards.all(|shard| Feature::DeferredMessages.is_enabled_at(*shard.feature_level.borrow()))
+        shards.all(|shard| shard.has_feature(Feature::DeferredMessages) || !shard.is_open())
     }
 
     pub(super) fn kms_deadline(&self, queue: &QueueInfo, params: &ReceiveParams) -> Instant {

@@ -46,8 +46,8 @@ impl<S: Store> Gateway<S> {
         };
         let others = routing::partitions(queue).filter(|partition| *partition != first_partition);
         let groups = others.filter_map(|partition| {
-            let readiness = &self.shard_of(partition).ok()?.readiness;
-            Some((partition, readiness.status(partition).deliverable))
+            let shard = self.shard_of(queue, partition).ok()?;
+            Some((partition, shard.status(partition).deliverable))
         });
         let requests = shares(groups, missing as u64).into_iter();
         let requests = requests.map(async |(partition, messages_max)| {

@@ -27,8 +27,7 @@ impl<S: Store> Gateway<S> {
         }
         let mut in_flight = 0;
         for partition in routing::partitions(queue) {
-            let readiness = &self.shard_of(partition)?.readiness;
-            in_flight += readiness.status(partition).in_flight;
+            in_flight += self.shard_of(queue, partition)?.status(partition).in_flight;
         }
         let remaining = self.limits.in_flight_max.saturating_sub(in_flight);
         match u32::try_from(remaining).unwrap_or(u32::MAX) {

@@ -2,7 +2,8 @@
 //!
 //! Polling an empty queue does not write to the log. Every replica updates a readiness index as it
 //! applies entries. A long poll can therefore wait on the indexes of its own node, regardless of
-//! which nodes lead the partitions.
+//! which nodes lead the partitions. If the node has no replica of a shard, the shard's leader fills
+//! a board that takes the place of the index.
 //!
 //! A follower's index may be out of date, however. If another node leads a partition, the poll
 //! queries that node in three cases: when the local index shows available messages, after a short
@@ -14,6 +15,7 @@ mod encrypted;
 mod fill;
 mod in_flight;
 mod partitions;
+mod registration;
 mod trust;
 mod waiting;
 
@@ -29,7 +31,6 @@ use tokio::time::Instant;
 use self::encrypted::{HOLD_SECONDS, SKIP_TIME, is_key_error};
 pub(crate) use self::trust::ReadinessTrust;
 use crate::operations::Gateway;
-use crate::routing;
 
 /// The parameters of a receive, apart from its deadline.
 #[derive(Clone)]
@@ -143,7 +144,7 @@ impl<S: Store> Gateway<S> {
             return Ok(None);
         }
         let mut replayed: Option<Delivery> = None;
-        for partition in routing::partitions(queue) {
+        for partition in self.available_partitions(queue) {
             let found = self.receive_from(queue, partition, params, true).await?;
             match (&mut replayed, found) {
                 (Some(replayed), Some(more)) => replayed.join(more),
@@ -170,7 +171,7 @@ impl<S: Store> Gateway<S> {
         }
         let query_at = self.dispatch.readiness_trust.query_at(Instant::now());
         if let Some(query_at) = query_at {
-            let partitions_with_messages = self.partitions_with_messages(partitions);
+            let partitions_with_messages = self.partitions_with_messages(queue, partitions);
             if let Some(delivery) = self
                 .try_partitions(queue, &partitions_with_messages, params, false)
                 .await?
@@ -204,10 +205,14 @@ impl<S: Store> Gateway<S> {
 
     /// Returns the partitions that have deliverable messages according to the local readiness
     /// indexes.
-    fn partitions_with_messages(&self, partitions: &[PartitionId]) -> Vec<PartitionId> {
+    fn partitions_with_messages(
+        &self,
+        queue: &QueueInfo,
+        partitions: &[PartitionId],
+    ) -> Vec<PartitionId> {
         let has_messages = |partition: &PartitionId| {
-            let shard = self.shard_of(*partition);
-            shard.is_ok_and(|shard| shard.readiness.status(*partition).deliverable > 0)
+            let shard = self.shard_of(queue, *partition);
+            shard.is_ok_and(|it| it.status(*partition).deliverable > 0 && it.is_available())
         };
         partitions.iter().copied().filter(has_messages).collect()
     }

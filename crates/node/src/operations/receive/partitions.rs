@@ -13,9 +13,11 @@ use squorum_types::service::{Delivery, QueueInfo, ServiceError};
 use tokio::time::Instant;
 
 use super::ReceiveParams;
+use crate::error::unavailable;
 use crate::operations::Gateway;
-use crate::proposals::{CommandResult, OperationError, RequestOptions, ShardHandle};
+use crate::proposals::{CommandResult, OperationError, RequestOptions, RouteError};
 use crate::replicas::ReceivePermit;
+use crate::shards::Replica;
 
 /// Maximum time to wait for the local replica to catch up after the leader reports an empty
 /// partition. Giving up is harmless, because at worst it causes an extra query to the leader.
@@ -40,15 +42,14 @@ impl<S: Store> Gateway<S> {
             return Ok(None);
         };
         let mut tally = Tally::default();
-        let mut leaderless = Vec::new();
+        let (mut leaderless, mut unavailable_shard) = (Vec::new(), false);
         for partition in partitions {
-            if self
-                .shard_of(*partition)?
-                .group
-                .leadership()
-                .leader
-                .is_none()
-            {
+            let shard = self.shard_of(queue, *partition)?;
+            if !shard.is_available() {
+                unavailable_shard = true;
+                continue;
+            }
+            if !shard.has_leader() {
                 leaderless.push(*partition);
                 continue;
             }
@@ -66,7 +67,11 @@ impl<S: Store> Gateway<S> {
                 return Ok(Some(delivery));
             }
         }
-        match tally.failure {
+        let no_majority = || unavailable(RouteError::ShardUnavailable.reason());
+        match tally
+            .failure
+            .or_else(|| unavailable_shard.then(no_majority))
+        {
             Some(error) if !tally.any_empty => Err(error),
             _ => Ok(None),
         }
@@ -79,7 +84,7 @@ impl<S: Store> Gateway<S> {
         partition: PartitionId,
         params: &ReceiveParams,
     ) -> Result<Option<Delivery>, ServiceError> {
-        if self.shard_of(partition)?.group.can_serve_locally() {
+        if self.shard_of(queue, partition)?.can_serve_locally() {
             self.try_local_index(queue, partition, params).await
         } else {
             self.receive_via_leader(queue, partition, params).await
@@ -94,11 +99,7 @@ impl<S: Store> Gateway<S> {
         partition: PartitionId,
         params: &ReceiveParams,
     ) -> Result<Option<Delivery>, ServiceError> {
-        let shard = self.shard_of(partition)?;
-        match shard
-            .readiness
-            .try_acquire(partition, shard.log_clock.now())
-        {
+        match self.shard_of(queue, partition)?.try_acquire(partition) {
             Some(permit) => self.receive_with_permit(queue, permit, params).await,
             None => Ok(None),
         }
@@ -118,7 +119,7 @@ impl<S: Store> Gateway<S> {
             return Ok(None);
         };
         let partition = permit.partition;
-        if self.shard_of(partition)?.group.can_serve_locally() {
+        if self.shard_of(queue, partition)?.can_serve_locally() {
             let received = self.receive_from(queue, partition, params, false).await;
             ignore_limit_if_long_poll(received, params.is_short_poll)
         } else {
@@ -139,11 +140,18 @@ impl<S: Store> Gateway<S> {
             admission: None,
             fresh: Some(partition),
         };
+        let shard = self.shard_of(queue, partition)?;
         match self.execute(queue, partition, terms, build).await {
-            Ok((applied, _)) => self.finish_receive(queue, partition, params, applied).await,
+            Ok((applied, _)) => {
+                shard.record_receive(partition, applied.messages.len());
+                self.finish_receive(queue, partition, params, applied).await
+            }
             Err(OperationError::NoMessages { log_index }) => {
-                if !self.disks.standby.is_on() {
-                    await_applied(self.shard_of(partition)?, log_index).await;
+                shard.record_receive(partition, 0);
+                if let Some(replica) = shard.current_replica()
+                    && !self.disks.standby.is_on()
+                {
+                    await_applied(&replica, log_index).await;
                 }
                 Ok(None)
             }
@@ -177,7 +185,7 @@ impl<S: Store> Gateway<S> {
         let moved = applied.moved;
         let delivery = self.delivery(queue, partition, params, applied).await?;
         if moved {
-            Box::pin(self.await_dead_letters(partition)).await;
+            Box::pin(self.await_dead_letters(queue, partition)).await;
         }
         Ok(delivery)
     }
@@ -185,9 +193,9 @@ impl<S: Store> Gateway<S> {
 
 /// Waits briefly for the local replica to apply `log_index`, so that its readiness index agrees
 /// with the leader's.
-async fn await_applied(shard: &ShardHandle, log_index: u64) {
+async fn await_applied(replica: &Replica, log_index: u64) {
     let deadline = Instant::now() + CATCH_UP_TIMEOUT;
-    while shard.group.applied_index() < Some(log_index) && Instant::now() < deadline {
+    while replica.group.applied_index() < Some(log_index) && Instant::now() < deadline {
         tokio::time::sleep(CATCH_UP_PAUSE).await;
     }
 }

@@ -6,15 +6,13 @@ use std::time::Duration;
 use squorum_cluster::stopped;
 use squorum_store::Store;
 use squorum_types::PartitionId;
-use squorum_types::measure::GaugeGuard;
 use squorum_types::service::{Delivery, QueueInfo, ServiceError};
-use tokio::sync::mpsc;
 use tokio::time::Instant;
 
 use super::ReceiveParams;
+use super::registration::Registration;
 use crate::error::unavailable;
 use crate::operations::Gateway;
-use crate::replicas::{ReadinessIndex, ReceivePermit};
 use crate::routing;
 
 /// Initial delay before a long poll tries again after it was woken but found no messages. The delay
@@ -42,7 +40,8 @@ impl<S: Store> Gateway<S> {
         let mut draining = self.dispatch.draining.subscribe();
         let mut pause = BACKOFF_MIN;
         while Instant::now() < deadline {
-            let mut waiting = Registration::new(self, partitions)?;
+            let mut waiting = Registration::new(self, queue, partitions)?;
+            let queue = &waiting.widened.take().unwrap_or_else(|| Arc::clone(queue));
             let permit = tokio::select! {
                 permit = tokio::time::timeout_at(deadline, waiting.next_permit()) => permit,
                 () = self.cluster.view.cut_off() => return Err(unavailable(NO_MAJORITY)),
@@ -58,8 +57,8 @@ impl<S: Store> Gateway<S> {
             pause = (2 * pause).min(BACKOFF_MAX);
             // We were not listening for permits during the backoff, so check every partition for
             // messages that arrived in the meantime.
-            for partition in partitions {
-                if let Some(delivery) = self.try_local_index(queue, *partition, params).await? {
+            for partition in self.available_partitions(queue) {
+                if let Some(delivery) = self.try_local_index(queue, partition, params).await? {
                     return Ok(Some(delivery));
                 }
             }
@@ -68,14 +67,16 @@ impl<S: Store> Gateway<S> {
     }
 
     /// Waits until a local readiness index shows available messages in the queue, without receiving
-    /// them.
+    /// them. It may also return early, when the cluster's layout changes.
     pub(crate) async fn wait_until_deliverable(
         &self,
         queue: &QueueInfo,
     ) -> Result<(), ServiceError> {
         let partitions = Vec::from_iter(routing::partitions(queue));
-        if self.partitions_with_messages(&partitions).is_empty() {
-            Registration::new(self, &partitions)?.next_permit().await;
+        if self.partitions_with_messages(queue, &partitions).is_empty() {
+            Registration::new(self, queue, &partitions)?
+                .next_permit()
+                .await;
         }
         Ok(())
     }
@@ -108,51 +109,6 @@ impl<S: Store> Gateway<S> {
         match self.cluster.view.is_cut_off() {
             true => Err(unavailable(NO_MAJORITY)),
             false => Ok(()),
-        }
-    }
-}
-
-/// Keeps a long poll registered as a waiter on each of its partitions until this value is dropped.
-struct Registration<'a> {
-    permits: mpsc::Receiver<ReceivePermit>,
-    parked: Vec<(&'a ReadinessIndex, PartitionId)>,
-    _counted: GaugeGuard<'a>,
-}
-
-impl<'a> Registration<'a> {
-    fn new<S: Store>(
-        gateway: &'a Gateway<S>,
-        partitions: &[PartitionId],
-    ) -> Result<Registration<'a>, ServiceError> {
-        let (waiter, permits) = mpsc::channel(1);
-        let mut parked = Vec::with_capacity(partitions.len());
-        for partition in partitions {
-            parked.push((&gateway.shard_of(*partition)?.readiness, *partition));
-        }
-        for (readiness, partition) in &parked {
-            readiness.wait(*partition, waiter.clone());
-        }
-        Ok(Registration {
-            permits,
-            parked,
-            _counted: gateway.activity.metrics.polls_waiting.enter(),
-        })
-    }
-
-    async fn next_permit(&mut self) -> Option<ReceivePermit> {
-        self.permits.recv().await
-    }
-}
-
-impl Drop for Registration<'_> {
-    fn drop(&mut self) {
-        self.permits.close();
-        // Drop any permit that arrived too late to be used, so that another waiting poll is woken.
-        while let Ok(permit) = self.permits.try_recv() {
-            drop(permit);
-        }
-        for (readiness, partition) in &self.parked {
-            readiness.remove_closed_waiters(*partition);
         }
     }
 }

@@ -102,7 +102,7 @@ impl<S: Store> Gateway<S> {
         // An operator who looks at the destination next should find the messages there.
         let has_effect = results.values().any(|it| *it == Ok(ActionResult::Done));
         if has_effect && selection.action == MessageAction::Redrive {
-            self.await_dead_letters(partition).await;
+            self.await_dead_letters(queue, partition).await;
         }
         results
     }
@@ -115,7 +115,9 @@ impl<S: Store> Gateway<S> {
         addresses: &[MessageAddress],
     ) -> Result<Vec<ActionResult>, ServiceError> {
         // The shards raise their feature levels shortly after the metadata group.
-        if !Feature::MessageActions.is_enabled_at(*self.shard_of(partition)?.feature_level.borrow())
+        if !self
+            .shard_of(queue, partition)?
+            .has_feature(Feature::MessageActions)
         {
             return Err(unavailable(
                 "the shard has not reached the cluster's feature level yet",

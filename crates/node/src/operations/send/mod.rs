@@ -12,7 +12,7 @@ use squorum_proto::queue::command::Operation;
 use squorum_proto::queue::outcome::Kind;
 use squorum_store::Store;
 use squorum_types::service::{MessageError, QueueInfo, SendEntry, SentMessage, ServiceError};
-use squorum_types::{Caller, MessageId, PartitionId, QueueId};
+use squorum_types::{Caller, MessageId, PartitionId, QueueId, ShardId};
 
 use self::prepared::Prepared;
 use super::execute::message_error;
@@ -47,7 +47,6 @@ impl<S: Store> Gateway<S> {
         let _reservation = self
             .quotas
             .reserve(&self.groups.store, &queue.account, bytes)?;
-        self.admit_to_disks(queue.id, bytes)?;
         let admission = self.admit_to_memory(entries.len(), bytes)?;
         let mut results: Results = vec![Err(MessageError::Unavailable); entries.len()];
         let key = self.encryptor.message_key(&queue).await?;
@@ -81,8 +80,13 @@ impl<S: Store> Gateway<S> {
         Ok(results)
     }
 
-    pub(super) fn admit_to_disks(&self, queue: QueueId, bytes: usize) -> Result<(), ServiceError> {
-        let admitted = self.disks.admit(queue, bytes as u64);
+    pub(super) fn admit_to_disks(
+        &self,
+        shard: ShardId,
+        queue: QueueId,
+        bytes: usize,
+    ) -> Result<(), ServiceError> {
+        let admitted = self.disks.admit(shard, queue, bytes as u64);
         admitted.inspect_err(|_| self.activity.metrics.sends_rejected_by_disk.increment())
     }
 
@@ -188,8 +192,9 @@ impl<S: Store> Gateway<S> {
     ) -> Result<Results, ServiceError> {
         let now = self.groups.meta.wall();
         let bytes = prepared.iter().map(|message| message.size_bytes).sum();
-        let sends = &self.shard_of(partition)?.sends;
-        let _pending = sends.enter(prepared.len(), bytes);
+        let shard = self.shard_of(queue, partition)?;
+        self.admit_to_disks(shard.id, queue.id, bytes)?;
+        let _pending = shard.sends.enter(prepared.len(), bytes);
         let key = self
             .cluster_keys
             .deduplication_key(queue.deduplication_key)?;

@@ -9,6 +9,7 @@ mod client;
 pub(crate) mod convert;
 mod inspection;
 pub(crate) mod peek;
+mod remote_shards;
 
 pub(crate) use self::client::{Client, LeaderClient};
 pub(crate) use self::peek::PeekQuery;

@@ -75,7 +75,11 @@ impl<S: Store> MetaHandle<S> {
         leaders: &LeaderClient,
     ) -> Result<MetaHandle<S>, NodeError> {
         let (directory, identities) = (Directory::default(), IdentityCache::default());
-        let (notifiers, recent) = (TaskNotifiers::default(), RecentOutcomes::default());
+        let notifiers = TaskNotifiers {
+            routing: parts.routing.clone(),
+            ..TaskNotifiers::default()
+        };
+        let recent = RecentOutcomes::default();
         let log_clock = LogClock::new(parts.clocks.clone());
         let state = MetaState::open(
             &parts.store,

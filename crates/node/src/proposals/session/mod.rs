@@ -220,7 +220,7 @@ impl GatewaySession {
             })
         });
         let batch = Batch {
-            shard: self.route.shard.0.into(),
+            shard: self.route.shard().0.into(),
             session,
             acknowledged_below: acknowledgement.below,
             acknowledged: acknowledgement.ranges.clone(),

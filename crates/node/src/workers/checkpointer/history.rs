@@ -8,19 +8,17 @@ use std::collections::VecDeque;
 /// checkpoints run.
 const STEPS: u64 = 16;
 
-/// The applied index of each group, or `None` for a group that had not applied any entries.
-type Indexes = Vec<Option<u64>>;
-
+/// `Indexes` holds the applied index of each group at one checkpoint.
 #[derive(Debug)]
-pub(crate) struct CheckpointHistory {
+pub(crate) struct CheckpointHistory<Indexes> {
     kept_bytes: u64,
     /// Past checkpoints, oldest first. Each is paired with the number of bytes that had been
     /// written to the log when it was taken.
     history: VecDeque<(u64, Indexes)>,
 }
 
-impl CheckpointHistory {
-    pub(crate) fn new(kept_bytes: u64) -> CheckpointHistory {
+impl<Indexes> CheckpointHistory<Indexes> {
+    pub(crate) fn new(kept_bytes: u64) -> Self {
         CheckpointHistory {
             kept_bytes,
             history: VecDeque::new(),

@@ -22,6 +22,7 @@
 mod history;
 mod start;
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -29,6 +30,7 @@ use squorum_cluster::stopped;
 use squorum_consensus::{ApplyOn, CheckpointError, CheckpointMark, Group};
 use squorum_log::Log;
 use squorum_store::{Store, StoreError};
+use squorum_types::GroupId;
 use tokio::sync::watch;
 use tokio::time::Instant;
 
@@ -38,7 +40,8 @@ use crate::disk_admission::DiskAdmission;
 use crate::disk_budget::{Budget, SpaceLevel};
 use crate::metrics::NodeMetrics;
 use crate::options::CheckpointOptions;
-use crate::proposals::{MetaHandle, ShardHandle};
+use crate::proposals::MetaHandle;
+use crate::shards::Shards;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
 /// Interval between checkpoints while disk space is low.
@@ -52,7 +55,7 @@ pub(crate) struct Checkpointer<S> {
     pub(crate) store: S,
     pub(crate) log: Log,
     pub(crate) meta: MetaHandle<S>,
-    pub(crate) shards: Vec<ShardHandle>,
+    pub(crate) shards: Shards,
     pub(crate) metrics: Arc<NodeMetrics>,
     pub(crate) disks: Arc<DiskAdmission<S>>,
 }
@@ -117,27 +120,30 @@ impl<S: Store> Checkpointer<S> {
     /// Runs one checkpoint. `written_bytes` is the total number of bytes written to the log so far.
     async fn checkpoint(
         &self,
-        history: &mut CheckpointHistory,
+        history: &mut CheckpointHistory<BTreeMap<GroupId, u64>>,
         written_bytes: u64,
         is_low_on_space: bool,
     ) -> Result<(), CheckpointFailure> {
-        let meta_mark = self.meta.group.begin_checkpoint();
-        let marks: Vec<_> = self
-            .shards
+        let _replicas_stay = self.shards.lock_removals().await;
+        let (meta, replicas) = (&self.meta.group, self.shards.replicas());
+        let meta_mark = meta.begin_checkpoint();
+        let marks = replicas
             .iter()
-            .map(|s| s.group.begin_checkpoint())
-            .collect();
+            .map(|it| (&it.group, it.group.begin_checkpoint()));
+        let marks = Vec::from_iter(marks);
         let store = self.store.clone();
         self.apply_on.run(move || store.flush()).await?;
-        let indexes = std::iter::once(&meta_mark).chain(&marks);
-        let indexes = indexes.map(CheckpointMark::index).collect();
-        let mut purge_index = history.record(written_bytes, indexes).into_iter().flatten();
-        let mut purge_index = || purge_index.next().flatten();
-        let mark = with_purge_limit(&self.meta.group, meta_mark, purge_index(), is_low_on_space);
-        finish(&self.meta.group, mark).await?;
-        for (shard, mark) in self.shards.iter().zip(marks) {
-            let mark = with_purge_limit(&shard.group, mark, purge_index(), is_low_on_space);
-            finish(&shard.group, mark).await?;
+        let indexes = marks.iter().map(|(group, mark)| (group.id(), mark));
+        let indexes = indexes.chain([(meta.id(), &meta_mark)]);
+        let indexes = indexes.filter_map(|(id, mark)| Some((id, mark.index()?)));
+        let old = history.record(written_bytes, indexes.collect());
+        let old = old.unwrap_or_default();
+        let purge_index = |group| old.get(&group).copied();
+        let mark = with_purge_limit(meta, meta_mark, purge_index(meta.id()), is_low_on_space);
+        finish(meta, mark).await?;
+        for (group, mark) in marks {
+            let mark = with_purge_limit(group, mark, purge_index(group.id()), is_low_on_space);
+            finish(group, mark).await?;
         }
         Ok(())
     }

@@ -33,7 +33,7 @@ pub(crate) fn free_space_before_start<S: Store>(
         tracing::debug!(%error, "could not pause compactions");
     }
     for group in record.groups() {
-        purge_stored(group, &*parts.log, &parts.store)?;
+        purge_stored(group, &parts.log, &parts.store)?;
     }
     Ok(())
 }

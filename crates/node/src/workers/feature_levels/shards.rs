@@ -4,7 +4,7 @@ use futures::future::join_all;
 use squorum_proto::queue::RaiseFeatureLevel;
 use squorum_proto::queue::command::Operation;
 
-use crate::proposals::ShardHandle;
+use crate::shards::{ShardHandle, Shards};
 
 /// Delay between retries.
 const RETRY_PAUSE: Duration = Duration::from_millis(100);
@@ -14,11 +14,16 @@ const RETRY_PAUSE: Duration = Duration::from_millis(100);
 ///
 /// Every bootstrapping node proposes the level. This is safe because no older binary has ever been
 /// part of the cluster.
-pub(crate) async fn bootstrap_shard_levels(shards: &[ShardHandle], level: u32) {
+pub(crate) async fn bootstrap_shard_levels(shards: &Shards, level: u32) {
     let bootstrapped = shards.iter().map(async |shard| {
-        let mut reached = shard.feature_level.clone();
+        let Some(replica) = shard.replica() else {
+            return;
+        };
+        let mut reached = replica.feature_level.clone();
+        // The planner may move the shard away from a node that starts more slowly than the others.
+        let is_holder = || (shard.context.membership.get()).holds(shard.node(), shard.group_id());
         let propose = async {
-            while *shard.feature_level.borrow() < level {
+            while *replica.feature_level.borrow() < level && is_holder() {
                 raise(shard, level).await;
                 tokio::time::sleep(RETRY_PAUSE).await;
             }
@@ -40,6 +45,6 @@ pub(crate) async fn bootstrap_shard_levels(shards: &[ShardHandle], level: u32) {
 pub(super) async fn raise(shard: &ShardHandle, level: u32) {
     let operation = Operation::RaiseFeatureLevel(RaiseFeatureLevel { level });
     if let Err(error) = shard.session.propose(operation).await {
-        tracing::debug!(group = %shard.group.id(), %error, "could not raise the feature level of the shard; will retry");
+        tracing::debug!(group = %shard.group_id(), %error, "could not raise the feature level of the shard; will retry");
     }
 }

@@ -1,4 +1,3 @@
-use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::join_all;
@@ -11,7 +10,8 @@ use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 
 use super::shards::raise;
-use crate::proposals::{MetaHandle, ShardHandle, feature_levels};
+use crate::proposals::{MetaHandle, feature_levels};
+use crate::shards::{ShardHandle, Shards};
 
 const INTERVAL: Duration = Duration::from_millis(250);
 
@@ -23,7 +23,7 @@ const STABLE_PERIOD: Duration = Duration::from_secs(3_600);
 /// Raises the feature levels of the metadata group and the shards when it is safe to do so.
 pub(crate) struct LevelUpgrader<S> {
     pub(crate) meta: MetaHandle<S>,
-    pub(crate) shards: Arc<[ShardHandle]>,
+    pub(crate) shards: Shards,
     pub(crate) members: ClusterPeers,
     pub(crate) store: S,
     /// The highest feature level that this binary supports.
@@ -32,16 +32,19 @@ pub(crate) struct LevelUpgrader<S> {
 }
 
 impl<S: Store> LevelUpgrader<S> {
-    /// Runs until shutdown or until every local replica has reached the highest supported level.
+    /// Runs until shutdown.
     pub(crate) async fn run(self, mut shutdown: watch::Receiver<bool>) {
-        let mut stable_since = None;
+        let (mut stable_since, mut membership) = (None, self.members.membership.clone());
         loop {
             let round = async {
                 sleep(INTERVAL).await;
-                self.round(&mut stable_since).await
+                if self.round(&mut stable_since).await {
+                    // Only a new replica can be below the highest level now.
+                    membership.changed().await;
+                }
             };
             tokio::select! {
-                is_done = round => if is_done { return },
+                () = round => {}
                 () = stopped(&mut shutdown) => return,
             }
         }
@@ -56,18 +59,25 @@ impl<S: Store> LevelUpgrader<S> {
         }
         let stored = &self.meta.stored_level;
         stored.store(level, &self.store, self.apply_on).await;
-        let lagging = self.shards.iter();
-        let lagging: Vec<_> = lagging
-            .filter(|shard| *shard.feature_level.borrow() < level)
-            .collect();
+        let (node, membership) = (self.members.node_id(), self.members.membership.get());
+        let is_lagging = |shard: &&ShardHandle| match shard.replica() {
+            Some(replica) => *replica.feature_level.borrow() < level,
+            None => membership.holds(node, shard.group_id()),
+        };
+        let lagging = Vec::from_iter(self.shards.iter().filter(is_lagging));
         if lagging.is_empty() && level >= self.supported {
             return stored.get() >= level;
         }
         let members = self.members.observed();
-        if all_have_stored(&members, level) {
-            let led = lagging.iter().filter(|s| s.group.can_serve_locally());
-            join_all(led.map(|shard| raise(shard, level))).await;
-        }
+        // A new shard need not wait for members that are down, because every member had stored the
+        // level of the placement before the placement was created.
+        let is_safe = all_have_stored(&members, level);
+        let led = lagging.iter().filter(|shard| shard.can_serve_locally());
+        let raises = led.filter_map(|shard| match is_safe {
+            true => Some(raise(shard, level)),
+            false => (!shard.is_open()).then(|| raise(shard, Feature::Placement.level())),
+        });
+        join_all(raises).await;
         if level < self.supported {
             self.raise_meta(&members, stable_since).await;
         }

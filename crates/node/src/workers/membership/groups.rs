@@ -1,38 +1,96 @@
 //! Changes the voters and learners of a Raft group. This runs on the group's leader.
 
-use std::collections::BTreeSet;
+use std::time::Duration;
 
 use squorum_consensus::Group;
-use squorum_meta::ClusterMembership;
-use squorum_meta::plan::{self, MembershipChange, ObservedGroup};
-use squorum_types::NodeId;
+use squorum_meta::Command;
+use squorum_meta::command::PlacementChange;
+use squorum_meta::plan::{self, MembershipChange, ObservedGroup, Step};
+use squorum_store::Store;
 
-/// Makes the next required change to the group's configuration. Does nothing if this node is not
-/// the leader.
-pub(super) async fn change<O: Send + 'static>(
-    group: &Group<O>,
-    membership: &ClusterMembership,
-    ready: &BTreeSet<NodeId>,
-) {
-    if !group.can_serve_locally() {
-        return;
+use super::MembershipWorker;
+
+/// Maximum number of steps in one round. A move normally needs up to four.
+const STEPS_MAX: usize = 6;
+
+/// Delay between steps, which lets a new learner of a small group catch up within the round.
+const STEP_PAUSE: Duration = Duration::from_millis(20);
+
+impl<S: Store> MembershipWorker<S> {
+    /// Makes the required changes to the group's configuration. Does nothing if this node is not
+    /// the leader.
+    pub(super) async fn change_group<O: Send + 'static>(&self, group: &Group<O>) {
+        for _ in 0..STEPS_MAX {
+            let Some(step) = self.confirmed_step(group).await else {
+                return;
+            };
+            if let Err(error) = self.take_step(group, step).await {
+                tracing::info!(group = %group.id(), %error, "could not change the membership of the group; will retry");
+                return;
+            }
+            tokio::time::sleep(STEP_PAUSE).await;
+        }
     }
-    let Some(change) = plan::membership_change(membership, &observed(group), ready) else {
-        return;
-    };
-    let id = group.id();
-    tracing::info!(group = %id, "{change}");
-    let changed = match change {
-        MembershipChange::AddLearners(nodes) => group.add_learners(nodes).await,
-        MembershipChange::RemoveLearners(nodes) => group.remove_learners(nodes).await,
-        MembershipChange::SetVoters(nodes) => group.set_voters(nodes).await,
-    };
-    if let Err(error) = changed {
-        tracing::info!(group = %id, %error, "could not change the membership of the group; will retry");
+
+    /// Returns the next step according to a membership that is at least as recent as any that an
+    /// earlier leader acted on. An outdated placement could add a node that is deleting its replica.
+    async fn confirmed_step<O: Send + 'static>(&self, group: &Group<O>) -> Option<Step> {
+        let term = group.leadership().term;
+        self.next_group_step(group)?;
+        self.meta.confirm().await.ok()?;
+        let step = self.next_group_step(group);
+        step.filter(|_| group.leadership().term == term)
+    }
+
+    fn next_group_step<O: Send + 'static>(&self, group: &Group<O>) -> Option<Step> {
+        if !group.can_serve_locally() {
+            return None;
+        }
+        let (membership, observed) = (self.membership.get(), observed(group));
+        let ready = self.ready(observed.matched_indexes.keys().copied());
+        plan::group_step(&membership, group.id(), &observed, &ready)
+    }
+
+    async fn take_step<O: Send + 'static>(
+        &self,
+        group: &Group<O>,
+        step: Step,
+    ) -> Result<(), String> {
+        let id = group.id();
+        match step {
+            Step::Change(change) => {
+                tracing::info!(group = %id, "{change}");
+                let changed = match change {
+                    MembershipChange::AddLearners(nodes) => group.add_learners(nodes).await,
+                    MembershipChange::RemoveLearners(nodes) => group.remove_learners(nodes).await,
+                    MembershipChange::SetVoters(nodes) => group.set_voters(nodes).await,
+                };
+                changed.map_err(|error| error.to_string())
+            }
+            Step::TransferLeadership(to) => {
+                tracing::info!(group = %id, %to, "transferring leadership before this node leaves the group");
+                let transferred = group.transfer_leadership(to).await;
+                transferred.map_err(|error| error.to_string())
+            }
+            Step::Settle { version } => {
+                // The index must cover the entry that contains the configuration.
+                let applied = group.applied_index();
+                let Some(index) = applied.filter(|_| group.has_applied_membership(applied)) else {
+                    return Ok(());
+                };
+                let settle = PlacementChange::Settle {
+                    group: id,
+                    version,
+                    index,
+                };
+                let proposed = self.meta.propose(&Command::ChangePlacement(settle)).await;
+                proposed.map(drop).map_err(|error| error.to_string())
+            }
+        }
     }
 }
 
-fn observed<O: Send + 'static>(group: &Group<O>) -> ObservedGroup {
+pub(super) fn observed<O: Send + 'static>(group: &Group<O>) -> ObservedGroup {
     let (newest, is_committed) = group.newest_membership();
     let replicas = group.replication().into_iter();
     let matched = replicas.filter_map(|replica| Some((replica.node, replica.matched_index?)));

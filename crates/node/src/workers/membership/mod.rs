@@ -3,7 +3,7 @@
 //!
 //! The work has two parts:
 //!
-//! - In `groups`, each leader compares its group with the membership stored in the metadata group
+//! - In `groups`, each leader compares its group with the membership and the placement stored in the metadata group
 //!   and makes one change at a time.
 //! - In `steps`, the leader of the metadata group watches the groups' configurations through gossip
 //!   and records when a member has finished joining or leaving.
@@ -15,7 +15,6 @@ mod groups;
 mod steps;
 
 use std::collections::BTreeSet;
-use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::{join, join_all};
@@ -24,13 +23,14 @@ use squorum_store::Store;
 use squorum_types::NodeId;
 use tokio::sync::watch;
 
-use crate::proposals::{MetaHandle, ShardHandle};
+use crate::proposals::MetaHandle;
+use crate::shards::Shards;
 
 const INTERVAL: Duration = Duration::from_millis(250);
 
 pub(crate) struct MembershipWorker<S> {
     pub(crate) meta: MetaHandle<S>,
-    pub(crate) shards: Arc<[ShardHandle]>,
+    pub(crate) shards: Shards,
     pub(crate) membership: MembershipWatch,
     pub(crate) view: ClusterView,
     pub(crate) introducer: Introducer,
@@ -56,24 +56,17 @@ impl<S: Store> MembershipWorker<S> {
     }
 
     async fn change_groups(&self) {
-        let (membership, ready) = (self.membership.get(), self.ready());
-        let shards = self.shards.iter();
-        let shards = shards.map(|shard| groups::change(&shard.group, &membership, &ready));
-        join(
-            groups::change(&self.meta.group, &membership, &ready),
-            join_all(shards),
-        )
-        .await;
+        let replicas = self.shards.replicas();
+        let shards = replicas.iter().map(|it| self.change_group(&it.group));
+        join(self.change_group(&self.meta.group), join_all(shards)).await;
     }
 
-    /// Returns the nodes that are running and have finished starting. A node that is still starting
+    /// Returns this node and those of `others` that are running and have finished starting. A node that is still starting
     /// is excluded, because it is not yet guaranteed to remember its Raft votes and
     /// acknowledgements after a crash.
-    fn ready(&self) -> BTreeSet<NodeId> {
+    fn ready(&self, others: impl Iterator<Item = NodeId>) -> BTreeSet<NodeId> {
         let own = self.introducer.has_started().then_some(self.view.node());
-        let members = self.membership.get();
-        let members = members.members.iter().map(|member| member.node);
-        let others = members.filter(|node| {
+        let others = others.filter(|node| {
             let report = self.view.report(*node);
             self.view.is_alive(*node) && report.is_some_and(|report| report.has_started)
         });

@@ -33,17 +33,22 @@ impl<S: Store> MembershipWorker<S> {
         if states.all(|state| state == MemberState::Active) {
             return None;
         }
-        let own = self.reporter.report();
-        let count = 1 + self.shards.len();
         let reports = membership.members.iter().filter_map(|member| {
             let is_alive = self.view.is_alive(member.node);
             self.view.report(member.node).filter(|_| is_alive)
         });
         let reports: Vec<_> = reports.collect();
         let reporting = reports.iter().map(|report| report.node).collect();
-        let others = reports.iter().map(|report| report.as_ref());
-        let groups = memberships(others.chain([&own]));
-        let advance = plan::next_step(membership, &groups, count, &reporting)?;
+        let advance = if let Some(placement) = &membership.placement {
+            let meta = super::groups::observed(&self.meta.group);
+            let ready = self.ready(meta.matched_indexes.keys().copied());
+            plan::next_placed_step(membership, placement, &meta, &reporting, &ready)?
+        } else {
+            let (own, count) = (self.reporter.report(), 1 + usize::from(self.shards.count()));
+            let others = reports.iter().map(|report| report.as_ref());
+            let groups = memberships(others.chain([&own]));
+            plan::next_step(membership, &groups, count, &reporting)?
+        };
         let node = advance.node;
         let previous_state = match advance.from {
             MemberState::Admitted => "admitted",

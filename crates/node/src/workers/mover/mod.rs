@@ -23,15 +23,14 @@ use squorum_proto::queue::{MoveMessages, MoveProgress, MoveRoute, RejectionReaso
 use squorum_queue::StoredMessage;
 use squorum_store::Store;
 use squorum_types::service::{MoveStatus, MoveTask, QueueInfo, ServiceError};
-use squorum_types::{PartitionId, QueueId};
+use squorum_types::{QueueId, ShardId};
 use tokio::sync::watch;
 use tokio::time::Instant;
 
 use self::state::TaskState;
-use crate::error::unavailable;
-use crate::proposals::{MetaHandle, OperationError, ShardHandle, unexpected};
+use crate::proposals::{MetaHandle, OperationError, unexpected};
 use crate::quotas::AccountQuotas;
-use crate::routing;
+use crate::shards::Shards;
 
 /// Maximum number of tasks that run concurrently. Additional tasks wait until others finish.
 const TASKS_MAX: usize = 64;
@@ -42,18 +41,14 @@ const ROUND_INTERVAL: Duration = Duration::from_secs(10);
 
 pub(crate) struct Mover<S> {
     meta: MetaHandle<S>,
-    shards: Arc<[ShardHandle]>,
+    shards: Shards,
     quotas: Arc<AccountQuotas>,
     /// The rate limiter and progress of each running task, keyed by queue and task number.
     states: BTreeMap<(QueueId, u64), TaskState>,
 }
 
 impl<S: Store> Mover<S> {
-    pub(crate) fn new(
-        meta: MetaHandle<S>,
-        shards: Arc<[ShardHandle]>,
-        quotas: Arc<AccountQuotas>,
-    ) -> Mover<S> {
+    pub(crate) fn new(meta: MetaHandle<S>, shards: Shards, quotas: Arc<AccountQuotas>) -> Mover<S> {
         Mover {
             meta,
             shards,
@@ -127,7 +122,7 @@ impl<S: Store> Mover<S> {
 /// The context for one step of one move task.
 struct TaskStep<'a, S> {
     meta: &'a MetaHandle<S>,
-    shards: &'a [ShardHandle],
+    shards: &'a Shards,
     info: &'a QueueInfo,
     task: &'a MoveTask,
     is_paused: bool,
@@ -196,31 +191,27 @@ impl<S: Store> TaskStep<'_, S> {
         count: u32,
         routes: Vec<MoveRoute>,
     ) -> Result<Vec<(MoveProgress, Option<StoredMessage>)>, ServiceError> {
-        let partitions: Vec<_> = routing::partitions(self.info).collect();
+        let partitions: Vec<_> = self.info.partitions(self.shards.initial_count()).collect();
         let shares = state.shares(count, partitions.len());
         let moves = partitions.into_iter().zip(shares);
         let moves = moves.map(|(partition, count)| {
             let command = MoveMessages {
                 task: self.task.number,
-                partition: Some(partition.into()),
+                partition: Some(partition.id.into()),
                 count,
                 routes: routes.clone(),
             };
-            self.move_in(partition, command)
+            self.move_in(partition.shard, command)
         });
         try_join_all(moves).await
     }
 
     async fn move_in(
         &self,
-        partition: PartitionId,
+        shard: ShardId,
         command: MoveMessages,
     ) -> Result<(MoveProgress, Option<StoredMessage>), ServiceError> {
-        let shard = partition.shard(self.shards.len() as u16);
-        let shard = self.shards.get(usize::from(shard.0));
-        let session = &shard
-            .ok_or(unavailable("the shard does not exist"))?
-            .session;
+        let session = &self.shards.require(shard)?.session;
         let response = session.propose(Operation::MoveMessages(command)).await;
         if let Err(OperationError::Rejected(RejectionReason::VersionUnknown)) = response {
             // Send the queue's settings to the shard so that the next step can succeed.

@@ -47,7 +47,7 @@ impl<S: Store> TaskStep<'_, S> {
     }
 
     fn route(&self, origin: u64, target: &QueueInfo) -> MoveRoute {
-        let target: TransferTarget = routing::transfer_target(target, self.shards.len() as u16);
+        let target: TransferTarget = routing::transfer_target(target, self.shards.initial_count());
         MoveRoute {
             origin,
             target: Some(target),

@@ -35,6 +35,17 @@ impl<O: Send + 'static> Group<O> {
         (group_membership(newest.membership()), is_committed)
     }
 
+    /// Returns `true` if the latest membership in this node's log is at or before index `applied`.
+    pub fn has_applied_membership(&self, applied: Option<u64>) -> bool {
+        let metrics = self.inner.metrics.borrow_watched();
+        metrics
+            .membership_config
+            .log_id()
+            .as_ref()
+            .map(|id| id.index())
+            <= applied
+    }
+
     /// Adds `nodes` as learners, which replicate the log but do not vote.
     pub async fn add_learners(&self, nodes: BTreeSet<NodeId>) -> Result<(), MembershipError> {
         let nodes = nodes.into_iter().map(|node| (node.0, EmptyNode {}));

@@ -133,7 +133,7 @@ fn should_vote(
     }
 }
 
-fn is_caught_up(group: &ObservedGroup, node: NodeId) -> bool {
+pub(super) fn is_caught_up(group: &ObservedGroup, node: NodeId) -> bool {
     let matched = group.matched_indexes.get(&node);
     matched.is_some_and(|matched| matched + LAG_ENTRIES_MAX >= group.last_log_index)
 }

@@ -1,10 +1,12 @@
 //! Pure functions that decide the placement of leaders, replicas and partitions.
 
+mod converge;
 mod leaders;
 mod membership;
 mod partitions;
 mod rebalance;
 
+pub use self::converge::{Step, group_step, next_placed_step};
 pub use self::leaders::{
     Candidate, LedGroup, STEADY_MS_MIN, Transfer, leader_transfers, leaders, placed_transfers,
     preferred_leader, successor,

@@ -31,7 +31,7 @@ pub enum PlacementChange {
         first: ShardId,
         founders: Vec<BTreeSet<NodeId>>,
     },
-    /// Allows queues and topics to use a shard that has reached the cluster's feature level.
+    /// Allows queues and topics to use a shard that has reached `Feature::Placement`.
     OpenShard(ShardId),
     /// Sets the target and the preferred leader of some groups. Either all moves start or none.
     Move(Vec<GroupMove>),

@@ -46,6 +46,7 @@ impl SetPartitions {
         {
             return Ok(Err(PlacementRejection::Invalid("list of partitions")));
         }
+        context.applied.partitions_added |= shards.len() > usize::from(info.partition_count);
         info.partition_count = shards.len() as u16;
         (info.shards, info.extra_active_partitions) = (shards, self.active_count - 1);
         context.put_queue(&record);

@@ -9,6 +9,10 @@
 //!    never lost when a waiter is cancelled.
 //! 3. The waiters on a partition are woken in FIFO order.
 
+mod offers;
+#[cfg(test)]
+mod tests;
+
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::ops::Bound;
 use std::sync::Arc;
@@ -17,6 +21,8 @@ use parking_lot::Mutex;
 use squorum_queue::PartitionStatus;
 use squorum_types::{PartitionId, QueueId, Timestamp};
 use tokio::sync::{Notify, mpsc};
+
+use self::offers::Offers;
 
 /// The readiness index of one shard. Cheap to clone.
 #[derive(Clone, Debug, Default)]
@@ -76,6 +82,7 @@ struct Slot {
     status: PartitionStatus,
     waiters: VecDeque<mpsc::Sender<ReceivePermit>>,
     permits: u64,
+    offers: Offers,
 }
 
 /// A permit to propose a receive on a partition.
@@ -132,6 +139,28 @@ impl ReadinessIndex {
             .map(|(partition, status)| (partition, Some(status)));
         // The order matters: if a partition is in both lists, its status from the snapshot wins.
         self.update(emptied.chain(filled).collect(), background_work);
+    }
+
+    /// Changes the stored status of a partition in place.
+    pub(crate) fn adjust(&self, partition: PartitionId, change: impl FnOnce(&mut PartitionStatus)) {
+        let mut inner = self.shared.inner.lock();
+        if let Some(mut status) = inner.partitions.get(&partition).map(|slot| slot.status) {
+            change(&mut status);
+            inner.set(partition, status);
+            self.wake(&mut inner, partition);
+        }
+    }
+
+    pub(crate) fn has_waiters(&self, partition: PartitionId) -> bool {
+        let inner = self.shared.inner.lock();
+        (inner.partitions.get(&partition)).is_some_and(|slot| !slot.waiters.is_empty())
+    }
+
+    /// Returns `true` if polls are waiting on a partition that has no deliverable messages.
+    pub(crate) fn is_starved(&self, partition: PartitionId) -> bool {
+        let inner = self.shared.inner.lock();
+        let slot = inner.partitions.get(&partition);
+        slot.is_some_and(|slot| !slot.waiters.is_empty() && slot.status.deliverable == 0)
     }
 
     pub(crate) fn status(&self, partition: PartitionId) -> PartitionStatus {
@@ -305,6 +334,7 @@ impl Inner {
     fn set(&mut self, partition: PartitionId, status: PartitionStatus) {
         let slot = self.partitions.entry(partition).or_default();
         let old = std::mem::replace(&mut slot.status, status);
+        slot.offers.wake(partition, status.deliverable);
         if old.next_due != status.next_due {
             if let Some(due) = old.next_due {
                 self.due.remove(&(due, partition));
@@ -322,162 +352,10 @@ impl Inner {
             slot.status == PartitionStatus::default()
                 && slot.permits == 0
                 && slot.waiters.is_empty()
+                && slot.offers.is_idle()
         };
         if self.partitions.get(&partition).is_some_and(idle) {
             self.partitions.remove(&partition);
         }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    #![allow(clippy::unwrap_used)]
-    use futures::FutureExt;
-
-    use super::*;
-
-    const PARTITION: PartitionId = PartitionId {
-        queue: QueueId(1),
-        index: 0,
-    };
-
-    fn visible(readiness: &ReadinessIndex, deliverable: u64) {
-        let status = PartitionStatus {
-            visible: deliverable,
-            deliverable,
-            ..PartitionStatus::default()
-        };
-        readiness.update(vec![(PARTITION, Some(status))], false);
-    }
-
-    fn waiter(readiness: &ReadinessIndex) -> mpsc::Receiver<ReceivePermit> {
-        let (sender, receiver) = mpsc::channel(1);
-        readiness.wait(PARTITION, sender);
-        receiver
-    }
-
-    #[test]
-    fn wakes_one_waiter_per_message_in_fifo_order() {
-        let readiness = ReadinessIndex::default();
-        let (mut first, mut second, mut third) =
-            (waiter(&readiness), waiter(&readiness), waiter(&readiness));
-        visible(&readiness, 2);
-        let permits = (first.try_recv().unwrap(), second.try_recv().unwrap());
-        assert!(third.try_recv().is_err());
-        visible(&readiness, 0);
-        drop(permits);
-        assert!(third.try_recv().is_err());
-        visible(&readiness, 1);
-        assert!(third.try_recv().is_ok());
-    }
-
-    #[test]
-    fn a_cancelled_waiter_passes_its_permit_to_the_next() {
-        let readiness = ReadinessIndex::default();
-        let (first, second) = (waiter(&readiness), waiter(&readiness));
-        let mut third = waiter(&readiness);
-        drop(first);
-        visible(&readiness, 1);
-        // The permit has now gone to the second waiter. Cancel that waiter before it can use the
-        // permit.
-        drop(second);
-        assert!(third.try_recv().is_ok());
-    }
-
-    #[test]
-    fn new_receives_do_not_overtake_waiters() {
-        let readiness = ReadinessIndex::default();
-        let mut first = waiter(&readiness);
-        visible(&readiness, 1);
-        assert!(readiness.try_acquire(PARTITION, Timestamp(0)).is_none());
-        drop(first.try_recv().unwrap());
-        assert!(readiness.try_acquire(PARTITION, Timestamp(0)).is_some());
-    }
-
-    #[test]
-    fn only_an_earlier_time_wakes_the_ticker() {
-        let readiness = ReadinessIndex::default();
-        let wakes = |due_ms: Option<u64>| {
-            let status = PartitionStatus {
-                next_due: due_ms.map(Timestamp),
-                ..PartitionStatus::default()
-            };
-            readiness.update(vec![(PARTITION, Some(status))], false);
-            readiness.due_changed().now_or_never().is_some()
-        };
-        assert!(wakes(Some(20)));
-        assert!(!wakes(Some(20)));
-        assert!(!wakes(Some(30)));
-        assert!(wakes(Some(10)));
-        assert!(!wakes(None));
-        assert!(wakes(Some(40)));
-    }
-
-    #[test]
-    fn partitions_missing_from_a_snapshot_become_empty() {
-        let readiness = ReadinessIndex::default();
-        visible(&readiness, 3);
-        let other = PartitionId {
-            index: 1,
-            ..PARTITION
-        };
-        let from_snapshot = PartitionStatus {
-            visible: 2,
-            ..PartitionStatus::default()
-        };
-        readiness.replace(vec![(other, from_snapshot)], false);
-        assert_eq!(readiness.status(PARTITION), PartitionStatus::default());
-        assert_eq!(readiness.status(other), from_snapshot);
-        assert_eq!(readiness.totals().visible, 2);
-        readiness.replace(vec![(other, from_snapshot)], false);
-        assert_eq!(readiness.status(other), from_snapshot);
-    }
-
-    #[test]
-    fn totals_cover_all_partitions() {
-        let readiness = ReadinessIndex::default();
-        let count = 2 * WALK_STEP as u64 + 1;
-        for number in 0..count {
-            let partition = PartitionId {
-                queue: QueueId(number),
-                index: 0,
-            };
-            let status = PartitionStatus {
-                visible: 3,
-                delayed: u64::from(number == 7),
-                oldest_sent_at: Some(Timestamp(10_000 - number)),
-                noisy_tenants: u64::from(number == 8),
-                ..PartitionStatus::default()
-            };
-            readiness.update(vec![(partition, Some(status))], false);
-        }
-        // A partition that has a waiter but no messages must not be counted.
-        let _waiter = waiter(&readiness);
-        visible(&readiness, 0);
-        let expected = ReadinessTotals {
-            visible: 3 * (count - 1),
-            in_flight: 0,
-            delayed: 1,
-            partitions: count - 1,
-            oldest_sent_at: Some(Timestamp(10_000 - (count - 1))),
-            noisy_tenants: 1,
-        };
-        assert_eq!(readiness.totals(), expected);
-        let most = PartitionId {
-            queue: QueueId(7),
-            index: 0,
-        };
-        assert_eq!(readiness.largest(1), [most]);
-        assert_eq!(readiness.largest(usize::MAX).len() as u64, count);
-    }
-
-    #[test]
-    fn idle_partitions_are_removed() {
-        let readiness = ReadinessIndex::default();
-        drop(waiter(&readiness));
-        readiness.remove_closed_waiters(PARTITION);
-        visible(&readiness, 1);
-        visible(&readiness, 0);
-        assert!(readiness.shared.inner.lock().partitions.is_empty());
     }
 }

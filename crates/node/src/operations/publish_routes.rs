@@ -1,0 +1,120 @@
+//! Chooses the shards that a published message passes through.
+
+use std::collections::BTreeMap;
+
+use squorum_store::Store;
+use squorum_topics::{Publication, Publish};
+use squorum_types::service::{QueueInfo, ServiceError};
+use squorum_types::{Partition, PartitionId, ShardId};
+
+use crate::error::internal;
+use crate::operations::Gateway;
+
+impl<S: Store> Gateway<S> {
+    /// Returns the shard to which the publish command is proposed.
+    ///
+    /// A FIFO topic always uses the same shard, which stores its deduplication state. A standard
+    /// topic has no state, so it uses the available shard that hosts the most partitions of its
+    /// subscribed queues.
+    pub(super) fn topic_shard(&self, publish: &Publish) -> ShardId {
+        let (publications, count) = (&publish.publications, self.cluster.shard_count);
+        if publications
+            .iter()
+            .any(|it| it.deduplication_hash.is_some())
+        {
+            // This mapping is part of the on-disk format and must not change.
+            return ShardId((publish.topic_id % u128::from(count)) as u16);
+        }
+        let mut recipients = BTreeMap::<ShardId, usize>::new();
+        for recipient in publications.iter().flat_map(|it| &it.recipients) {
+            for partition in recipient.queue.partitions(count) {
+                *recipients.entry(partition.shard).or_default() += 1;
+            }
+        }
+        let (available, turn) = (
+            |it: &ShardId| self.is_shard_available(*it),
+            turn_of(publications),
+        );
+        let most = recipients
+            .iter()
+            .filter(|it| available(it.0))
+            .map(|it| *it.1)
+            .max();
+        let best = recipients
+            .into_iter()
+            .filter(|it| Some(it.1) == most && available(&it.0));
+        let best = Vec::from_iter(best.map(|(shard, _)| shard));
+        // A busy queue is spread over several shards, which must also share the publishes.
+        let mut queues = publications.iter().flat_map(|it| &it.recipients);
+        let chosen = match queues.any(|it| it.queue.active_partitions() > 1) {
+            true => best.get(turn % best.len().max(1)),
+            false => best.last(),
+        };
+        let any = || (0..count).rev().map(ShardId).find(available);
+        chosen.copied().or_else(any).unwrap_or(ShardId(0))
+    }
+
+    /// Chooses the partition of a subscribed queue that receives a copy of the message.
+    pub(super) fn partition_for_copy(
+        &self,
+        queue: &QueueInfo,
+        publication: &Publication,
+        topic_shard: ShardId,
+    ) -> Result<Partition, ServiceError> {
+        let count = self.cluster.shard_count;
+        let chosen = if queue.attributes.is_fifo() {
+            let group_id = &publication.group_id;
+            let id = PartitionId::for_message_group(queue.id, queue.partition_count, group_id);
+            queue.partition(id.index, count)
+        } else {
+            let shards = usize::from(self.groups.shards.count());
+            let turn = turn_of(std::slice::from_ref(publication));
+            queue.partitions(count).min_by_key(|partition| {
+                let is_usable = self.is_shard_available(partition.shard)
+                    && self.disks.has_room_for(partition.shard, queue.id);
+                let rank = copy_rank(queue, *partition, (topic_shard, shards), turn);
+                (!is_usable, rank)
+            })
+        };
+        chosen.ok_or_else(|| internal("the queue has no partitions"))
+    }
+
+    fn is_shard_available(&self, shard: ShardId) -> bool {
+        self.groups
+            .shards
+            .get(shard)
+            .is_some_and(|it| it.is_available())
+    }
+}
+
+/// Returns a random number that is the same for all copies of a message.
+fn turn_of(publications: &[Publication]) -> usize {
+    let id = publications.first().map(|it| it.id.0).unwrap_or_default();
+    usize::from(u16::from_be_bytes([id[0], id[1]]))
+}
+
+/// Ranks a partition of a standard queue as the target of a copy. The lowest rank is the best.
+fn copy_rank(
+    queue: &QueueInfo,
+    partition: Partition,
+    (topic_shard, shard_count): (ShardId, usize),
+    turn: usize,
+) -> (usize, usize) {
+    let (index, active) = (
+        usize::from(partition.id.index),
+        usize::from(queue.active_partitions()),
+    );
+    if active > 1 {
+        return (index / active, (index + turn) % active);
+    }
+    // The body is transferred once to each target shard, so we try to choose partitions on the same
+    // few shards for all subscribed queues. We prefer a shard whose distance from the topic's shard
+    // is a multiple of the number of partitions, so that different queues tend to make the same
+    // choice.
+    let distance = usize::from(partition.shard.0) + shard_count - usize::from(topic_shard.0);
+    let distance = distance % shard_count;
+    (
+        distance % usize::from(queue.partition_count.max(1)),
+        distance,
+    )
+}

@@ -1,0 +1,96 @@
+//! Registers a long poll with the readiness indexes of a queue's partitions.
+
+use std::sync::Arc;
+
+use squorum_meta::QueueKey;
+use squorum_store::Store;
+use squorum_types::PartitionId;
+use squorum_types::measure::GaugeGuard;
+use squorum_types::service::{QueueInfo, ServiceError};
+use tokio::sync::{mpsc, watch};
+
+use crate::operations::Gateway;
+use crate::replicas::{ReadinessIndex, ReceivePermit};
+use crate::routing;
+
+/// Keeps a long poll registered as a waiter on each of its partitions until this value is dropped.
+pub(super) struct Registration<'a> {
+    /// The current version of the queue, if it has gained partitions since the poll started.
+    pub(super) widened: Option<Arc<QueueInfo>>,
+    permits: mpsc::Receiver<ReceivePermit>,
+    parked: Vec<(ReadinessIndex, PartitionId)>,
+    routing: watch::Receiver<()>,
+    _counted: GaugeGuard<'a>,
+}
+
+impl<'a> Registration<'a> {
+    pub(super) fn new<S: Store>(
+        gateway: &'a Gateway<S>,
+        queue: &QueueInfo,
+        partitions: &[PartitionId],
+    ) -> Result<Registration<'a>, ServiceError> {
+        // Subscribe first, so that we cannot miss a change to what we read next.
+        let changes = gateway.groups.shards.watch_routing();
+        let widened = widened(gateway, queue)?;
+        let current = widened.as_deref().unwrap_or(queue);
+        let added = routing::partitions(current).skip(queue.partition_count.into());
+        let mut shards = Vec::with_capacity(partitions.len());
+        for partition in partitions.iter().copied().chain(added) {
+            shards.push((gateway.shard_of(current, partition)?, partition));
+        }
+        // A replica that has lost its majority may show messages that nobody can receive.
+        if shards.iter().any(|(shard, _)| shard.is_available()) {
+            shards.retain(|(shard, _)| shard.is_available());
+        }
+        let (waiter, permits) = mpsc::channel(1);
+        let parked = shards.into_iter().map(|(shard, partition)| {
+            let readiness = shard.readiness(partition);
+            readiness.wait(partition, waiter.clone());
+            shard.request_offer(partition);
+            (readiness, partition)
+        });
+        Ok(Registration {
+            parked: parked.collect(),
+            widened,
+            permits,
+            routing: changes,
+            _counted: gateway.activity.metrics.polls_waiting.enter(),
+        })
+    }
+
+    /// Waits for a permit. Returns `None` if the poll has to register again.
+    pub(super) async fn next_permit(&mut self) -> Option<ReceivePermit> {
+        tokio::select! {
+            biased;
+            permit = self.permits.recv() => permit,
+            Ok(()) = self.routing.changed() => None,
+        }
+    }
+}
+
+fn widened<S: Store>(
+    gateway: &Gateway<S>,
+    queue: &QueueInfo,
+) -> Result<Option<Arc<QueueInfo>>, ServiceError> {
+    if gateway.cluster.membership.get().placement.is_none() {
+        return Ok(None);
+    }
+    let current = gateway
+        .groups
+        .meta
+        .find_locally(&QueueKey::from_info(queue))?;
+    Ok(current.filter(|it| it.id == queue.id && it.partition_count > queue.partition_count))
+}
+
+impl Drop for Registration<'_> {
+    fn drop(&mut self) {
+        self.permits.close();
+        // Drop any permit that arrived too late to be used, so that another waiting poll is woken.
+        while let Ok(permit) = self.permits.try_recv() {
+            drop(permit);
+        }
+        for (readiness, partition) in &self.parked {
+            readiness.remove_closed_waiters(*partition);
+        }
+    }
+}

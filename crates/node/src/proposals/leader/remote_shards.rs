@@ -1,0 +1,33 @@
+//! The RPCs that a gateway uses for shards of which it has no replica.
+
+use futures::Stream;
+use squorum_proto::gateway::{BoardRequest, BoardUpdate, FindLeaderRequest, ShardLeader};
+use squorum_types::NodeId;
+use tokio::time::Instant;
+use tonic::Streaming;
+
+use super::{Client, LeaderClient};
+use crate::proposals::SubmitError;
+
+impl LeaderClient {
+    pub(crate) async fn find_leader(
+        &self,
+        replica: NodeId,
+        request: FindLeaderRequest,
+        deadline: Instant,
+    ) -> Result<ShardLeader, SubmitError> {
+        let rpc = |mut client: Client| async move { client.find_leader(request).await };
+        self.send_rpc(replica, deadline, rpc).await
+    }
+
+    /// Opens the stream of a board. The deadline applies only to opening it.
+    pub(crate) async fn watch_board(
+        &self,
+        leader: NodeId,
+        requests: impl Stream<Item = BoardRequest> + Send + 'static,
+        deadline: Instant,
+    ) -> Result<Streaming<BoardUpdate>, SubmitError> {
+        let rpc = |mut client: Client| async move { client.watch_board(requests).await };
+        self.send_rpc(leader, deadline, rpc).await
+    }
+}

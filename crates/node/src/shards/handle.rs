@@ -1,0 +1,59 @@
+//! This node's interface to one shard.
+
+use std::ops::Deref;
+use std::sync::Arc;
+
+use squorum_types::ShardId;
+
+use super::board::watch_board;
+use super::leader_search::search_on_request;
+use super::{Link, ShardContext};
+use crate::proposals::{GatewaySession, PendingSends, Route, SessionHandle};
+
+/// A handle for proposing operations to a shard. It works whether or not this node has a replica.
+pub(crate) struct ShardHandle {
+    link: Arc<Link>,
+    /// The session through which this node's gateway reaches the current leader.
+    pub(crate) session: SessionHandle,
+    /// A separate session that is used only for publishes. A publish has to wait for other shards,
+    /// and would hold up other operations if it shared their session.
+    pub(crate) publish_session: SessionHandle,
+    pub(crate) sends: PendingSends,
+}
+
+impl ShardHandle {
+    /// Creates the handle and spawns its tasks, which run until the node shuts down.
+    pub(super) fn start(id: ShardId, context: &ShardContext) -> ShardHandle {
+        let link = Arc::new(Link::new(id, context.clone()));
+        let route = Route::new(Arc::clone(&link));
+        let start_session = || {
+            let (entropy, fence) = (Arc::clone(&context.entropy), context.fence.clone());
+            let (run, session) = GatewaySession::new(route.clone(), entropy, fence);
+            tokio::spawn(run.run(context.shutdown.clone()));
+            session
+        };
+        let (remote, mut shutdown) = (Arc::clone(&link), context.shutdown.clone());
+        tokio::spawn(async move {
+            tokio::select! {
+                biased;
+                () = squorum_cluster::stopped(&mut shutdown) => {}
+                () = search_on_request(&remote) => {}
+                () = watch_board(&remote) => {}
+            }
+        });
+        ShardHandle {
+            session: start_session(),
+            publish_session: start_session(),
+            sends: PendingSends::default(),
+            link,
+        }
+    }
+}
+
+impl Deref for ShardHandle {
+    type Target = Link;
+
+    fn deref(&self) -> &Link {
+        &self.link
+    }
+}

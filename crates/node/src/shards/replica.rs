@@ -1,0 +1,117 @@
+//! A replica of a shard that is running on this node.
+
+use std::sync::Arc;
+
+use squorum_cluster::{LogClock, stopped};
+use squorum_consensus::{Group, StartError};
+use squorum_store::Store;
+use squorum_types::{GroupId, ShardId};
+use tokio::sync::watch;
+
+use super::ShardHandle;
+use crate::proposals::{Proposer, ProposerHandle};
+use crate::replicas::{
+    Arrivals, Digests, GroupParts, Incidents, Outcomes, ReadinessIndex, ShardState,
+};
+use crate::workers::Ticker;
+
+/// The local replica of a shard, and the in-memory state that is derived from it.
+#[derive(Debug)]
+pub(crate) struct Replica {
+    pub(crate) id: ShardId,
+    pub(crate) group: Group<Outcomes>,
+    pub(crate) readiness: ReadinessIndex,
+    pub(crate) log_clock: LogClock,
+    pub(crate) digests: Digests,
+    /// Number of messages in the outbox that are waiting for transfer to other shards.
+    pub(crate) transfers: watch::Receiver<u64>,
+    pub(crate) arrivals: Arrivals,
+    pub(crate) incidents: Incidents,
+    /// The feature level of the replica. It is safe to propose any command that this level enables,
+    /// regardless of which node is the leader.
+    pub(crate) feature_level: watch::Receiver<u32>,
+    /// The proposer, which accepts batches from all gateways while this node is the leader.
+    pub(crate) proposer: ProposerHandle,
+    /// Stops the replica's tasks. Each of them holds a receiver until it has ended.
+    stop: watch::Sender<bool>,
+    node_shutdown: watch::Receiver<bool>,
+}
+
+impl Replica {
+    /// Starts the replica and its tasks. The caller must register it with `shard`.
+    pub(crate) async fn start<S: Store>(
+        parts: &GroupParts<S>,
+        shard: &ShardHandle,
+    ) -> Result<Arc<Replica>, StartError> {
+        let (readiness, digests) = (ReadinessIndex::default(), Digests::default());
+        let log_clock = LogClock::new(parts.clocks.clone());
+        let state = ShardState::open(
+            &parts.store,
+            shard.id,
+            parts.limits.clone(),
+            readiness.clone(),
+            digests.clone(),
+            log_clock.clone(),
+            Arc::clone(&parts.metrics),
+        )?
+        .metered(&parts.store, &parts.quotas)?;
+        let (transfers, feature_level) = (state.watch_transfers(), state.watch_feature_level());
+        let (arrivals, incidents) = (state.arrivals(), state.incidents());
+        let group = parts
+            .start_group(GroupId::for_shard(shard.id), state)
+            .await?;
+        let (run, proposer) = Proposer::new(
+            group.clone(),
+            readiness.clone(),
+            arrivals.clone(),
+            log_clock.clone(),
+            Arc::clone(&parts.metrics),
+        );
+        let replica = Arc::new(Replica {
+            id: shard.id,
+            group,
+            readiness,
+            log_clock,
+            digests,
+            transfers,
+            arrivals,
+            incidents,
+            feature_level,
+            proposer,
+            stop: watch::Sender::new(false),
+            node_shutdown: shard.context.shutdown.clone(),
+        });
+        replica.spawn(run.run());
+        replica.spawn(Ticker::new(&replica, shard.session.clone()).run());
+        Ok(replica)
+    }
+
+    /// Spawns a task that is cancelled when the replica or the node stops.
+    pub(crate) fn spawn(&self, task: impl Future<Output = ()> + Send + 'static) {
+        let (mut stop, mut shutdown) = (self.stop.subscribe(), self.node_shutdown.clone());
+        tokio::spawn(async move {
+            tokio::select! {
+                biased;
+                () = task => {}
+                () = stopped(&mut stop) => {}
+                () = stopped(&mut shutdown) => {}
+            }
+        });
+    }
+
+    /// Returns `true` if this replica or the whole node has been told to stop.
+    pub(crate) fn is_stopping(&self) -> bool {
+        *self.stop.borrow() || *self.node_shutdown.borrow()
+    }
+
+    /// Stops the tasks and the Raft group. The replica writes nothing after this returns.
+    pub(crate) async fn stop(&self) {
+        self.stop.send_replace(true);
+        self.stop.closed().await;
+        self.group.clone().shutdown().await;
+    }
+
+    pub(crate) fn is_leader(&self) -> bool {
+        self.group.leadership().leader == Some(self.group.node())
+    }
+}

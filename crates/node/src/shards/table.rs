@@ -1,0 +1,112 @@
+//! The table of all shards.
+
+use std::sync::{Arc, OnceLock};
+
+use squorum_cluster::{ClusterView, MembershipWatch};
+use squorum_meta::{ClusterMembership, SHARDS_MAX};
+use squorum_types::service::ServiceError;
+use squorum_types::{Entropy, ShardId};
+use tokio::sync::{Mutex, MutexGuard, watch};
+
+use super::{Replica, ShardHandle};
+use crate::error::unavailable;
+use crate::metrics::NodeMetrics;
+use crate::proposals::LeaderClient;
+use crate::replicas::RestoreFence;
+
+/// The parts of the node that every shard handle uses.
+#[derive(Clone)]
+pub(crate) struct ShardContext {
+    pub(crate) membership: MembershipWatch,
+    pub(crate) view: ClusterView,
+    pub(crate) leaders: LeaderClient,
+    pub(crate) entropy: Arc<dyn Entropy>,
+    pub(crate) fence: RestoreFence,
+    pub(crate) metrics: Arc<NodeMetrics>,
+    /// Signaled when a shard starts or stops using its local replica, and when a queue gains
+    /// partitions. Waiting polls then register again.
+    pub(crate) routing: watch::Sender<()>,
+    pub(crate) shutdown: watch::Receiver<bool>,
+}
+
+/// The handles of all shards, each of which is created on first use. Cheap to clone.
+#[derive(Clone)]
+pub(crate) struct Shards(Arc<Table>);
+
+struct Table {
+    context: ShardContext,
+    initial_count: u16,
+    handles: Box<[OnceLock<ShardHandle>]>,
+    removals: Mutex<()>,
+}
+
+impl Shards {
+    /// Creates the table of a cluster that was bootstrapped with `initial_count` shards.
+    pub(crate) fn new(context: ShardContext, initial_count: u16) -> Shards {
+        let slots = 0..initial_count.max(SHARDS_MAX);
+        Shards(Arc::new(Table {
+            context,
+            initial_count,
+            handles: slots.map(|_| OnceLock::new()).collect(),
+            removals: Mutex::default(),
+        }))
+    }
+
+    /// Returns the number of shards that the cluster was bootstrapped with.
+    pub(crate) fn initial_count(&self) -> u16 {
+        self.0.initial_count
+    }
+
+    pub(crate) fn membership(&self) -> Arc<ClusterMembership> {
+        self.0.context.membership.get()
+    }
+
+    /// Returns the number of shards, including those that are not open yet.
+    pub(crate) fn count(&self) -> u16 {
+        let membership = self.membership();
+        let placement = membership.placement.as_ref();
+        placement.map_or(self.0.initial_count, |it| it.shard_count())
+    }
+
+    /// Returns the handle of a shard, or `None` if this node has not heard of the shard.
+    pub(crate) fn get(&self, id: ShardId) -> Option<&ShardHandle> {
+        let slot = self.0.handles.get(usize::from(id.0))?;
+        slot.get().or_else(|| {
+            let start = || ShardHandle::start(id, &self.0.context);
+            (id.0 < self.count()).then(|| slot.get_or_init(start))
+        })
+    }
+
+    /// Like [`get`](Self::get), but returns an error that a client can retry.
+    pub(crate) fn require(&self, id: ShardId) -> Result<&ShardHandle, ServiceError> {
+        self.get(id)
+            .ok_or_else(|| unavailable("this node has not learned of the shard yet"))
+    }
+
+    /// Returns the handles of all shards in order.
+    pub(crate) fn iter(&self) -> impl Iterator<Item = &ShardHandle> {
+        (0..self.count()).filter_map(|id| self.get(ShardId(id)))
+    }
+
+    pub(crate) fn replica(&self, id: ShardId) -> Option<Arc<Replica>> {
+        self.0.handles.get(usize::from(id.0))?.get()?.replica()
+    }
+
+    /// Returns the replicas that are running on this node, ordered by shard. A replica that is
+    /// being added may still be empty.
+    pub(crate) fn replicas(&self) -> Vec<Arc<Replica>> {
+        let handles = self.0.handles.iter().filter_map(OnceLock::get);
+        handles.filter_map(|shard| shard.replica()).collect()
+    }
+
+    /// Waits until no replica is being stopped or deleted, and prevents both until the guard is
+    /// dropped.
+    pub(crate) async fn lock_removals(&self) -> MutexGuard<'_, ()> {
+        self.0.removals.lock().await
+    }
+
+    /// See [`ShardContext::routing`].
+    pub(crate) fn watch_routing(&self) -> watch::Receiver<()> {
+        self.0.context.routing.subscribe()
+    }
+}

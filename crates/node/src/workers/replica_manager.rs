@@ -1,0 +1,202 @@
+//! Starts and deletes this node's replicas as the placement changes.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::time::Duration;
+
+use squorum_cluster::stopped;
+use squorum_consensus::InitializeError;
+use squorum_meta::{ClusterMembership, GroupPlacement};
+use squorum_store::Store;
+use squorum_types::{GroupId, NodeId, ShardId};
+use tokio::sync::watch;
+
+use super::OutboxRelay;
+use crate::disk_admission::DiskAdmission;
+use crate::error::NodeError;
+use crate::proposals::MetaHandle;
+use crate::replicas::GroupParts;
+use crate::shards::{Replica, ShardHandle, Shards};
+use crate::traffic::Traffic;
+
+const INTERVAL: Duration = Duration::from_millis(250);
+
+pub(crate) struct ReplicaManager<S> {
+    pub(crate) parts: GroupParts<S>,
+    pub(crate) meta: MetaHandle<S>,
+    pub(crate) shards: Shards,
+    pub(crate) disks: Arc<DiskAdmission<S>>,
+    pub(crate) traffic: Arc<Traffic>,
+    pub(crate) on_fatal: Arc<dyn Fn(String) + Send + Sync>,
+}
+
+/// The replicas that have stopped for good but have not been deleted yet, each with the index for
+/// its tombstone.
+type Deletions = BTreeMap<ShardId, u64>;
+
+impl<S: Store> ReplicaManager<S> {
+    /// Runs until shutdown. A replica is never left half started or half stopped.
+    pub(crate) async fn run(self, mut shutdown: watch::Receiver<bool>) {
+        for replica in self.shards.replicas() {
+            self.spawn_relay(replica);
+        }
+        let (mut membership, mut deletions) = (self.parts.membership.watch(), Deletions::new());
+        loop {
+            if let Err(error) = self.round(&mut deletions, &mut shutdown).await {
+                return (self.on_fatal)(format!("could not start a replica: {error}"));
+            }
+            let has_placement = membership.get().placement.is_some();
+            tokio::select! {
+                biased;
+                () = stopped(&mut shutdown) => return,
+                () = membership.changed() => {}
+                () = tokio::time::sleep(INTERVAL), if has_placement => {}
+            }
+        }
+    }
+
+    async fn round(
+        &self,
+        deletions: &mut Deletions,
+        shutdown: &mut watch::Receiver<bool>,
+    ) -> Result<(), NodeError> {
+        let known = self.parts.membership.watch().get();
+        let mut surplus = Vec::new();
+        for shard in self.shards.iter().filter(|_| known.placement.is_some()) {
+            let is_holder = known.holds(self.parts.node, shard.group_id());
+            match shard.replica() {
+                Some(replica) => {
+                    register(shard, replica, &known);
+                    surplus.extend((!is_holder).then_some(shard));
+                }
+                None if is_holder && !deletions.contains_key(&shard.id) => {
+                    self.start(shard).await?
+                }
+                None => {}
+            }
+        }
+        // Stop one replica per round, so that an unreachable metadata group delays nothing else.
+        if let Some(shard) = surplus.first() {
+            deletions.extend(
+                self.stop(shard, shutdown)
+                    .await?
+                    .map(|index| (shard.id, index)),
+            );
+        }
+        for (id, settled_index) in deletions.clone() {
+            let group = GroupId::for_shard(id);
+            match self.parts.delete_replica(group, settled_index).await {
+                Ok(()) => {
+                    tracing::info!(%group, "deleted a replica that has moved to another node");
+                    deletions.remove(&id);
+                }
+                Err(error) => {
+                    tracing::warn!(%group, %error, "could not delete a replica; will retry")
+                }
+            }
+        }
+        Ok(())
+    }
+
+    async fn start(&self, shard: &ShardHandle) -> Result<(), NodeError> {
+        let known = self.parts.membership.watch().get();
+        self.spawn_relay(start_replica(&self.parts, shard, &known).await?);
+        tracing::info!(group = %shard.group_id(), "started a replica");
+        Ok(())
+    }
+
+    /// Stops a replica that the placement no longer lists. Returns the index for its tombstone if it
+    /// may be deleted.
+    ///
+    /// The placement is confirmed after the replica has stopped. If the shard is given back to this
+    /// node at any later time, its leader can therefore only reach the new, empty replica.
+    async fn stop(
+        &self,
+        shard: &ShardHandle,
+        shutdown: &mut watch::Receiver<bool>,
+    ) -> Result<Option<u64>, NodeError> {
+        let is_surplus = self.confirm_surplus(shard.id, shutdown).await.is_some();
+        let Some(replica) = shard.replica().filter(|_| is_surplus) else {
+            return Ok(None);
+        };
+        let removing = self.shards.lock_removals().await;
+        shard.set_replica(None, false);
+        replica.stop().await;
+        drop(removing);
+        let settled_index = self.confirm_surplus(shard.id, shutdown).await;
+        if settled_index.is_none() && !*shutdown.borrow() {
+            self.start(shard).await?;
+        }
+        Ok(settled_index)
+    }
+
+    /// Confirms with the metadata group that this node no longer holds the shard. Returns a log
+    /// index at which the shard's configuration did not contain this node.
+    async fn confirm_surplus(
+        &self,
+        id: ShardId,
+        shutdown: &mut watch::Receiver<bool>,
+    ) -> Option<u64> {
+        tokio::select! {
+            biased;
+            () = stopped(shutdown) => return None,
+            confirmed = self.meta.confirm() => confirmed.ok()?,
+        }
+        let membership = self.parts.membership.watch().get();
+        let placed = membership.placement.as_ref()?.shard(id)?;
+        (!placed.holders.contains(&self.parts.node)).then_some(placed.settled_index)
+    }
+
+    fn spawn_relay(&self, replica: Arc<Replica>) {
+        let relay = OutboxRelay {
+            own: Arc::clone(&replica),
+            store: self.parts.store.clone(),
+            shards: self.shards.clone(),
+            meta: self.meta.clone(),
+            disks: Arc::clone(&self.disks),
+            traffic: Arc::clone(&self.traffic),
+        };
+        replica.spawn(relay.run());
+    }
+}
+
+/// Starts the local replica of a shard. If this node is a founder of a new shard, it also
+/// initializes the group.
+pub(crate) async fn start_replica<S: Store>(
+    parts: &GroupParts<S>,
+    shard: &ShardHandle,
+    membership: &ClusterMembership,
+) -> Result<Arc<Replica>, NodeError> {
+    let replica = Replica::start(parts, shard).await?;
+    register(shard, Arc::clone(&replica), membership);
+    let placed = membership
+        .placement
+        .as_ref()
+        .and_then(|it| it.shard(shard.id));
+    if let Some(founders) = placed.and_then(|it| founders_to_use(it, parts.node)) {
+        match replica.group.initialize(founders.clone()).await {
+            // The group has a history already, which this node has or will receive from the leader.
+            Ok(()) | Err(InitializeError::AlreadyInitialized) => {}
+            Err(error) => return Err(error.into()),
+        }
+    }
+    Ok(replica)
+}
+
+/// Returns the voters with which `node` should initialize a shard. Every founder must use the same
+/// voters, regardless of where the shard has moved since, because their first entries share an ID.
+fn founders_to_use(placed: &GroupPlacement, node: NodeId) -> Option<&BTreeSet<NodeId>> {
+    Some(&placed.founders).filter(|founders| !placed.is_open && founders.contains(&node))
+}
+
+/// Registers a running replica, and decides whether the gateway may rely on it. A replica that is
+/// joining may lag far behind, and one that is leaving stops receiving entries without notice.
+fn register(shard: &ShardHandle, replica: Arc<Replica>, membership: &ClusterMembership) {
+    let node = shard.node();
+    let is_staying = membership.placement.as_ref().is_none_or(|placement| {
+        let placed = placement.shard(shard.id);
+        placed.is_some_and(|it| it.replicas.contains(&node) && it.target.contains(&node))
+    });
+    let is_current = is_staying || replica.is_leader();
+    shard.set_replica(Some(replica), is_current);
+}

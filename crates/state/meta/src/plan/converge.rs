@@ -1,0 +1,139 @@
+//! Plans the steps that bring a Raft group to the target of its placement.
+//!
+//! 1. The voters change only when every new voter is alive and has nearly caught up. All of them
+//!    are then promoted in the same change that removes the old ones, so the number of voters in a
+//!    zone never exceeds that of the old or the new placement.
+//! 2. The voters change only if a majority of the new voters is alive.
+//! 3. A leader is never removed. It transfers its leadership first.
+
+use std::collections::BTreeSet;
+
+use squorum_types::{GroupId, GroupMembership, NodeId};
+
+use super::membership::is_caught_up;
+use super::{MembershipChange, ObservedGroup};
+use crate::command::AdvanceMember;
+use crate::{ClusterMembership, GroupPlacement, Member, MemberState, Placement};
+
+/// The next thing that the leader of a group should do.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Step {
+    Change(MembershipChange),
+    TransferLeadership(NodeId),
+    /// The group has reached the target of this version, which the leader should report.
+    Settle {
+        version: u64,
+    },
+}
+
+/// Returns the next step for the leader of group `id`, if any.
+///
+/// `ready` contains the nodes, including the leader, that are alive and have durably recorded that
+/// they are members.
+pub fn group_step(
+    membership: &ClusterMembership,
+    id: GroupId,
+    group: &ObservedGroup,
+    ready: &BTreeSet<NodeId>,
+) -> Option<Step> {
+    let Some(placement) = &membership.placement else {
+        return super::membership_change(membership, group, ready).map(Step::Change);
+    };
+    let placed = placement.group(id).filter(|_| group.is_committed)?;
+    if let Some(step) = change_voters(placed, group, ready) {
+        return Some(step);
+    }
+    let GroupMembership {
+        voters,
+        learners,
+        is_joint,
+    } = &group.membership;
+    // Any other change would complete a joint configuration, even one that has no quorum.
+    if *is_joint {
+        return None;
+    }
+    let wanted = match id {
+        GroupId::META => {
+            let members = membership.members.iter();
+            let members = members.filter(|member| member.state != MemberState::Admitted);
+            members.map(|member| member.node).collect()
+        }
+        _ => placed.target.clone(),
+    };
+    let (missing, surplus) = (&(&wanted - voters) - learners, learners - &wanted);
+    if !missing.is_empty() {
+        Some(Step::Change(MembershipChange::AddLearners(missing)))
+    } else if !surplus.is_empty() {
+        Some(Step::Change(MembershipChange::RemoveLearners(surplus)))
+    } else {
+        let version = placed.version;
+        (*voters == placed.target && !placed.is_settled()).then_some(Step::Settle { version })
+    }
+}
+
+fn change_voters(
+    placed: &GroupPlacement,
+    group: &ObservedGroup,
+    ready: &BTreeSet<NodeId>,
+) -> Option<Step> {
+    let (target, leader) = (&placed.target, group.leader);
+    let GroupMembership {
+        voters, is_joint, ..
+    } = &group.membership;
+    let is_healthy = |node: &NodeId| {
+        // A node that once deleted this replica does not vote until it has passed `settled_index`.
+        let has_settled = group.matched_indexes.get(node) >= Some(&placed.settled_index);
+        ready.contains(node) && is_caught_up(group, *node) && has_settled
+    };
+    let can_promote = (target - voters).iter().all(is_healthy);
+    let mut wanted = if can_promote {
+        target.clone()
+    } else if *is_joint {
+        // The target changed in the middle of a change. Leave the joint configuration first.
+        voters & &(ready | target)
+    } else {
+        return None;
+    };
+    if !is_joint && !target.contains(&leader) {
+        let mut successors = placed.leader.iter().chain(target);
+        if let Some(next) = successors.find(|it| voters.contains(it) && is_healthy(it)) {
+            return Some(Step::TransferLeadership(*next));
+        }
+    }
+    wanted.insert(leader);
+    let has_quorum = wanted.intersection(ready).count() > wanted.len() / 2;
+    let is_change = wanted != *voters || *is_joint;
+    (is_change && has_quorum).then_some(Step::Change(MembershipChange::SetVoters(wanted)))
+}
+
+/// Like [`next_step`](super::next_step), for a cluster with a placement.
+///
+/// A member has joined once it replicates the metadata group, whose committed configuration is
+/// `meta`. The planner gives it shards afterwards. A member has left once no group needs it.
+pub fn next_placed_step(
+    membership: &ClusterMembership,
+    placement: &Placement,
+    meta: &ObservedGroup,
+    responding: &BTreeSet<NodeId>,
+    ready: &BTreeSet<NodeId>,
+) -> Option<AdvanceMember> {
+    let can_advance = |member: &&Member| match member.state {
+        MemberState::Admitted => responding.contains(&member.node),
+        MemberState::Joining => {
+            ready.contains(&member.node)
+                && is_caught_up(meta, member.node)
+                && member.replaces.is_none_or(|old| !placement.is_holder(old))
+        }
+        MemberState::Leaving => !placement.is_holder(member.node),
+        MemberState::Active => false,
+    };
+    let member = membership.members.iter().find(can_advance)?;
+    Some(AdvanceMember {
+        node: member.node,
+        from: member.state,
+    })
+}
+
+#[cfg(test)]
+#[path = "converge_test.rs"]
+mod tests;
