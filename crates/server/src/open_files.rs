@@ -16,8 +16,13 @@ const LIMIT_MAX: u64 = 1 << 20;
 const RESERVE: usize = 96;
 const CLIENT_CONNECTIONS_MIN: usize = 16;
 /// Minimum number of peer connections. This is enough for four connections from every other member
-/// in the largest supported cluster, plus a few from joining nodes.
+/// in a cluster of five, plus a few from joining nodes.
 const PEER_CONNECTIONS_MIN: usize = 24;
+/// Number of outgoing peer connections that [`RESERVE`] covers.
+const OUTGOING_RESERVED: usize = 64;
+/// Maximum number of outgoing peer connections. This is enough for five connections to every member
+/// of the largest cluster.
+const OUTGOING_MAX: usize = 250;
 
 /// The maximum number of file descriptors for each purpose.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -112,7 +117,9 @@ impl OpenFiles {
 
     fn total(&self, reserved: usize) -> usize {
         let storage = reserved + usize::from(self.tables);
-        let peers = self.peer_connections + self.peer_handshakes;
+        // A node opens about as many connections to its peers as it accepts from them.
+        let outgoing = self.peer_connections.clamp(OUTGOING_RESERVED, OUTGOING_MAX);
+        let peers = self.peer_connections + self.peer_handshakes + outgoing - OUTGOING_RESERVED;
         RESERVE + storage + peers + self.admin_connections + self.client_connections
     }
 }
@@ -168,5 +175,11 @@ mod tests {
         assert_eq!(clients(256), Some(46));
         assert_eq!(clients(1_024), Some(546));
         assert_eq!(OpenFiles::within(65_536, 14), Some(OpenFiles::default()));
+    }
+
+    #[test]
+    fn a_limit_of_4096_is_enough_for_the_largest_cluster() {
+        let peers = OpenFiles::within(4_096, 14).map(|it| it.peer_connections);
+        assert!(peers >= Some(OUTGOING_MAX));
     }
 }

@@ -8,7 +8,6 @@ use squorum_store::Store;
 use squorum_types::NodeId;
 use squorum_types::service::ServiceError;
 use thiserror::Error;
-use tokio::time::Instant;
 
 use crate::node::Node;
 
@@ -98,7 +97,8 @@ impl<S: Store> Node<S> {
             .active()
             .filter(|node| *node != leaving)
             .collect();
-        let states = join_all(remaining.iter().map(|node| self.responds(*node))).await;
+        let view = &self.inner.members.view;
+        let states = join_all(remaining.iter().map(|node| view.responds(*node))).await;
         let down = remaining
             .iter()
             .zip(states)
@@ -108,22 +108,6 @@ impl<S: Store> Node<S> {
             true => Ok(()),
             false => Err(AdministrationError::WouldLoseMajority(down)),
         }
-    }
-
-    /// Checks whether `node` is responding right now, by waiting for a fresh response from it.
-    ///
-    /// This is stricter than `wait_until_alive`, which still succeeds for a member that failed a
-    /// moment ago.
-    async fn responds(&self, node: NodeId) -> bool {
-        let (view, started) = (&self.inner.members.view, Instant::now());
-        while started.elapsed() < 2 * LIVENESS_TIMEOUT {
-            tokio::time::sleep(LIVENESS_TIMEOUT / 20).await;
-            let waited = started.elapsed();
-            if view.last_seen(node).is_some_and(|ago| ago < waited) {
-                return true;
-            }
-        }
-        false
     }
 
     /// Removes a lost member without replacing it.

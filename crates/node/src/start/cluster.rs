@@ -3,7 +3,7 @@ use std::sync::Arc;
 use futures::future::join;
 use squorum_cluster::{
     Bootstrap, ClusterClock, ClusterRecord, ClusterView, Gossip, MembershipSender,
-    MembershipUpdater, NotesWriter, SeedWatch,
+    MembershipUpdater, NotesWriter, SeedWatch, StoredGroupsWriter,
 };
 use squorum_meta::ReplicationFactor;
 use squorum_store::Store;
@@ -62,12 +62,7 @@ impl<S: Store> Starting<S> {
             seeds: self.seeds.clone(),
         };
         self.tasks.spawn(gossip.run(self.shutdown.clone()));
-        let notes = NotesWriter {
-            incarnations: self.incarnations.clone(),
-            store: self.store.clone(),
-            apply_on: self.options.apply_on,
-        };
-        self.tasks.spawn(notes.run(self.shutdown.clone()));
+        self.spawn_writers(&membership);
         let others = record.nodes().filter(|node| *node != view.node());
         let seeds = self.seeds.without(&self.options.advertise);
         let seeds = SeedWatch::new(
@@ -92,6 +87,23 @@ impl<S: Store> Starting<S> {
             membership,
             seeds,
         })
+    }
+
+    /// Starts the tasks that save the information needed to detect lost data after a restart.
+    fn spawn_writers(&mut self, membership: &MembershipSender) {
+        let notes = NotesWriter {
+            incarnations: self.incarnations.clone(),
+            store: self.store.clone(),
+            apply_on: self.options.apply_on,
+        };
+        self.tasks.spawn(notes.run(self.shutdown.clone()));
+        let stored_groups = StoredGroupsWriter {
+            log: self.log.clone(),
+            store: self.store.clone(),
+            membership: membership.watch(),
+            apply_on: self.options.apply_on,
+        };
+        self.tasks.spawn(stored_groups.run(self.shutdown.clone()));
     }
 }
 

@@ -105,7 +105,7 @@ pub(super) async fn record_started<S: Store>(log: Log, introducer: Introducer, s
             return;
         };
         let known = log.groups();
-        let has_all_groups = record.groups().all(|group| known.contains(&group));
+        let has_all_groups = record.initial_groups().all(|group| known.contains(&group));
         // Marking the node as started implies that its log has entries for every group, so those
         // entries must be durable first.
         if has_all_groups && is_synced(&log).await {

@@ -6,6 +6,7 @@ use squorum_store::Store;
 use squorum_types::{GroupId, NodeId, ShardId};
 
 use super::error::BootstrapError;
+use super::stored_groups::read_stored_groups;
 use super::{ClusterRecord, Stage, read_record, write_record};
 
 /// Loads the node's cluster record and checks that it is consistent with the write-ahead log.
@@ -22,7 +23,8 @@ pub fn load_verified_record<S: Store>(
         Some(record) => Some(record),
         None => create_single_node_record(store, node)?,
     };
-    check(record.as_ref(), node, known_groups)?;
+    let stored_groups = read_stored_groups(store)?;
+    check(record.as_ref(), node, known_groups, stored_groups)?;
     Ok(record)
 }
 
@@ -55,6 +57,7 @@ fn check(
     record: Option<&ClusterRecord>,
     node: NodeId,
     known_groups: &[GroupId],
+    stored_groups: Vec<GroupId>,
 ) -> Result<(), BootstrapError> {
     let Some(record) = record else {
         return match known_groups.first() {
@@ -69,8 +72,8 @@ fn check(
     if record.stage < Stage::Started {
         return Ok(());
     }
-    let lost = record.groups().find(|group| !known_groups.contains(group));
-    match lost {
+    let mut expected = record.initial_groups().chain(stored_groups);
+    match expected.find(|group| !known_groups.contains(group)) {
         Some(group) => Err(BootstrapError::LogLost { cluster, group }),
         None => Ok(()),
     }
@@ -79,9 +82,20 @@ fn check(
 impl ClusterRecord {
     /// Returns all groups of the cluster, starting with the metadata group.
     pub fn groups(&self) -> impl Iterator<Item = GroupId> + use<> {
-        let shards = (0..self.shard_count).map(|shard| GroupId::for_shard(ShardId(shard)));
-        std::iter::once(GroupId::META).chain(shards)
+        let placement = self.placement.as_ref();
+        groups(placement.map_or(self.shard_count, |it| it.shard_count()))
     }
+
+    /// Returns the groups that must be in a node's log before the node counts as started. With a
+    /// placement, a node receives its shards later.
+    pub fn initial_groups(&self) -> impl Iterator<Item = GroupId> + use<> {
+        groups(self.placement.as_ref().map_or(self.shard_count, |_| 0))
+    }
+}
+
+fn groups(shard_count: u16) -> impl Iterator<Item = GroupId> {
+    let shards = (0..shard_count).map(|shard| GroupId::for_shard(ShardId(shard)));
+    std::iter::once(GroupId::META).chain(shards)
 }
 
 #[cfg(test)]
@@ -137,6 +151,21 @@ mod tests {
             assert_eq!(load(&store_with(stage), &[]), Ok(true));
             assert_eq!(load(&store_with(stage), &GROUPS[..1]), Ok(true));
         }
+    }
+
+    #[test]
+    fn with_a_placement_the_log_must_contain_the_groups_that_it_has_had() {
+        let store = store_with(Stage::Started);
+        let record = read_record(&store).unwrap().unwrap();
+        let membership = crate::testing::placed(2, &[&[1, 2], &[1, 2], &[1, 2]]);
+        write_record(&store, &record.with_membership(&membership)).unwrap();
+        let lost = |groups: &[GroupId]| match load_verified_record(&store, NodeId(1), groups) {
+            Err(BootstrapError::LogLost { group, .. }) => Some(group.0),
+            result => result.map(|_| None).unwrap(),
+        };
+        assert_eq!((lost(&[]), lost(&GROUPS[..1])), (Some(0), None));
+        crate::stored_groups::write_stored_groups(&store, &[GROUPS[0], GROUPS[2]]).unwrap();
+        assert_eq!((lost(&GROUPS[..2]), lost(&GROUPS)), (Some(2), None));
     }
 
     #[test]

@@ -31,6 +31,7 @@ mod seed_watch;
 mod seeds;
 mod shutdown;
 mod status;
+mod stored_groups;
 mod stragglers;
 #[cfg(test)]
 mod testing;
@@ -60,5 +61,6 @@ pub use self::status::{
     MembershipStatus, NodeNames, NodeState, NodeStatus, ReplicaStatus, Severity, StatusInput,
     WaitingNode, cluster_status,
 };
+pub use self::stored_groups::StoredGroupsWriter;
 pub use self::stragglers::{Straggler, all_have_stored, straggler};
 pub use self::view::{ClusterView, LIVENESS_TIMEOUT, ObservedMember};

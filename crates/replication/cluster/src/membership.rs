@@ -59,6 +59,17 @@ impl MembershipWatch {
             std::future::pending().await
         }
     }
+
+    /// Returns the next membership, or `None` once `shutdown` is signaled.
+    async fn next(
+        &mut self,
+        shutdown: &mut watch::Receiver<bool>,
+    ) -> Option<Arc<ClusterMembership>> {
+        tokio::select! {
+            () = self.changed() => Some(self.get()),
+            () = stopped(shutdown) => None,
+        }
+    }
 }
 
 /// The task that applies membership changes to the address book, the cluster view and the cluster
@@ -75,16 +86,21 @@ pub struct MembershipUpdater<S> {
 
 impl<S: Store> MembershipUpdater<S> {
     /// Runs until `shutdown` is signaled.
-    pub async fn run(mut self, mut shutdown: watch::Receiver<bool>) {
-        loop {
-            tokio::select! {
-                () = self.membership.changed() => {}
-                () = stopped(&mut shutdown) => return,
+    pub async fn run(self, shutdown: watch::Receiver<bool>) {
+        // Use separate loops, so that a slow flush does not delay the next change in memory.
+        let apply = async {
+            let (mut changes, mut shutdown) = (self.membership.clone(), shutdown.clone());
+            while let Some(membership) = changes.next(&mut shutdown).await {
+                self.apply(&membership);
             }
-            let membership = self.membership.get();
-            self.apply(&membership);
-            self.persist(&membership).await;
-        }
+        };
+        let persist = async {
+            let (mut changes, mut shutdown) = (self.membership.clone(), shutdown.clone());
+            while let Some(membership) = changes.next(&mut shutdown).await {
+                self.persist(&membership).await;
+            }
+        };
+        futures::join!(apply, persist);
     }
 
     /// Applies `membership` in memory. New members become reachable immediately, and requests from

@@ -3,7 +3,8 @@
 //! 1. Node-local rows use the key prefix `u32::MAX`. No group has that ID, so snapshots neither
 //!    contain nor replace these rows.
 //! 2. The record is written and flushed before it is reported to any other node, because the store
-//!    has no write-ahead log of its own.
+//!    has no write-ahead log of its own. Moves of replicas are an exception. They are frequent, and
+//!    the node learns them again from the metadata group after a crash.
 //! 3. The cluster ID in a record never changes, and its stage never decreases.
 
 use bytes::{BufMut, Bytes, BytesMut};
@@ -19,6 +20,8 @@ const RECORD: u8 = 1;
 /// Identifies the row that stores each peer's incarnation and the log entries that the peer has
 /// acknowledged.
 pub(super) const NOTES: u8 = 2;
+/// Identifies the row that lists the groups that have been in this node's log.
+pub(super) const STORED_GROUPS: u8 = 3;
 
 /// The progress of cluster bootstrap, as known to this node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -27,7 +30,7 @@ pub enum Stage {
     Bootstrapping,
     /// Every member has stored the record.
     Bootstrapped,
-    /// This node has initialized all of its Raft groups in the write-ahead log.
+    /// The write-ahead log of this node contains the [initial groups](ClusterRecord::initial_groups).
     Started,
 }
 
@@ -92,6 +95,15 @@ impl ClusterRecord {
         }
     }
 
+    /// Returns `true` if this record differs from `previous` only in the placement of the groups.
+    pub(super) fn only_moves_replicas(&self, previous: &ClusterRecord) -> bool {
+        self.replication_factor().is_some()
+            && self.replication_factor() == previous.replication_factor()
+            && (&self.members, self.stage) == (&previous.members, previous.stage)
+            // A node whose record has version 0 takes part in bootstrapping the metadata group.
+            && previous.membership_version > 0
+    }
+
     #[must_use]
     pub fn at(&self, stage: Stage) -> ClusterRecord {
         let record = self.clone();
@@ -119,14 +131,22 @@ pub fn read_record<V: View>(store: &V) -> Result<Option<ClusterRecord>, StoreErr
 
 /// Writes the cluster record and blocks until the store has flushed it to disk.
 pub fn write_record<S: Store>(store: &S, record: &ClusterRecord) -> Result<(), StoreError> {
+    write_record_lazily(store, record)?;
+    store.flush()
+}
+
+/// Writes the cluster record, which becomes durable at the next flush.
+pub(super) fn write_record_lazily<S: Store>(
+    store: &S,
+    record: &ClusterRecord,
+) -> Result<(), StoreError> {
     let record = proto::ClusterRecord::from(record);
     let mut value = BytesMut::with_capacity(1 + record.encoded_len());
     value.put_u8(FORMAT);
     value.put_slice(&record.encode_to_vec());
     let mut batch = WriteBatch::new();
     batch.put(own_row(RECORD), value.freeze());
-    store.commit(batch)?;
-    store.flush()
+    store.commit(batch)
 }
 
 /// Returns the key of a node-local row.

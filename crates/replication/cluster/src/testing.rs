@@ -7,7 +7,7 @@ use std::sync::Arc;
 use futures::future::BoxFuture;
 use futures::{FutureExt, stream};
 use parking_lot::Mutex;
-use squorum_meta::{ClusterMembership, Member};
+use squorum_meta::{ClusterMembership, GroupPlacement, Member, Placement, ReplicationFactor};
 use squorum_peer::{BoxedIo, Dialer, Peers, Services, serve};
 use squorum_types::{Clock, Entropy, NodeId, Timestamp};
 use tokio::sync::mpsc;
@@ -25,6 +25,21 @@ pub(super) fn membership_of(nodes: impl IntoIterator<Item = u64>) -> ClusterMemb
         members: members.collect(),
         removed: Vec::new(),
         placement: None,
+    }
+}
+
+/// Returns a membership of the nodes 1 to `count`. `groups` lists the replicas of each group,
+/// starting with the metadata group.
+pub(super) fn placed(count: u64, groups: &[&[u64]]) -> ClusterMembership {
+    let on = |nodes: &&[u64]| GroupPlacement::on(nodes.iter().copied().map(NodeId).collect());
+    let placement = Placement {
+        replication_factor: ReplicationFactor::Three,
+        is_paused: false,
+        groups: groups.iter().map(on).collect(),
+    };
+    ClusterMembership {
+        placement: Some(placement),
+        ..membership_of(1..=count)
     }
 }
 

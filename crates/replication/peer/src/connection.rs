@@ -5,7 +5,6 @@ use std::task::{Context, Poll};
 use futures::FutureExt;
 use futures::future::BoxFuture;
 use http::{Request, Response};
-use hyper::body::Incoming;
 use squorum_types::NodeId;
 use tonic::body::Body;
 use tower::Service;
@@ -14,6 +13,7 @@ use crate::error::ConnectError;
 use crate::handshake::Handshake;
 use crate::link::Link;
 use crate::peers::Identity;
+use crate::response_body::ResponseBody;
 use crate::response_headers;
 
 /// A connection to a peer for one class of traffic (see [`Lane`](crate::Lane)). It can be passed to
@@ -83,7 +83,7 @@ impl fmt::Debug for Connection {
 }
 
 impl Service<Request<Body>> for Connection {
-    type Response = Response<Incoming>;
+    type Response = Response<ResponseBody>;
     type Error = ConnectError;
     type Future = BoxFuture<'static, Result<Self::Response, ConnectError>>;
 

@@ -10,13 +10,13 @@
 use std::fmt;
 use std::io;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use futures::FutureExt;
 use futures::future::{BoxFuture, Shared};
 use http::uri::{Authority, Scheme};
 use http::{Request, Response, Uri};
-use hyper::body::Incoming;
 use hyper::client::conn::http2::{Builder, SendRequest};
 use hyper_util::rt::{TokioIo, TokioTimer};
 use parking_lot::Mutex;
@@ -28,6 +28,7 @@ use tonic::body::Body;
 use crate::dialer::{self, Dialer};
 use crate::error::ConnectError;
 use crate::peers::Lane;
+use crate::response_body::ResponseBody;
 use crate::server::HandleExecutor;
 
 /// Maximum delay between two connection attempts.
@@ -73,6 +74,10 @@ pub(crate) struct Link {
     runtime: Handle,
     state: Mutex<State>,
     requests: Semaphore,
+    /// Every call in progress holds a clone of this value until its response has been read.
+    calls: Arc<()>,
+    /// Whether new connections send keep-alive pings while they have no call in progress.
+    pings_while_idle: Arc<AtomicBool>,
 }
 
 struct State {
@@ -81,6 +86,8 @@ struct State {
     phase: Phase,
     backoff: Duration,
     not_before: Option<Instant>,
+    /// Whether a call has started since the last check for idleness.
+    was_used: bool,
 }
 
 enum Phase {
@@ -95,6 +102,7 @@ impl Link {
         lane: Lane,
         dialer: Arc<dyn Dialer>,
         runtime: Handle,
+        pings_while_idle: Arc<AtomicBool>,
     ) -> Link {
         Link {
             lane,
@@ -106,7 +114,10 @@ impl Link {
                 phase: Phase::Idle,
                 backoff: BACKOFF_MIN,
                 not_before: None,
+                was_used: false,
             }),
+            calls: Arc::default(),
+            pings_while_idle,
             requests: Semaphore::new(REQUESTS_MAX),
         }
     }
@@ -151,6 +162,16 @@ impl Link {
         }
     }
 
+    /// Closes the connection if it has not been used since the previous call of this method.
+    pub(crate) fn close_if_idle(&self) {
+        let mut state = self.state.lock();
+        let is_in_use = Arc::strong_count(&self.calls) > 1;
+        let was_used = std::mem::replace(&mut state.was_used, is_in_use);
+        if !is_in_use && !was_used && matches!(state.phase, Phase::Ready(_)) {
+            state.phase = Phase::Idle;
+        }
+    }
+
     fn on_response(&self) {
         let mut state = self.state.lock();
         state.backoff = BACKOFF_MIN;
@@ -161,11 +182,12 @@ impl Link {
     pub(crate) async fn send(
         self: Arc<Self>,
         mut request: Request<Body>,
-    ) -> Result<Response<Incoming>, ConnectError> {
+    ) -> Result<Response<ResponseBody>, ConnectError> {
         let _permit = self
             .requests
             .try_acquire()
             .map_err(|_| ConnectError::Busy)?;
+        let call = Arc::clone(&self.calls);
         // The connection may have been closed since we last used it. In that case hyper gives the
         // unsent request back to us, and we retry once.
         for _ in 0..2 {
@@ -173,7 +195,7 @@ impl Link {
             match sender.try_send_request(request).await {
                 Ok(response) => {
                     self.on_response();
-                    return Ok(response);
+                    return Ok(response.map(|body| ResponseBody::new(body, call)));
                 }
                 Err(mut error) => match error.take_message() {
                     Some(unsent) => {
@@ -202,6 +224,7 @@ impl Link {
     async fn open(self: &Arc<Self>) -> Result<(u64, Sender), ConnectError> {
         let (generation, dialing) = {
             let mut state = self.state.lock();
+            state.was_used = true;
             match &state.phase {
                 Phase::Ready(sender) if !sender.is_closed() => {
                     return Ok((state.generation, sender.clone()));
@@ -227,8 +250,9 @@ impl Link {
         let dialing = self.dialer.dial(address);
         let (link, runtime) = (Arc::clone(self), self.runtime.clone());
         let ping_timeout = self.lane.ping_timeout();
+        let pings_while_idle = self.pings_while_idle.load(Ordering::Relaxed);
         let task = self.runtime.spawn(async move {
-            let result = connect(dialing, ping_timeout, &runtime).await;
+            let result = connect(dialing, ping_timeout, pings_while_idle, &runtime).await;
             link.dialed(generation, &result);
             result
         });
@@ -287,6 +311,7 @@ impl fmt::Debug for Link {
 async fn connect(
     dialing: BoxFuture<'static, io::Result<dialer::BoxedIo>>,
     ping_timeout: Duration,
+    pings_while_idle: bool,
     runtime: &Handle,
 ) -> Result<Sender, ConnectError> {
     let dial_error = |error| ConnectError::Dial(Arc::new(error));
@@ -300,7 +325,7 @@ async fn connect(
         .initial_connection_window_size(CONNECTION_WINDOW_BYTES)
         .keep_alive_interval(PING_INTERVAL)
         .keep_alive_timeout(ping_timeout)
-        .keep_alive_while_idle(true)
+        .keep_alive_while_idle(pings_while_idle)
         .handshake(TokioIo::new(io))
         .await
         .map_err(|error| dial_error(io::Error::other(error)))?;

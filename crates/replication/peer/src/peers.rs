@@ -39,6 +39,7 @@ struct Inner {
     dialer: Arc<dyn Dialer>,
     runtime: Handle,
     address_book: Mutex<BTreeMap<NodeId, Peer>>,
+    pings_while_idle: Arc<AtomicBool>,
 }
 
 struct Peer {
@@ -118,6 +119,7 @@ impl Peers {
                 dialer,
                 runtime: Handle::current(),
                 address_book: Mutex::new(BTreeMap::new()),
+                pings_while_idle: Arc::new(AtomicBool::new(true)),
             }),
         }
     }
@@ -215,8 +217,21 @@ impl Peers {
         Ok(Connection::new(link, identity, Some(node)))
     }
 
-    /// Creates a separate connection to `node` at `address`, to check whether the member has moved
-    /// there.
+    /// Makes new connections send keep-alive pings only while a call is in progress. In a large
+    /// cluster, pings on idle connections would outnumber all other messages.
+    pub fn stop_pinging_while_idle(&self) {
+        self.inner.pings_while_idle.store(false, Ordering::Relaxed);
+    }
+
+    /// Closes the connections that have not been used since the previous call of this method. They
+    /// are opened again when they are needed.
+    pub fn close_idle_connections(&self) {
+        let address_book = self.inner.address_book.lock();
+        let links = address_book.values().flat_map(|peer| &peer.links);
+        links.for_each(|link| link.close_if_idle());
+    }
+
+    /// Creates a separate connection to `node` at `address`, which closes when it is dropped.
     pub fn connection_at(&self, node: NodeId, address: &str) -> Connection {
         let identity = Arc::clone(&self.inner.identity);
         let link = self.link(address, Lane::Request);
@@ -240,7 +255,8 @@ impl Peers {
 
     fn link(&self, address: &str, lane: Lane) -> Link {
         let dialer = Arc::clone(&self.inner.dialer);
-        Link::new(address.to_owned(), lane, dialer, self.inner.runtime.clone())
+        let (runtime, pings) = (self.inner.runtime.clone(), &self.inner.pings_while_idle);
+        Link::new(address.to_owned(), lane, dialer, runtime, Arc::clone(pings))
     }
 }
 

@@ -9,6 +9,7 @@ use tonic::{Request, Response, Status};
 
 use super::Introduction;
 use crate::joining_nodes::{JoiningNode, JoiningNodes};
+use crate::record::write_record_lazily;
 use crate::{ClusterRecord, Stage, write_record};
 
 /// The service that responds to requests for this node's [`Introduction`] and accepts join
@@ -61,7 +62,7 @@ impl Introducer {
     }
 
     /// Applies `change` to the cluster record, then persists and publishes the result. Blocks until
-    /// the store is flushed.
+    /// the store is flushed, unless the change only moves replicas.
     pub fn update_record<S: Store>(
         &self,
         store: &S,
@@ -70,8 +71,14 @@ impl Introducer {
         let _guard = self.write_lock.lock();
         let record = self.introduction.lock().record.clone();
         match record.map(|record| (change(&record), record)) {
-            Some((changed, record)) if changed != record => self.record(store, changed),
-            _ => Ok(()),
+            Some((changed, record)) if changed == record => Ok(()),
+            Some((changed, record)) if changed.only_moves_replicas(&record) => {
+                write_record_lazily(store, &changed)?;
+                self.introduction.lock().record = Some(changed);
+                Ok(())
+            }
+            Some((changed, _)) => self.record(store, changed),
+            None => Ok(()),
         }
     }
 }

@@ -1,4 +1,5 @@
-//! Derives a cluster-wide wall clock time from the clocks of all members.
+//! Derives a cluster-wide wall clock time from the clocks of all members. In a cluster with a
+//! placement, only the voters of the metadata group count, because every node polls them constantly.
 //!
 //! Each member's wall clock is stored as an offset from this machine's monotonic clock, measured
 //! when the member last responded. This has two advantages. A jump in the local wall clock does not
@@ -105,7 +106,8 @@ impl ClusterClock {
     /// is sufficient.
     pub fn wall(&self, reached: Timestamp) -> Option<Timestamp> {
         let steady_ms = self.steady_ms();
-        let (clocks, members) = self.clocks(steady_ms);
+        let timekeepers = self.inner.view.timekeepers();
+        let (clocks, members) = (self.clocks(&timekeepers, steady_ms), timekeepers.len());
         let has_waited =
             u128::from(steady_ms - self.inner.created_at_ms) >= LIVENESS_TIMEOUT.as_millis();
         let are_enough = clocks.len() == members || (has_waited && clocks.len() > members / 2);
@@ -131,11 +133,14 @@ impl ClusterClock {
     /// Returns the members whose clocks are too far from the median. Returns an empty set if fewer
     /// than three clocks are known, because there is then no way to tell which clock is wrong.
     pub(super) fn skewed_members(&self) -> BTreeSet<NodeId> {
-        let (clocks, _) = self.clocks(self.steady_ms());
+        let (view, steady_ms) = (&self.inner.view, self.steady_ms());
+        let clocks = self.clocks(&view.timekeepers(), steady_ms);
         if clocks.len() < 3 {
             return BTreeSet::new();
         }
-        let median_ms = median(clocks.clone(), |_| false).ahead_ms;
+        let median_ms = median(clocks, |_| false).ahead_ms;
+        let members = [view.others(), vec![view.node()]].concat();
+        let clocks = self.clocks(&members, steady_ms);
         let wrong = clocks.iter().filter(|(_, clock)| {
             let off_ms = clock.ahead_ms.abs_diff(median_ms);
             off_ms.saturating_sub(clock.uncertainty_ms) > CLOCK_OFFSET_MS_MAX
@@ -143,14 +148,14 @@ impl ClusterClock {
         wrong.map(|(node, _)| *node).collect()
     }
 
-    /// Returns all known clock readings, including the local one, and the total number of members.
-    fn clocks(&self, steady_ms: u64) -> (Vec<(NodeId, Reading)>, usize) {
-        let members = self.inner.view.others();
+    /// Returns the known clock readings of `nodes`, which may include this node.
+    fn clocks(&self, nodes: &[NodeId], steady_ms: u64) -> Vec<(NodeId, Reading)> {
         let others = self.inner.others.lock();
-        let reading = members.iter();
-        let reading = reading.filter_map(|node| Some((*node, *others.get(node)?)));
-        let clocks = reading.chain([(self.inner.view.node(), self.own(steady_ms))]);
-        (clocks.collect(), members.len() + 1)
+        let reading = |node: &NodeId| match *node == self.inner.view.node() {
+            true => Some((*node, self.own(steady_ms))),
+            false => Some((*node, *others.get(node)?)),
+        };
+        nodes.iter().filter_map(reading).collect()
     }
 
     fn own(&self, steady_ms: u64) -> Reading {

@@ -8,7 +8,7 @@ use squorum_proto::cluster as proto;
 use squorum_proto::cluster::members_client::MembersClient;
 use squorum_types::NodeId;
 
-use super::Gossip;
+use super::{Gossip, digests};
 use crate::incarnations::{Admission, Announcement, IdentityConflict};
 use crate::report::NodeReport;
 
@@ -43,6 +43,7 @@ pub(super) struct GossipReply {
     pub(super) comparison: Option<proto::HistoryComparison>,
     pub(super) stop_reason: Option<String>,
     missing_entry: Option<proto::EntryId>,
+    unchanged_digests: Vec<u32>,
 }
 
 /// Requests a report from the member `node` without running the gossip task. This is used by a node
@@ -67,10 +68,33 @@ impl Gossip {
         &self,
         node: NodeId,
         connection: &Connection,
-        report: NodeReport,
+        report: proto::NodeReport,
     ) -> Result<GossipReply, GossipError> {
-        let request = self.request(report, Vec::new());
-        request_gossip(node, connection, request, TIMEOUT).await
+        let known = self.view.report(node).filter(|_| self.view.has_placement());
+        let known = known.as_ref().map_or(&[][..], |report| &report.groups);
+        let request = proto::GossipRequest {
+            known_digests: known.iter().filter_map(digests::newest).collect(),
+            ..self.request(report, Vec::new())
+        };
+        let mut reply = request_gossip(node, connection, request, TIMEOUT).await?;
+        digests::restore(&mut reply.report.groups, known, &reply.unchanged_digests);
+        Ok(reply)
+    }
+
+    /// Returns the report to include in a request. The receiver only reads the caller's ID and
+    /// address, so the other fields are omitted in a cluster that has a placement.
+    pub(super) fn report_for_request(&self) -> proto::NodeReport {
+        if self.view.has_placement() {
+            return proto::NodeReport {
+                node: self.reporter.node.0,
+                address: self.reporter.address.clone().unwrap_or_default(),
+                wall_clock_ms: self.reporter.clock.now().0,
+                ..proto::NodeReport::default()
+            };
+        }
+        let report = self.reporter.report();
+        self.incarnations.record_own_report(&report);
+        report.into()
     }
 
     /// Records the decision of `node` about this node's identity.
@@ -101,7 +125,7 @@ impl Gossip {
         }
         let recent = self.reporter.source.acknowledged_by(node);
         let acknowledged = self.incarnations.acknowledged(node, recent);
-        let request = self.request(self.reporter.report(), acknowledged);
+        let request = self.request(self.report_for_request(), acknowledged);
         let reply = request_gossip(node, connection, request, IDENTITY_CHECK_TIMEOUT).await?;
         let announcement = reply.announcement.ok_or(GossipError::Malformed)?;
         self.incarnations
@@ -116,14 +140,14 @@ impl Gossip {
 
     pub(super) fn request(
         &self,
-        report: NodeReport,
+        report: proto::NodeReport,
         acknowledged: Vec<proto::EntryId>,
     ) -> proto::GossipRequest {
         proto::GossipRequest {
-            report: Some(report.into()),
+            report: Some(report),
             incarnation: self.incarnations.announcement().map(Into::into),
             acknowledged,
-            committed: Vec::new(),
+            ..proto::GossipRequest::default()
         }
     }
 }
@@ -150,5 +174,6 @@ pub(super) async fn request_gossip(
         comparison: response.comparison,
         stop_reason: response.stop_reason,
         missing_entry: response.missing_entry,
+        unchanged_digests: response.unchanged_digests,
     })
 }

@@ -25,11 +25,12 @@ impl Gossip {
         let incarnation = reply.announcement.map(|it| it.incarnation);
         let acknowledged = self.incarnations.acknowledged(node, Vec::new());
         let peer = histories.begin(node, incarnation, &acknowledged).await;
-        let (committed, mut response) = (peer.request(), None);
+        let membership = self.view.membership();
+        let (committed, mut response) = (peer.request(&reply.report, &membership), None);
         if !committed.is_empty() {
             let request = proto::GossipRequest {
                 committed,
-                ..self.request(self.reporter.report(), Vec::new())
+                ..self.request(self.report_for_request(), Vec::new())
             };
             let second = request_gossip(node, connection, request, IDENTITY_CHECK_TIMEOUT).await?;
             if second.announcement.map(|it| it.incarnation) != incarnation {
@@ -37,8 +38,7 @@ impl Gossip {
             }
             response = second.comparison;
         }
-        let others = self.view.watch_others().borrow().clone();
-        let stopped = histories.finish(peer, &reply.report, response, &others);
+        let stopped = histories.finish(peer, &reply.report, response, &membership);
         if let Some(message) = stopped.await {
             tracing::error!("{message}");
             self.incarnations.admissions.stop(message);

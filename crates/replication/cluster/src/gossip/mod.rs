@@ -1,10 +1,13 @@
 //! Periodically exchanges status reports with the other members of the cluster.
 //!
 //! Each peer is polled by a separate loop, so an unresponsive peer does not delay the others. All
-//! loops run in one task, and they start and stop as members join and leave.
+//! loops run in one task, and they start and stop as members join and leave. In a cluster
+//! with a placement, the view decides how often each member is polled.
 
+mod digests;
 mod exchange;
 mod histories;
+mod schedule;
 mod search;
 mod service;
 #[cfg(test)]
@@ -23,18 +26,18 @@ use tokio::sync::watch;
 use tokio::time::{Instant, MissedTickBehavior, interval, sleep};
 
 pub(crate) use self::exchange::{GossipError, request_report};
+use self::schedule::Schedule;
 use self::search::Search;
 use self::service::GossipService;
 use super::Seeds;
 use super::clocks::ClusterClock;
 use super::incarnations::{Admission, Incarnations};
 use super::report::Reporter;
-use super::view::{ClockOffset, ClusterView};
+use super::view::{ClockOffset, ClusterView, POLL_INTERVAL, Pace};
 use crate::stopped;
 
-const INTERVAL: Duration = Duration::from_millis(200);
-/// Delay before polling a member again while that member is still verifying this node's identity.
-const PENDING_RETRY_DELAY: Duration = Duration::from_millis(50);
+/// In a cluster with a placement, a connection is closed once it has been unused for this long.
+const IDLE_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The task that polls the other members and records their reports in the [`ClusterView`].
 #[derive(Clone, Debug)]
@@ -69,6 +72,7 @@ impl Gossip {
         tokio::select! {
             () = self.poll_all_members() => {}
             () = self.publish_liveness() => {}
+            () = self.close_idle_connections() => {}
             () = stopped(&mut shutdown) => {}
         }
     }
@@ -110,26 +114,38 @@ impl Gossip {
     /// Periodically publishes the set of live members. A timer is needed because a member that
     /// stops responding triggers no event.
     async fn publish_liveness(&self) {
-        let mut ticks = interval(INTERVAL);
+        let mut ticks = interval(POLL_INTERVAL);
         ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
         loop {
             ticks.tick().await;
             self.view.publish_alive();
             self.clocks.check_for_jumps();
+            if self.view.has_placement() {
+                self.peers.stop_pinging_while_idle();
+                self.incarnations.record_own_report(&self.reporter.report());
+            }
+        }
+    }
+
+    async fn close_idle_connections(&self) {
+        loop {
+            sleep(IDLE_TIMEOUT).await;
+            if self.view.has_placement() {
+                self.peers.close_idle_connections();
+            }
         }
     }
 
     async fn poll_repeatedly(&self, node: NodeId) {
-        let mut ticks = interval(INTERVAL);
-        ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        let mut schedule = Schedule::new(self, node);
         let mut search = Search::default();
         let mut was_alive = true;
         loop {
-            tokio::select! {
-                _ = ticks.tick() => {}
-                () = self.identity_check_pending(node) => {}
+            let pace = schedule.next_poll().await;
+            let result = self.poll(node, pace).await;
+            if result.is_err() {
+                self.view.record_failure(node);
             }
-            let result = self.poll(node).await;
             let is_alive = self.view.is_alive(node);
             // Don't warn about these errors. They only mean that this node or the peer has just
             // started and its identity is still being verified, or that one of them has stopped,
@@ -159,24 +175,15 @@ impl Gossip {
         }
     }
 
-    /// Waits until `node` should be polled ahead of schedule. This happens when either this node or
-    /// a peer is waiting for its identity to be verified.
-    async fn identity_check_pending(&self, node: NodeId) {
-        let own = async {
-            match self.incarnations.admissions.is_pending(node) {
-                true => sleep(PENDING_RETRY_DELAY).await,
-                false => std::future::pending().await,
-            }
-        };
-        tokio::select! {
-            () = own => {}
-            () = self.incarnations.claims.notified() => {}
-        }
-    }
-
-    async fn poll(&self, node: NodeId) -> Result<(), GossipError> {
-        let connection = self.peers.connection(node, Lane::Request)?;
+    async fn poll(&self, node: NodeId, pace: Pace) -> Result<(), GossipError> {
+        let shared = self.peers.connection(node, Lane::Request)?;
         let address = self.peers.address(node).unwrap_or_default();
+        // Polls of a distant member must not keep a connection open, or the number of connections
+        // would grow with the square of the cluster's size.
+        let connection = match pace {
+            Pace::Distant { .. } => self.peers.connection_at(node, &address),
+            Pace::Constant | Pace::Neighbor(_) => shared,
+        };
         self.poll_at(node, &address, connection).await.map(drop)
     }
 
@@ -192,9 +199,8 @@ impl Gossip {
             return Err(GossipError::Stopped);
         }
         let connection = connection.to_any_incarnation();
-        let report = self.reporter.report();
-        self.incarnations.record_own_report(&report);
-        let (sent_at, requested_at) = (Instant::now(), report.wall_clock);
+        let report = self.report_for_request();
+        let (sent_at, requested_at) = (Instant::now(), Timestamp(report.wall_clock_ms));
         let requested_ms = self.clocks.steady_ms();
         let reply = self.exchange(node, &connection, report).await;
         let reply = reply.inspect_err(|error| self.record_admission(node, Err(error)))?;

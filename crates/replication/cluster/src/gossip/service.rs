@@ -4,6 +4,7 @@ use squorum_proto::cluster::members_server::Members;
 use squorum_types::NodeId;
 use tonic::{Request, Response, Status};
 
+use super::digests;
 use crate::incarnations::{Admission, Announcement, Incarnations};
 use crate::report::Reporter;
 
@@ -51,10 +52,13 @@ impl Members for GossipService {
         let missing_entry = self.incarnations.missing_entry(request.acknowledged).await;
         let histories = &self.incarnations.histories;
         let comparison = histories.respond(request.committed).await;
+        let mut report = self.reporter.report();
+        let unchanged_digests = digests::omit_known(&mut report.groups, &request.known_digests);
         Ok(Response::new(proto::GossipResponse {
+            unchanged_digests,
             comparison,
             stop_reason: histories.stop_reason(),
-            report: Some(self.reporter.report().into()),
+            report: Some(report.into()),
             incarnation: self.incarnations.announcement().map(Into::into),
             missing_entry,
             is_pending: admission == Admission::Pending,

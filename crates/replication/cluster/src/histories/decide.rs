@@ -63,13 +63,28 @@ pub(super) fn standing(peer: NodeId, evidence: Evidence) -> Standing {
 /// The standings of each compared peer, without the groups in which the peer is complete.
 pub(super) type Standings = BTreeMap<NodeId, BTreeMap<GroupId, Standing>>;
 
+/// The nodes whose majority can commit entries, as seen by the node `own`. That node may or may not
+/// be one of them.
+#[derive(Debug)]
+pub(super) struct Voters {
+    pub(super) own: NodeId,
+    pub(super) nodes: BTreeSet<NodeId>,
+}
+
+impl Voters {
+    fn have_majority(&self, is_counted: impl Fn(&NodeId) -> bool) -> bool {
+        let others = self.nodes.iter().filter(|node| **node != self.own);
+        others.filter(|node| is_counted(node)).count() >= majority(self.nodes.len())
+    }
+}
+
 /// Returns the peers that have continued without a committed entry, each with an affected group.
 ///
-/// An unverifiable peer counts only while such peers could still be a majority of the `members`.
+/// An unverifiable peer counts only while such peers could still be a majority of the `voters`.
 /// Otherwise, it must have caught up from a member that had the entry.
-pub(super) fn forked(standings: &Standings, members: usize) -> BTreeMap<NodeId, GroupId> {
-    let complete = standings.values().filter(|it| it.is_empty()).count();
-    let could_be_majority = members.saturating_sub(complete + 1) >= majority(members);
+pub(super) fn forked(standings: &Standings, voters: &Voters) -> BTreeMap<NodeId, GroupId> {
+    let is_complete = |node: &NodeId| standings.get(node).is_some_and(BTreeMap::is_empty);
+    let could_be_majority = voters.have_majority(|node| !is_complete(node));
     let is_forked = |standing: Standing| {
         standing == Standing::Forked || (standing == Standing::Unverifiable && could_be_majority)
     };
@@ -80,10 +95,10 @@ pub(super) fn forked(standings: &Standings, members: usize) -> BTreeMap<NodeId, 
     forked.collect()
 }
 
-/// Returns the forked peers and their followers if they are a majority of the `members`. This node
+/// Returns the forked peers and their followers if they are a majority of the `voters`. This node
 /// must then stop, because it could continue only by discarding committed entries.
-pub(super) fn forked_majority(standings: &Standings, members: usize) -> Option<BTreeSet<NodeId>> {
-    let forked = forked(standings, members);
+pub(super) fn forked_majority(standings: &Standings, voters: &Voters) -> Option<BTreeSet<NodeId>> {
+    let forked = forked(standings, voters);
     let follows_fork = |standing: &Standing| match standing {
         Standing::Behind { leader } => leader.is_some_and(|leader| forked.contains_key(&leader)),
         _ => false,
@@ -92,7 +107,9 @@ pub(super) fn forked_majority(standings: &Standings, members: usize) -> Option<B
         .iter()
         .filter(|(node, groups)| forked.contains_key(node) || groups.values().any(follows_fork));
     let nodes: BTreeSet<_> = nodes.map(|(node, _)| *node).collect();
-    (nodes.len() >= majority(members)).then_some(nodes)
+    voters
+        .have_majority(|it| nodes.contains(it))
+        .then_some(nodes)
 }
 
 #[cfg(test)]
@@ -119,6 +136,14 @@ mod tests {
         let groups = |it: &Standing| (*it != Complete).then_some((GroupId(1), *it));
         let peers = peers.iter().map(|it| groups(it).into_iter().collect());
         (1..).map(NodeId).zip(peers).collect()
+    }
+
+    /// Returns `count` voters, of which this node is node 0.
+    fn voters(count: u64) -> Voters {
+        Voters {
+            own: NodeId(0),
+            nodes: (0..count).map(NodeId).collect(),
+        }
     }
 
     #[test]
@@ -157,8 +182,9 @@ mod tests {
 
     #[test]
     fn a_node_stops_only_for_a_forked_majority() {
-        let stops =
-            |peers: &[Standing], members| forked_majority(&standings(peers), members).is_some();
+        let stops = |peers: &[Standing], members| {
+            forked_majority(&standings(peers), &voters(members)).is_some()
+        };
         let (idle, follower) = (Behind { leader: None }, Behind { leader: Some(PEER) });
         assert!(stops(&[Forked, Forked], 3));
         assert!(stops(&[Forked, follower], 3));
@@ -173,8 +199,11 @@ mod tests {
 
     #[test]
     fn an_unverifiable_minority_is_accepted() {
-        assert_eq!(forked(&standings(&[Unverifiable]), 3).len(), 1);
-        assert_eq!(forked(&standings(&[Unverifiable, Complete]), 3).len(), 0);
-        assert_eq!(forked(&standings(&[Forked, Complete]), 3).len(), 1);
+        assert_eq!(forked(&standings(&[Unverifiable]), &voters(3)).len(), 1);
+        assert_eq!(
+            forked(&standings(&[Unverifiable, Complete]), &voters(3)).len(),
+            0
+        );
+        assert_eq!(forked(&standings(&[Forked, Complete]), &voters(3)).len(), 1);
     }
 }

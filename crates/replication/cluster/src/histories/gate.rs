@@ -14,7 +14,7 @@ const RESTRICTION_EXPIRY: Duration = Duration::from_secs(2);
 impl LeaderGate for Histories {
     fn may_follow(&self, group: GroupId, leader: NodeId) -> bool {
         let admitted = self.peers.admitted(leader);
-        let state = self.state.lock();
+        let mut state = self.state.lock();
         if state.excludes(leader) {
             return false;
         }
@@ -29,6 +29,7 @@ impl LeaderGate for Histories {
             None => admitted.is_none(),
         };
         if !is_confirmed {
+            state.blocked_leaders.insert(leader);
             self.claims.wake();
         }
         is_confirmed

@@ -8,7 +8,8 @@
 //! 2. A node does not vote for a candidate that lacks an entry that a running member has committed.
 //!    If the newest member is running in time, it is therefore elected, and nothing is lost.
 //! 3. A peer that has continued without the entry is *forked*, and is rejected. See [`decide`].
-//! 4. If a majority is forked, the node stops until it is restarted, and keeps its data.
+//! 4. If a majority is forked, the node stops until it is restarted, and keeps its data. In a
+//!    cluster with a placement, each group's own voters define that majority.
 
 mod decide;
 mod gate;
@@ -16,7 +17,6 @@ mod own;
 mod peer;
 mod state;
 
-use std::collections::BTreeSet;
 use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
@@ -24,6 +24,7 @@ use std::time::Duration;
 use parking_lot::Mutex;
 use squorum_consensus::ApplyOn;
 use squorum_log::Log;
+use squorum_meta::ClusterMembership;
 use squorum_peer::{Incarnation, Peers};
 use squorum_proto::cluster as proto;
 use squorum_store::Store;
@@ -81,7 +82,10 @@ impl Histories {
         acknowledged: &[proto::EntryId],
     ) -> PeerHistory {
         let current = self.state.lock().peers.get(&node).cloned();
-        if let Some(peer) = current.filter(|peer| peer.incarnation == incarnation) {
+        if let Some(mut peer) = current.filter(|peer| peer.incarnation == incarnation) {
+            // This node no longer protects the entries of a replica that it has deleted.
+            let own = &self.own;
+            peer.unconfirmed.retain(|group, _| !own.is_deleted(*group));
             return peer;
         }
         let own = Arc::clone(&self.own);
@@ -97,9 +101,9 @@ impl Histories {
         mut peer: PeerHistory,
         report: &NodeReport,
         response: Option<proto::HistoryComparison>,
-        others: &BTreeSet<NodeId>,
+        membership: &ClusterMembership,
     ) -> Option<String> {
-        if !peer.unconfirmed.is_empty() {
+        if !peer.request(report, membership).is_empty() {
             let (own, report) = (Arc::clone(&self.own), report.clone());
             let update = move || {
                 peer.update(&*own, &report, response);
@@ -110,7 +114,8 @@ impl Histories {
         let mut state = self.state.lock();
         state.stopped_peers.remove(&report.node);
         state.peers.insert(report.node, peer);
-        let reason = state.evaluate(others);
+        state.blocked_leaders.remove(&report.node);
+        let reason = state.evaluate(self.peers.node(), membership);
         let reason = reason.filter(|_| state.stop_reason.is_none())?;
         state.stop_reason = Some(reason.clone());
         Some(format!("{STOPPED}, which is intact: {reason}. {CHOICE}"))
@@ -133,6 +138,11 @@ impl Histories {
     /// Returns a group in which `node` has continued without an entry that this node has committed.
     pub(crate) fn forked_group(&self, node: NodeId) -> Option<GroupId> {
         self.state.lock().forked.get(&node).copied()
+    }
+
+    /// Returns `true` if this node has refused to follow `node` since their last comparison.
+    pub(crate) fn is_blocking(&self, node: NodeId) -> bool {
+        self.state.lock().blocked_leaders.contains(&node)
     }
 
     /// Records that the compared process of `node` has passed the identity check.

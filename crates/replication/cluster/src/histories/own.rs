@@ -14,6 +14,9 @@ pub(crate) trait OwnHistory: Send + Sync + 'static {
     /// Returns the last committed entry of every group that has one.
     fn committed(&self) -> BTreeMap<GroupId, CommittedEntry>;
 
+    /// Returns `true` if this node has deleted its replica of `group`. This does not read from disk.
+    fn is_deleted(&self, group: GroupId) -> bool;
+
     fn term(&self, group: GroupId) -> Option<u64>;
 
     fn compare(&self, group: GroupId, entry: CommittedEntry) -> Option<Comparison>;
@@ -52,10 +55,14 @@ impl<S: Store> StoredHistory<S> {
 
 impl<S: Store> OwnHistory for StoredHistory<S> {
     fn committed(&self) -> BTreeMap<GroupId, CommittedEntry> {
-        let groups = self.log.groups().into_iter();
+        let groups = self.log.live_groups().into_iter();
         groups
             .filter_map(|group| Some((group, self.of(group).last_committed().ok()??)))
             .collect()
+    }
+
+    fn is_deleted(&self, group: GroupId) -> bool {
+        self.log.state(group).is_deleted()
     }
 
     fn term(&self, group: GroupId) -> Option<u64> {
@@ -118,6 +125,10 @@ pub(crate) struct EmptyHistory;
 impl OwnHistory for EmptyHistory {
     fn committed(&self) -> BTreeMap<GroupId, CommittedEntry> {
         BTreeMap::new()
+    }
+
+    fn is_deleted(&self, _: GroupId) -> bool {
+        false
     }
 
     fn term(&self, _: GroupId) -> Option<u64> {

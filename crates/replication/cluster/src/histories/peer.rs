@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use squorum_consensus::{CommittedEntry, Comparison};
 use squorum_log::LogId;
+use squorum_meta::ClusterMembership;
 use squorum_peer::Incarnation;
 use squorum_proto::cluster as proto;
 use squorum_types::GroupId;
@@ -53,9 +54,19 @@ impl PeerHistory {
         }
     }
 
-    /// Returns the entries that the peer must be asked about.
-    pub(crate) fn request(&self) -> Vec<proto::CommittedEntry> {
-        let entries = self.unconfirmed.iter();
+    /// Returns the entries that the peer that sent `report` must be asked about. The entry of a
+    /// group that the peer does not store stays unconfirmed, in case the peer receives it later.
+    pub(crate) fn request(
+        &self,
+        report: &NodeReport,
+        membership: &ClusterMembership,
+    ) -> Vec<proto::CommittedEntry> {
+        let is_stored = |group: GroupId| {
+            membership.placement.is_none()
+                || membership.holds(report.node, group)
+                || report.groups.iter().any(|it| it.group == group)
+        };
+        let entries = self.unconfirmed.iter().filter(|it| is_stored(*it.0));
         entries
             .map(|(group, (entry, _))| encode_entry(*group, *entry))
             .collect()

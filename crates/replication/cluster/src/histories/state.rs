@@ -2,10 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use squorum_meta::ClusterMembership;
 use squorum_types::{GroupId, NodeId};
 use tokio::time::Instant;
 
-use super::decide::{Standing, Standings, forked, forked_majority};
+use super::decide::{Standing, Standings, Voters, forked, forked_majority};
 use super::peer::PeerHistory;
 
 /// The start of the message with which a node stops.
@@ -25,6 +26,8 @@ pub(super) struct State {
     pub(super) forked: BTreeMap<NodeId, GroupId>,
     /// The peers that report that they have stopped.
     pub(super) stopped_peers: BTreeMap<NodeId, StoppedPeer>,
+    /// The leaders that this node has refused to follow since it last compared their histories.
+    pub(super) blocked_leaders: BTreeSet<NodeId>,
     /// The reason that this node has stopped. It is never cleared.
     pub(super) stop_reason: Option<String>,
 }
@@ -44,20 +47,68 @@ impl State {
             || self.stopped_peers.contains_key(&node)
     }
 
-    /// Draws the conclusions for a cluster that consists of this node and `others`. Returns the
-    /// reason if this node has to stop.
-    pub(super) fn evaluate(&mut self, others: &BTreeSet<NodeId>) -> Option<String> {
-        self.peers.retain(|node, _| others.contains(node));
-        self.stopped_peers.retain(|node, _| others.contains(node));
-        let (standings, members) = (self.standings(), others.len() + 1);
-        self.forked = forked(&standings, members);
+    /// Draws the conclusions for the node `own`. Returns the reason if that node has to stop.
+    pub(super) fn evaluate(
+        &mut self,
+        own: NodeId,
+        membership: &ClusterMembership,
+    ) -> Option<String> {
+        let is_member = |node: &NodeId| membership.member(*node).is_some();
+        self.peers.retain(|node, _| is_member(node));
+        self.stopped_peers.retain(|node, _| is_member(node));
+        self.blocked_leaders.retain(is_member);
+        self.forked.clear();
+        let mut reason = None;
+        for (group, nodes) in self.electorates(own, membership) {
+            let (standings, voters) = (self.standings(group), Voters { own, nodes });
+            let forked = forked(&standings, &voters);
+            let majority = forked_majority(&standings, &voters);
+            reason = reason.or_else(|| self.describe(&majority?, &forked));
+            self.forked.extend(forked);
+        }
         for (_, peer) in (self.peers.iter_mut()).filter(|it| !self.forked.contains_key(it.0)) {
             peer.unconfirmed
                 .retain(|_, (_, standing)| *standing != Standing::Unverifiable);
         }
-        let nodes = forked_majority(&standings, members)?;
-        let nodes: Vec<_> = nodes.iter().map(NodeId::to_string).collect();
-        let (node, group) = self.forked.first_key_value()?;
+        reason
+    }
+
+    /// Returns each group in which a peer may be forked, with its voters. Without a placement, all
+    /// members are evaluated for all groups at once, and the group is `None`.
+    fn electorates(
+        &self,
+        own: NodeId,
+        membership: &ClusterMembership,
+    ) -> Vec<(Option<GroupId>, BTreeSet<NodeId>)> {
+        if membership.placement.is_none() {
+            let members = membership.members.iter().map(|member| member.node);
+            return vec![(None, members.chain([own]).collect())];
+        }
+        let entries = self.peers.values().flat_map(|peer| &peer.unconfirmed);
+        let doubted = entries.filter(|(_, (_, it))| !matches!(it, Standing::Behind { .. }));
+        let groups: BTreeSet<_> = doubted.map(|(group, _)| *group).collect();
+        let held = groups.into_iter().filter(|it| membership.holds(own, *it));
+        held.map(|it| (Some(it), membership.voters(it))).collect()
+    }
+
+    /// Returns the standings of all peers in the group `only`, or in all groups if it is `None`.
+    fn standings(&self, only: Option<GroupId>) -> Standings {
+        let peers = self.peers.iter().map(|(node, peer)| {
+            let groups = peer.unconfirmed.iter();
+            let groups = groups.filter(|(group, _)| only.is_none_or(|only| only == **group));
+            let groups = groups.map(|(group, (_, standing))| (*group, *standing));
+            (*node, groups.collect())
+        });
+        peers.collect()
+    }
+
+    fn describe(
+        &self,
+        majority: &BTreeSet<NodeId>,
+        forked: &BTreeMap<NodeId, GroupId>,
+    ) -> Option<String> {
+        let nodes: Vec<_> = majority.iter().map(NodeId::to_string).collect();
+        let (node, group) = forked.first_key_value()?;
         let (entry, _) = self.peers.get(node)?.unconfirmed.get(group)?;
         Some(format!(
             "a majority of the members ({}) were restored from older copies and have continued \
@@ -66,13 +117,39 @@ impl State {
             entry.id.index
         ))
     }
+}
 
-    fn standings(&self) -> Standings {
-        let peers = self.peers.iter().map(|(node, peer)| {
-            let groups = peer.unconfirmed.iter();
-            let groups = groups.map(|(group, (_, standing))| (*group, *standing));
-            (*node, groups.collect())
-        });
-        peers.collect()
+#[cfg(test)]
+mod tests {
+    use squorum_consensus::CommittedEntry;
+    use squorum_log::LogId;
+
+    use super::*;
+    use crate::testing::placed;
+
+    const SHARD: GroupId = GroupId(1);
+
+    /// Returns the state of a node that has found the given peers to be forked in one shard.
+    fn with_forked(nodes: &[u64]) -> State {
+        let entry = CommittedEntry {
+            id: LogId::new(2, 9),
+            checksum: None,
+        };
+        let mut state = State::default();
+        for node in nodes {
+            let mut peer = PeerHistory::new(None, None, &[], BTreeMap::new());
+            peer.unconfirmed.insert(SHARD, (entry, Standing::Forked));
+            state.peers.insert(NodeId(*node), peer);
+        }
+        state
+    }
+
+    #[test]
+    fn with_a_placement_a_majority_of_the_groups_voters_stops_a_node() {
+        let membership = placed(9, &[&[1, 2, 3], &[4, 5, 6]]);
+        let stops = |own, forked| with_forked(forked).evaluate(NodeId(own), &membership);
+        assert!(stops(4, &[5, 6]).is_some_and(|it| it.contains("entry 9 of shard-0")));
+        assert_eq!(stops(4, &[1, 2, 3, 5, 7]), None);
+        assert_eq!(stops(7, &[5, 6]), None, "node 7 has given the shard away");
     }
 }

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use parking_lot::Mutex;
+use squorum_meta::MEMBERS_MAX;
 use squorum_peer::Incarnation;
 use squorum_proto::cluster as proto;
 use squorum_types::NodeId;
@@ -15,8 +16,10 @@ use super::{Admission, Announcement, IdentityConflict};
 
 /// Time after which a claim expires if the claimant sends no further requests.
 const CLAIM_EXPIRY: Duration = Duration::from_secs(5);
-/// Maximum number of claims to track.
-const COUNT_MAX: usize = 16;
+/// Maximum number of rejected processes to report.
+const REJECTED_MAX: usize = 16;
+/// Maximum number of claims to track. All members may restart at the same time.
+const COUNT_MAX: usize = MEMBERS_MAX + REJECTED_MAX;
 
 /// A process that claimed to be the member `node` and was rejected.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -102,6 +105,16 @@ impl Claims {
         self.notified.notified().await;
     }
 
+    /// Returns `true` if a process other than the `admitted` one has recently claimed to be `node`.
+    pub(super) fn has_claim(&self, node: NodeId, admitted: Option<Incarnation>) -> bool {
+        let claims = self.claims.lock();
+        let mut claims = claims.range((node, 0)..=(node, u64::MAX));
+        claims.any(|((_, nonce), claim)| {
+            admitted.is_none_or(|admitted| admitted.nonce != *nonce)
+                && claim.last_seen_at.elapsed() < CLAIM_EXPIRY
+        })
+    }
+
     /// Returns the addresses of all processes that claim to be `node`.
     pub fn addresses(&self, node: NodeId) -> Vec<String> {
         let claims = self.claims.lock();
@@ -167,7 +180,7 @@ impl Claims {
                 has_history_conflict: matches!(reason, IdentityConflict::Forked { .. }),
             })
         });
-        rejected.collect()
+        rejected.take(REJECTED_MAX).collect()
     }
 }
 

@@ -143,6 +143,14 @@ impl Incarnations {
         }
     }
 
+    /// Returns `true` if an identity check or a history comparison with `node` is waiting for the
+    /// next gossip exchange.
+    pub(crate) fn is_checking(&self, node: NodeId) -> bool {
+        self.admissions.is_pending(node)
+            || self.claims.has_claim(node, self.peers.admitted(node))
+            || self.histories.is_blocking(node)
+    }
+
     /// Returns `true` if the process that responded as `node` needs no further identity check.
     pub fn is_verified(&self, node: NodeId, announcement: Option<Announcement>) -> bool {
         match announcement {

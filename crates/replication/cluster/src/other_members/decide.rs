@@ -9,10 +9,13 @@
 //!    can reach every member that responded to us in the same round of requests.
 //! 4. If the node has been removed from the cluster, the cluster does not need it. It is enough for
 //!    one member to report the removal.
+//! 5. In a cluster with a placement, rules 1 and 2 apply separately to each group that the node
+//!    stores, and the majority is that of the group's voters. During a move, both the old and the new
+//!    voters need a majority.
 
 use std::collections::BTreeSet;
 
-use squorum_meta::{Member, MemberState};
+use squorum_meta::{Member, Placement};
 use squorum_types::{GroupId, NodeId};
 
 use crate::view::majority;
@@ -54,14 +57,51 @@ pub(super) fn check_available_without(
             "the seeds belong to cluster {cluster}, which does not list this node as a member"
         ));
     }
-    let needed = majority(record.membership().active().count());
-    let voters = replies.iter();
-    let voters = voters.filter(|(member, _)| member.state == MemberState::Active);
+    let Some(placement) = &record.placement else {
+        let groups: Vec<_> = record.groups().collect();
+        return check_voters(node, &record.membership().active_set(), &groups, replies);
+    };
+    for (group, voters) in voter_sets(node, placement, replies) {
+        let checked = check_voters(node, voters, &[group], replies);
+        checked.map_err(|reason| format!("{group} has no majority without this node: {reason}"))?;
+    }
+    Ok(())
+}
+
+/// Returns each group that `node` may store, once for each set of nodes that may be its voters.
+fn voter_sets<'a>(
+    node: NodeId,
+    placement: &'a Placement,
+    replies: &'a [(Member, MemberReply)],
+) -> BTreeSet<(GroupId, &'a BTreeSet<NodeId>)> {
+    let held = placement.iter();
+    let held = held.filter(|(group, it)| *group == GroupId::META || it.holders.contains(&node));
+    let placed = held.flat_map(|(group, it)| [(group, &it.replicas), (group, &it.target)]);
+    // The seeds may have an outdated placement, so also use the configurations that leaders report.
+    let reports = replies.iter().filter_map(|(_, reply)| match reply {
+        MemberReply::Report(report) => Some(report),
+        MemberReply::Removed | MemberReply::Failed(_) => None,
+    });
+    let led = reports.flat_map(|report| {
+        let groups = report.groups.iter();
+        groups.filter(|it| it.leader == Some(report.node) && it.membership.voters.contains(&node))
+    });
+    let reported = led.map(|it| (it.group, &it.membership.voters));
+    placed.chain(reported).collect()
+}
+
+/// Checks that a majority of `voters` can serve all of `groups` without `node`.
+fn check_voters(
+    node: NodeId,
+    voters: &BTreeSet<NodeId>,
+    groups: &[GroupId],
+    replies: &[(Member, MemberReply)],
+) -> Result<(), String> {
     let (mut serving, mut reasons) = (0, Vec::new());
-    for (member, reply) in voters {
+    for (member, reply) in replies.iter().filter(|it| voters.contains(&it.0.node)) {
         let reason = match reply {
             MemberReply::Report(report) => {
-                unavailability_reason(record, report, &reachable(node, report, replies))
+                unavailability_reason(voters, groups, report, &reachable(node, report, replies))
             }
             MemberReply::Failed(reason) => Some(format!("is not responding: {reason}")),
             MemberReply::Removed => None,
@@ -71,7 +111,7 @@ pub(super) fn check_available_without(
             None => serving += 1,
         }
     }
-    if serving >= needed {
+    if serving >= majority(voters.len()) {
         return Ok(());
     }
     Err(match reasons.is_empty() {
@@ -100,12 +140,12 @@ fn reachable(
 /// Checks whether a member can serve requests using only the peers in `reachable`. If it cannot,
 /// returns the reason.
 fn unavailability_reason(
-    record: &ClusterRecord,
+    voters: &BTreeSet<NodeId>,
+    groups: &[GroupId],
     report: &NodeReport,
     reachable: &BTreeSet<NodeId>,
 ) -> Option<String> {
-    let active = record.membership().active_set();
-    if active.intersection(reachable).count() < majority(active.len()) {
+    if voters.intersection(reachable).count() < majority(voters.len()) {
         return Some("cannot reach a majority without this node".to_owned());
     }
     let is_led = |group: &GroupId| {
@@ -113,17 +153,17 @@ fn unavailability_reason(
         let leader = reports.next().and_then(|report| report.leader);
         leader.is_some_and(|leader| reachable.contains(&leader))
     };
-    let leaderless = record.groups().find(|group| !is_led(group))?;
+    let leaderless = groups.iter().find(|group| !is_led(group))?;
     Some(format!("cannot reach a leader of {leaderless}"))
 }
 
 #[cfg(test)]
 mod tests {
-    use squorum_meta::ClusterId;
+    use squorum_meta::{ClusterId, MemberState};
     use squorum_types::{GroupMembership, Timestamp};
 
     use super::*;
-    use crate::testing::membership_of;
+    use crate::testing::{membership_of, placed};
     use crate::{GroupReport, Stage};
 
     const NODE: NodeId = NodeId(1);
@@ -253,6 +293,23 @@ mod tests {
         let both = [2, 3].map(|node| report(node, &[2, 3]));
         record.members[2].state = MemberState::Joining;
         assert_ne!(evaluate(&record, &both), "");
+    }
+
+    #[test]
+    fn with_a_placement_each_group_of_the_node_needs_a_majority() {
+        let membership = placed(7, &[&[2, 3, 4], &[1, 5, 6], &[2, 7, 4]]);
+        let record = record(7).with_membership(&membership);
+        let without = |down: &[u64]| {
+            let up: Vec<_> = (2..=7).filter(|node| !down.contains(node)).collect();
+            let reply = |node| match up.contains(&node) {
+                true => report(node, &up),
+                false => failure(),
+            };
+            evaluate(&record, &(2..=7).map(reply).collect::<Vec<_>>())
+        };
+        assert_eq!(without(&[4, 7]), "", "node 1 does not store the last shard");
+        assert!(without(&[6]).starts_with("shard-0 has no majority without this node"));
+        assert!(without(&[2, 3]).starts_with("meta has no majority"));
     }
 
     #[test]

@@ -197,3 +197,27 @@ async fn shutdown_does_not_wait_for_stuck_calls() {
     let error = sleeping.await.unwrap().unwrap_err();
     assert!(error.may_have_been_processed(), "{error}");
 }
+
+#[tokio::test]
+async fn only_an_idle_connection_is_closed() {
+    let node = Node::start(2, Some(CLUSTER)).await;
+    let dialer = TestDialer::default();
+    let peers = peers_over(1, Some(CLUSTER), Arc::new(dialer.clone()));
+    peers.set_address(NodeId(2), node.address.to_string());
+    let connection = peers.connection(NodeId(2), Lane::Request).unwrap();
+    let dials_after_checks = async |checks| {
+        (0..checks).for_each(|_| peers.close_idle_connections());
+        echo_call(&connection, "hello").await.unwrap();
+        dialer.dials.load(Ordering::SeqCst)
+    };
+    assert_eq!(dials_after_checks(0).await, 1);
+    assert_eq!(dials_after_checks(1).await, 1);
+    assert_eq!(dials_after_checks(2).await, 2);
+
+    // A call that is in progress keeps the connection open, however long it takes.
+    tokio::select! {
+        biased;
+        response = echo_call(&connection, "sleep") => panic!("{response:?}"),
+        dials = dials_after_checks(3) => assert_eq!(dials, 2),
+    }
+}

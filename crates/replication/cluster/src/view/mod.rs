@@ -7,17 +7,27 @@
 //! 2. When a response arrives, we record the time at which we sent the request, not the current
 //!    time. Otherwise, a response that was buffered while this process was paused would make the
 //!    member appear alive.
+//! 3. In a cluster with a placement, most members are polled only every few seconds. Such a member
+//!    stays alive between polls if it responded to the last one and a voter of the metadata group
+//!    still reaches it.
 
-use std::collections::{BTreeMap, BTreeSet};
+mod observation;
+mod pace;
+mod refresh;
+mod table;
+
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
 use parking_lot::Mutex;
-use squorum_meta::{ClusterMembership, Placement};
+use squorum_meta::ClusterMembership;
 use squorum_types::{GroupId, NodeId};
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep_until};
 
+pub(crate) use self::pace::{POLL_INTERVAL, Pace};
+use self::table::MemberTable;
 use super::report::NodeReport;
 
 /// Time without a response after which a member is considered unreachable.
@@ -42,25 +52,8 @@ struct Inner {
     others: watch::Sender<BTreeSet<NodeId>>,
     /// Whether another member has reported that this node was removed from the cluster.
     is_removed: watch::Sender<bool>,
-}
-
-#[derive(Debug, Default)]
-struct MemberTable {
-    others: BTreeMap<NodeId, Observation>,
-    /// The members that count toward a majority.
-    active: BTreeSet<NodeId>,
-    placement: Option<Placement>,
-}
-
-/// The latest information about another member.
-#[derive(Clone, Debug)]
-struct Observation {
-    /// The time at which the member was added to the view. Until the member first responds, its
-    /// timeout is measured from this point.
-    known_since: Instant,
-    last_seen_at: Option<Instant>,
-    report: Option<Arc<NodeReport>>,
-    clock_offset: Option<ClockOffset>,
+    /// Every member that was last polled before this time is polled again immediately.
+    wanted_since: watch::Sender<Option<Instant>>,
 }
 
 /// The offset of a member's wall clock from this node's clock. A positive value means that the
@@ -97,6 +90,7 @@ impl ClusterView {
                 alive: watch::Sender::new(BTreeSet::from([node])),
                 others: watch::Sender::default(),
                 is_removed: watch::Sender::new(false),
+                wanted_since: watch::Sender::default(),
             }),
         };
         view.set_membership(membership);
@@ -105,18 +99,11 @@ impl ClusterView {
 
     /// Replaces the set of members.
     pub fn set_membership(&self, membership: &ClusterMembership) {
-        let others = membership.members.iter().map(|member| member.node);
-        let others: BTreeSet<_> = others.filter(|node| *node != self.inner.node).collect();
-        {
+        let others = {
             let mut members = self.inner.members.lock();
-            members.others.retain(|node, _| others.contains(node));
-            for node in &others {
-                let new = members.others.entry(*node);
-                new.or_insert_with(Observation::new);
-            }
-            members.active = membership.active_set();
-            members.placement.clone_from(&membership.placement);
-        }
+            members.set_membership(self.inner.node, membership);
+            members.others.keys().copied().collect()
+        };
         self.inner.others.send_replace(others);
         self.publish_alive();
     }
@@ -128,6 +115,31 @@ impl ClusterView {
     /// Returns the IDs of all members except this node.
     pub(super) fn others(&self) -> Vec<NodeId> {
         self.inner.members.lock().others.keys().copied().collect()
+    }
+
+    pub(super) fn membership(&self) -> Arc<ClusterMembership> {
+        Arc::clone(&self.inner.members.lock().membership)
+    }
+
+    pub(super) fn has_placement(&self) -> bool {
+        self.inner.members.lock().membership.placement.is_some()
+    }
+
+    /// Returns the members whose clocks define the cluster's time. This may include this node.
+    pub(super) fn timekeepers(&self) -> Vec<NodeId> {
+        let members = self.inner.members.lock();
+        match members.membership.placement {
+            Some(_) => members.voters.iter().copied().collect(),
+            None => {
+                let others = members.others.keys().copied();
+                others.chain([self.inner.node]).collect()
+            }
+        }
+    }
+
+    /// Returns how often this node should poll `node`.
+    pub(super) fn pace(&self, node: NodeId) -> Pace {
+        self.inner.members.lock().pace(node)
     }
 
     /// Returns a receiver that tracks the IDs of all members except this node.
@@ -155,13 +167,14 @@ impl ClusterView {
             .any(|other| other.last_seen_at.is_some())
     }
 
-    /// Returns the time since `node` last responded. For this node, the result is always zero.
+    /// Returns the time since `node` was last known to be alive. For this node, the result is always
+    /// zero.
     pub fn last_seen(&self, node: NodeId) -> Option<Duration> {
         if node == self.inner.node {
             return Some(Duration::ZERO);
         }
         let members = self.inner.members.lock();
-        let last_seen_at = members.others.get(&node)?.last_seen_at?;
+        let last_seen_at = members.others.get(&node)?.seen_at()?;
         Some(Instant::now().saturating_duration_since(last_seen_at))
     }
 
@@ -170,7 +183,7 @@ impl ClusterView {
     pub fn silence(&self, node: NodeId) -> Duration {
         let members = self.inner.members.lock();
         let other = members.others.get(&node);
-        let since = other.map(|other| other.last_seen_at.unwrap_or(other.known_since));
+        let since = other.map(|other| other.silent_since());
         since.map_or(Duration::ZERO, |since| {
             Instant::now().saturating_duration_since(since)
         })
@@ -188,7 +201,8 @@ impl ClusterView {
     /// a node that has just started does not skip any group.
     pub fn is_group_available(&self, group: GroupId) -> bool {
         let members = self.inner.members.lock();
-        let Some(group) = members.placement.as_ref().and_then(|it| it.group(group)) else {
+        let placement = members.membership.placement.as_ref();
+        let Some(group) = placement.and_then(|it| it.group(group)) else {
             return true;
         };
         let now = Instant::now();
@@ -239,14 +253,16 @@ impl ClusterView {
         behind.max().unwrap_or(0)
     }
 
-    /// Returns the latest report from `node`.
+    /// Returns the latest report from `node`. In a cluster with a placement, it can be about ten
+    /// seconds old if this node shares no shard with `node`. See [`Self::refresh`].
     pub fn report(&self, node: NodeId) -> Option<Arc<NodeReport>> {
         let members = self.inner.members.lock();
         members.others.get(&node)?.report.clone()
     }
 
-    /// Returns `true` if this node has been unable to reach a majority of the active members for
-    /// [`LIVENESS_TIMEOUT`]. The node itself counts toward the majority if it is active.
+    /// Returns `true` if this node has been unable to reach a majority of the metadata group's
+    /// voters for [`LIVENESS_TIMEOUT`]. Without a placement, these are the active members. The node
+    /// itself counts toward the majority if it is a voter.
     ///
     /// A node that has just started gets the same amount of time to reach its peers. A single-node
     /// cluster is never cut off. A node that has been removed from the cluster is always cut off.
@@ -273,12 +289,12 @@ impl ClusterView {
             return Some(self.inner.created_at);
         }
         let members = self.inner.members.lock();
-        let is_active = members.active.contains(&self.inner.node);
-        let needed = majority(members.active.len()) - usize::from(is_active);
-        let seen = members.others.iter();
-        let seen = seen.filter(|(node, _)| members.active.contains(node));
+        let is_voter = members.voters.contains(&self.inner.node);
+        let needed = majority(members.voters.len()) - usize::from(is_voter);
+        let seen = members.voters.iter();
+        let seen = seen.filter_map(|node| members.others.get(node));
         let mut seen: Vec<_> = seen
-            .map(|(_, other)| other.last_seen_at.unwrap_or(self.inner.created_at))
+            .map(|other| other.last_seen_at.unwrap_or(self.inner.created_at))
             .collect();
         seen.sort_unstable_by(|a, b| b.cmp(a));
         let last_needed = seen.get(needed.checked_sub(1)?)?;
@@ -305,7 +321,8 @@ impl ClusterView {
     pub fn observed(&self, own: NodeReport) -> Vec<ObservedMember> {
         let now = Instant::now();
         let members = self.inner.members.lock();
-        let is_active = |node: &NodeId| members.active.contains(node);
+        let active = members.membership.active_set();
+        let is_active = |node: &NodeId| active.contains(node);
         let own = ObservedMember {
             node: self.inner.node,
             is_active: is_active(&self.inner.node),
@@ -334,11 +351,17 @@ impl ClusterView {
             let Some(other) = members.others.get_mut(&node) else {
                 return;
             };
-            other.last_seen_at = other.last_seen_at.max(Some(sent_at));
-            other.report = Some(Arc::new(report));
-            other.clock_offset = Some(clock_offset);
+            other.record_response(sent_at, report, clock_offset);
+            members.update_relays(node);
         }
         self.publish_alive();
+    }
+
+    /// Records that a member did not respond to a request.
+    pub(super) fn record_failure(&self, node: NodeId) {
+        if let Some(other) = self.inner.members.lock().others.get_mut(&node) {
+            other.is_responding = false;
+        }
     }
 
     /// Notifies watchers if the set of live members has changed.
@@ -352,196 +375,9 @@ impl ClusterView {
     }
 }
 
-impl Observation {
-    fn new() -> Observation {
-        Observation {
-            known_since: Instant::now(),
-            last_seen_at: None,
-            report: None,
-            clock_offset: None,
-        }
-    }
-
-    fn unreachable_at(&self) -> Instant {
-        self.last_seen_at.unwrap_or(self.known_since) + LIVENESS_TIMEOUT
-    }
-
-    fn is_alive(&self, now: Instant) -> bool {
-        self.last_seen_at
-            .is_some_and(|at| now.saturating_duration_since(at) < LIVENESS_TIMEOUT)
-    }
-
-    fn observed(&self, node: NodeId, is_active: bool, now: Instant) -> ObservedMember {
-        let since = |at: Instant| now.saturating_duration_since(at);
-        ObservedMember {
-            node,
-            is_active,
-            is_alive: self.is_alive(now),
-            last_seen: self.last_seen_at.map(since),
-            report: self.report.clone(),
-            clock_offset: self.clock_offset,
-        }
-    }
-}
-
 pub(super) fn majority(members: usize) -> usize {
     members / 2 + 1
 }
 
 #[cfg(test)]
-mod tests {
-    use squorum_meta::MemberState;
-    use squorum_types::Timestamp;
-
-    use super::*;
-    use crate::testing::membership_of;
-
-    const OFFSET: ClockOffset = ClockOffset {
-        offset_ms: 3,
-        uncertainty_ms: 1,
-    };
-
-    fn report(node: u64) -> NodeReport {
-        NodeReport {
-            name: String::new(),
-            zone: String::new(),
-            node: NodeId(node),
-            address: None,
-            version: "1".to_owned(),
-            wall_clock: Timestamp(0),
-            groups: Vec::new(),
-            disk: None,
-            has_started: true,
-            feature_level: 2,
-            stored_feature_level: 2,
-            reachable_members: BTreeSet::new(),
-            usable_bytes: None,
-            state_failure: None,
-            rejected: Vec::new(),
-            master_keys: Vec::new(),
-            uses_peer_tls: false,
-            encryption: Default::default(),
-            load: Vec::new(),
-            space: None,
-            push: None,
-        }
-    }
-
-    fn view(node: u64, members: &[u64]) -> ClusterView {
-        ClusterView::new(NodeId(node), &membership_of(members.iter().copied()))
-    }
-
-    fn respond(view: &ClusterView, node: u64) {
-        view.record_response(NodeId(node), Instant::now(), report(node), OFFSET);
-    }
-
-    async fn advance(milliseconds: u64) {
-        tokio::time::advance(Duration::from_millis(milliseconds)).await;
-    }
-
-    #[tokio::test(start_paused = true)]
-    async fn a_node_alone_is_never_cut_off() {
-        let view = view(1, &[1]);
-        advance(1_000_000).await;
-        assert!(!view.is_cut_off() && view.is_alive(NodeId(1)));
-        let never = tokio::time::timeout(Duration::from_secs(3600), view.cut_off());
-        assert!(never.await.is_err());
-    }
-
-    #[tokio::test(start_paused = true)]
-    async fn a_node_is_cut_off_a_second_after_it_last_reached_a_majority() {
-        let view = view(2, &[1, 2, 3]);
-        assert!(!view.is_alive(NodeId(1)) && !view.is_cut_off());
-        advance(900).await;
-        respond(&view, 3);
-        assert!(view.is_alive(NodeId(3)) && !view.is_alive(NodeId(1)));
-        advance(600).await;
-        respond(&view, 1);
-        advance(900).await;
-        // Node 3 has timed out, but this node and node 1 still form a majority.
-        assert!(!view.is_alive(NodeId(3)) && !view.is_cut_off());
-        let before = Instant::now();
-        view.cut_off().await;
-        assert_eq!(before.elapsed().as_millis(), 100);
-        assert!(view.is_cut_off());
-        respond(&view, 3);
-        assert!(!view.is_cut_off());
-    }
-
-    /// Simulates a paused process that reads a buffered response long after it sent the request.
-    #[tokio::test(start_paused = true)]
-    async fn a_delayed_response_does_not_make_a_member_alive() {
-        let view = view(1, &[1, 2]);
-        let sent_at = Instant::now();
-        advance(30_000).await;
-        view.record_response(NodeId(2), sent_at, report(2), OFFSET);
-        assert!(view.is_cut_off() && !view.is_alive(NodeId(2)));
-    }
-
-    /// A member that has not responded yet gets a grace period. Without it, a node that has just
-    /// started would consider all of its peers unreachable, and would let an operator treat a
-    /// running member as lost.
-    #[tokio::test(start_paused = true)]
-    async fn a_member_that_never_responded_times_out_after_a_second() {
-        let view = view(1, &[1, 2, 3]);
-        let elapsed_ms = async |node| {
-            let before = Instant::now();
-            view.wait_until_unreachable(NodeId(node)).await;
-            before.elapsed().as_millis()
-        };
-        advance(400).await;
-        view.set_membership(&membership_of(1..=4));
-        assert_eq!(elapsed_ms(2).await, 600);
-        assert_eq!(elapsed_ms(4).await, 400);
-        respond(&view, 3);
-        let responses = async {
-            advance(700).await;
-            respond(&view, 3);
-        };
-        let (unreachable_after, ()) = tokio::join!(elapsed_ms(3), responses);
-        assert_eq!(unreachable_after, 1_700);
-        assert_eq!(elapsed_ms(9).await, 0);
-        let never = tokio::time::timeout(
-            Duration::from_secs(3600),
-            view.wait_until_unreachable(NodeId(1)),
-        );
-        assert!(never.await.is_err());
-    }
-
-    #[tokio::test(start_paused = true)]
-    async fn watchers_are_notified_of_liveness_changes() {
-        let view = view(1, &[1, 2]);
-        let mut alive = view.watch_alive();
-        respond(&view, 2);
-        assert_eq!(alive.borrow_and_update().len(), 2);
-        advance(1_000).await;
-        view.publish_alive();
-        assert_eq!(alive.borrow_and_update().len(), 1);
-        let member = &view.observed(report(1))[1];
-        assert_eq!(member.last_seen, Some(LIVENESS_TIMEOUT));
-        assert!(!member.is_alive && member.report.is_some());
-        respond(&view, 2);
-        assert!(alive.has_changed().unwrap_or(false));
-    }
-
-    #[tokio::test(start_paused = true)]
-    async fn only_active_members_count_for_a_majority() {
-        let view = view(4, &[1, 2, 3]);
-        let mut membership = membership_of(1..=4);
-        membership.members[3].state = MemberState::Joining;
-        view.set_membership(&membership);
-        advance(900).await;
-        respond(&view, 1);
-        advance(200).await;
-        // This node is still joining and does not count toward the majority, so it must reach two
-        // of the three active members.
-        assert!(view.is_cut_off());
-        respond(&view, 2);
-        assert!(!view.is_cut_off());
-        membership.members.remove(1);
-        view.set_membership(&membership);
-        assert!(!view.is_alive(NodeId(2)) && view.is_cut_off());
-        respond(&view, 3);
-        assert!(!view.is_cut_off());
-    }
-}
+mod tests;

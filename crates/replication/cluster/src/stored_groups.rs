@@ -1,0 +1,91 @@
+//! Records which Raft groups have been in this node's write-ahead log, so that the node notices at
+//! startup if the log has lost one.
+//!
+//! The placement cannot serve this purpose, because it lists a node before that node has received
+//! its replica. A group never leaves the log, because a deleted replica leaves a tombstone there.
+
+use std::time::Duration;
+
+use bytes::{BufMut, BytesMut};
+use prost::Message;
+use squorum_consensus::ApplyOn;
+use squorum_log::Log;
+use squorum_proto::cluster as proto;
+use squorum_store::{Store, StoreError, View, WriteBatch};
+use squorum_types::GroupId;
+use tokio::sync::watch;
+use tokio::time::sleep;
+
+use crate::record::{STORED_GROUPS, own_row};
+use crate::{MembershipWatch, stopped};
+
+const FORMAT: u8 = 1;
+const INTERVAL: Duration = Duration::from_millis(500);
+
+/// The task that keeps the list of groups up to date while the cluster has a placement.
+#[derive(Debug)]
+pub struct StoredGroupsWriter<S> {
+    pub log: Log,
+    pub store: S,
+    pub membership: MembershipWatch,
+    pub apply_on: ApplyOn,
+}
+
+impl<S: Store> StoredGroupsWriter<S> {
+    /// Runs until `shutdown` is signaled.
+    pub async fn run(self, mut shutdown: watch::Receiver<bool>) {
+        let mut written = Vec::new();
+        loop {
+            let mut groups = self.log.groups();
+            // Only entries and votes are synced promptly.
+            groups.retain(|group| {
+                let state = self.log.state(*group);
+                state.last.is_some() || state.vote.is_some() || state.tombstone.is_some()
+            });
+            let submitted = self.log.submitted();
+            tokio::select! {
+                biased;
+                () = stopped(&mut shutdown) => return,
+                () = sleep(INTERVAL) => {}
+            }
+            let is_needed = groups != written && self.membership.get().placement.is_some();
+            if !is_needed || !self.log.has_synced(submitted) {
+                continue;
+            }
+            let store = self.store.clone();
+            let write = move || write_stored_groups(&store, &groups).map(|()| groups);
+            match self.apply_on.run(write).await {
+                Ok(groups) => written = groups,
+                // Store failures are detected elsewhere and shut down the node.
+                Err(error) => tracing::warn!(%error, "could not save the list of replicas"),
+            }
+        }
+    }
+}
+
+pub(super) fn read_stored_groups<V: View>(store: &V) -> Result<Vec<GroupId>, StoreError> {
+    let Some(value) = store.get(&own_row(STORED_GROUPS))? else {
+        return Ok(Vec::new());
+    };
+    let stored = match value.first() {
+        Some(&FORMAT) => proto::StoredGroups::decode(value.slice(1..)).ok(),
+        _ => None,
+    };
+    let corrupt = || StoreError::Corruption("invalid list of this node's replicas".to_owned());
+    let groups = stored.ok_or_else(corrupt)?.groups;
+    Ok(groups.into_iter().map(GroupId).collect())
+}
+
+/// Writes the list, which becomes durable at the next flush.
+pub(super) fn write_stored_groups<S: Store>(
+    store: &S,
+    groups: &[GroupId],
+) -> Result<(), StoreError> {
+    let groups = groups.iter().map(|group| group.0).collect();
+    let mut value = BytesMut::new();
+    value.put_u8(FORMAT);
+    value.put_slice(&proto::StoredGroups { groups }.encode_to_vec());
+    let mut batch = WriteBatch::new();
+    batch.put(own_row(STORED_GROUPS), value.freeze());
+    store.commit(batch)
+}

@@ -1,0 +1,101 @@
+//! Decides how often a node polls each of the other members.
+//!
+//! Without a placement, every member is polled in every interval. With a placement, the number of
+//! polls per node does not depend on the size of the cluster:
+//!
+//! 1. The voters of the metadata group poll all members, and are polled by all members, in every
+//!    interval.
+//! 2. The *neighbors* of a node are the members that share a shard with it. They share a fixed number
+//!    of polls per interval.
+//! 3. The remaining members are *distant*. They are polled in turn, one per interval.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use squorum_meta::ClusterMembership;
+use squorum_types::{GroupId, NodeId};
+
+/// The shortest regular time between two polls of a member.
+pub(crate) const POLL_INTERVAL: Duration = Duration::from_millis(200);
+
+/// Maximum number of neighbors that are polled per interval.
+const NEIGHBORS_PER_INTERVAL: u32 = 8;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Pace {
+    /// The member is polled in every interval.
+    Constant,
+    /// The member is a neighbor, and is polled once in the given time.
+    Neighbor(Duration),
+    /// The member is polled in one out of `count` intervals, namely the one at `position`.
+    Distant { position: u32, count: u32 },
+}
+
+impl Pace {
+    /// Returns the time of the poll that follows the one at `last`. Both times are measured from
+    /// the same fixed point.
+    pub(crate) fn next_poll(self, last: Duration) -> Duration {
+        match self {
+            Pace::Constant => last + POLL_INTERVAL,
+            Pace::Neighbor(period) => last + period,
+            Pace::Distant { position, count } => {
+                let next = (last.as_millis() / POLL_INTERVAL.as_millis()) as u64 + 1;
+                let (position, count) = (u64::from(position), u64::from(count));
+                let turn = next + (position + count - next % count) % count;
+                Duration::from_millis(turn * POLL_INTERVAL.as_millis() as u64)
+            }
+        }
+    }
+}
+
+/// Returns the pace of each member that `own` does not need to poll constantly.
+pub(super) fn paces(own: NodeId, membership: &ClusterMembership) -> BTreeMap<NodeId, Pace> {
+    let Some(placement) = &membership.placement else {
+        return BTreeMap::new();
+    };
+    // Include the nodes that are about to become voters, so that their reports are complete by then.
+    let meta = placement.group(GroupId::META);
+    let is_voter = |node: &NodeId| meta.is_none_or(|meta| meta.holders.contains(node));
+    if is_voter(&own) {
+        return BTreeMap::new();
+    }
+    let shards = placement.shards().map(|(_, shard)| &shard.holders);
+    let sharing: BTreeSet<_> = shards.filter(|it| it.contains(&own)).flatten().collect();
+    let others = membership.members.iter().map(|member| member.node);
+    let others = others.filter(|node| *node != own && !is_voter(node));
+    let (neighbors, distant): (Vec<_>, Vec<_>) = others.partition(|node| sharing.contains(node));
+
+    let sharers = (neighbors.len() as u32).max(NEIGHBORS_PER_INTERVAL);
+    let neighbor = Pace::Neighbor(POLL_INTERVAL * sharers / NEIGHBORS_PER_INTERVAL);
+    let count = distant.len() as u32;
+    let distant = distant.into_iter().zip(0..);
+    let distant = distant.map(|(node, position)| (node, Pace::Distant { position, count }));
+    let neighbors = neighbors.into_iter().map(|node| (node, neighbor));
+    neighbors.chain(distant).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::testing::{membership_of, placed};
+
+    #[test]
+    fn voters_and_clusters_without_a_placement_poll_every_member_constantly() {
+        assert!(paces(NodeId(4), &membership_of(1..=5)).is_empty());
+        assert!(paces(NodeId(1), &placed(9, &[&[1, 2, 3], &[4, 5, 6]])).is_empty());
+    }
+
+    #[test]
+    fn the_number_of_polls_is_limited() {
+        let wide: Vec<_> = (4..=20).collect();
+        let paces = paces(NodeId(4), &placed(50, &[&[1, 2, 3], &wide]));
+        assert!(!paces.contains_key(&NodeId(3)));
+        assert_eq!(paces[&NodeId(20)], Pace::Neighbor(2 * POLL_INTERVAL));
+
+        // Each of the 30 distant members gets an interval of its own.
+        let last = Duration::from_millis(7_050);
+        let turns = paces.range(NodeId(21)..).map(|(_, it)| it.next_poll(last));
+        let expected = (36..66).map(|interval| POLL_INTERVAL * interval);
+        assert_eq!(turns.collect::<BTreeSet<_>>(), expected.collect());
+    }
+}

@@ -1,0 +1,59 @@
+//! The observations of all other members, together with the membership that gives them their roles.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use squorum_meta::ClusterMembership;
+use squorum_types::{GroupId, NodeId};
+use tokio::time::Instant;
+
+use super::observation::Observation;
+use super::pace::{Pace, paces};
+
+#[derive(Debug, Default)]
+pub(super) struct MemberTable {
+    pub(super) membership: Arc<ClusterMembership>,
+    pub(super) others: BTreeMap<NodeId, Observation>,
+    /// The voters of the metadata group, which define the cluster's majority.
+    pub(super) voters: BTreeSet<NodeId>,
+    /// The pace of each member that is not polled constantly.
+    paces: BTreeMap<NodeId, Pace>,
+}
+
+impl MemberTable {
+    pub(super) fn set_membership(&mut self, own: NodeId, membership: &ClusterMembership) {
+        self.others
+            .retain(|node, _| membership.member(*node).is_some());
+        for member in membership.members.iter().filter(|it| it.node != own) {
+            let new = self.others.entry(member.node);
+            new.or_insert_with(Observation::new);
+        }
+        self.voters = membership.voters(GroupId::META);
+        self.paces = paces(own, membership);
+        self.membership = Arc::new(membership.clone());
+    }
+
+    pub(super) fn pace(&self, node: NodeId) -> Pace {
+        let other = self.others.get(&node);
+        let is_calm = |_: &Pace| other.is_some_and(|it| !it.needs_attention(Instant::now()));
+        let pace = self.paces.get(&node).copied().filter(is_calm);
+        pace.unwrap_or(Pace::Constant)
+    }
+
+    /// Takes over the voters' opinion of the members that this node does not poll constantly. This
+    /// must be called after `reporter` has sent a report.
+    pub(super) fn update_relays(&mut self, reporter: NodeId) {
+        if self.paces.is_empty() || !self.voters.contains(&reporter) {
+            return;
+        }
+        let voters = self.voters.iter().filter_map(|node| self.others.get(node));
+        let reports = voters.filter_map(|voter| voter.last_seen_at.zip(voter.report.clone()));
+        let reports: Vec<_> = reports.collect();
+        for (node, other) in &mut self.others {
+            let reaching = reports.iter().filter(|(_, report)| {
+                self.paces.contains_key(node) && report.reachable_members.contains(node)
+            });
+            other.relayed_at = reaching.map(|(at, _)| *at).max();
+        }
+    }
+}
