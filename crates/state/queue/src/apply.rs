@@ -126,7 +126,9 @@ impl Shard {
     ) -> Result<(), StoreError> {
         let (now, clocks) = (self.clock(), EntryTime::from_row(&self.row));
         if opens_session(batch) {
-            self.sessions.open(txn, batch.session, now, &self.limits);
+            let level = self.feature_level();
+            self.sessions
+                .open(txn, batch.session, now, &self.limits, level);
         }
         self.sessions.record_batch(txn, batch, now);
         let mut response_bytes = 0;

@@ -1,3 +1,4 @@
+use squorum_types::Feature;
 use squorum_types::limits::{IN_FLIGHT_MAX, NOISY_IN_FLIGHT_MIN};
 
 /// The default value of [`Limits::response_bytes`].
@@ -5,6 +6,10 @@ pub const RESPONSE_BYTES: usize = 4 << 20;
 
 /// Maximum number of messages in one `ActOnMessages` command.
 pub const SELECTED_MESSAGES_MAX: usize = 100;
+
+/// Factor by which the session limit rises once a cluster can have 50 members. Each member opens
+/// two sessions per start, and the sessions of earlier starts remain for at least ten minutes.
+const LARGE_CLUSTER_SESSIONS_FACTOR: usize = 8;
 
 /// Resource limits for a shard.
 ///
@@ -26,12 +31,14 @@ pub struct Limits {
     pub response_bytes: usize,
     /// Maximum number of unacknowledged outcomes per session.
     pub session_window: usize,
+    /// Maximum number of sessions below the feature level that allows large clusters. See
+    /// [`sessions_max_at`](Self::sessions_max_at).
     pub sessions_max: usize,
     /// Idle time after which a session expires.
     pub session_ttl_ms: u64,
     /// How long a session must have been idle before it can be evicted.
     ///
-    /// If the shard already has `sessions_max` sessions, opening a new one evicts the session that
+    /// If the shard is at its session limit, opening a new one evicts the session that
     /// has been idle the longest. This value must be much greater than the longest time that a
     /// command can remain pending.
     pub session_idle_ms: u64,
@@ -54,6 +61,16 @@ pub struct Limits {
     /// A tenant is not considered noisy because of its number of in-flight messages until it has at
     /// least this many in flight.
     pub noisy_in_flight_min: u64,
+}
+
+impl Limits {
+    /// Returns the maximum number of sessions on a shard with the given feature level.
+    pub fn sessions_max_at(&self, feature_level: u32) -> usize {
+        match Feature::Placement.is_enabled_at(feature_level) {
+            true => self.sessions_max * LARGE_CLUSTER_SESSIONS_FACTOR,
+            false => self.sessions_max,
+        }
+    }
 }
 
 impl Default for Limits {

@@ -51,14 +51,22 @@ impl Sessions {
 
     /// Opens a session. Does nothing if the session already exists, or if the shard is at its
     /// session limit and no session can be evicted.
-    pub(crate) fn open<T: Txn>(&mut self, txn: &mut T, id: u64, now: Timestamp, limits: &Limits) {
+    pub(crate) fn open<T: Txn>(
+        &mut self,
+        txn: &mut T,
+        id: u64,
+        now: Timestamp,
+        limits: &Limits,
+        feature_level: u32,
+    ) {
         if self.by_id.contains_key(&id) {
             return;
         }
-        if self.by_id.len() >= limits.sessions_max {
+        let sessions_max = limits.sessions_max_at(feature_level);
+        if self.by_id.len() >= sessions_max {
             self.evict_idle(txn, now, limits.session_idle_ms);
         }
-        if self.by_id.len() < limits.sessions_max {
+        if self.by_id.len() < sessions_max {
             self.by_id.insert(id, Session::new(id, now));
         }
     }

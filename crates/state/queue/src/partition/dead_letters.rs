@@ -140,3 +140,40 @@ pub(super) fn choose_target(
     };
     (partition, shard)
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn target(shards: &[u32]) -> TransferTarget {
+        TransferTarget {
+            queue: 7,
+            partition_count: 3,
+            shard_count: 8,
+            shards: shards.to_vec(),
+            ..TransferTarget::default()
+        }
+    }
+
+    #[test]
+    fn a_list_of_shards_changes_the_shard_but_not_the_partition() {
+        let listed = [200, 4, 31];
+        for (group, seq) in [("", 0), ("", 1), ("", 2), ("a", 0), ("b", 0), ("c", 0)] {
+            let (partition, shard) = choose_target(&target(&[]), group, seq);
+            assert_eq!(shard, partition.shard(8));
+            let shard = ShardId(listed[usize::from(partition.index)] as u16);
+            assert_eq!(
+                choose_target(&target(&listed), group, seq),
+                (partition, shard)
+            );
+        }
+    }
+
+    #[test]
+    fn a_list_must_have_a_valid_shard_for_each_partition() {
+        assert!(is_valid_target(&target(&[1, 2, 3])));
+        for shards in [&[1, 2][..], &[1, 2, 3, 4], &[1, 2, 1 << 16]] {
+            assert!(!is_valid_target(&target(shards)), "{shards:?}");
+        }
+    }
+}

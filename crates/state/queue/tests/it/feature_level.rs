@@ -50,3 +50,17 @@ fn an_unsupported_feature_level_is_a_fatal_error() {
     let needed = format!("needs feature level {}", FEATURE_LEVEL + 1);
     assert!(error.contains(&needed), "{error}");
 }
+
+#[test]
+fn the_session_limit_rises_at_feature_level_10() {
+    let defaults = squorum_queue::Limits::default();
+    assert_eq!([9, 10].map(|it| defaults.sessions_max_at(it)), [256, 2_048]);
+
+    let mut scenario = Scenario::standard();
+    scenario.run(raise(9));
+    assert!(scenario.opens(2));
+    assert!(!scenario.opens(3));
+    scenario.run(raise(10));
+    assert!((3..=16).all(|session| scenario.opens(session)));
+    assert!(!scenario.opens(17));
+}
