@@ -12,6 +12,7 @@ mod member_names;
 mod members;
 mod model;
 mod permissions_and_tags;
+mod placement;
 mod policies;
 mod replica;
 mod support;
