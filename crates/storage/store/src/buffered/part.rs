@@ -7,9 +7,9 @@ use bytes::Bytes;
 
 use crate::{Layer, LayerCursor};
 
-/// Number of parts in the buffer. All groups with an ID of `PARTS - 1` or higher share the last
-/// part.
-pub(super) const PARTS: usize = 65;
+/// Number of parts in the buffer. The metadata group and up to 256 shards each have their own part,
+/// and all higher IDs share the last part.
+pub(super) const PARTS: usize = 258;
 
 pub(super) type BufferedCursor<C> = LayerCursor<Arc<Layer>, LayerCursor<Arc<Layer>, C>>;
 
