@@ -25,7 +25,7 @@ use crate::raft_types::LogId;
 use crate::rows::StoredState;
 use crate::snapshot::{GroupStore, SnapshotStore};
 use crate::state_machine::{Applier, Jobs, PublishedState, ReplicatedState, StateMachine, Worker};
-use crate::transport::{Ballots, LeaseAcks, Network, RaftTransport, RunningGroup};
+use crate::transport::{Ballots, Learners, LeaseAcks, Network, RaftTransport, RunningGroup};
 
 impl<O: Send + 'static> Group<O> {
     /// Starts a Raft group on this node. Returns once all entries known to be committed have been
@@ -69,12 +69,14 @@ impl<O: Send + 'static> Group<O> {
         let may_have_granted_lease = view.vote().is_some_and(|v| v.leader_id.voted_for != node.0);
         let ballots = Ballots::new(node, Arc::clone(&parts.storage.campaign));
         let lease_acks = Arc::<LeaseAcks>::default();
+        let learners = Arc::<Learners>::default();
         let network = Network {
             transport: Arc::clone(&transport),
             group,
             holds: Arc::clone(&view.holds),
             ballots: Arc::clone(&ballots),
             lease_acks: Arc::clone(&lease_acks),
+            learners: Arc::clone(&learners),
             apply_on: options.apply_on,
             heartbeat_interval,
         };
@@ -106,6 +108,7 @@ impl<O: Send + 'static> Group<O> {
             fence,
             lease,
             ballots,
+            learners,
             leader_term: Mutex::new(None),
             incoming: AtomicU64::new(0),
         };

@@ -20,6 +20,7 @@ use tokio::time::Instant;
 use tonic::{Code, Response, Status};
 
 use super::ballots::{Ballots, RequestKind};
+use super::learners::{Learners, SentHeartbeat};
 use super::snapshot_throttle::SendPermit;
 use super::{LeaseAcks, RaftTransport, append, heartbeat, messages, snapshot};
 use crate::entry_log::Holds;
@@ -34,6 +35,7 @@ pub(crate) struct Network {
     pub(crate) holds: Arc<Holds>,
     pub(crate) ballots: Arc<Ballots>,
     pub(crate) lease_acks: Arc<LeaseAcks>,
+    pub(crate) learners: Arc<Learners>,
     pub(crate) apply_on: ApplyOn,
     pub(crate) heartbeat_interval: Duration,
 }
@@ -45,6 +47,7 @@ pub(crate) struct PeerClient {
     holds: Arc<Holds>,
     ballots: Arc<Ballots>,
     lease_acks: Arc<LeaseAcks>,
+    learners: Arc<Learners>,
     node: NodeId,
     apply_on: ApplyOn,
     heartbeat_interval: Duration,
@@ -108,6 +111,7 @@ impl Network {
             holds: Arc::clone(&self.holds),
             ballots: Arc::clone(&self.ballots),
             lease_acks: Arc::clone(&self.lease_acks),
+            learners: Arc::clone(&self.learners),
             node: NodeId(target),
             apply_on: self.apply_on,
             heartbeat_interval: self.heartbeat_interval,
@@ -176,16 +180,25 @@ impl RaftNetworkV2<TypeConfig> for PeerClient {
             request.entries.is_empty(),
             "entries must be sent through the append stream"
         );
+        let sent_at = Instant::now();
+        let sent = SentHeartbeat::new(&request, sent_at);
+        if self
+            .learners
+            .is_redundant(self.node, sent, self.heartbeat_interval)
+        {
+            // openraft ignores a failed heartbeat, whereas a success would count as a response.
+            return Err(NetworkError::from_string("the learner needs no heartbeat yet").into());
+        }
         let message = messages::heartbeat(self.group, &request);
         let transport = Arc::clone(&self.transport);
         // Use a timeout that is shorter than the heartbeat interval, so that a slow response does
         // not delay the next heartbeat.
         let timeout = self.heartbeat_interval * 9 / 10;
-        let sent_at = Instant::now();
         let result = heartbeat::send(transport, self.node, message, timeout).await?;
         if result.is_ok() {
             let term = request.vote.leader_id.term;
             self.lease_acks.record_ack(self.node, term, sent_at);
+            self.learners.record_ack(self.node, sent);
         }
         Ok(result.into())
     }

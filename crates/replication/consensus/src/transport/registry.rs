@@ -12,6 +12,7 @@ use tonic::Status;
 use super::ballots::Ballots;
 use super::contacts::Contacts;
 use super::leader_gate::LeaderGate;
+use super::learners::Learners;
 use super::snapshot_metrics::SnapshotMetrics;
 use super::ticker;
 use crate::election_fence::ElectionFence;
@@ -50,6 +51,7 @@ pub(crate) struct RunningGroup {
     pub(crate) fence: ElectionFence,
     pub(crate) lease: Duration,
     pub(crate) ballots: Arc<Ballots>,
+    pub(crate) learners: Arc<Learners>,
     /// The term in which this node is the leader, and the time at which the heartbeat ticker first
     /// saw the node leading in that term. `None` if this node is not the leader.
     pub(crate) leader_term: Mutex<Option<(u64, Instant)>>,

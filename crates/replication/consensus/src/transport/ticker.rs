@@ -11,7 +11,7 @@ use std::time::Duration;
 use futures::FutureExt;
 use openraft::ServerState;
 use openraft::async_runtime::watch::WatchReceiver;
-use squorum_types::NodeId;
+use squorum_types::{GroupId, NodeId};
 use tokio::time::{Instant, MissedTickBehavior, interval};
 
 use super::contacts::{Contacts, may_send};
@@ -55,6 +55,10 @@ fn leads_and_may_send(group: &RunningGroup, contacts: &Contacts) -> bool {
     let Some(since) = group.leader_since(leads.then_some(metrics.current_term), now) else {
         return false;
     };
+    if group.id == GroupId::META {
+        let learners = metrics.membership_config.membership().learner_ids();
+        group.learners.set(learners.map(NodeId));
+    }
     let voters = metrics.membership_config.voter_ids();
     let others = voters.filter(|voter| *voter != metrics.id).map(NodeId);
     contacts

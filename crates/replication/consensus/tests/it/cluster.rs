@@ -136,6 +136,21 @@ impl Cluster {
         member.node = node.crash(id);
     }
 
+    /// Deletes a member's replica and starts an empty one, without restarting the member.
+    pub(crate) async fn recreate(&mut self, id: u64, settled_index: u64) {
+        let Member { node, run } = self.members.get_mut(&id).unwrap();
+        let run = run.as_mut().unwrap();
+        run.group.clone().shutdown().await;
+        node.delete(settled_index).await;
+        let mut options = node.options();
+        (self.configure)(&mut options);
+        let (log, transport) = (Arc::new(Arc::clone(&run.log)), Arc::clone(&run.transport));
+        run.group = node
+            .start_with_transport(options, log, transport)
+            .await
+            .unwrap();
+    }
+
     pub(crate) fn group(&self, id: u64) -> &Group<Outcome> {
         &self.members[&id].run.as_ref().unwrap().group
     }

@@ -6,7 +6,7 @@ use parking_lot::Mutex;
 use squorum_consensus::testing::{HeldLog, Ledger, Outcome, small_log};
 use squorum_consensus::{
     ApplyOn, EntryLog, FatalError, FatalHook, Group, GroupOptions, ProposeError, RaftTransport,
-    StartError,
+    StartError, delete_replica,
 };
 use squorum_log::Log;
 use squorum_peer::{Peers, TcpDialer};
@@ -114,6 +114,12 @@ impl Node {
             .unwrap();
         bootstrap(&group).await;
         (group, held)
+    }
+
+    pub(crate) async fn delete(&self, settled_index: u64) {
+        let (log, store, scratch) = (&self.log, &self.store, self.options().scratch);
+        let deleted = delete_replica(log, store, GROUP, settled_index, &scratch, self.apply_on);
+        deleted.await.unwrap();
     }
 
     pub(crate) fn ledger(&self) -> Ledger {

@@ -4,6 +4,7 @@
 mod campaign;
 mod checkpoint;
 mod cluster;
+mod deletion;
 mod elections;
 mod fatal;
 mod harness;
