@@ -13,7 +13,6 @@ use crate::proposals::{Proposer, ProposerHandle};
 use crate::replicas::{
     Arrivals, Digests, GroupParts, Incidents, Outcomes, ReadinessIndex, ShardState,
 };
-use crate::workers::Ticker;
 
 /// The local replica of a shard, and the in-memory state that is derived from it.
 #[derive(Debug)]
@@ -38,7 +37,7 @@ pub(crate) struct Replica {
 }
 
 impl Replica {
-    /// Starts the replica and its tasks. The caller must register it with `shard`.
+    /// Starts the replica and its proposer. The caller must register it with `shard`.
     pub(crate) async fn start<S: Store>(
         parts: &GroupParts<S>,
         shard: &ShardHandle,
@@ -82,7 +81,6 @@ impl Replica {
             node_shutdown: shard.context.shutdown.clone(),
         });
         replica.spawn(run.run());
-        replica.spawn(Ticker::new(&replica, shard.session.clone()).run());
         Ok(replica)
     }
 

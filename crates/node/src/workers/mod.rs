@@ -43,6 +43,5 @@ pub(crate) use self::replica_manager::{ReplicaManager, start_replica};
 pub(crate) use self::restore_follower::RestoreFollower;
 pub(crate) use self::service_keys::{KmsKeyManager, service_key};
 pub(crate) use self::shard_opener::ShardOpener;
-pub(crate) use self::ticker::Ticker;
 pub(crate) use self::tls_enforcer::{TlsEnforcer, uses_tls_with_all_members};
 pub(crate) use self::watchdog::{SYNC_SLOW, Watchdog};

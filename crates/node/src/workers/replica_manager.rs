@@ -12,6 +12,7 @@ use squorum_types::{GroupId, NodeId, ShardId};
 use tokio::sync::watch;
 
 use super::OutboxRelay;
+use super::ticker::Ticker;
 use crate::disk_admission::DiskAdmission;
 use crate::error::NodeError;
 use crate::proposals::MetaHandle;
@@ -168,6 +169,7 @@ pub(crate) async fn start_replica<S: Store>(
     membership: &ClusterMembership,
 ) -> Result<Arc<Replica>, NodeError> {
     let replica = Replica::start(parts, shard).await?;
+    replica.spawn(Ticker::new(&replica, shard.session.clone()).run());
     register(shard, Arc::clone(&replica), membership);
     let placed = membership
         .placement
