@@ -37,8 +37,7 @@ impl<S: Store> Gateway<S> {
         &self,
         publish: &Publish,
     ) -> Result<Vec<SentMessage>, ServiceError> {
-        let mut shards = self.groups.shards.iter();
-        if shards.any(|shard| !shard.has_feature(Feature::Topics) && shard.is_open()) {
+        if !self.groups.shards.all_have(Feature::Topics) {
             return Err(unavailable(
                 "topics are not available until every shard has finished upgrading",
             ));

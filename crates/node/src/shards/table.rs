@@ -5,7 +5,7 @@ use std::sync::{Arc, OnceLock};
 use squorum_cluster::{ClusterView, MembershipWatch};
 use squorum_meta::{ClusterMembership, SHARDS_MAX};
 use squorum_types::service::ServiceError;
-use squorum_types::{Entropy, ShardId};
+use squorum_types::{Entropy, Feature, ShardId};
 use tokio::sync::{Mutex, MutexGuard, watch};
 
 use super::{Replica, ShardHandle};
@@ -86,6 +86,15 @@ impl Shards {
     /// Returns the handles of all shards in order.
     pub(crate) fn iter(&self) -> impl Iterator<Item = &ShardHandle> {
         (0..self.count()).filter_map(|id| self.get(ShardId(id)))
+    }
+
+    /// Returns `true` if every shard that stores queues has enabled `feature`.
+    pub(crate) fn all_have(&self, feature: Feature) -> bool {
+        let has_placement = self.membership().placement.is_some();
+        (has_placement && feature.is_enabled_at(Feature::Placement.level()))
+            || self
+                .iter()
+                .all(|it| it.has_feature(feature) || !it.is_open())
     }
 
     pub(crate) fn replica(&self, id: ShardId) -> Option<Arc<Replica>> {

@@ -50,8 +50,7 @@ impl<S: Store> Gateway<S> {
     /// Returns `true` if the feature level of every shard allows messages to be deferred. At lower
     /// levels, an unreadable message causes the whole receive to fail and be undone.
     pub(super) fn can_defer(&self) -> bool {
-        let mut shards = self.groups.shards.iter();
-        shards.all(|shard| shard.has_feature(Feature::DeferredMessages) || !shard.is_open())
+        self.groups.shards.all_have(Feature::DeferredMessages)
     }
 
     pub(super) fn kms_deadline(&self, queue: &QueueInfo, params: &ReceiveParams) -> Instant {

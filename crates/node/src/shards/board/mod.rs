@@ -90,7 +90,6 @@ impl Board {
     /// Subtracts received messages from the board. An empty receive shows that none are left.
     pub(super) fn record_receive(&self, partition: PartitionId, count: u64) {
         self.index.adjust(partition, |status| {
-            status.in_flight += count;
             status.deliverable = match count {
                 0 => 0,
                 count => status.deliverable.saturating_sub(count),
