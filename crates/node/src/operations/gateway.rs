@@ -73,6 +73,8 @@ pub(crate) struct LocalGroups<S> {
 pub(crate) struct Dispatch {
     /// A round-robin counter for choosing between partitions that are equally suitable.
     pub(super) rotation: AtomicU64,
+    /// Has an additional reference for each queue that this node is creating.
+    pub(super) creations: Arc<()>,
     pub(super) readiness_trust: ReadinessTrust,
     /// Whether the node is about to shut down. Long polls then return instead of waiting.
     pub(crate) draining: watch::Sender<bool>,

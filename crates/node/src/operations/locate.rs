@@ -15,6 +15,9 @@ pub struct PartitionPlacement {
     pub shard: ShardId,
     /// The leader of the shard according to the node that handled the request, if known.
     pub leader: Option<NodeId>,
+    /// Whether new messages are spread over the partition. `None` if the queue is a FIFO queue or
+    /// the cluster has no placement.
+    pub is_active: Option<bool>,
 }
 
 impl<S: Store> Gateway<S> {
@@ -31,6 +34,9 @@ impl<S: Store> Gateway<S> {
             name,
         };
         let queue = self.groups.meta.find(&key).await?;
+        let is_placed = self.cluster.membership.get().placement.is_some();
+        let active_count =
+            (is_placed && !queue.attributes.is_fifo()).then(|| queue.active_partitions());
         let places =
             queue
                 .partitions(self.cluster.shard_count)
@@ -41,6 +47,7 @@ impl<S: Store> Gateway<S> {
                     };
                     PartitionPlacement {
                         partition: id.index,
+                        is_active: active_count.map(|count| id.index < count),
                         shard,
                         leader: leader
                             // Ignore a leader that we cannot reach. A replica that is cut off from the

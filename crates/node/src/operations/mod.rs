@@ -24,6 +24,7 @@ mod leader_service;
 mod limits;
 mod locate;
 mod moves;
+mod new_partitions;
 mod partition_order;
 mod peek;
 mod permissions;

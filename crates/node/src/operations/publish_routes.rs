@@ -23,7 +23,8 @@ impl<S: Store> Gateway<S> {
             .any(|it| it.deduplication_hash.is_some())
         {
             // This mapping is part of the on-disk format and must not change.
-            return ShardId((publish.topic_id % u128::from(count)) as u16);
+            let by_id = ShardId((publish.topic_id % u128::from(count)) as u16);
+            return publish.shard.unwrap_or(by_id);
         }
         let mut recipients = BTreeMap::<ShardId, usize>::new();
         for recipient in publications.iter().flat_map(|it| &it.recipients) {

@@ -10,7 +10,7 @@ use squorum_meta::command::{
     CreateQueue as CreateQueueCommand, CreateQueueOutcome, DeleteQueue, DeleteQueueOutcome, Purge,
     PurgeOutcome, RequestId, SetAttributes, SetAttributesOutcome,
 };
-use squorum_meta::{Command, Outcome, QueueKey, WorkKind, plan};
+use squorum_meta::{Command, Outcome, QueueKey, WorkKind};
 use squorum_proto::gateway::Counts;
 use squorum_store::Store;
 use squorum_types::limits::LIST_QUEUES_MAX;
@@ -46,15 +46,7 @@ impl<S: Store> Gateway<S> {
         } = request;
         let policy = attributes.redrive_policy.clone();
         let (account, region) = (caller.account.clone(), caller.region.clone());
-        let shard_count = self.cluster.shard_count;
-        let node_count = self.cluster.membership.get().active().count();
-        let node_count = u16::try_from(node_count).unwrap_or(u16::MAX);
-        let partition_count = match name.is_internal() {
-            true => 1,
-            false => {
-                plan::partition_count(&attributes, shard_count, node_count, self.cluster.cores)
-            }
-        };
+        let partitions = self.new_partitions(&name, &attributes)?;
         let deduplication_key = match attributes.is_fifo() {
             true => self.cluster_keys.current_deduplication_key().await?,
             false => 0,
@@ -67,12 +59,12 @@ impl<S: Store> Gateway<S> {
             },
             attributes,
             given,
-            partition_count,
+            partition_count: partitions.count,
             request_id: self.request_id(),
             tags,
             allows_recent_deletion: self.limits.immediate_recreate_and_purge,
             deduplication_key,
-            shards: Vec::new(),
+            shards: partitions.shards.clone(),
         }));
         let outcome = match self.groups.meta.propose_for(caller, &command).await? {
             Outcome::CreateQueue(outcome) => outcome,

@@ -6,7 +6,7 @@ use squorum_meta::QueueKey;
 use squorum_store::Store;
 use squorum_topics::{Publish, Topics};
 use squorum_types::service::{Authorized, QueueInfo, SentMessage, ServiceError};
-use squorum_types::{Caller, QueueArn};
+use squorum_types::{Caller, QueueArn, ShardId};
 
 use crate::operations::Gateway;
 
@@ -25,6 +25,10 @@ impl<S: Store> Topics for Gateway<S> {
             Box::pin(self.encryptor.message_key(queue)).await?;
         }
         Ok(())
+    }
+
+    fn new_topic_shard(&self, topic_id: u128) -> Option<ShardId> {
+        self.choose_topic_shard(topic_id)
     }
 
     async fn publish(

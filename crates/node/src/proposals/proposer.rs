@@ -27,7 +27,7 @@ use super::linger::Linger;
 use super::outcome::CommandResult;
 use super::pause::{InFlight, ProposalGate};
 use crate::metrics::NodeMetrics;
-use crate::replicas::{Arrivals, Outcomes, ReadinessIndex};
+use crate::replicas::{Arrivals, LoadMeter, Outcomes, ReadinessIndex};
 
 /// Maximum number of queued batches. Senders wait when the queue is full.
 const BATCHES_MAX: usize = 256;
@@ -97,6 +97,7 @@ impl ProposerHandle {
 pub(crate) struct Proposer {
     group: Group<Outcomes>,
     readiness: ReadinessIndex,
+    load: LoadMeter,
     log_clock: LogClock,
     metrics: Arc<NodeMetrics>,
     gate: ProposalGate,
@@ -137,6 +138,7 @@ impl Proposer {
         group: Group<Outcomes>,
         readiness: ReadinessIndex,
         arrivals: Arrivals,
+        load: LoadMeter,
         log_clock: LogClock,
         metrics: Arc<NodeMetrics>,
     ) -> (Proposer, ProposerHandle) {
@@ -146,6 +148,7 @@ impl Proposer {
             gate: gate.clone(),
             group,
             readiness,
+            load,
             log_clock,
             metrics,
             submissions,
@@ -170,6 +173,8 @@ impl Proposer {
         let mut linger = Linger::for_proposer();
         let (gate, mut is_paused) = (self.gate.clone(), false);
         loop {
+            self.load
+                .set_busy(!pending.is_empty() || !builder.is_empty());
             let waits = pending.is_empty() && !builder.is_empty() && !is_paused;
             tokio::select! {
                 biased;

@@ -18,6 +18,7 @@ use tokio::sync::watch;
 use super::arrivals::Arrivals;
 use super::digests::Digests;
 use super::incidents::Incidents;
+use super::load::LoadMeter;
 use super::readiness::ReadinessIndex;
 use crate::metrics::NodeMetrics;
 use crate::quotas::{AccountQuotas, Meter};
@@ -41,6 +42,7 @@ pub(crate) struct ShardState {
     transfers: watch::Sender<u64>,
     arrivals: Arrivals,
     incidents: Incidents,
+    load: LoadMeter,
     feature_level: watch::Sender<u32>,
     /// The partition status changes that result from entries that have been applied but not yet
     /// committed to the state store.
@@ -66,6 +68,7 @@ impl ShardState {
             transfers: watch::Sender::new(shard.pending_transfers()),
             arrivals: Arrivals::default(),
             incidents: Incidents::default(),
+            load: LoadMeter::default(),
             feature_level: watch::Sender::new(shard.feature_level()),
             id,
             limits,
@@ -98,6 +101,10 @@ impl ShardState {
 
     pub(crate) fn incidents(&self) -> Incidents {
         self.incidents.clone()
+    }
+
+    pub(crate) fn load(&self) -> LoadMeter {
+        self.load.clone()
     }
 
     pub(crate) fn arrivals(&self) -> Arrivals {
@@ -186,6 +193,9 @@ impl<S: Store> ReplicatedState<S> for ShardState {
             let waiting = waiting.into_iter();
             self.statuses
                 .extend(waiting.map(|(partition, status)| (partition, Some(status))));
+        }
+        if wants_outcome {
+            self.load.record(self.id, &entry);
         }
         if wants_outcome && discards != Discards::default() {
             *self.metrics.discards.lock() += discards;

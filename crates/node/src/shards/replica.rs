@@ -11,7 +11,7 @@ use tokio::sync::watch;
 use super::ShardHandle;
 use crate::proposals::{Proposer, ProposerHandle};
 use crate::replicas::{
-    Arrivals, Digests, GroupParts, Incidents, Outcomes, ReadinessIndex, ShardState,
+    Arrivals, Digests, GroupParts, Incidents, LoadMeter, Outcomes, ReadinessIndex, ShardState,
 };
 
 /// The local replica of a shard, and the in-memory state that is derived from it.
@@ -26,6 +26,7 @@ pub(crate) struct Replica {
     pub(crate) transfers: watch::Receiver<u64>,
     pub(crate) arrivals: Arrivals,
     pub(crate) incidents: Incidents,
+    pub(crate) load: LoadMeter,
     /// The feature level of the replica. It is safe to propose any command that this level enables,
     /// regardless of which node is the leader.
     pub(crate) feature_level: watch::Receiver<u32>,
@@ -55,7 +56,7 @@ impl Replica {
         )?
         .metered(&parts.store, &parts.quotas)?;
         let (transfers, feature_level) = (state.watch_transfers(), state.watch_feature_level());
-        let (arrivals, incidents) = (state.arrivals(), state.incidents());
+        let (arrivals, incidents, load) = (state.arrivals(), state.incidents(), state.load());
         let group = parts
             .start_group(GroupId::for_shard(shard.id), state)
             .await?;
@@ -63,6 +64,7 @@ impl Replica {
             group.clone(),
             readiness.clone(),
             arrivals.clone(),
+            load.clone(),
             log_clock.clone(),
             Arc::clone(&parts.metrics),
         );
@@ -75,6 +77,7 @@ impl Replica {
             transfers,
             arrivals,
             incidents,
+            load,
             feature_level,
             proposer,
             stop: watch::Sender::new(false),

@@ -11,7 +11,7 @@ use squorum_encryption::MasterKeyRing;
 use squorum_functions::PushSettings;
 use squorum_log::LogId;
 use squorum_peer::PeerTls;
-use squorum_proto::cluster::{EncryptionReport, SpaceReport};
+use squorum_proto::cluster::{EncryptionReport, ShardLoad, SpaceReport};
 use squorum_proto::push::PushReport;
 use squorum_store::Store;
 use squorum_types::{GroupId, NodeId};
@@ -94,6 +94,12 @@ impl<S: Store> ReportSource for Reports<S> {
         let file = self.master_keys.as_ref();
         file.map(|file| file.keys().names().map(str::to_owned).collect())
             .unwrap_or_default()
+    }
+
+    fn load(&self) -> Vec<ShardLoad> {
+        let replicas = self.started.get().map(|it| it.groups.shards.replicas());
+        let replicas = replicas.iter().flatten();
+        replicas.filter_map(|it| it.load.report()).collect()
     }
 
     fn encryption(&self) -> EncryptionReport {

@@ -11,8 +11,8 @@ use crate::options::NodeOptions;
 use crate::replicas::GroupParts;
 use crate::workers::{
     Checkpointer, Confirmer, Controller, KeyRewrapper, KeyUseRecorder, KmsKeyManager,
-    LevelUpgrader, MembershipWorker, Mover, NodeLeaderships, PrincipalSweeper, Rebalancer,
-    ReplicaManager, RestoreFollower, ShardOpener, TlsEnforcer, Watchdog,
+    LevelUpgrader, LoadSampler, MembershipWorker, Mover, NodeLeaderships, PrincipalSweeper,
+    Rebalancer, ReplicaManager, RestoreFollower, ShardOpener, TlsEnforcer, Watchdog, Widener,
 };
 
 /// Spawns the background workers after the Raft groups have started.
@@ -118,6 +118,19 @@ impl<S: Store> Workers<'_, S> {
             options: self.options.rebalance,
         };
         tasks.spawn(rebalancer.run(shutdown.clone()));
+        let sampler = LoadSampler {
+            store: self.parts.store.clone(),
+            shards: self.gateway.groups.shards.clone(),
+            membership: self.members.membership.clone(),
+        };
+        tasks.spawn(sampler.run(shutdown.clone()));
+        let widener = Widener {
+            meta: self.gateway.groups.meta.clone(),
+            store: self.parts.store.clone(),
+            members: self.members.clone(),
+            options: self.options.rebalance,
+        };
+        tasks.spawn(widener.run(shutdown.clone()));
     }
 
     fn spawn_security_workers(&self, shutdown: &watch::Receiver<bool>, tasks: &mut JoinSet<()>) {

@@ -38,7 +38,7 @@ pub(crate) use self::membership::MembershipWorker;
 pub(crate) use self::mover::Mover;
 pub(crate) use self::outbox_relay::OutboxRelay;
 pub(crate) use self::principal_sweeper::PrincipalSweeper;
-pub(crate) use self::rebalancer::{Rebalancer, changed_zones, observe};
+pub(crate) use self::rebalancer::{LoadSampler, Rebalancer, Widener, changed_zones, observe};
 pub(crate) use self::replica_manager::{ReplicaManager, start_replica};
 pub(crate) use self::restore_follower::RestoreFollower;
 pub(crate) use self::service_keys::{KmsKeyManager, service_key};

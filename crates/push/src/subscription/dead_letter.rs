@@ -48,6 +48,7 @@ pub(super) async fn send(
     let publish = Publish {
         // The topic's ID and key are needed only for FIFO topics, which have no such subscriptions.
         topic_id: 0,
+        shard: None,
         deduplication_key: 0,
         publications: vec![Publication {
             id: pending.id,

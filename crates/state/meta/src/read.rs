@@ -23,6 +23,12 @@ pub fn cluster<V: View>(view: &V) -> Result<Option<Cluster>, StoreError> {
     rows::get_cluster(view)
 }
 
+/// Returns the ID that the next queue will get.
+pub fn next_queue_id<V: View>(view: &V) -> Result<QueueId, StoreError> {
+    let state: Option<proto::StateRow> = rows::get(view, &keys::state())?;
+    Ok(QueueId(state.map_or(1, |state| state.next_queue_id)))
+}
+
 /// Returns the cluster's membership, which is empty until the cluster has been bootstrapped.
 pub fn membership<V: View>(view: &V) -> Result<ClusterMembership, StoreError> {
     rows::get_membership(view)

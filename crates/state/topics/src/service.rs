@@ -3,7 +3,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 use squorum_proto::topic::Notification;
 use squorum_types::service::{Authorized, QueueInfo, SentMessage, ServiceError};
-use squorum_types::{Caller, DeduplicationHash, MessageId, QueueArn};
+use squorum_types::{Caller, DeduplicationHash, MessageId, QueueArn, ShardId};
 
 use crate::SubscriptionId;
 
@@ -25,6 +25,12 @@ pub trait Topics: Send + Sync + 'static {
     fn check_key(&self, queue: &QueueInfo)
     -> impl Future<Output = Result<(), ServiceError>> + Send;
 
+    /// Chooses the shard to store in a new FIFO topic. Returns `None` if the cluster has no
+    /// replication factor, in which case the topic's ID determines its shard.
+    fn new_topic_shard(&self, _topic_id: u128) -> Option<ShardId> {
+        None
+    }
+
     /// Publishes messages atomically. Either every recipient gets each of its messages exactly
     /// once, or no recipient gets any. If the call fails with `Unavailable`, either outcome is
     /// possible.
@@ -37,8 +43,10 @@ pub trait Topics: Send + Sync + 'static {
 
 #[derive(Clone, Debug)]
 pub struct Publish {
-    /// The topic's ID, which determines the shard that orders and deduplicates its messages.
     pub topic_id: u128,
+    /// The shard that orders and deduplicates the messages of a FIFO topic. If this is `None`, the
+    /// topic's ID determines the shard.
+    pub shard: Option<ShardId>,
     /// Identifies the key that is used to compute the topic's deduplication digests. This is 0 if
     /// the digests are computed without a key.
     pub deduplication_key: u32,

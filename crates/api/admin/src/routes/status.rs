@@ -97,6 +97,10 @@ pub(crate) async fn queue<S: Store>(
         Ok(places) => json(&QueueLocation {
             name: name.as_str().to_owned(),
             account: account.as_str().to_owned(),
+            active_partitions: places
+                .iter()
+                .map(|place| place.is_active.map(u16::from))
+                .sum(),
             partitions: places.iter().map(location).collect(),
         }),
         Err(ServiceError::QueueDoesNotExist) => {

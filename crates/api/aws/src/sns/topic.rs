@@ -6,6 +6,7 @@ use squorum_proto::topic as proto;
 use squorum_records::{Change, Record, Records};
 use squorum_topics::records::{self, SUBSCRIPTIONS_MAX};
 use squorum_topics::{SignatureVersion, TopicArn};
+use squorum_types::ShardId;
 
 use super::error::SnsError;
 
@@ -49,6 +50,11 @@ impl Topic {
     pub(super) fn id(&self) -> u128 {
         let bytes = self.record.value.id.first_chunk().copied();
         u128::from_be_bytes(bytes.unwrap_or_default())
+    }
+
+    pub(super) fn shard(&self) -> Option<ShardId> {
+        let shard = self.record.value.shard;
+        shard.and_then(|shard| squorum_proto::decode_shard(shard).ok())
     }
 
     /// Returns the value of an attribute, or an empty string if it is not set.

@@ -4,11 +4,13 @@
 //! This only records where each group should be. The leader of the group carries out the move.
 
 mod observe;
+mod sampler;
+mod widener;
 
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use squorum_cluster::{ClusterPeers, stopped};
+use squorum_cluster::{ClusterPeers, MembershipWatch, stopped};
 use squorum_meta::command::PlacementChange;
 use squorum_meta::plan::{self, MoveReason, Observations, RebalancePlan};
 use squorum_meta::{Command, Outcome};
@@ -18,6 +20,8 @@ use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 
 pub(crate) use self::observe::{changed_zones, observe};
+pub(crate) use self::sampler::LoadSampler;
+pub(crate) use self::widener::Widener;
 use crate::options::RebalanceOptions;
 use crate::proposals::MetaHandle;
 
@@ -45,11 +49,8 @@ impl<S: Store> Rebalancer<S> {
     async fn rebalance(&self) {
         let mut membership = self.members.membership.clone();
         let mut down_since = BTreeMap::new();
+        wait_for_placement(membership.clone()).await;
         loop {
-            if membership.get().placement.is_none() {
-                membership.changed().await;
-                continue;
-            }
             match self.meta.group.can_serve_locally() {
                 true => self.round(&mut down_since).await,
                 false => down_since.clear(),
@@ -64,7 +65,7 @@ impl<S: Store> Rebalancer<S> {
     async fn round(&self, down_since: &mut BTreeMap<NodeId, Instant>) {
         let (membership, members) = (self.members.membership.get(), self.members.observed());
         if let Some(zones) = changed_zones(&membership, &members) {
-            self.propose(zones).await;
+            propose(&self.meta, zones).await;
             return;
         }
         let mut observed = observe(&self.members, &members, self.options);
@@ -76,21 +77,11 @@ impl<S: Store> Rebalancer<S> {
             return;
         }
         for change in changes {
-            if !self.propose(change).await {
+            if !propose(&self.meta, change).await {
                 return;
             }
         }
         self.log(&plan);
-    }
-
-    /// Returns `true` if the change was applied. Otherwise, the next round plans again.
-    async fn propose(&self, change: PlacementChange) -> bool {
-        match self.meta.propose(&Command::ChangePlacement(change)).await {
-            Ok(Outcome::Done) => return true,
-            Ok(outcome) => tracing::debug!(?outcome, "a placement change was rejected"),
-            Err(error) => tracing::info!(%error, "could not change the placement; will retry"),
-        }
-        false
     }
 
     fn log(&self, plan: &RebalancePlan) {
@@ -114,6 +105,22 @@ impl<S: Store> Rebalancer<S> {
             tracing::info!(count = plan.new_shards.len(), "adding shards");
         }
     }
+}
+
+async fn wait_for_placement(mut membership: MembershipWatch) {
+    while membership.get().placement.is_none() {
+        membership.changed().await;
+    }
+}
+
+/// Returns `true` if the change was applied. Otherwise, the next round plans again.
+async fn propose<S: Store>(meta: &MetaHandle<S>, change: PlacementChange) -> bool {
+    match meta.propose(&Command::ChangePlacement(change)).await {
+        Ok(Outcome::Done) => return true,
+        Ok(outcome) => tracing::debug!(?outcome, "a placement change was rejected"),
+        Err(error) => tracing::info!(%error, "could not change the placement; will retry"),
+    }
+    false
 }
 
 /// Ignores a long silence until it has been observed in several rounds. When this process resumes

@@ -69,6 +69,6 @@ fn disk_usage(report: &NodeReport) -> Option<DiskUsage> {
     })
 }
 
-fn milliseconds(duration: Duration) -> u64 {
+pub(super) fn milliseconds(duration: Duration) -> u64 {
     u64::try_from(duration.as_millis()).unwrap_or(u64::MAX)
 }

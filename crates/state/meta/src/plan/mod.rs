@@ -5,6 +5,7 @@ mod leaders;
 mod membership;
 mod partitions;
 mod rebalance;
+mod width;
 
 pub use self::converge::{Step, group_step, next_placed_step};
 pub use self::leaders::{
@@ -16,4 +17,8 @@ pub use self::partitions::partition_count;
 pub use self::rebalance::{
     DiskUsage, Forecast, MoveReason, MoveRejection, NodeCondition, Observations, Obstacle,
     PlannedMove, RebalancePlan, forecast, manual_move, rebalance,
+};
+pub use self::width::{
+    ClusterLoad, OpenShards, PartitionLoad, STANDARD_PARTITIONS, ShardLoad, WidthChange,
+    WidthReason, WidthTracker,
 };

@@ -57,14 +57,21 @@ pub(super) fn condition(queue: &QueueLocation) -> Condition {
 }
 
 pub(super) fn format(queue: &QueueLocation, names: &NodeNames) -> String {
-    let mut table = table::plain(&["PARTITION", "SHARD", "LEADER"]);
+    let mut header = vec!["PARTITION", "SHARD", "LEADER"];
+    header.extend(queue.active_partitions.map(|_| "ACTIVE"));
+    let mut table = table::plain(&header);
     for partition in &queue.partitions {
         let leader = partition.leader.as_deref();
-        table.add_row([
+        let cells = [
             partition.partition.to_string(),
             format!("shard-{}", partition.shard),
             leader.map_or("NONE", |id| names.get(id)).to_owned(),
-        ]);
+        ];
+        let is_active = queue
+            .active_partitions
+            .map(|count| partition.partition < count);
+        let active = is_active.map(|it| if it { "yes" } else { "no" }.to_owned());
+        table.add_row(cells.into_iter().chain(active));
     }
     format!(
         "{}: queue {} in account {} has a leader for {} of {}.\n\n{}",

@@ -213,6 +213,7 @@ fn the_health_of_a_queue_depends_on_its_partition_leaders() {
     let queue = |leaders: [Option<&str>; 2]| QueueLocation {
         name: "jobs".to_owned(),
         account: "000000000000".to_owned(),
+        active_partitions: None,
         partitions: vec![partition(0, leaders[0]), partition(1, leaders[1])],
     };
     let leader = Some(IDS[0]);

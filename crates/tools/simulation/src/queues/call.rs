@@ -132,6 +132,7 @@ pub(super) async fn serve(node: Node<SimStore>, call: Call) {
                     });
                 }
                 let publish = Publish {
+                    shard: None,
                     deduplication_key: 0,
                     topic_id,
                     publications: vec![*publication],

@@ -165,6 +165,7 @@ pub(super) async fn send_token(
     }];
     let publish = context.target.as_ref().map(|_| Publish {
         topic_id: topic.id(),
+        shard: topic.shard(),
         deduplication_key: topic.record.value.deduplication_key,
         publications,
     });

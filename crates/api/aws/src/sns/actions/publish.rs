@@ -191,6 +191,7 @@ async fn publish(
     publications.append(&mut variants);
     let publish = parsed_topic.clone().map(|it| Publish {
         topic_id: it.topic.id(),
+        shard: it.topic.shard(),
         deduplication_key: it.topic.record.value.deduplication_key,
         publications,
     });

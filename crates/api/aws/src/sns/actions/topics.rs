@@ -75,6 +75,10 @@ pub(super) async fn create(
         let mut new = new_topic(context, arn, &request)?;
         let Some(existing) = existing else {
             new.record.value.deduplication_key = deduplication_key;
+            if arn.is_fifo() {
+                let shard = context.service.new_topic_shard(new.id());
+                new.record.value.shard = shard.map(|shard| shard.0.into());
+            }
             return Ok((new.change(), ()));
         };
         let is_same = |name: &String| {

@@ -6,6 +6,18 @@ use std::collections::VecDeque;
 
 use super::layout::{GENERATIONS, Layout, META};
 
+/// The load of leading a shard. Leading the metadata group is half as much, so its leader is the
+/// first to get fewer shards if they cannot be divided evenly.
+const SHARD_LOAD: usize = 2;
+
+fn load_of(group: usize) -> usize {
+    if group == META {
+        SHARD_LOAD / 2
+    } else {
+        SHARD_LOAD
+    }
+}
+
 impl Layout {
     /// Chooses a leader for each group whose preferred leader is missing or can no longer lead.
     pub(super) fn assign_leaders(&mut self) {
@@ -15,7 +27,7 @@ impl Layout {
                 group.target.contains(leader) && node.is_usable() && !node.is_standby
             });
         }
-        let mut counts = self.leader_counts(GENERATIONS - 1);
+        let mut loads = self.leader_loads(GENERATIONS - 1);
         for (index, group) in self.groups.iter_mut().enumerate() {
             if group.leader.is_some() {
                 continue;
@@ -24,15 +36,15 @@ impl Layout {
             let voters = voters.filter(|node| self.nodes[*node].is_healthy());
             group.leader = voters.min_by_key(|node| {
                 let leads = index == META && self.meta_leader == Some(*node);
-                (!leads, !group.replicas.contains(node), counts[*node])
+                (!leads, !group.replicas.contains(node), loads[*node])
             });
             if let Some(leader) = group.leader {
-                counts[leader] += 1;
+                loads[leader] += load_of(index);
             }
         }
     }
 
-    /// Evens out the leaders of each generation of shards. The metadata group counts as a load on
+    /// Evens out the leaders of each generation of shards. The metadata group is a load on
     /// its leader, but is not moved.
     pub(super) fn balance_leaders(&mut self) {
         for generation in 0..GENERATIONS {
@@ -40,7 +52,7 @@ impl Layout {
                 self.groups[*it].generation == generation && self.groups[*it].is_settled
             });
             let shards: Vec<_> = shards.collect();
-            // Every transfer makes the counts more even. The next plan continues if necessary.
+            // Every transfer makes the loads more even. The next plan continues if necessary.
             for _ in 0..shards.len() {
                 if !self.pass_on_leadership(&shards, generation) {
                     break;
@@ -49,38 +61,39 @@ impl Layout {
         }
     }
 
-    /// Returns the number of groups up to `generation` that each node should lead.
-    fn leader_counts(&self, generation: usize) -> Vec<usize> {
-        let mut counts = vec![0; self.nodes.len()];
-        let groups = self.groups.iter().filter(|it| it.generation <= generation);
-        groups
-            .filter_map(|group| group.leader)
-            .for_each(|leader| counts[leader] += 1);
-        counts
+    /// Returns the load on each node from leading the groups up to `generation`.
+    fn leader_loads(&self, generation: usize) -> Vec<usize> {
+        let mut loads = vec![0; self.nodes.len()];
+        for (index, group) in self.groups.iter().enumerate() {
+            if let Some(leader) = group.leader.filter(|_| group.generation <= generation) {
+                loads[leader] += load_of(index);
+            }
+        }
+        loads
     }
 
-    /// Takes one leadership from a node and gives one to a node that has at least two fewer. The
-    /// two may not share a shard, so this searches for the shortest chain of transfers between them.
+    /// Takes one leadership from a node and gives one to a node that is less loaded even then. The
+    /// two may have no shard in common, so this searches for the shortest chain of transfers.
     fn pass_on_leadership(&mut self, shards: &[usize], generation: usize) -> bool {
-        let counts = self.leader_counts(generation);
+        let loads = self.leader_loads(generation);
         let mut led = vec![Vec::new(); self.nodes.len()];
         for shard in shards {
             if let Some(leader) = self.groups[*shard].leader {
                 led[leader].push(*shard);
             }
         }
-        let mut sources = Vec::from_iter((0..counts.len()).filter(|it| self.nodes[*it].is_up));
-        sources.sort_by_key(|node| std::cmp::Reverse(counts[*node]));
+        let mut sources = Vec::from_iter((0..loads.len()).filter(|it| self.nodes[*it].is_up));
+        sources.sort_by_key(|node| std::cmp::Reverse(loads[*node]));
         // A node that was reached from a busier source cannot lead anywhere new.
-        let mut is_reached = vec![false; counts.len()];
-        let mut received: Vec<Option<(usize, usize)>> = vec![None; counts.len()];
+        let mut is_reached = vec![false; loads.len()];
+        let mut received: Vec<Option<(usize, usize)>> = vec![None; loads.len()];
         for source in sources {
             if std::mem::replace(&mut is_reached[source], true) {
                 continue;
             }
             let mut queue = VecDeque::from([source]);
             while let Some(mut node) = queue.pop_front() {
-                if counts[node] + 1 < counts[source] {
+                if loads[node] + SHARD_LOAD < loads[source] {
                     while let Some((shard, previous)) = received[node] {
                         self.groups[shard].leader = Some(node);
                         node = previous;

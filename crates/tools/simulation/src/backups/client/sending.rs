@@ -76,6 +76,7 @@ impl Client {
             self.node = node;
             let published = self.valid_request(async move |gateway| {
                 let publish = Publish {
+                    shard: None,
                     deduplication_key: find(gateway, &name).await?.deduplication_key,
                     topic_id: FIFO_TOPIC,
                     publications,
@@ -101,6 +102,7 @@ impl Client {
                 });
             }
             let publish = Publish {
+                shard: None,
                 deduplication_key: 0,
                 topic_id,
                 publications: vec![publication],

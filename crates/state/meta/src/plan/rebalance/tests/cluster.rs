@@ -88,7 +88,7 @@ impl Cluster {
     }
 
     pub(super) fn leader_count(&self, node: u64) -> usize {
-        let groups = self.placement().groups.iter();
+        let groups = self.placement().groups.iter().skip(1);
         groups.filter(|it| it.leader == Some(NodeId(node))).count()
     }
 

@@ -20,6 +20,23 @@ fn nine_seeds_drop_their_surplus_in_one_move_per_group() {
 }
 
 #[test]
+fn leaders_are_even_at_every_size() {
+    for zones in ["abc", "..."] {
+        let mut grown = Cluster::balanced(zones);
+        for size in 4..=20 {
+            let all = &zones.repeat(7)[..size];
+            grown.join(&all[size - 1..]);
+            grown.converge();
+            for cluster in [&grown, &Cluster::balanced(all)] {
+                let counts = Vec::from_iter((0..size as u64).map(|it| cluster.leader_count(it)));
+                let spread = counts.iter().max().unwrap() - counts.iter().min().unwrap();
+                assert!(spread <= 1, "{all}: {counts:?}");
+            }
+        }
+    }
+}
+
+#[test]
 fn an_existing_backlog_spreads_over_new_nodes() {
     let backlogs: [&[u64]; 4] = [
         &[9; 8],

@@ -1,0 +1,65 @@
+//! Chooses the shards of new queues and FIFO topics.
+
+use std::sync::Arc;
+
+use squorum_meta::plan::{self, OpenShards};
+use squorum_meta::{Placement, read};
+use squorum_store::Store;
+use squorum_types::service::ServiceError;
+use squorum_types::{GroupId, QueueAttributes, QueueName, ShardId};
+
+use crate::error::failed_read;
+use crate::operations::Gateway;
+
+/// The partitions of a queue that is being created. Keep this until the queue has been created.
+pub(super) struct NewPartitions {
+    pub(super) count: u16,
+    /// The shard of each partition, or empty if the cluster has no placement.
+    pub(super) shards: Vec<ShardId>,
+    _creation: Arc<()>,
+}
+
+impl<S: Store> Gateway<S> {
+    pub(super) fn new_partitions(
+        &self,
+        name: &QueueName,
+        attributes: &QueueAttributes,
+    ) -> Result<NewPartitions, ServiceError> {
+        let (cluster, membership) = (&self.cluster, self.cluster.membership.get());
+        let node_count = u16::try_from(membership.active().count()).unwrap_or(u16::MAX);
+        let count =
+            plan::partition_count(attributes, cluster.shard_count, node_count, cluster.cores);
+        let concurrent = Arc::strong_count(&self.dispatch.creations) as u64 - 1;
+        let mut new = NewPartitions {
+            count: if name.is_internal() { 1 } else { count },
+            shards: Vec::new(),
+            _creation: Arc::clone(&self.dispatch.creations),
+        };
+        if let Some(placement) = &membership.placement {
+            let open = self.open_shards(placement);
+            if !name.is_internal() {
+                new.count = open.partition_count(attributes, node_count, count);
+            }
+            // This predicts the queue's ID, so that consecutive queues take turns.
+            let next_id = read::next_queue_id(&self.groups.store).map_err(failed_read)?;
+            new.shards = open.choose(&[], new.count, next_id.0 + concurrent);
+            new.count = (new.shards.len() as u16).max(1);
+        }
+        Ok(new)
+    }
+
+    pub(super) fn choose_topic_shard(&self, topic_id: u128) -> Option<ShardId> {
+        let membership = self.cluster.membership.get();
+        let open = self.open_shards(membership.placement.as_ref()?);
+        open.choose(&[], 1, topic_id as u64).pop()
+    }
+
+    fn open_shards<'a>(&self, placement: &'a Placement) -> OpenShards<'a> {
+        let is_available = |shard| {
+            self.cluster
+                .view
+                .is_group_available(GroupId::for_shard(shard))
+        };
+        OpenShards::new(placement, is_available)
+    }
+}

@@ -1,0 +1,154 @@
+//! Measures how busy a shard is, and which partitions receive its messages.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+
+use parking_lot::Mutex;
+use squorum_proto::cluster::ShardLoad;
+use squorum_proto::queue::command::Operation;
+use squorum_proto::queue::{Entry, FanOutBatch, Partition};
+use squorum_types::{PartitionId, ShardId};
+use tokio::time::Instant;
+
+/// Maximum number of partitions in a sample. A busy partition is almost certain to be among the
+/// first that receive a message.
+const PARTITIONS_MAX: usize = 256;
+
+/// The load meter of one replica. It measures nothing until the first sample is taken, so it costs
+/// nothing in a cluster without a placement. Cheap to clone.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct LoadMeter(Arc<Shared>);
+
+#[derive(Debug, Default)]
+struct Shared {
+    is_on: AtomicBool,
+    is_busy: AtomicBool,
+    measuring: Mutex<Measuring>,
+    report: Mutex<Option<ShardLoad>>,
+}
+
+#[derive(Debug, Default)]
+struct Measuring {
+    sample: LoadSample,
+    busy_since: Option<Instant>,
+}
+
+/// The work of a shard's leader since the previous sample.
+#[derive(Debug, Default)]
+pub(crate) struct LoadSample {
+    /// Time in which commands were in flight or waiting to be proposed.
+    pub(crate) busy: Duration,
+    pub(crate) entries: u64,
+    pub(crate) commands: u64,
+    pub(crate) messages: u64,
+    pub(crate) partitions: BTreeMap<PartitionId, Inflow>,
+}
+
+/// The messages that were added to a partition.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Inflow {
+    pub(crate) messages: u64,
+    pub(crate) bytes: u64,
+}
+
+impl LoadMeter {
+    /// Records whether the proposer has work. Only the proposer may call this.
+    pub(crate) fn set_busy(&self, is_busy: bool) {
+        let shared = &*self.0;
+        if shared.is_on.load(Ordering::Relaxed)
+            && shared.is_busy.swap(is_busy, Ordering::Relaxed) != is_busy
+        {
+            shared.measuring.lock().restart_clock(is_busy);
+        }
+    }
+
+    /// Records an entry that this node proposed to `shard`.
+    pub(crate) fn record(&self, shard: ShardId, entry: &Entry) {
+        if !self.0.is_on.load(Ordering::Relaxed) {
+            return;
+        }
+        let sample = &mut self.0.measuring.lock().sample;
+        sample.entries += 1;
+        for command in entry.batches.iter().flat_map(|batch| &batch.commands) {
+            sample.commands += 1;
+            sample.add_operation(shard, command.operation.as_ref());
+        }
+    }
+
+    /// Returns the measurements since the previous call.
+    pub(crate) fn take_sample(&self) -> LoadSample {
+        self.0.is_on.store(true, Ordering::Relaxed);
+        let mut measuring = self.0.measuring.lock();
+        let is_busy = measuring.busy_since.is_some();
+        measuring.restart_clock(is_busy);
+        std::mem::take(&mut measuring.sample)
+    }
+
+    /// Returns the latest report for gossip, if there is one.
+    pub(crate) fn report(&self) -> Option<ShardLoad> {
+        self.0.report.lock().clone()
+    }
+
+    pub(crate) fn set_report(&self, report: ShardLoad) {
+        *self.0.report.lock() = Some(report);
+    }
+}
+
+impl Measuring {
+    fn restart_clock(&mut self, is_busy: bool) {
+        let now = Instant::now();
+        if let Some(since) = std::mem::replace(&mut self.busy_since, is_busy.then_some(now)) {
+            self.sample.busy += now - since;
+        }
+    }
+}
+
+impl LoadSample {
+    fn add_operation(&mut self, shard: ShardId, operation: Option<&Operation>) {
+        match operation {
+            Some(Operation::Send(send)) => {
+                let bytes = send.messages.iter().map(|it| it.envelope.len()).sum();
+                self.add(send.partition.as_ref(), send.messages.len(), bytes);
+            }
+            Some(Operation::Publish(publish)) => {
+                let batches = publish
+                    .publications
+                    .iter()
+                    .flat_map(|it| &it.fan_out_batches);
+                batches.for_each(|batch| self.add_fan_out(shard, batch));
+            }
+            Some(Operation::AcceptTransfers(accept)) => {
+                for transfer in &accept.transfers {
+                    if let Some(message) = &transfer.message {
+                        self.add(transfer.target.as_ref(), 1, message.envelope.len());
+                    }
+                    if let Some(batch) = &transfer.fan_out_batch {
+                        self.add_fan_out(shard, batch);
+                    }
+                }
+            }
+            _ => {}
+        }
+    }
+
+    fn add_fan_out(&mut self, shard: ShardId, batch: &FanOutBatch) {
+        let recipients = batch.recipients.iter();
+        for recipient in recipients.filter(|it| it.shard == u32::from(shard.0)) {
+            self.add(recipient.partition.as_ref(), 1, batch.envelope.len());
+        }
+    }
+
+    fn add(&mut self, partition: Option<&Partition>, messages: usize, bytes: usize) {
+        let Some(Ok(partition)) = partition.map(PartitionId::try_from) else {
+            return;
+        };
+        self.messages += messages as u64;
+        if self.partitions.len() < PARTITIONS_MAX || self.partitions.contains_key(&partition) {
+            let inflow = self.partitions.entry(partition).or_default();
+            inflow.messages += messages as u64;
+            inflow.bytes += bytes as u64;
+        }
+    }
+}

@@ -1,0 +1,116 @@
+//! Summarizes the backlog and load of this node's replicas for its gossip report.
+
+use std::cmp::Reverse;
+use std::time::Duration;
+
+use squorum_cluster::{MembershipWatch, stopped};
+use squorum_proto::cluster::{PartitionLoad, ShardLoad};
+use squorum_queue::{PartitionStatus, messages_range};
+use squorum_store::Store;
+use tokio::sync::watch;
+use tokio::time::{Instant, sleep};
+
+use crate::replicas::LoadSample;
+use crate::shards::{Replica, Shards};
+
+const INTERVAL: Duration = Duration::from_secs(1);
+/// The backlog is measured in every so many samples, because that visits every partition.
+const SAMPLES_PER_BACKLOG: u64 = 3;
+
+/// Maximum number of partitions of a shard that are reported, and whose size is measured.
+const REPORTED_MAX: usize = 4;
+const MEASURED_MAX: usize = 256;
+
+/// A partition has a backlog if its oldest message is this old. The disk space of other partitions
+/// consists mostly of deleted messages, which are no reason to move a replica.
+const BACKLOG_AGE_MS: u64 = 10_000;
+
+/// The range of sizes that a stored message is assumed to have. The state store's estimate omits
+/// recent writes, and includes deleted messages.
+const MESSAGE_BYTES_MIN: u64 = 256;
+const MESSAGE_BYTES_MAX: u64 = 1 << 20;
+
+pub(crate) struct LoadSampler<S> {
+    pub(crate) store: S,
+    pub(crate) shards: Shards,
+    pub(crate) membership: MembershipWatch,
+}
+
+impl<S: Store> LoadSampler<S> {
+    pub(crate) async fn run(self, mut shutdown: watch::Receiver<bool>) {
+        tokio::select! {
+            () = self.sample() => {}
+            () = stopped(&mut shutdown) => {}
+        }
+    }
+
+    async fn sample(&self) {
+        super::wait_for_placement(self.membership.clone()).await;
+        let mut sampled_at = Instant::now();
+        for round in 0_u64.. {
+            let elapsed = std::mem::replace(&mut sampled_at, Instant::now()).elapsed();
+            for replica in self.shards.replicas() {
+                let known = replica
+                    .load
+                    .report()
+                    .filter(|_| round % SAMPLES_PER_BACKLOG != 0);
+                let report = ShardLoad {
+                    shard: replica.id.0.into(),
+                    backlog_bytes: known
+                        .map_or_else(|| self.backlog_bytes(&replica), |it| it.backlog_bytes),
+                    ..summarize(&replica, replica.load.take_sample(), elapsed)
+                };
+                replica.load.set_report(report);
+            }
+            sleep(INTERVAL).await;
+        }
+    }
+
+    fn backlog_bytes(&self, replica: &Replica) -> u64 {
+        let now = replica.log_clock.now();
+        let (mut ranges, mut counts) = (Vec::new(), Vec::new());
+        for partition in replica.readiness.largest(MEASURED_MAX) {
+            let status = replica.readiness.status(partition);
+            let is_old =
+                (status.oldest_sent_at).is_none_or(|at| now.ms_since(at) >= BACKLOG_AGE_MS);
+            if is_old && message_count(&status) > 0 {
+                ranges.push(messages_range(replica.id, partition));
+                counts.push(message_count(&status));
+            }
+        }
+        if ranges.is_empty() {
+            return 0;
+        }
+        let sizes = self.store.disk_bytes(&ranges).into_iter().zip(counts);
+        let sizes = sizes.map(|(bytes, count)| {
+            bytes.clamp(count * MESSAGE_BYTES_MIN, count * MESSAGE_BYTES_MAX)
+        });
+        sizes.sum()
+    }
+}
+
+fn message_count(status: &PartitionStatus) -> u64 {
+    status.visible + status.in_flight + status.delayed
+}
+
+fn summarize(replica: &Replica, sample: LoadSample, elapsed: Duration) -> ShardLoad {
+    let mut inflows = Vec::from_iter(sample.partitions);
+    inflows.sort_by_key(|(_, inflow)| Reverse(inflow.messages));
+    let partitions = inflows
+        .iter()
+        .take(REPORTED_MAX)
+        .map(|(partition, inflow)| {
+            let stored = message_count(&replica.readiness.status(*partition));
+            PartitionLoad {
+                queue: partition.queue.0,
+                share_percent: (inflow.messages * 100 / sample.messages.max(1)) as u32,
+                bytes: stored * (inflow.bytes / inflow.messages.max(1)),
+            }
+        });
+    ShardLoad {
+        busy_percent: (sample.busy.as_micros() * 100 / elapsed.as_micros().max(1)).min(100) as u32,
+        commands_per_entry: (sample.commands / sample.entries.max(1)) as u32,
+        partitions: partitions.collect(),
+        ..ShardLoad::default()
+    }
+}
