@@ -49,7 +49,7 @@ mod workers;
 pub use squorum_cluster::{
     AvailabilityProbe, BootstrapError, ClusterHealth, ClusterStatus, Disk, DiskSpace,
     FileSystemDisk, Finding, FindingKind, GroupStatus, MembershipStatus, NodeState, NodeStatus,
-    ReplicaStatus, Severity, Straggler, WaitingNode,
+    PlacementStatus, ReplicaStatus, Severity, Straggler, WaitingNode,
 };
 pub use squorum_consensus::SnapshotCounts;
 pub use squorum_meta::command::ChangeRecords;
@@ -72,7 +72,8 @@ pub use self::monitor::{QueueMessages, QueueOverview, QueuesOverview};
 pub use self::node::{Node, NodeParts, Removal};
 pub use self::observe::{
     DeliveryCounts, EncryptionObservation, GroupObservation, LogObservation, MemberCounts,
-    MessageTotals, NamedQueue, Observation, PushObservation, QueuesByName, ReplicaLag,
+    MessageTotals, NamedQueue, Observation, PlacementObservation, PushObservation, QueuesByName,
+    ReplicaLag,
 };
 pub use self::operations::{Gateway, PartitionPlacement};
 pub use self::operations::{

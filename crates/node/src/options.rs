@@ -16,6 +16,9 @@ use squorum_types::{FEATURE_LEVEL, NodeId};
 use crate::encryption::KmsOptions;
 use crate::quotas::QuotaOptions;
 
+/// The number of shard replicas per node that a growing cluster maintains by adding shards.
+const REPLICAS_PER_NODE: usize = 8;
+
 /// The configuration of a node.
 #[derive(Clone, Debug)]
 pub struct NodeOptions {
@@ -117,9 +120,15 @@ impl CheckpointOptions {
     ///
     /// We take the number of groups from the cluster record rather than from this node's
     /// configuration. The number was fixed when the cluster was bootstrapped, so the configuration
-    /// may not match it.
+    /// may not match it. With a placement, a node stores only some of the groups, and their number
+    /// changes while it runs, so we use the number that an average node has.
     pub(crate) fn retained_bytes_per_group(&self, record: &ClusterRecord) -> u64 {
-        self.log_bytes_kept / record.groups().count() as u64
+        let shards = record.groups().count() - 1;
+        let per_node = record.replication_factor().map_or(shards, |factor| {
+            let average = (shards * factor.get()).div_ceil(record.members.len().max(1));
+            average.max(REPLICAS_PER_NODE).min(shards)
+        });
+        self.log_bytes_kept / (per_node as u64 + 1)
     }
 }
 

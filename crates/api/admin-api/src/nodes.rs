@@ -24,11 +24,17 @@ pub enum NodeChange {
     Drain {
         /// The name or ID of the member.
         node: String,
+        /// Allows the change even if fewer members remain than the replication factor.
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        allow_fewer_replicas: bool,
     },
     /// Removes a lost member without replacing it.
     Remove {
         /// The name or ID of the lost member.
         node: String,
+        /// Allows the change even if fewer members remain than the replication factor.
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        allow_fewer_replicas: bool,
     },
 }
 

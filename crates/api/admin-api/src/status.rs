@@ -3,8 +3,8 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 pub use squorum_cluster::{
-    ClusterHealth, ClusterStatus, Finding, GroupStatus, MembershipStatus, NodeState, NodeStatus,
-    ReplicaStatus, Severity, WaitingNode,
+    ClusterHealth, ClusterStatus, Finding, GroupCondition, GroupStatus, MembershipStatus,
+    NodeState, NodeStatus, PlacementStatus, ReplicaStatus, Severity, WaitingNode,
 };
 
 /// The response to `GET /status`. A client that needs only the [`ClusterStatus`] can deserialize

@@ -153,6 +153,7 @@ impl<S: Store> AdminState<S> {
                 .and_then(|running| running.node.peer_tls())
                 .map(|encryption| CertificateMetrics::for_peers(encryption.identity())),
             node: running.as_ref().map(|running| running.node.observe()),
+            placement: running.as_ref().and_then(|it| it.node.observe_placement()),
             backup_age: running
                 .as_ref()
                 .and_then(|running| running.node.backup_age()),

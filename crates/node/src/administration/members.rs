@@ -1,14 +1,17 @@
 //! Operator commands that add, replace, decommission and remove members.
 
+use std::collections::BTreeSet;
+
 use futures::future::join_all;
 use squorum_cluster::{JoiningNode, LIVENESS_TIMEOUT};
 use squorum_meta::command::{AdmitNode, AdmitRejection, RemoveRejection};
 use squorum_meta::{Command, MemberState, Outcome};
 use squorum_store::Store;
-use squorum_types::NodeId;
 use squorum_types::service::ServiceError;
+use squorum_types::{GroupId, NodeId};
 use thiserror::Error;
 
+use super::departure::check_departure;
 use crate::node::Node;
 
 /// An error returned when a membership change is rejected. The messages include advice for the
@@ -40,6 +43,17 @@ pub enum AdministrationError {
         join(.0)
     )]
     WouldLoseMajority(Vec<NodeId>),
+    #[error(
+        "{group} has no running majority, so its replica cannot be moved off node {node}; first \
+         start its members that are down ({}), or run `squorum shard recover` if their disks are \
+         lost",
+        join(.down)
+    )]
+    ShardUnavailable {
+        node: NodeId,
+        group: GroupId,
+        down: Vec<NodeId>,
+    },
     #[error(transparent)]
     NotAdmitted(#[from] AdmitRejection),
     #[error(transparent)]
@@ -73,6 +87,7 @@ impl<S: Store> Node<S> {
         if !self.becomes_unreachable(lost).await {
             return Err(AdministrationError::IsNotLost(lost));
         }
+        self.check_groups_of(lost).await?;
         self.admit(with, Some(lost)).await
     }
 
@@ -93,6 +108,9 @@ impl<S: Store> Node<S> {
     /// starts to leave, and its departure cannot be canceled.
     async fn check_majority_without(&self, leaving: NodeId) -> Result<(), AdministrationError> {
         let membership = self.inner.members.membership.get();
+        if membership.placement.is_some() {
+            return self.check_groups_of(leaving).await;
+        }
         let remaining: Vec<_> = membership
             .active()
             .filter(|node| *node != leaving)
@@ -110,11 +128,30 @@ impl<S: Store> Node<S> {
         }
     }
 
+    /// Checks that every group of `leaving` can move its replica to another node. This always
+    /// succeeds if the cluster has no placement.
+    async fn check_groups_of(&self, leaving: NodeId) -> Result<(), AdministrationError> {
+        let (view, membership) = (
+            &self.inner.members.view,
+            self.inner.members.membership.get(),
+        );
+        let groups = membership.placement.iter().flat_map(|it| &it.groups);
+        let own = groups.filter(|group| group.replicas.contains(&leaving));
+        let voters: BTreeSet<_> = own.flat_map(|group| &group.replicas).copied().collect();
+        let checks = voters.into_iter().map(async |node| {
+            let is_lost = node == leaving && !view.is_alive(node);
+            (!is_lost && view.responds(node).await).then_some(node)
+        });
+        let running = join_all(checks).await.into_iter().flatten().collect();
+        check_departure(&membership, leaving, &running)
+    }
+
     /// Removes a lost member without replacing it.
     pub async fn remove_node(&self, node: NodeId) -> Result<(), AdministrationError> {
         if !self.becomes_unreachable(node).await {
             return Err(AdministrationError::IsAlive(node));
         }
+        self.check_groups_of(node).await?;
         self.remove(node).await
     }
 

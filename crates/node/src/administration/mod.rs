@@ -2,6 +2,7 @@
 
 mod access;
 mod cluster_keys;
+mod departure;
 mod disks;
 mod encryption;
 mod exposure;

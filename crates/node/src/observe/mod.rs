@@ -5,6 +5,7 @@
 
 mod collect;
 mod observation;
+mod placement;
 mod push;
 mod queues;
 mod status;
@@ -13,4 +14,5 @@ pub use self::observation::{
     EncryptionObservation, GroupObservation, LogObservation, MemberCounts, MessageTotals,
     NamedQueue, Observation, QueuesByName, ReplicaLag,
 };
+pub use self::placement::PlacementObservation;
 pub use self::push::{DeliveryCounts, PushObservation};

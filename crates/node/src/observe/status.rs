@@ -38,6 +38,12 @@ impl<S: Store> Node<S> {
         status
     }
 
+    /// Returns the status after fetching new reports from the members that are polled only rarely.
+    pub async fn current_status(&self) -> ClusterStatus {
+        self.inner.members.view.refresh().await;
+        self.status()
+    }
+
     /// Returns `true` if a Raft group has recently held more elections than routine leadership
     /// transfers can explain.
     pub fn has_frequent_elections(&self) -> bool {

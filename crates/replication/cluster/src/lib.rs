@@ -57,9 +57,9 @@ pub use self::seed_watch::{Seed, SeedState, SeedWatch};
 pub use self::seeds::Seeds;
 pub use self::shutdown::stopped;
 pub use self::status::{
-    ClusterHealth, ClusterStatus, FeatureLevels, Finding, FindingKind, GroupStatus,
-    MembershipStatus, NodeNames, NodeState, NodeStatus, ReplicaStatus, Severity, StatusInput,
-    WaitingNode, cluster_status,
+    ClusterHealth, ClusterStatus, FeatureLevels, Finding, FindingKind, GroupCondition, GroupStatus,
+    MembershipStatus, NodeNames, NodeState, NodeStatus, PlacementStatus, ReplicaStatus, Severity,
+    StatusInput, WaitingNode, cluster_status,
 };
 pub use self::stored_groups::StoredGroupsWriter;
 pub use self::stragglers::{Straggler, all_have_stored, straggler};

@@ -2,11 +2,11 @@
 
 use squorum_types::NodeId;
 
-use crate::status::is_stable;
+use crate::status::{is_stable, placement_status};
 use crate::{
     ClusterRecord, ClusterStatus, ClusterView, FeatureLevels, Incarnations, Introducer,
-    JoiningNode, MembershipWatch, NodeNames, ObservedMember, Reporter, SeedWatch, StatusInput,
-    cluster_status,
+    JoiningNode, MembershipWatch, NodeNames, ObservedMember, PlacementStatus, Reporter, SeedWatch,
+    StatusInput, cluster_status,
 };
 
 /// This node's view of the cluster's members. Cloning is cheap, except that the addresses are
@@ -54,6 +54,11 @@ impl ClusterPeers {
     /// Returns the status of the cluster as seen by this node.
     pub fn status(&self, feature_levels: FeatureLevels) -> ClusterStatus {
         self.evaluate(feature_levels, cluster_status)
+    }
+
+    /// Returns a summary of the placement, if the cluster has one.
+    pub fn placement_status(&self) -> Option<PlacementStatus> {
+        placement_status(&self.membership.get(), &self.observed())
     }
 
     /// Returns `true` if the cluster is healthy, ignoring warnings about its size and seeds.

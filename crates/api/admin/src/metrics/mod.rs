@@ -16,6 +16,7 @@ mod groups;
 mod limits;
 mod log;
 mod lost_lines;
+mod placement;
 mod problems;
 mod process;
 mod push;
@@ -30,7 +31,7 @@ use prometheus_client::encoding::{DescriptorEncoder, text};
 use prometheus_client::registry::Registry;
 use squorum_admin_api::problems::ResourceProblem;
 use squorum_aws::{ActionCounts, TopicCounters};
-use squorum_node::{Observation, QueueOverview};
+use squorum_node::{Observation, PlacementObservation, QueueOverview};
 use squorum_pipeline::RejectionCounts;
 
 pub(crate) use self::certificate::CertificateMetrics;
@@ -50,6 +51,8 @@ pub struct Scrape {
     pub process: Option<ProcessMetrics>,
     /// The node's own metrics, or `None` while the node is starting.
     pub node: Option<Observation>,
+    /// The state of the placement, or `None` if the cluster has no replication factor.
+    pub placement: Option<PlacementObservation>,
     pub requests: Option<Requests>,
     pub lost_lines: LostLines,
     /// The certificate presented to clients, or `None` if TLS is not configured for clients.
@@ -130,6 +133,9 @@ impl Collector for Scrape {
         }
         if let Some(node) = &self.node {
             groups::write(&mut encoder, node)?;
+            if let Some(placement) = &self.placement {
+                placement::write(&mut encoder, placement)?;
+            }
             log::write(&mut encoder, node)?;
             queues::write(&mut encoder, node)?;
             encryption::write(&mut encoder, &node.encryption)?;

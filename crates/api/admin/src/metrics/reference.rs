@@ -38,6 +38,10 @@ const SECTIONS: &[(&str, &str, &str)] = &[
     ("squorum_node_info", "Cluster and Raft groups",
         "The `group` label is `meta` for the metadata group and `shard-N` for a shard. The `replica` label is a \
          node ID."),
+    ("squorum_replication_factor", "Placement",
+        "These metrics are exported only if the cluster has a [replication factor](../deploy/scaling.md). \
+         Except for the last two, they describe the whole cluster as one node sees it. A node that is cut \
+         off considers most shards unavailable, so take the minimum over all nodes."),
     ("squorum_disk_free_bytes", "Disk, log and snapshots", ""),
     ("squorum_messages", "Messages and commands",
         "Each node counts only the partitions that it leads, so sum `squorum_messages` \
@@ -140,6 +144,18 @@ fn complete_scrape() -> Scrape {
             denials: counts(["policy", "owner_only", "tls_required", "browser"]),
         }),
         limits: Some(limits),
+        placement: Some(PlacementObservation {
+            cluster: squorum_node::PlacementStatus {
+                replication_factor: 3,
+                is_paused: false,
+                shard_count: 24,
+                under_replicated_shards: 0,
+                unavailable_shards: 0,
+                moves_in_progress: 0,
+            },
+            replica_count: 8,
+            leader_count: 3,
+        }),
         backup_age: Some(std::time::Duration::from_secs(60)),
     }
 }

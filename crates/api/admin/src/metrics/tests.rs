@@ -155,6 +155,7 @@ pub(super) fn sample_scrape() -> Scrape {
         process: ProcessMetrics::read(),
         node: Some(observation()),
         requests: Some(requests()),
+        placement: None,
         backup_age: Some(std::time::Duration::from_secs(60)),
     }
 }

@@ -33,6 +33,8 @@ pub(super) struct Status {
     version: String,
     /// The feature level that the metadata group and all shards use.
     feature_level: Option<u32>,
+    /// A summary of the placement. Null if the cluster has no replication factor.
+    placement: Option<Placement>,
     /// The members, sorted by ID.
     nodes: Vec<Node>,
     /// The nodes that are waiting to join, sorted by ID.
@@ -61,17 +63,37 @@ enum Health {
 }
 
 #[derive(JsonSchema)]
+#[schemars(rename = "PlacementStatus")]
+struct Placement {
+    /// The number of nodes that should store each shard.
+    replication_factor: u32,
+    /// Whether rebalancing is paused.
+    is_paused: bool,
+    /// The number of shards.
+    shard_count: u32,
+    /// The number of shards that have a majority, but too few running replicas.
+    under_replicated_shards: u32,
+    /// The number of shards that have no running majority.
+    unavailable_shards: u32,
+    /// The number of Raft groups that are moving to other nodes.
+    moves_in_progress: u32,
+}
+
+#[derive(JsonSchema)]
 #[schemars(rename = "NodeStatus")]
 struct Node {
     /// The node ID.
     id: String,
     /// The name of the node, if it is known.
     name: Option<String>,
+    /// The zone of the node, if it has one.
+    zone: Option<String>,
     /// The address at which other nodes connect to the node.
     address: String,
     /// Either `alive` or `unreachable`.
     state: String,
-    /// One of `active`, `joining` or `leaving`. An active member votes in every Raft group.
+    /// One of `active`, `joining` or `leaving`. Without a replication factor, an active member
+    /// votes in every Raft group.
     membership: String,
     /// The ID of the member that the node is replacing, if any.
     replaces: Option<String>,
@@ -82,6 +104,8 @@ struct Node {
     version: Option<String>,
     /// The number of Raft groups that the node leads.
     leader_count: u32,
+    /// The number of shards that the node stores or is receiving.
+    replica_count: u32,
     /// The free space on the node's data disk.
     disk_free_bytes: Option<u64>,
     /// The size of the node's data disk.
@@ -108,8 +132,13 @@ struct Group {
     leader: Option<String>,
     /// The current Raft term.
     term: u64,
-    /// The group's replicas.
+    /// The group's replicas. Every member has a replica of the metadata group.
     replicas: Vec<Replica>,
+    /// One of `healthy`, `starting`, `under-replicated` or `unavailable`. Null if the cluster has no
+    /// replication factor.
+    condition: Option<String>,
+    /// The IDs of the voters after the current move. Null if the group is not moving.
+    moving_to: Option<Vec<String>>,
 }
 
 #[derive(JsonSchema)]
@@ -159,6 +188,10 @@ fn every_status_field_is_documented() {
     let sample = json!({
         "version": "", "verdict": "well",
         "nodes": [{"id": "", "address": "", "state": "alive", "leads": 0}],
+        "placement": {
+            "replication_factor": 3, "is_paused": false, "shard_count": 0,
+            "under_replicated_shards": 0, "unavailable_shards": 0, "moves_in_progress": 0,
+        },
         "waiting": [{"id": "", "address": ""}],
         "groups": [{"name": "", "term": 0, "replicas": [{"node": ""}]}],
         "findings": [{"code": "", "severity": "info", "what": "", "why": "", "next_step": ""}],

@@ -4,7 +4,9 @@ use axum::extract::State;
 use axum::http::StatusCode;
 use axum::response::Response;
 use squorum_admin_api::{NodeChange, NodeChanged, parse_node_id};
-use squorum_node::{AdministrationError, ClusterHealth, MembershipStatus, Node, NodeStatus};
+use squorum_node::{
+    AdministrationError, ClusterHealth, ClusterStatus, MembershipStatus, Node, NodeStatus,
+};
 use squorum_store::Store;
 use squorum_types::NodeId;
 use squorum_types::service::ServiceError;
@@ -35,9 +37,12 @@ pub(crate) async fn change<S: Store>(
         // The cluster has no quorum, so report that instead of the original error. The original
         // error might advise the user to try a different membership change, which would also fail
         // without a quorum.
-        Err(NodeChangeError::Rejected(_)) if status.health == ClusterHealth::NoQuorum => {
+        Err(NodeChangeError::Rejected(_) | NodeChangeError::TooFewMembers(_))
+            if status.health == ClusterHealth::NoQuorum =>
+        {
             rejection(StatusCode::SERVICE_UNAVAILABLE, NO_MAJORITY)
         }
+        Err(NodeChangeError::TooFewMembers(reason)) => rejection(StatusCode::CONFLICT, &reason),
         Err(NodeChangeError::Malformed(reason)) => rejection(StatusCode::BAD_REQUEST, &reason),
         Err(NodeChangeError::Rejected(error)) => {
             let status = match &error {
@@ -56,11 +61,7 @@ pub(crate) async fn change<S: Store>(
 /// Returns a warning if removing the given member would leave the cluster unable to tolerate a
 /// failure.
 fn redundancy_warning(members: &[NodeStatus], leaving: &str) -> Option<String> {
-    let remaining = members.iter().filter(|member| {
-        let is_replacement = member.replaces.as_ref().is_some_and(|id| id != leaving);
-        member.id != leaving && member.membership != MembershipStatus::Leaving && !is_replacement
-    });
-    let warning = match remaining.count() {
+    let warning = match remaining_count(members, leaving) {
         1 => {
             "only one member remains, so it holds the only copy of every message and the \
              cluster cannot tolerate a failure"
@@ -71,7 +72,40 @@ fn redundancy_warning(members: &[NodeStatus], leaving: &str) -> Option<String> {
     Some(format!("{warning}; add members with `squorum node add`"))
 }
 
+/// Returns the number of members that the cluster has once all membership changes are complete.
+fn remaining_count(members: &[NodeStatus], leaving: &str) -> usize {
+    let remaining = members.iter().filter(|member| {
+        let is_replacement = member.replaces.as_ref().is_some_and(|id| id != leaving);
+        member.id != leaving && member.membership != MembershipStatus::Leaving && !is_replacement
+    });
+    remaining.count()
+}
+
+/// Rejects the departure of an active member if it would lower the number of replicas.
+fn check_replication_factor(
+    status: &ClusterStatus,
+    leaving: NodeId,
+) -> Result<(), NodeChangeError> {
+    let leaving = leaving.to_string();
+    let mut members = status.nodes.iter();
+    let is_active = members.any(|it| it.id == leaving && it.membership == MembershipStatus::Active);
+    let remaining = remaining_count(&status.nodes, &leaving);
+    let factor = status
+        .placement
+        .map_or(0, |it| it.replication_factor as usize);
+    // The last member is rejected later, because it can never leave.
+    if !is_active || remaining == 0 || remaining >= factor {
+        return Ok(());
+    }
+    Err(NodeChangeError::TooFewMembers(format!(
+        "the replication factor is {factor}, but only {remaining} of the members would remain, so \
+         every shard would lose a replica; add a node first, or repeat the command with \
+         --allow-fewer-replicas"
+    )))
+}
+
 enum NodeChangeError {
+    TooFewMembers(String),
     Malformed(String),
     Rejected(AdministrationError),
 }
@@ -84,18 +118,31 @@ async fn apply_change<S: Store>(
     let id = |text: &str| parse_node_id(text).map_err(NodeChangeError::Malformed);
     let member =
         |text: &str| member(&node.status().nodes, text).map_err(NodeChangeError::Malformed);
+    let departing = |text: &str, allow_fewer_replicas: bool| {
+        let leaving = member(text)?;
+        if !allow_fewer_replicas {
+            check_replication_factor(&node.status(), leaving)?;
+        }
+        Ok(leaving)
+    };
     let result = match change {
         NodeChange::Add { node: new } => node.add_node(id(new)?).await,
         NodeChange::Replace { lost, with } => {
             let with = with.as_deref().map(id).transpose()?;
             node.replace_node(member(lost)?, with).await
         }
-        NodeChange::Drain { node: leaving } => {
-            let leaving = member(leaving)?;
+        NodeChange::Drain {
+            node: leaving,
+            allow_fewer_replicas,
+        } => {
+            let leaving = departing(leaving, *allow_fewer_replicas)?;
             node.drain_node(leaving).await.map(|()| leaving)
         }
-        NodeChange::Remove { node: lost } => {
-            let lost = member(lost)?;
+        NodeChange::Remove {
+            node: lost,
+            allow_fewer_replicas,
+        } => {
+            let lost = departing(lost, *allow_fewer_replicas)?;
             node.remove_node(lost).await.map(|()| lost)
         }
     };
@@ -147,6 +194,8 @@ mod tests {
             last_seen_ms: None,
             version: None,
             leader_count: 0,
+            replica_count: 0,
+            zone: None,
             disk_free_bytes: None,
             disk_total_bytes: None,
             clock_offset_ms: None,

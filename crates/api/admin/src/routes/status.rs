@@ -19,7 +19,7 @@ use crate::state::AdminState;
 pub(crate) async fn status<S: Store>(State(state): State<AdminState<S>>) -> Response {
     let mut status = match state.running() {
         Some(running) => {
-            let check = || std::future::ready(running.node.status());
+            let check = || running.node.current_status();
             state.settled(check, awaits_election).await
         }
         None => ClusterStatus::waiting(Some(state.startup_status())),

@@ -1,7 +1,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use squorum_meta::{ClusterMembership, MemberState};
+use squorum_meta::{ClusterMembership, GroupPlacement, MemberState};
 use squorum_types::{GroupId, NodeId};
 
 use super::findings::findings;
@@ -9,7 +9,7 @@ use super::{
     ClusterHealth, ClusterStatus, FeatureLevels, GroupStatus, MembershipStatus, NodeNames,
     NodeState, NodeStatus, ReplicaStatus, Severity, WaitingNode,
 };
-use super::{push, topology};
+use super::{GroupCondition, placement, placement_findings, push, topology};
 use crate::view::majority;
 use crate::{ClusterRecord, GroupReport, JoiningNode, ObservedMember, Seed};
 
@@ -38,13 +38,17 @@ pub(super) struct ObservedGroup<'a> {
     pub(super) term: u64,
     /// The highest log index that any replica has reported.
     pub(super) last_log_index: u64,
-    /// Each member and its latest report for this group, if any.
+    /// The group's entry in the placement and its condition, if the cluster has a placement.
+    pub(super) placed: Option<&'a GroupPlacement>,
+    pub(super) condition: Option<GroupCondition>,
+    /// Each member that stores the group, and its latest report for this group, if any.
     pub(super) replicas: Vec<(&'a ObservedMember, Option<&'a GroupReport>)>,
 }
 
 pub fn cluster_status(input: &StatusInput<'_>) -> ClusterStatus {
     let mut status = operational_status(input);
-    for finding in topology::findings(input).chain(push::findings(input)) {
+    let findings = topology::findings(input).chain(placement_findings::layout(input));
+    for finding in findings.chain(push::findings(input)) {
         status.add(finding);
     }
     status
@@ -57,7 +61,7 @@ pub(crate) fn is_stable(input: &StatusInput<'_>) -> bool {
 }
 
 fn operational_status(input: &StatusInput<'_>) -> ClusterStatus {
-    let groups = input.record.groups();
+    let groups = input.record.with_membership(input.membership).groups();
     let groups: Vec<_> = groups.map(|group| observed_group(input, group)).collect();
     let findings = findings(input, &groups);
     let has_leader = groups.iter().any(|group| group.leader.is_some());
@@ -75,6 +79,7 @@ fn operational_status(input: &StatusInput<'_>) -> ClusterStatus {
         version: env!("CARGO_PKG_VERSION").to_owned(),
         feature_level: Some(input.feature_levels.lowest),
         health,
+        placement: placement::placement_status(input.membership, input.members),
         nodes: members
             .map(|member| node_status(input, member, &groups))
             .collect(),
@@ -85,26 +90,46 @@ fn operational_status(input: &StatusInput<'_>) -> ClusterStatus {
 }
 
 pub(super) fn has_majority(input: &StatusInput<'_>) -> bool {
-    alive_count(input) >= majority(active_members(input).count())
+    alive_count(input) >= majority(voting_members(input).count())
 }
 
-/// Returns `true` if the cluster would still have a majority without `member`. A member can only be
-/// replaced if this is the case.
+/// Returns `true` if every group of `member` would still have a majority without it. A member can
+/// only be replaced if this is the case.
 pub(super) fn has_majority_without(input: &StatusInput<'_>, member: NodeId) -> bool {
-    let others = active_members(input).filter(|other| other.is_alive && other.node != member);
-    others.count() >= majority(active_members(input).count())
+    let others = voting_members(input).filter(|other| other.is_alive && other.node != member);
+    let groups = input.membership.placement.iter().flat_map(|it| it.iter());
+    let mut own = groups.filter(|(_, placed)| placed.replicas.contains(&member));
+    others.count() >= majority(voting_members(input).count())
+        && own.all(|(group, placed)| {
+            let others = placed.replicas.iter().filter(|node| **node != member);
+            let running = others.filter(|it| placement::is_running(input.members, **it, group));
+            running.count() >= majority(placed.replicas.len())
+        })
 }
 
-/// Returns the active members, which are the only ones that count toward a majority.
-pub(super) fn active_members<'a>(
+/// Returns the members that count toward the cluster's majority. These are the voters of the
+/// metadata group if the cluster has a placement, and the active members otherwise.
+pub(super) fn voting_members<'a>(
     input: &StatusInput<'a>,
 ) -> impl Iterator<Item = &'a ObservedMember> {
-    input.members.iter().filter(|member| member.is_active)
+    let placement = input.membership.placement.as_ref();
+    let meta = placement.and_then(|it| it.group(GroupId::META));
+    let members = input.members.iter();
+    members.filter(move |member| {
+        meta.map_or(member.is_active, |it| it.replicas.contains(&member.node))
+    })
 }
 
-/// Returns the number of active members that are alive.
+/// Returns the zone that a member last reported, or else the one in the membership.
+pub(super) fn zone<'a>(input: &StatusInput<'a>, member: &'a ObservedMember) -> Option<&'a str> {
+    let reported = member.report.as_ref().map(|report| report.zone.as_str());
+    let stored = || Some(input.membership.member(member.node)?.zone.as_str());
+    reported.or_else(stored).filter(|zone| !zone.is_empty())
+}
+
+/// Returns the number of voting members that are alive.
 pub(super) fn alive_count(input: &StatusInput<'_>) -> usize {
-    active_members(input)
+    voting_members(input)
         .filter(|member| member.is_alive)
         .count()
 }
@@ -128,24 +153,32 @@ fn observed_group<'a>(input: &StatusInput<'a>, group: GroupId) -> ObservedGroup<
         let report = member.report.as_deref()?;
         report.groups.iter().find(|report| report.group == group)
     };
-    let replicas: Vec<_> = input
-        .members
-        .iter()
-        .map(|member| (member, report(member)))
-        .collect();
+    let placed = input
+        .membership
+        .placement
+        .as_ref()
+        .and_then(|it| it.group(group));
+    let members = input.members.iter();
+    let holders = members.filter(|it| placed.is_none() || input.membership.holds(it.node, group));
+    let replicas: Vec<_> = holders.map(|member| (member, report(member))).collect();
     let alive = replicas.iter().filter(|(member, _)| member.is_alive);
     let alive = alive.filter_map(|(_, report)| *report);
     // Among reports with the same term, prefer one that knows the leader. They cannot conflict,
     // because each term has at most one leader.
     let newest = alive.max_by_key(|report| (report.term, report.leader));
     let is_alive = |node: &NodeId| input.members.iter().any(|m| m.node == *node && m.is_alive);
+    let condition = placement::condition(input.membership, input.members, group);
+    // A replica may still name its last leader after the group has lost its majority.
     let leader = newest.and_then(|report| report.leader).filter(is_alive);
+    let leader = leader.filter(|_| condition != Some(GroupCondition::Unavailable));
     let known = replicas.iter().filter_map(|(_, report)| *report);
     ObservedGroup {
         group,
         leader,
         term: newest.map_or(0, |report| report.term),
         last_log_index: known.map(|report| report.last_log_index).max().unwrap_or(0),
+        placed,
+        condition,
         replicas,
     }
 }
@@ -169,6 +202,7 @@ fn node_status(
     NodeStatus {
         id: member.node.to_string(),
         name: input.names.name(member.node).map(str::to_owned),
+        zone: zone(input, member).map(str::to_owned),
         address: address(input, member.node),
         state: if member.is_alive {
             NodeState::Alive
@@ -180,6 +214,8 @@ fn node_status(
         last_seen_ms: member.last_seen.map(as_ms),
         version: report.map(|report| report.version.clone()),
         leader_count: leads.count() as u32,
+        replica_count: placement::held_shards(input.membership, member.node)
+            .map_or(input.record.shard_count.into(), |count| count as u32),
         disk_free_bytes: disk.map(|disk| disk.free_bytes),
         disk_total_bytes: disk.map(|disk| disk.total_bytes),
         clock_offset_ms: clock_offset.map(|offset| offset.offset_ms).or(own_offset),
@@ -214,7 +250,13 @@ fn group_status(group: &ObservedGroup<'_>) -> GroupStatus {
             digest_index: digest.map(|at| at.index),
         }
     });
+    let target = group
+        .placed
+        .filter(|it| !it.is_settled())
+        .map(|it| &it.target);
     GroupStatus {
+        condition: group.condition,
+        moving_to: target.map(|nodes| nodes.iter().map(NodeId::to_string).collect()),
         name: group.group.to_string(),
         leader: group.leader.map(|leader| leader.to_string()),
         term: group.term,
@@ -230,8 +272,9 @@ impl ObservedGroup<'_> {
         let reports = reports.filter_map(|(member, report)| Some((member.node, (*report)?)));
         let best =
             reports.max_by_key(|(node, report)| (Some(*node) == self.leader, report.applied_index));
-        best.map(|(_, report)| report.membership.voters.clone())
-            .unwrap_or_default()
+        let reported = best.map(|(_, report)| &report.membership.voters);
+        let voters = reported.or(self.placed.map(|placed| &placed.replicas));
+        voters.cloned().unwrap_or_default()
     }
 
     pub(super) fn lag_entries(&self, report: &GroupReport) -> u64 {

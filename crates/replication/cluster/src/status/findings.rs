@@ -3,15 +3,17 @@
 use std::collections::BTreeMap;
 
 use squorum_meta::{Member, MemberState};
-use squorum_types::NodeId;
+use squorum_types::{GroupId, NodeId};
 
 use super::build::{
-    ObservedGroup, StatusInput, active_members, address, alive_count, has_majority,
-    has_majority_without,
+    ObservedGroup, StatusInput, address, alive_count, has_majority, has_majority_without,
+    voting_members,
 };
-use super::history_conflict::{has_history_conflict, history_conflict};
+use super::history_conflict::history_conflict;
+use super::names::{counted, short_list};
+use super::placement::held_shards;
 use super::upgrade::{UPGRADE_REMAINING_NODES, upgrade};
-use super::{Finding, FindingKind, Severity};
+use super::{Finding, FindingKind, GroupCondition, Severity, placement_findings, unreachable};
 use crate::view::majority;
 use crate::{DiskSpace, JoiningNode, ObservedMember, RejectedPeer};
 
@@ -26,7 +28,7 @@ const GIB: u64 = 1 << 30;
 
 /// The advice for every finding that is caused by a lost majority. The text is shared so that the CLI
 /// prints it only once.
-const RESTORE_MAJORITY: &str = "Start the unreachable members with their data directories, or restore network \
+pub(super) const RESTORE_MAJORITY: &str = "Start the unreachable members with their data directories, or restore network \
      connectivity to them. If a machine has failed, you can move its data directory to another \
      machine. Keep the data directories of all nodes. If the other members are still serving \
      requests, then only this node is cut off, and you can direct your clients to the other \
@@ -39,12 +41,9 @@ const RESTORE_MAJORITY: &str = "Start the unreachable members with their data di
 /// data.
 pub(super) fn findings(input: &StatusInput<'_>, groups: &[ObservedGroup<'_>]) -> Vec<Finding> {
     let members = input.members.iter();
-    let mut findings: Vec<_> = members
-        .clone()
-        .filter(|member| !member.is_alive && !has_history_conflict(input, member.node))
-        .map(|member| unreachable(input, member))
-        .collect();
+    let mut findings = unreachable::findings(input);
     findings.extend(cut_off(input));
+    findings.extend(placement_findings::redundancy(input));
     findings.extend(leaderless(input, groups));
     findings.extend(groups.iter().flat_map(|group| lagging(input, group)));
     findings.extend(groups.iter().filter_map(|group| diverged(input, group)));
@@ -70,50 +69,21 @@ pub(super) fn findings(input: &StatusInput<'_>, groups: &[ObservedGroup<'_>]) ->
     findings
 }
 
-fn unreachable(input: &StatusInput<'_>, member: &ObservedMember) -> Finding {
-    let (node, address) = (input.names.label(member.node), address(input, member.node));
-    let spare = alive_count(input).saturating_sub(majority(active_members(input).count()));
-    let consequence = match spare {
-        0 if has_majority(input) => {
-            "The cluster is available, but cannot tolerate another failure."
-        }
-        0 => "The cluster has lost its majority.",
-        _ => "The cluster is available and can tolerate another failure.",
-    };
-    let since = match member.last_seen {
-        Some(silence) => format!("for {} s", silence.as_secs()),
-        None => "since this node started".to_owned(),
-    };
-    let next_step = if has_majority(input) {
-        format!(
-            "Start node {node} or restore network connectivity to it, and it will catch \
-             up automatically. If its disk is lost, start it with an empty data directory \
-             and run `squorum node replace {node}`."
-        )
-    } else {
-        RESTORE_MAJORITY.to_owned()
-    };
-    Finding::new(
-        FindingKind::NodeUnreachable,
-        format!("node {node} at {address} is unreachable"),
-        format!("Node {node} has not responded {since}. {consequence}"),
-        next_step,
-    )
-    .escalate_if(!has_majority(input))
-}
-
 fn cut_off(input: &StatusInput<'_>) -> Option<Finding> {
     if has_majority(input) {
         return None;
     }
-    let all = active_members(input).count();
+    let all = voting_members(input).count();
     let (alive, needed) = (alive_count(input), majority(all));
+    let voters = match input.membership.placement {
+        Some(_) => "voters of the metadata group",
+        None => "members, including itself",
+    };
     Some(Finding::new(
         FindingKind::NoQuorum,
         "this node cannot reach a majority of the cluster",
         format!(
-            "This node can reach {alive} of {all} members, including itself, but needs \
-             {needed} for a majority."
+            "This node can reach {alive} of {all} {voters}, but needs {needed} for a majority."
         ),
         RESTORE_MAJORITY,
     ))
@@ -134,6 +104,15 @@ fn membership_changes(input: &StatusInput<'_>, groups: &[ObservedGroup<'_>]) -> 
             }
             (_, None) => (FindingKind::NodeJoining, "joining the cluster".to_owned()),
         };
+        if let Some(count) = held_shards(input.membership, member.node) {
+            return Some(Finding::new(
+                kind,
+                format!("node {node} is {change}"),
+                format!("The node currently stores {}.", counted(count, "shard")),
+                "No action is needed. If the change makes no progress, run `squorum cluster \
+                 rebalance status` to see what it is waiting for.",
+            ));
+        }
         let is_voter = |group: &&ObservedGroup<'_>| group.voters().contains(&member.node);
         let (voting, all) = (groups.iter().filter(is_voter).count(), groups.len());
         Some(Finding::new(
@@ -228,12 +207,19 @@ fn rejected_node(input: &StatusInput<'_>, rejected: &RejectedPeer) -> Finding {
 /// Reports the groups that have no leader. They are combined into one finding, because losing the
 /// majority affects every group at once.
 fn leaderless(input: &StatusInput<'_>, groups: &[ObservedGroup<'_>]) -> Option<Finding> {
-    let names = groups.iter().filter(|group| group.leader.is_none());
+    // A shard without a majority has a finding of its own, and a new shard is not in use yet.
+    let is_explained = |group: &ObservedGroup<'_>| match group.condition {
+        Some(GroupCondition::Unavailable) => has_majority(input),
+        condition => condition == Some(GroupCondition::Starting),
+    };
+    let names = groups
+        .iter()
+        .filter(|it| it.leader.is_none() && !is_explained(it));
     let names: Vec<_> = names.map(|group| group.group.to_string()).collect();
     let what = match &names[..] {
         [] => return None,
         [name] => format!("Raft group {name} has no leader"),
-        _ => format!("Raft groups {} have no leader", names.join(", ")),
+        _ => format!("Raft groups {} have no leader", short_list(names)),
     };
     let (why, next_step) = if has_majority(input) {
         (
@@ -255,7 +241,13 @@ fn leaderless(input: &StatusInput<'_>, groups: &[ObservedGroup<'_>]) -> Option<F
 /// because they already have a finding.
 fn lagging(input: &StatusInput<'_>, group: &ObservedGroup<'_>) -> Vec<Finding> {
     let replicas = group.replicas.iter();
-    let alive = replicas.filter(|(member, _)| member.is_alive);
+    // A replica that is still being copied to a node is expected to be behind.
+    let is_settled = |node| {
+        let placement = input.membership.placement.as_ref();
+        let placed = placement.and_then(|it| it.group(group.group));
+        group.group == GroupId::META || placed.is_none_or(|it| it.replicas.contains(node))
+    };
+    let alive = replicas.filter(|(member, _)| member.is_alive && is_settled(&member.node));
     let lags = alive.filter_map(|(member, report)| Some((member, group.lag_entries((*report)?))));
     let far = lags.filter(|(_, lag_entries)| *lag_entries > LAG_ENTRIES_MAX);
     let findings = far.map(|(member, lag_entries)| {
@@ -314,7 +306,12 @@ fn wrong_clocks(input: &StatusInput<'_>) -> Vec<Finding> {
     let known: Vec<_> = known
         .filter_map(|member| Some((member, offset(member)?)))
         .collect();
-    let mut sorted: Vec<_> = known.iter().map(|(_, (offset_ms, _))| *offset_ms).collect();
+    let voters = input.membership.voters(GroupId::META);
+    let is_timekeeper = |node| input.membership.placement.is_none() || voters.contains(node);
+    let timekeepers = known
+        .iter()
+        .filter(|(member, _)| is_timekeeper(&member.node));
+    let mut sorted: Vec<_> = timekeepers.map(|(_, (offset_ms, _))| *offset_ms).collect();
     sorted.sort_unstable();
     let Some(median_ms) = sorted.get(sorted.len().saturating_sub(1) / 2) else {
         return Vec::new();
@@ -418,9 +415,9 @@ fn several_versions(input: &StatusInput<'_>) -> Option<Finding> {
     if versions.len() < 2 {
         return None;
     }
-    let versions = versions.iter();
-    let versions =
-        versions.map(|(version, nodes)| format!("Version {version} runs on {}.", nodes.join(", ")));
+    let versions = versions.into_iter();
+    let versions = versions
+        .map(|(version, nodes)| format!("Version {version} runs on {}.", short_list(nodes)));
     Some(Finding::new(
         FindingKind::MixedVersions,
         "the nodes run different versions",

@@ -83,7 +83,7 @@ finding_kinds! {
         severities: [Warning, Critical],
         meaning: "A member has not responded for at least one second. This is reported as a warning \
             if a majority of the members can still be reached. If not, it is reported as \
-            critical.",
+            critical. If more than five members are unreachable, one finding covers all of them.",
         action: "Start the unreachable node, or restore its network connection. The node will then \
             catch up automatically. If the node has lost its data and the cluster still has a \
             majority, start the node with an empty data directory and run `squorum node \
@@ -95,7 +95,8 @@ finding_kinds! {
         severities: [Critical],
         meaning: "The node that you queried cannot reach a majority of the members, so it cannot \
             serve requests. Either too many members are down, or a network problem has cut \
-            this node off from them.",
+            this node off from them. In a cluster with a replication factor, only the voters of the \
+            metadata group count.",
         action: "Restart the unreachable members with their existing data directories, or restore \
             network connectivity. Do not empty any data directory, because it may hold the \
             only copy of an acknowledged message. If the other members are still serving \
@@ -113,6 +114,68 @@ finding_kinds! {
             problems. If too many members are down to form a majority, restart those members \
             first.",
         page: ("Troubleshooting", "operate/troubleshooting.md"),
+    }
+    ShardUnavailable {
+        code: "shard-unavailable",
+        severities: [Critical],
+        meaning: "In a cluster with a replication factor, half or more of the replicas of some \
+            shards are not running. Only the partitions on those shards are affected. Standard \
+            queues still accept sends on their other partitions.",
+        action: "Start the nodes that the finding names, with their existing data directories. If \
+            their disks are permanently lost, run `squorum shard recover`.",
+        page: ("Disaster recovery", "operate/disaster-recovery.md"),
+    }
+    ShardUnderReplicated {
+        code: "shard-under-replicated",
+        severities: [Warning],
+        meaning: "Some shards have fewer running replicas than the replication factor, although \
+            the cluster has enough members. They are available, but tolerate fewer failures.",
+        action: "Start the nodes that are down, and do not stop any other node. The cluster \
+            rebuilds the replicas on other nodes once their node has been removed, or has been \
+            unreachable for longer than `--replace-after`.",
+        page: ("Scaling a cluster", "deploy/scaling.md"),
+    }
+    ZoneRuleViolated {
+        code: "zone-rule-violated",
+        severities: [Warning],
+        meaning: "Some Raft groups have more voters in one zone than necessary, so they might not \
+            survive the failure of that zone. This is normal for a short time after zones have been \
+            assigned or added.",
+        action: "Run `squorum cluster rebalance status`. Rebalancing corrects the placement unless \
+            it is paused, or the other zones have no running node with enough disk space.",
+        page: ("Scaling a cluster", "deploy/scaling.md"),
+    }
+    ZonesInsufficient {
+        code: "zones-insufficient",
+        severities: [Info, Warning],
+        meaning: "No placement lets every Raft group survive the failure of any one zone. This is \
+            informational if the members are in only two zones. It is a warning if there are more \
+            zones, but some of them have too few members.",
+        action: "Use at least three zones, and give them equal numbers of nodes.",
+        page: ("Scaling a cluster", "deploy/scaling.md"),
+    }
+    TooFewMembers {
+        code: "too-few-members",
+        severities: [Info],
+        meaning: "The cluster has fewer members than its replication factor, so each shard has \
+            fewer replicas than configured.",
+        action: "Add nodes. Each new member receives a replica of every shard.",
+        page: ("Managing nodes", "operate/nodes.md"),
+    }
+    ReplicasMoving {
+        code: "replicas-moving",
+        severities: [Info],
+        meaning: "Replicas are being moved to other nodes. Clients are not interrupted.",
+        action: "No action is needed. Run `squorum cluster rebalance status` to follow the progress.",
+        page: ("Scaling a cluster", "deploy/scaling.md"),
+    }
+    RebalancingPaused {
+        code: "rebalancing-paused",
+        severities: [Info],
+        meaning: "An operator has paused rebalancing. Repairs and drains continue, but replicas and \
+            leaders are not evened out.",
+        action: "Run `squorum cluster rebalance resume` when the pause is no longer needed.",
+        page: ("Scaling a cluster", "deploy/scaling.md"),
     }
     ReplicaLagging {
         code: "replica-lagging",
@@ -197,7 +260,8 @@ finding_kinds! {
         severities: [Info],
         meaning: "A node has been added to the cluster, either as an additional member or as a \
             replacement, and is copying the cluster's data. As soon as the node has caught up \
-            with a Raft group, it becomes a voter in that group.",
+            with a Raft group, it becomes a voter in that group. In a cluster with a replication \
+            factor, an additional member joins first and receives its shards afterwards.",
         action: "No action is needed. The membership change will complete automatically, provided \
             that a majority of the members is running.",
         page: ("Managing nodes", "operate/nodes.md"),

@@ -9,12 +9,17 @@ mod history_conflict;
 mod json;
 mod kind;
 mod names;
+mod placement;
+mod placement_findings;
+#[cfg(test)]
+mod placement_tests;
 mod push;
 #[cfg(test)]
 mod reference;
 #[cfg(test)]
 mod tests;
 mod topology;
+mod unreachable;
 mod upgrade;
 
 use serde::{Deserialize, Serialize};
@@ -23,6 +28,8 @@ pub(crate) use self::build::is_stable;
 pub use self::build::{StatusInput, cluster_status};
 pub use self::kind::FindingKind;
 pub use self::names::NodeNames;
+pub(crate) use self::placement::placement_status;
+pub use self::placement::{GroupCondition, PlacementStatus};
 pub use self::upgrade::FeatureLevels;
 
 /// The status of a cluster as seen by one node. Node IDs and digests are formatted as 16
@@ -41,6 +48,9 @@ pub struct ClusterStatus {
     pub feature_level: Option<u32>,
     #[serde(flatten, with = "json::health")]
     pub health: ClusterHealth,
+    /// A summary of the placement, or `None` if every member stores every shard.
+    #[serde(default)]
+    pub placement: Option<PlacementStatus>,
     /// The members, ordered by ID.
     pub nodes: Vec<NodeStatus>,
     /// The nodes that are waiting to be added to the cluster, ordered by ID.
@@ -71,6 +81,9 @@ pub struct NodeStatus {
     /// The node's human-readable name, if known.
     #[serde(default)]
     pub name: Option<String>,
+    /// The node's zone, if it has one.
+    #[serde(default)]
+    pub zone: Option<String>,
     pub address: String,
     pub state: NodeState,
     #[serde(default)]
@@ -86,6 +99,9 @@ pub struct NodeStatus {
     /// Number of Raft groups that the node leads.
     #[serde(flatten, with = "json::leader_count")]
     pub leader_count: u32,
+    /// Number of shards that the node stores or is receiving.
+    #[serde(default)]
+    pub replica_count: u32,
     pub disk_free_bytes: Option<u64>,
     pub disk_total_bytes: Option<u64>,
     /// The offset of the node's wall clock from the responding node's clock. A positive value means
@@ -104,7 +120,7 @@ pub enum NodeState {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum MembershipStatus {
-    /// The node is a voter in every group.
+    /// The node has joined. Without a placement, it is a voter in every group.
     #[default]
     Active,
     Joining,
@@ -125,6 +141,12 @@ pub struct GroupStatus {
     pub leader: Option<String>,
     pub term: u64,
     pub replicas: Vec<ReplicaStatus>,
+    /// Whether enough replicas are running, or `None` if the cluster has no placement.
+    #[serde(default)]
+    pub condition: Option<GroupCondition>,
+    /// The voters that the group will have after its current move, if it is moving.
+    #[serde(default)]
+    pub moving_to: Option<Vec<String>>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -226,6 +248,7 @@ impl ClusterStatus {
             version: env!("CARGO_PKG_VERSION").to_owned(),
             feature_level: None,
             health: ClusterHealth::NoQuorum,
+            placement: None,
             nodes: Vec::new(),
             waiting: Vec::new(),
             groups: Vec::new(),

@@ -7,6 +7,9 @@ use squorum_types::NodeId;
 
 use crate::ObservedMember;
 
+/// Maximum number of items that a finding lists by name.
+const LISTED_MAX: usize = 8;
+
 /// The human-readable names of the cluster's members.
 #[derive(Clone, Debug)]
 pub struct NodeNames(BTreeMap<NodeId, String>);
@@ -53,4 +56,20 @@ fn is_valid_argument(name: &str) -> bool {
     let is_plain = |c: char| c.is_ascii_alphanumeric() || matches!(c, '-' | '_' | '.');
     let looks_like_id = name.len() == 16 && name.chars().all(|c| c.is_ascii_hexdigit());
     name.chars().all(is_plain) && !name.starts_with('-') && !looks_like_id
+}
+
+/// Joins `items` with commas. A long list is cut short and ends with the number of omitted items.
+pub(super) fn short_list(items: impl IntoIterator<Item = String>) -> String {
+    let items = Vec::from_iter(items);
+    match items.split_at_checked(LISTED_MAX) {
+        Some((listed, rest)) if rest.len() > 1 => {
+            format!("{} and {} more", listed.join(", "), rest.len())
+        }
+        _ => items.join(", "),
+    }
+}
+
+/// Returns `count` followed by `noun` in the singular or the plural.
+pub(super) fn counted(count: usize, noun: &str) -> String {
+    format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
 }

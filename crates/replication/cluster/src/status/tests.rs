@@ -118,7 +118,7 @@ impl Scenario {
     }
 }
 
-fn report(node: u64) -> NodeReport {
+pub(super) fn report(node: u64) -> NodeReport {
     let group = |group, leader, applied_index| GroupReport {
         group: GroupId(group),
         leader: Some(NodeId(leader)),

@@ -16,7 +16,7 @@ pub use self::membership::{MembershipChange, ObservedGroup, membership_change, n
 pub use self::partitions::partition_count;
 pub use self::rebalance::{
     DiskUsage, Forecast, MoveReason, MoveRejection, NodeCondition, Observations, Obstacle,
-    PlannedMove, RebalancePlan, forecast, manual_move, rebalance,
+    PlannedMove, RebalancePlan, ZoneCheck, check_zones, forecast, manual_move, rebalance,
 };
 pub use self::width::{
     ClusterLoad, OpenShards, PartitionLoad, STANDARD_PARTITIONS, ShardLoad, WidthChange,

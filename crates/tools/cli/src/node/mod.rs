@@ -1,4 +1,4 @@
-//! `squorum node`: adds, replaces, decommissions and removes members.
+//! `squorum node`: lists, adds, replaces, decommissions and removes members.
 
 mod progress;
 
@@ -10,10 +10,11 @@ use squorum_types::NodeId;
 
 use self::progress::Goal;
 use crate::client::{AdminClient, RequestError, TIMEOUT};
-use crate::output::{complain, print_result, say};
+use crate::output::{OutputArguments, complain, print_result, render, say};
+use crate::status;
 
 const AFTER_HELP: &str = "\
-Each command waits until the change is complete, including waiting for any new node to catch up.
+Each change waits until the change is complete, including waiting for any new node to catch up.
 It is safe to interrupt a command and run it again. `squorum status` lists the names and IDs of all members
 and of the nodes that are waiting to join.";
 
@@ -31,8 +32,26 @@ pub struct NodeArguments {
     command: NodeCommand,
 }
 
-#[derive(Clone, Debug, Subcommand)]
+#[derive(Debug, Subcommand)]
 enum NodeCommand {
+    /// List the members with their zones and their numbers of shards
+    List {
+        #[command(flatten)]
+        format: OutputArguments,
+    },
+    #[command(flatten)]
+    Change(ChangeCommand),
+}
+
+#[derive(Clone, Copy, Debug, Args)]
+struct DepartureArguments {
+    /// Proceed even if fewer members remain than the replication factor
+    #[arg(long)]
+    allow_fewer_replicas: bool,
+}
+
+#[derive(Clone, Debug, Subcommand)]
+enum ChangeCommand {
     /// Add a node that is waiting to join the cluster
     Add {
         /// ID of the waiting node, as shown by `squorum status`
@@ -50,48 +69,74 @@ enum NodeCommand {
     /// Decommission a running member
     ///
     /// The member first transfers leadership of its Raft groups to other members, and then leaves
-    /// each group. Once the member has left the cluster, its process exits.
+    /// each group. If the cluster has a replication factor, the member's shards are copied to other
+    /// members first. Once the member has left the cluster, its process exits.
     Drain {
         /// Name or ID of the member
         node: String,
+        #[command(flatten)]
+        departure: DepartureArguments,
     },
     /// Remove a lost member without replacing it
     Remove {
         /// Name or ID of the member that is permanently lost
         node: String,
+        #[command(flatten)]
+        departure: DepartureArguments,
     },
 }
 
-impl From<&NodeCommand> for NodeChange {
-    fn from(command: &NodeCommand) -> Self {
+impl From<&ChangeCommand> for NodeChange {
+    fn from(command: &ChangeCommand) -> Self {
         match command {
-            NodeCommand::Add { node } => NodeChange::Add {
+            ChangeCommand::Add { node } => NodeChange::Add {
                 node: node.to_string(),
             },
-            NodeCommand::Replace { lost, with } => NodeChange::Replace {
+            ChangeCommand::Replace { lost, with } => NodeChange::Replace {
                 lost: lost.clone(),
                 with: with.map(|node| node.to_string()),
             },
-            NodeCommand::Drain { node } => NodeChange::Drain { node: node.clone() },
-            NodeCommand::Remove { node } => NodeChange::Remove { node: node.clone() },
+            ChangeCommand::Drain { node, departure } => NodeChange::Drain {
+                node: node.clone(),
+                allow_fewer_replicas: departure.allow_fewer_replicas,
+            },
+            ChangeCommand::Remove { node, departure } => NodeChange::Remove {
+                node: node.clone(),
+                allow_fewer_replicas: departure.allow_fewer_replicas,
+            },
         }
     }
 }
 
 pub(crate) fn run(arguments: &NodeArguments) -> ExitCode {
-    print_result(change(arguments).map(|()| String::new()))
+    print_result(match &arguments.command {
+        NodeCommand::List { format } => list(&arguments.admin, format),
+        NodeCommand::Change(command) => change(arguments, command).map(|()| String::new()),
+    })
 }
 
-fn change(arguments: &NodeArguments) -> Result<(), RequestError> {
+fn list(admin: &AdminClient, format: &OutputArguments) -> Result<String, RequestError> {
+    let status = status::fetch(admin)?;
+    if status.nodes.is_empty() {
+        return Err(RequestError::other(
+            "the node is not serving requests yet; run `squorum status` for details",
+        ));
+    }
+    let document = serde_json::json!({ "nodes": status.nodes });
+    let text = || render(&status, status::format_nodes);
+    format.output.choose(&document, text)
+}
+
+fn change(arguments: &NodeArguments, command: &ChangeCommand) -> Result<(), RequestError> {
     let admin = &arguments.admin;
-    let request = NodeChange::from(&arguments.command);
+    let request = NodeChange::from(command);
     let changed: NodeChanged = admin.post("/nodes", &request, TIMEOUT)?;
     if let Some(warning) = &changed.warning {
         complain(format!("warning: {warning}"));
     }
-    let (goal, verb) = match arguments.command {
-        NodeCommand::Add { .. } | NodeCommand::Replace { .. } => (Goal::Active, "joining"),
-        NodeCommand::Drain { .. } | NodeCommand::Remove { .. } => (Goal::Removed, "leaving"),
+    let (goal, verb) = match command {
+        ChangeCommand::Add { .. } | ChangeCommand::Replace { .. } => (Goal::Active, "joining"),
+        ChangeCommand::Drain { .. } | ChangeCommand::Remove { .. } => (Goal::Removed, "leaving"),
     };
     if arguments.no_wait {
         let node = &changed.node;

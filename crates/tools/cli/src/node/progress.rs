@@ -2,11 +2,11 @@
 
 use std::time::{Duration, Instant};
 
-use squorum_admin_api::status::{ClusterStatus, MembershipStatus};
+use squorum_admin_api::status::{ClusterStatus, MembershipStatus, NodeStatus};
 use squorum_types::printable;
 
 use crate::client::{AdminClient, RequestError};
-use crate::output::say;
+use crate::output::{count, say};
 use crate::status;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
@@ -80,6 +80,9 @@ fn progress(status: &ClusterStatus, node: &str, label: &str, goal: Goal) -> (Str
         replicas.any(|replica| replica.node == node && replica.is_voter)
     });
     let (votes, all) = (votes.count(), status.groups.len());
+    if let Some(member) = member.filter(|_| status.placement.is_some()) {
+        return placed_progress(member, label, goal);
+    }
     match (goal, member) {
         (Goal::Active, Some(member)) if member.membership == MembershipStatus::Active => (
             format!("Node {label} is a member and votes in all {all} Raft groups."),
@@ -101,6 +104,28 @@ fn progress(status: &ClusterStatus, node: &str, label: &str, goal: Goal) -> (Str
             false,
         ),
         (Goal::Removed, None) => (format!("Node {label} has left the cluster."), true),
+    }
+}
+
+/// Describes the progress of a member of a cluster that has a replication factor.
+fn placed_progress(member: &NodeStatus, label: &str, goal: Goal) -> (String, bool) {
+    let shards = count(member.replica_count as usize, "shard");
+    match (goal, member.membership) {
+        (Goal::Active, MembershipStatus::Active) => (
+            format!(
+                "Node {label} is a member. Shards move to it in the background; run `squorum \
+                 cluster rebalance status` to follow them."
+            ),
+            true,
+        ),
+        (Goal::Active, _) => (
+            format!("Node {label} is joining. It stores {shards}."),
+            false,
+        ),
+        (Goal::Removed, _) => (
+            format!("Node {label} is leaving. It still stores {shards}."),
+            false,
+        ),
     }
 }
 

@@ -3,26 +3,53 @@
 
 use comfy_table::{CellAlignment, Table};
 use squorum_admin_api::status::{
-    ClusterStatus, GroupStatus, MembershipStatus, NodeState, NodeStatus, Severity,
+    ClusterStatus, GroupCondition, GroupStatus, MembershipStatus, NodeState, NodeStatus, Severity,
 };
 
-use super::{Condition, findings};
+use super::{Condition, findings, placement};
 use crate::node_names::NodeNames;
 use crate::output::count;
 use crate::table;
 
 const UNKNOWN: &str = "-";
-const METADATA_GROUP: &str = "meta";
+pub(super) const METADATA_GROUP: &str = "meta";
 
+/// Formats the status. The tables of a large cluster contain only the rows that need attention.
 pub(super) fn format(status: &ClusterStatus) -> String {
+    let nodes = placement::notable_nodes(status);
+    format_with(status, &nodes, &placement::notable_groups(status))
+}
+
+pub(super) fn format_all(status: &ClusterStatus) -> String {
+    format_with(
+        status,
+        &Vec::from_iter(&status.nodes),
+        &Vec::from_iter(&status.groups),
+    )
+}
+
+/// Formats the table of all members.
+pub(crate) fn format_nodes(status: &ClusterStatus) -> String {
+    nodes_table(status, &Vec::from_iter(&status.nodes))
+}
+
+fn format_with(status: &ClusterStatus, nodes: &[&NodeStatus], groups: &[&GroupStatus]) -> String {
     let names = NodeNames::new(status);
-    let mut text = conclusion(status) + &findings::format(&status.findings);
-    if !status.nodes.is_empty() {
-        text += &format!("\n{}", nodes_table(status));
+    let mut text = conclusion(status) + &placement::summary(status);
+    text += &findings::format(&status.findings);
+    if nodes.len() < status.nodes.len() {
+        text += &format!("\n{}", placement::zones_table(status));
     }
-    if !status.groups.is_empty() {
-        text += &format!("\n{}", groups_table(status, &names));
+    if !nodes.is_empty() {
+        text += &format!("\n{}", nodes_table(status, nodes));
     }
+    if !groups.is_empty() {
+        text += &format!("\n{}", groups_table(status, groups, &names));
+    }
+    text += &placement::omitted(
+        status.nodes.len() - nodes.len(),
+        status.groups.len() - groups.len(),
+    );
     text + "\n" + &footer(status, &names)
 }
 
@@ -61,7 +88,10 @@ pub(crate) fn conclusion(status: &ClusterStatus) -> String {
 
 /// Describes which Raft groups have no leader, for use in the summary line.
 fn leadership(groups: &[GroupStatus]) -> String {
-    let leaderless = Vec::from_iter(groups.iter().filter(|group| group.leader.is_none()));
+    let in_use = groups
+        .iter()
+        .filter(|it| it.condition != Some(GroupCondition::Starting));
+    let leaderless = Vec::from_iter(in_use.filter(|group| group.leader.is_none()));
     match leaderless[..] {
         [] => "every shard has a leader".to_owned(),
         [group] if group.name == METADATA_GROUP => "the metadata group has no leader".to_owned(),
@@ -88,8 +118,10 @@ fn footer(status: &ClusterStatus, names: &NodeNames) -> String {
     text + &format!("Reported by {node} (version {}).\n", status.version)
 }
 
-fn nodes_table(status: &ClusterStatus) -> String {
-    let mut table = table::plain(&[
+fn nodes_table(status: &ClusterStatus, nodes: &[&NodeStatus]) -> String {
+    let has_zones = status.nodes.iter().any(|node| node.zone.is_some());
+    let has_placement = status.placement.is_some();
+    let mut header = vec![
         "NODE",
         "STATE",
         "ID",
@@ -99,14 +131,35 @@ fn nodes_table(status: &ClusterStatus) -> String {
         "GROUPS LED",
         "DISK FREE",
         "CLOCK OFFSET",
-    ]);
-    let mut nodes = Vec::from_iter(&status.nodes);
-    nodes.sort_by_key(|&node| &node.name);
+    ];
+    if has_placement {
+        header.insert(6, "SHARDS");
+    }
+    if has_zones {
+        header.insert(2, "ZONE");
+    }
+    let mut table = table::plain(&header);
+    let mut nodes = nodes.to_vec();
+    // Compare the lengths first, so that node10 follows node9.
+    let length = |node: &NodeStatus| {
+        node.name
+            .as_ref()
+            .filter(|_| has_placement)
+            .map(String::len)
+    };
+    nodes.sort_by_key(|&node| (&node.zone, length(node), &node.name));
     for node in nodes {
         let is_this_node = status.this_node.as_ref() == Some(&node.id);
-        table.add_row(node_row(node, is_this_node));
+        let mut row = node_row(node, is_this_node).to_vec();
+        if has_placement {
+            row.insert(6, node.replica_count.to_string());
+        }
+        if has_zones {
+            row.insert(2, or_unknown(node.zone.as_ref()));
+        }
+        table.add_row(row);
     }
-    align_right(&mut table, &[5, 6, 7, 8]);
+    align_right(&mut table, 5 + usize::from(has_zones)..header.len());
     table::text(&table)
 }
 
@@ -135,19 +188,22 @@ fn node_row(node: &NodeStatus, is_this_node: bool) -> [String; 9] {
     ]
 }
 
-fn groups_table(status: &ClusterStatus, names: &NodeNames) -> String {
-    let mut table = table::plain(&[
+fn groups_table(status: &ClusterStatus, groups: &[&GroupStatus], names: &NodeNames) -> String {
+    let mut header = vec![
         "RAFT GROUP",
         "LEADER",
         "VOTERS",
         "TERM",
         "APPLIED INDEX",
         "LAG (ENTRIES)",
-    ]);
-    for group in &status.groups {
-        table.add_row(group_row(group, names));
+    ];
+    header.extend(status.placement.map(|_| "STATE"));
+    let mut table = table::plain(&header);
+    for group in groups {
+        let state = status.placement.map(|_| placement::state(group, names));
+        table.add_row(group_row(group, names).into_iter().chain(state));
     }
-    align_right(&mut table, &[3, 4]);
+    align_right(&mut table, 3..5);
     table::text(&table)
 }
 
@@ -156,7 +212,12 @@ fn group_row(group: &GroupStatus, names: &NodeNames) -> [String; 6] {
     replicas.sort_by_key(|replica| names.get(&replica.node).to_owned());
     let voters = replicas.iter().filter(|replica| replica.is_voter);
     let voters = names.list(voters.map(|replica| &replica.node));
-    let lags = replicas.iter().filter_map(|replica| {
+    // All other members are learners of the metadata group, and are often a few entries behind.
+    let has_many_learners = group.condition.is_some() && group.name == METADATA_GROUP;
+    let listed = replicas
+        .iter()
+        .filter(|it| it.is_voter || !has_many_learners);
+    let lags = listed.filter_map(|replica| {
         let name = names.get(&replica.node);
         match replica.lag_entries {
             Some(0) => None,
@@ -185,8 +246,8 @@ fn group_row(group: &GroupStatus, names: &NodeNames) -> [String; 6] {
     ]
 }
 
-fn align_right(table: &mut Table, columns: &[usize]) {
-    for &index in columns {
+pub(super) fn align_right(table: &mut Table, columns: std::ops::Range<usize>) {
+    for index in columns {
         if let Some(column) = table.column_mut(index) {
             column.set_cell_alignment(CellAlignment::Right);
         }

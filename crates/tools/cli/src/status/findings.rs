@@ -2,6 +2,9 @@
 
 use squorum_admin_api::status::{Finding, Severity};
 
+/// Maximum number of findings in one paragraph. After an outage, every replica may be lagging.
+const PARAGRAPH_FINDINGS_MAX: usize = 20;
+
 /// Formats the findings as paragraphs, each preceded by a blank line.
 ///
 /// Findings that recommend the same next step are grouped into one paragraph. The node has already
@@ -20,7 +23,8 @@ pub(super) fn format(findings: &[Finding]) -> String {
 
 fn paragraph(group: &[&Finding]) -> String {
     let mut text = "\n".to_owned();
-    for findings in group.chunk_by(|a, b| a.why == b.why) {
+    let (listed, omitted) = group.split_at(group.len().min(PARAGRAPH_FINDINGS_MAX));
+    for findings in listed.chunk_by(|a, b| a.why == b.why) {
         for finding in findings {
             let severity = match finding.severity {
                 Severity::Critical => "Critical",
@@ -30,6 +34,10 @@ fn paragraph(group: &[&Finding]) -> String {
             text += &line(severity, &finding.what);
         }
         text += &line("  Details", &findings[0].why);
+    }
+    if !omitted.is_empty() {
+        let count = omitted.len();
+        text += &format!("  The JSON output contains {count} more findings like these.\n");
     }
     text + &line("  Next step", &group[0].next_step)
 }

@@ -2,6 +2,7 @@
 
 mod cluster_table;
 mod findings;
+mod placement;
 mod queue;
 
 use std::process::ExitCode;
@@ -12,7 +13,7 @@ use serde::de::DeserializeOwned;
 use squorum_admin_api::status::{ClusterHealth, ClusterStatus};
 
 pub(crate) use self::cluster_table::bytes as format_bytes;
-pub(crate) use self::cluster_table::conclusion;
+pub(crate) use self::cluster_table::{conclusion, format_nodes};
 use crate::client::{AdminClient, RequestError};
 use crate::output::{Output, OutputArguments, render, write};
 use crate::reference::ScopeArguments;
@@ -35,6 +36,13 @@ pub struct StatusArguments {
 
     #[command(flatten)]
     format: OutputArguments,
+
+    /// List every node and Raft group
+    ///
+    /// By default, a large cluster is summarized, and only the nodes and groups that need attention
+    /// are listed.
+    #[arg(long, conflicts_with = "queue")]
+    all: bool,
 
     /// Show the shard and leader for each of this queue's partitions, instead of the cluster status
     ///
@@ -103,6 +111,7 @@ fn report(arguments: &StatusArguments) -> (String, Condition) {
         Err(error) => return failure_report(arguments, &error),
     };
     let text = match arguments.format.output {
+        Output::Text if arguments.all => render(&status, cluster_table::format_all),
         Output::Text => render(&status, cluster_table::format),
         Output::Json => body,
     };

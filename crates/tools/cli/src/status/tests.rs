@@ -136,6 +136,7 @@ fn a_node_that_is_waiting_for_its_seeds_has_no_tables() {
 fn report_for(response: &str, output: Output) -> (String, Condition) {
     let (admin, server) = serve(&[response]);
     let arguments = StatusArguments {
+        all: false,
         admin,
         format: OutputArguments { output },
         queue: None,

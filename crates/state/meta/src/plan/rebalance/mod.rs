@@ -29,6 +29,7 @@ mod observations;
 mod repair;
 #[cfg(test)]
 mod tests;
+mod zone_check;
 mod zones;
 
 use std::collections::BTreeSet;
@@ -39,6 +40,7 @@ pub use self::forecast::{Forecast, forecast};
 use self::layout::Layout;
 pub use self::manual::{MoveRejection, manual_move};
 pub use self::observations::{DiskUsage, NodeCondition, Observations};
+pub use self::zone_check::{ZoneCheck, check_zones};
 use crate::ClusterMembership;
 use crate::command::{GroupMove, PlacementChange};
 

@@ -1,0 +1,88 @@
+//! Decides whether a member can leave a cluster that has a placement.
+
+use std::collections::BTreeSet;
+
+use squorum_meta::ClusterMembership;
+use squorum_types::{GroupId, NodeId};
+
+use super::members::AdministrationError;
+
+/// Checks that each group in which `leaving` votes has the running majorities that it needs to move
+/// that replica. A departure cannot be canceled, so it must not start if it could not finish.
+pub(super) fn check_departure(
+    membership: &ClusterMembership,
+    leaving: NodeId,
+    running: &BTreeSet<NodeId>,
+) -> Result<(), AdministrationError> {
+    // Returns the voters that are down, if there are too many of them.
+    let lacks_majority = |voters: &BTreeSet<NodeId>| {
+        let down = Vec::from_iter(voters.difference(running).copied());
+        Some(down).filter(|down| !down.is_empty() && 2 * down.len() >= voters.len())
+    };
+    let groups = membership.placement.iter().flat_map(|it| it.iter());
+    for (group, placed) in groups.filter(|(_, it)| it.is_open && it.replicas.contains(&leaving)) {
+        match lacks_majority(&placed.replicas) {
+            Some(down) if group == GroupId::META => {
+                return Err(AdministrationError::WouldLoseMajority(down));
+            }
+            Some(down) => {
+                let node = leaving;
+                return Err(AdministrationError::ShardUnavailable { node, group, down });
+            }
+            None => {}
+        }
+        // If no other member can take over the replica, the group shrinks.
+        if membership.active().all(|it| placed.replicas.contains(&it)) {
+            let remaining = placed.replicas.iter().copied().filter(|it| *it != leaving);
+            if let Some(down) = lacks_majority(&remaining.collect()) {
+                return Err(AdministrationError::WouldLoseMajority(down));
+            }
+        }
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use squorum_meta::{GroupPlacement, Member, Placement, ReplicationFactor};
+
+    use super::*;
+
+    /// Returns the error for the departure of node 1, or an empty string if it may leave.
+    fn check(count: u64, groups: &[[u64; 3]], down: &[u64]) -> String {
+        let nodes = (1..=count).map(NodeId);
+        let groups = groups
+            .iter()
+            .map(|it| GroupPlacement::on(it.map(NodeId).into()));
+        let members = nodes
+            .clone()
+            .map(|node| Member::active(node, String::new()));
+        let membership = ClusterMembership {
+            members: members.collect(),
+            placement: Some(Placement {
+                replication_factor: ReplicationFactor::Three,
+                is_paused: false,
+                groups: groups.collect(),
+            }),
+            ..ClusterMembership::default()
+        };
+        let running = nodes.filter(|node| !down.contains(&node.0)).collect();
+        let result = check_departure(&membership, NodeId(1), &running);
+        result.err().map(|it| it.to_string()).unwrap_or_default()
+    }
+
+    #[test]
+    fn only_the_groups_of_the_leaving_member_need_a_majority() {
+        let groups = [[2, 3, 4], [1, 2, 5], [5, 6, 7]];
+        assert_eq!(check(7, &groups, &[5, 6, 7]), "");
+        assert_eq!(check(7, &groups, &[1, 6, 7]), "");
+        assert!(check(7, &groups, &[1, 5]).starts_with("shard-0 has no running majority"));
+    }
+
+    #[test]
+    fn a_group_that_shrinks_needs_a_majority_of_its_remaining_voters() {
+        assert_eq!(check(3, &[[1, 2, 3]], &[1]), "");
+        assert_eq!(check(4, &[[1, 2, 3]], &[3]), "");
+        assert!(check(3, &[[1, 2, 3]], &[3]).contains("would have no running majority"));
+    }
+}

@@ -1,0 +1,119 @@
+//! Judges each group of a cluster with a placement by the state of its own replicas.
+
+use serde::{Deserialize, Serialize};
+use squorum_meta::{ClusterMembership, GroupPlacement};
+use squorum_types::{GroupId, NodeId};
+
+use crate::ObservedMember;
+use crate::view::majority;
+
+/// A summary of the placement of all shards.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PlacementStatus {
+    pub replication_factor: u32,
+    /// Whether an operator has paused rebalancing.
+    pub is_paused: bool,
+    pub shard_count: u32,
+    /// Number of shards that have a majority, but too few running replicas.
+    pub under_replicated_shards: u32,
+    /// Number of shards that have no running majority.
+    pub unavailable_shards: u32,
+    /// Number of groups that are moving to other nodes.
+    pub moves_in_progress: u32,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum GroupCondition {
+    Healthy,
+    /// The shard has just been added, and is not used by any queue yet.
+    Starting,
+    /// A majority of the voters is running, but the group has fewer running replicas than it should.
+    UnderReplicated,
+    /// No majority of the voters is running.
+    Unavailable,
+}
+
+/// Returns `true` if `node` is alive and replicating `group`. A member in standby still replicates
+/// the metadata group.
+pub(super) fn is_running(members: &[ObservedMember], node: NodeId, group: GroupId) -> bool {
+    let member = members.iter().find(|member| member.node == node);
+    member.is_some_and(|member| {
+        let is_standby = member.report.as_ref().is_some_and(|it| it.is_standby());
+        member.is_alive && (group == GroupId::META || !is_standby)
+    })
+}
+
+/// Returns the number of the group's voters that are running.
+pub(super) fn running_voters(
+    members: &[ObservedMember],
+    group: GroupId,
+    placed: &GroupPlacement,
+) -> usize {
+    let voters = placed.replicas.iter();
+    voters.filter(|it| is_running(members, **it, group)).count()
+}
+
+/// Returns the condition of `group`, or `None` if the cluster has no placement.
+pub(super) fn condition(
+    membership: &ClusterMembership,
+    members: &[ObservedMember],
+    group: GroupId,
+) -> Option<GroupCondition> {
+    let placement = membership.placement.as_ref()?;
+    let placed = placement.group(group)?;
+    let running = running_voters(members, group, placed);
+    let wanted = match group {
+        GroupId::META => placed.replicas.len(),
+        _ => (placement.replication_factor.get()).min(membership.active().count()),
+    };
+    Some(if !placed.is_open {
+        GroupCondition::Starting
+    } else if running < majority(placed.replicas.len()) {
+        GroupCondition::Unavailable
+    } else if running < wanted {
+        GroupCondition::UnderReplicated
+    } else {
+        GroupCondition::Healthy
+    })
+}
+
+/// Returns the shards that are in the condition `wanted`.
+pub(super) fn shards_in(
+    membership: &ClusterMembership,
+    members: &[ObservedMember],
+    wanted: GroupCondition,
+) -> Vec<GroupId> {
+    let groups = membership.placement.iter().flat_map(|it| it.iter());
+    let shards = groups.map(|(group, _)| group).skip(1);
+    let is_wanted = |shard: &GroupId| condition(membership, members, *shard) == Some(wanted);
+    shards.filter(is_wanted).collect()
+}
+
+pub(super) fn moving_groups(membership: &ClusterMembership) -> Vec<GroupId> {
+    let groups = membership.placement.iter().flat_map(|it| it.iter());
+    let moving = groups.filter(|(_, placed)| !placed.is_settled());
+    moving.map(|(group, _)| group).collect()
+}
+
+/// Returns the number of shards of which `node` must keep a replica, if the cluster has a placement.
+pub(super) fn held_shards(membership: &ClusterMembership, node: NodeId) -> Option<usize> {
+    let shards = membership.placement.as_ref()?.shards();
+    Some(shards.filter(|(_, it)| it.holders.contains(&node)).count())
+}
+
+pub(crate) fn placement_status(
+    membership: &ClusterMembership,
+    members: &[ObservedMember],
+) -> Option<PlacementStatus> {
+    let placement = membership.placement.as_ref()?;
+    let count = |condition| shards_in(membership, members, condition).len() as u32;
+    Some(PlacementStatus {
+        replication_factor: placement.replication_factor.get() as u32,
+        is_paused: placement.is_paused,
+        shard_count: placement.shard_count().into(),
+        under_replicated_shards: count(GroupCondition::UnderReplicated),
+        unavailable_shards: count(GroupCondition::Unavailable),
+        moves_in_progress: moving_groups(membership).len() as u32,
+    })
+}

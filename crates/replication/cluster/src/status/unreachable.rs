@@ -1,0 +1,104 @@
+//! Describes the members that do not respond.
+
+use std::collections::BTreeSet;
+
+use squorum_types::NodeId;
+
+use super::build::{StatusInput, address, alive_count, has_majority, voting_members, zone};
+use super::findings::RESTORE_MAJORITY;
+use super::history_conflict::has_history_conflict;
+use super::names::short_list;
+use super::placement::{GroupCondition, running_voters, shards_in};
+use super::{Finding, FindingKind};
+use crate::ObservedMember;
+use crate::view::majority;
+
+/// If more members than this are unreachable, one finding describes all of them. A cluster without
+/// a placement never reaches this number.
+const SEPARATE_FINDINGS_MAX: usize = 5;
+
+/// The advice for members whose data may be needed to restore the majority of a shard.
+const START_WITH_DATA: &str = "Start the unreachable members with their data directories, or \
+     restore network connectivity to them. They will catch up automatically.";
+
+pub(super) fn findings(input: &StatusInput<'_>) -> Vec<Finding> {
+    let members = input.members.iter();
+    let silent = members.filter(|it| !it.is_alive && !has_history_conflict(input, it.node));
+    let silent = Vec::from_iter(silent);
+    match silent.len() > SEPARATE_FINDINGS_MAX {
+        true => vec![several(input, &silent)],
+        false => silent.iter().map(|it| single(input, it)).collect(),
+    }
+}
+
+fn single(input: &StatusInput<'_>, member: &ObservedMember) -> Finding {
+    let (node, address) = (input.names.label(member.node), address(input, member.node));
+    let consequence = consequence(input);
+    let since = match member.last_seen {
+        Some(silence) => format!("for {} s", silence.as_secs()),
+        None => "since this node started".to_owned(),
+    };
+    let next_step = if !has_majority(input) {
+        RESTORE_MAJORITY.to_owned()
+    } else if is_needed_by_a_shard(input, member.node) {
+        START_WITH_DATA.to_owned()
+    } else {
+        format!(
+            "Start node {node} or restore network connectivity to it, and it will catch \
+             up automatically. If its disk is lost, start it with an empty data directory \
+             and run `squorum node replace {node}`."
+        )
+    };
+    Finding::new(
+        FindingKind::NodeUnreachable,
+        format!("node {node} at {address} is unreachable"),
+        format!("Node {node} has not responded {since}. {consequence}"),
+        next_step,
+    )
+    .escalate_if(!has_majority(input))
+}
+
+fn several(input: &StatusInput<'_>, members: &[&ObservedMember]) -> Finding {
+    let labels: BTreeSet<_> = members
+        .iter()
+        .map(|it| input.names.label(it.node))
+        .collect();
+    let zones: BTreeSet<_> = members.iter().map(|it| zone(input, it)).collect();
+    let place = match Vec::from_iter(zones)[..] {
+        [Some(zone)] => format!(" in zone {zone}"),
+        _ => String::new(),
+    };
+    Finding::new(
+        FindingKind::NodeUnreachable,
+        format!("{} nodes{place} are unreachable", members.len()),
+        format!("These are {}. {}", short_list(labels), consequence(input)),
+        match has_majority(input) {
+            true => START_WITH_DATA,
+            false => RESTORE_MAJORITY,
+        },
+    )
+    .escalate_if(!has_majority(input))
+}
+
+fn consequence(input: &StatusInput<'_>) -> &'static str {
+    if !has_majority(input) {
+        return "The cluster has lost its majority.";
+    }
+    let groups = input.membership.placement.iter().flat_map(|it| it.iter());
+    let spares = groups.filter(|(_, it)| it.is_open).map(|(group, placed)| {
+        running_voters(input.members, group, placed).checked_sub(majority(placed.replicas.len()))
+    });
+    let overall = alive_count(input).checked_sub(majority(voting_members(input).count()));
+    match spares.min().unwrap_or(overall) {
+        None => "Some shards have lost their majority.",
+        Some(0) => "The cluster is available, but cannot tolerate another failure.",
+        Some(_) => "The cluster is available and can tolerate another failure.",
+    }
+}
+
+/// Returns `true` if `node` is a voter of a shard that has no majority.
+fn is_needed_by_a_shard(input: &StatusInput<'_>, node: NodeId) -> bool {
+    let shards = shards_in(input.membership, input.members, GroupCondition::Unavailable);
+    let mut voters = shards.iter().map(|shard| input.membership.voters(*shard));
+    voters.any(|voters| voters.contains(&node))
+}
