@@ -27,9 +27,10 @@ const SECRETS: [&str; 10] = [
     ".squorum.topic.SigningKey",
 ];
 /// The files that define the RPC services between nodes.
-const SERVICES: [&str; 3] = [
+const SERVICES: [&str; 4] = [
     "squorum/raft.proto",
     "squorum/gateway.proto",
+    "squorum/monitor.proto",
     "squorum/cluster.proto",
 ];
 

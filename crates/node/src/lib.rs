@@ -38,6 +38,7 @@ mod options;
 mod proposals;
 mod quotas;
 mod records;
+mod replica_reads;
 mod replicas;
 mod routing;
 mod shards;

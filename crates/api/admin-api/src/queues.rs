@@ -31,6 +31,9 @@ pub struct QueueList {
     #[serde(flatten, with = "crate::renamed::unreachable_nodes")]
     #[schemars(!flatten, with = "Vec<String>")]
     pub unreachable_nodes: Vec<String>,
+    /// The shards of which no replica responded. Their messages are missing from the counts.
+    #[serde(default)]
+    pub uncounted_shards: Vec<u16>,
     /// The sums over all matching queues.
     #[serde(default)]
     pub totals: QueueTotals,

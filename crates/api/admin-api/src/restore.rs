@@ -60,8 +60,12 @@ pub struct BackupDescription {
     pub id: String,
     /// The feature level of the original cluster.
     pub feature_level: u32,
-    /// Number of shards of the original cluster.
+    /// Number of shards that the original cluster was bootstrapped with.
     pub shards: u16,
+    /// Number of shards that the original cluster added later. If this field is present, the
+    /// cluster gets a replication factor and at least as many shards.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub added_shards: Option<u16>,
     /// The total size of the chunks.
     pub bytes: u64,
     /// The size of the metadata group's chunks.

@@ -24,14 +24,19 @@ impl<S: Store> Node<S> {
                  automatically. Do not stop any other node until it has caught up.",
             )
         });
-        let rejection = self.gateway().disks.rejection_of_all_sends();
-        let rejection = rejection.map(|reason| {
+        let full = self.gateway().disks.full_shards();
+        let shard_count = usize::from(self.gateway().groups.shards.count());
+        let rejection = full.first().map(|(_, reason)| {
+            let scope = match full.len() {
+                count if count < shard_count => format!(" to {count} of {shard_count} shards"),
+                _ => String::new(),
+            };
             Finding::new(
                 FindingKind::SendsRejected,
-                "sends and publishes are being rejected because a disk is full",
+                format!("sends and publishes{scope} are being rejected because a disk is full"),
                 format!(
                     "There is no usable space left: {}.",
-                    names.replace_ids(&reason)
+                    names.replace_ids(reason)
                 ),
                 "Free up space on the full disk, or enlarge it. In the meantime, clients \
                  can still receive and delete messages. The cluster automatically starts \

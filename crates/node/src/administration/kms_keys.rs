@@ -1,25 +1,19 @@
 //! Finds the KMS keys that stored data still depends on.
 
 use std::collections::BTreeMap;
-use std::ops::ControlFlow;
 use std::time::Duration;
 
 use futures::stream::{self, StreamExt};
 use squorum_proto::identity::ServiceKeys;
-use squorum_queue::scan_envelopes;
 use squorum_records::{RecordKey, Records};
-use squorum_store::{Store, StoreError};
-use squorum_types::ShardId;
+use squorum_store::Store;
 use tokio::time::Instant;
 
 use super::KeyOverview;
-use crate::encryption::kms_data_key_of;
 use crate::node::Node;
 
-const SCAN_TIMEOUT: Duration = Duration::from_secs(6);
 const KMS_TIMEOUT: Duration = Duration::from_secs(4);
 const KMS_CALLS_MAX: usize = 16;
-const DATA_KEYS_MAX: usize = 4096;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct NeededKmsKeys {
@@ -81,18 +75,9 @@ impl<S: Store> Node<S> {
 
     async fn add_keys_of_messages(&self, keys: &mut BTreeMap<String, KmsKeyUse>) -> MessageScan {
         let gateway = self.gateway();
-        let (store, shards) = (
-            gateway.groups.store.clone(),
-            gateway.groups.shards.replicas().len(),
-        );
-        let counted = tokio::task::spawn_blocking(move || count_data_keys(&store, shards));
-        let Ok(Ok((counts, is_exhaustive))) = counted.await else {
-            return MessageScan::default();
-        };
-        let has_all_messages =
-            shards == usize::from(gateway.cluster.shard_count) && !gateway.disks.standby.is_on();
+        let (counts, is_complete) = gateway.count_data_keys().await;
         let mut scan = MessageScan {
-            is_complete: is_exhaustive && has_all_messages,
+            is_complete,
             unidentified: 0,
         };
         let deadline = Instant::now() + KMS_TIMEOUT;
@@ -116,29 +101,4 @@ impl<S: Store> Node<S> {
         }
         scan
     }
-}
-
-/// Counts how many messages are encrypted with each KMS data key, and also returns whether every
-/// message was scanned. This function performs blocking I/O.
-fn count_data_keys<S: Store>(
-    store: &S,
-    shards: usize,
-) -> Result<(BTreeMap<String, u64>, bool), StoreError> {
-    let (snapshot, started) = (store.snapshot(), std::time::Instant::now());
-    let mut counts = BTreeMap::new();
-    for shard in (0..).map(ShardId).take(shards) {
-        let scanned = scan_envelopes(&snapshot, shard, |envelope| {
-            if let Some(name) = kms_data_key_of(envelope) {
-                *counts.entry(name).or_default() += 1;
-            }
-            match counts.len() < DATA_KEYS_MAX && started.elapsed() < SCAN_TIMEOUT {
-                true => ControlFlow::Continue(()),
-                false => ControlFlow::Break(()),
-            }
-        });
-        if scanned?.is_break() {
-            return Ok((counts, false));
-        }
-    }
-    Ok((counts, true))
 }

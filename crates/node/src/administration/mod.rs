@@ -2,6 +2,7 @@
 
 mod access;
 mod cluster_keys;
+mod data_key_scan;
 mod departure;
 mod disks;
 mod encryption;
@@ -15,6 +16,7 @@ mod upgrade;
 
 pub(crate) use self::access::access_finding;
 pub use self::cluster_keys::ClusterKeyInfo;
+pub(crate) use self::data_key_scan::DataKeyScanner;
 pub use self::encryption::certificate_finding;
 pub use self::exposure::{ExposureReport, Secret};
 pub use self::keys::{KeyOverview, NodeKeys};

@@ -3,12 +3,14 @@
 use bytes::Bytes;
 use squorum_aws_client::kms::KmsError;
 use squorum_encryption::MasterKeyRing;
+use squorum_meta::SHARDS_MAX;
 use squorum_meta::command::RESTORED_BYTES_MAX;
-use squorum_queue::{Limits, Shard};
+use squorum_proto::gateway::ReplicaTopic;
 use squorum_store::Store;
-use squorum_types::{Feature, NodeId, ShardId};
+use squorum_types::{Feature, GroupId, NodeId};
 
 use super::BackupError;
+use super::growth::replication_factor;
 use crate::node::Node;
 use crate::proposals::feature_levels;
 
@@ -18,7 +20,10 @@ pub struct RestorePlan {
     /// Identifies the backup. An unfinished restore with the same value is resumed.
     pub backup: String,
     pub feature_level: u32,
+    /// Number of shards that the original cluster was bootstrapped with.
     pub shard_count: u16,
+    /// Number of shards that it added later, or `None` if the backup needs no placement.
+    pub added_shard_count: Option<u16>,
     pub bytes: u64,
     pub metadata_bytes: u64,
     /// The names of the master keys that the backup needs.
@@ -26,6 +31,13 @@ pub struct RestorePlan {
     pub wrapped_keys: Vec<WrappedKey>,
     /// The cluster ID that the KMS requires in order to unwrap `wrapped_keys`.
     pub kms_cluster_id: String,
+}
+
+impl RestorePlan {
+    pub(super) fn total_shard_count(&self) -> u16 {
+        self.shard_count
+            .saturating_add(self.added_shard_count.unwrap_or(0))
+    }
 }
 
 /// A master key that a KMS has encrypted.
@@ -45,7 +57,11 @@ impl<S: Store> Node<S> {
     pub(super) fn check_compatible(&self, plan: &RestorePlan) -> Result<(), BackupError> {
         let groups = &self.inner.gateway.groups;
         let levels = feature_levels(self.inner.feature_level, &groups.meta, &groups.shards);
-        let needed = plan.feature_level.max(Feature::Restore.level());
+        let feature = plan
+            .added_shard_count
+            .map_or(Feature::Restore, |_| Feature::Placement);
+        let needed = plan.feature_level.max(feature.level());
+        let shard_count = self.inner.gateway.cluster.shard_count;
         let reason = if needed > levels.supported {
             format!("the backup needs feature level {needed}; use a newer version of Squorum")
         } else if needed > levels.meta {
@@ -57,13 +73,19 @@ impl<S: Store> Node<S> {
         } else if needed > levels.lowest {
             let reason = format!("the shards have not reached feature level {needed} yet");
             return Err(BackupError::Unavailable(reason));
-        } else if usize::from(plan.shard_count) != usize::from(groups.shards.count()) {
+        } else if plan.shard_count != shard_count {
+            let initially = if plan.added_shard_count.is_some() {
+                " from its bootstrap"
+            } else {
+                ""
+            };
             format!(
-                "the backup has {0} shards, but the cluster has {1}; create a new cluster with \
-                 --shards {0}",
-                plan.shard_count,
-                usize::from(groups.shards.count())
+                "the backup has {0} shards{initially}, but the cluster has {shard_count}; create a \
+                 new cluster with --shards {0}",
+                plan.shard_count
             )
+        } else if plan.added_shard_count > Some(0) && plan.total_shard_count() > SHARDS_MAX {
+            format!("the backup has more than {SHARDS_MAX} shards")
         } else if plan.metadata_bytes > RESTORED_BYTES_MAX {
             let limit_mib = RESTORED_BYTES_MAX >> 20;
             format!("the backup's metadata exceeds the limit of {limit_mib} MiB")
@@ -73,29 +95,44 @@ impl<S: Store> Node<S> {
         Err(BackupError::Rejected(reason))
     }
 
-    /// Checks the local replicas, so that a mistaken restore normally does not interrupt clients.
-    /// Each shard checks again when it is closed.
+    /// Checks one replica of each shard, so that a mistaken restore normally does not interrupt
+    /// clients. Each shard checks again when it is closed.
     pub(super) async fn check_empty(&self) -> Result<(), BackupError> {
         let gateway = &self.inner.gateway;
-        let (store, shard_count) = (gateway.groups.store.clone(), gateway.cluster.shard_count);
-        let check = gateway.snapshots.apply_on.run(move || {
-            let snapshot = store.snapshot();
-            for id in (0..shard_count).map(ShardId) {
-                if Shard::open(&snapshot, id, Limits::default())?.has_held_messages(&snapshot)? {
-                    return Err(not_empty());
-                }
-            }
-            Ok(())
-        });
-        check.await
+        let reports = gateway.read_all_shards(ReplicaTopic::Usage).await;
+        if reports.values().any(|report| report.has_held_messages) {
+            return Err(not_empty());
+        }
+        let mut open = gateway.all_shards().filter(|it| gateway.is_shard_open(*it));
+        match open
+            .find(|shard| !reports.contains_key(shard))
+            .map(GroupId::for_shard)
+        {
+            Some(group) => Err(BackupError::Unavailable(format!(
+                "no replica of {group} responded"
+            ))),
+            None => Ok(()),
+        }
     }
 
+    /// Checks that every node has space for its share of the backup, assuming even shares.
     pub(super) fn check_space(&self, plan: &RestorePlan) -> Result<(), BackupError> {
-        match self.inner.gateway.disks.fullest() {
-            Some((node, usable_bytes)) if usable_bytes < plan.bytes => {
+        let gateway = &self.inner.gateway;
+        let membership = gateway.cluster.membership.get();
+        let members = membership.active().count().max(1);
+        let replicas = replication_factor(&membership).get().min(members);
+        let share_bytes = plan.bytes.saturating_mul(replicas as u64) / members as u64;
+        let disks = gateway.disks.usable_bytes().into_iter();
+        match disks.min_by_key(|(_, usable_bytes)| *usable_bytes) {
+            Some((node, usable_bytes)) if usable_bytes < share_bytes => {
+                let for_each = if replicas < members {
+                    " for each node"
+                } else {
+                    ""
+                };
                 Err(BackupError::Rejected(format!(
-                    "the backup holds {} MiB, but node {node} has space for only {} MiB",
-                    plan.bytes.div_ceil(1 << 20),
+                    "the backup holds {} MiB{for_each}, but node {node} has space for only {} MiB",
+                    share_bytes.div_ceil(1 << 20),
                     usable_bytes >> 20
                 )))
             }

@@ -10,14 +10,14 @@ use squorum_proto::gateway::{
     PauseGroupsRequest, PauseGroupsResponse, ResumeGroupsRequest, ResumeGroupsResponse,
 };
 use squorum_store::Store;
-use squorum_types::{GroupId, ShardId};
+use squorum_types::GroupId;
 use tokio::time::Instant;
 
 use super::PAUSE_MAX;
 use super::snapshots::{DISK_TIGHT, or_failure};
 use crate::operations::Gateway;
 use crate::proposals::Pause;
-use crate::shards::{Replica, ShardHandle};
+use crate::shards::Replica;
 
 /// Maximum time to confirm leadership with a quorum. The groups have already resumed by then.
 const CONFIRM_TIMEOUT: Duration = Duration::from_secs(3);
@@ -43,12 +43,10 @@ impl<S: Store> Gateway<S> {
         let until = Instant::now() + Duration::from_millis(request.pause_ms_max).min(PAUSE_MAX);
         let mut pauses = Vec::new();
         for id in request.groups.into_iter().map(GroupId) {
-            let (leads, gate) = match self.replica_of_group(id)? {
-                Some(shard) => (shard.group.can_serve_locally(), shard.proposer.gate.clone()),
-                None => (
-                    self.groups.meta.group.can_serve_locally(),
-                    self.groups.meta.gate.clone(),
-                ),
+            let (replica, meta) = (self.replica_of_group(id)?, &self.groups.meta);
+            let (leads, gate) = match &replica {
+                Some(shard) => (shard.group.can_serve_locally(), &shard.proposer.gate),
+                None => (meta.group.can_serve_locally(), &meta.gate),
             };
             if !leads {
                 return Err(format!("it is not the leader of {id}"));
@@ -82,8 +80,9 @@ impl<S: Store> Gateway<S> {
         let positions = paused.iter().map(|group| group.position).collect();
         let disks = Arc::downgrade(&self.disks);
         let is_disk_tight = move || disks.upgrade().is_some_and(|disks| disks.is_tight());
+        let empty = request.empty_groups.into_iter().map(GroupId).collect();
         self.snapshots
-            .hold(request.snapshot, snapshot, paused, is_disk_tight);
+            .hold(request.snapshot, snapshot, paused, empty, is_disk_tight);
         Ok(positions)
     }
 
@@ -106,25 +105,11 @@ impl<S: Store> Gateway<S> {
 
     /// Returns the local replica of a shard's group, or `None` for the metadata group.
     fn replica_of_group(&self, id: GroupId) -> Result<Option<Arc<Replica>>, String> {
-        let replica = |shard: &ShardHandle| {
-            shard
-                .replica()
-                .ok_or_else(|| format!("it is not the leader of {id}"))
-        };
-        self.shard_of_group(id)?.map(replica).transpose()
-    }
-
-    /// Returns the shard that a group replicates, or `None` for the metadata group.
-    pub(super) fn shard_of_group(&self, id: GroupId) -> Result<Option<&ShardHandle>, String> {
-        let Some(index) = id.0.checked_sub(1) else {
-            return Ok(None);
-        };
-        let shard = u16::try_from(index)
-            .ok()
-            .and_then(|it| self.groups.shards.get(ShardId(it)));
-        shard
-            .map(Some)
-            .ok_or_else(|| format!("the cluster has no group {}", id.0))
+        let replica = id.shard().map(|shard| {
+            let replica = self.groups.shards.replica(shard);
+            replica.ok_or_else(|| format!("it has no replica of {id}"))
+        });
+        replica.transpose()
     }
 }
 

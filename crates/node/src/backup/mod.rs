@@ -6,6 +6,7 @@
 //! snapshots  holds a leader's snapshots and reads chunks from them
 //! restore    loads a backup into the cluster through the Raft logs
 //! admission  checks that the cluster can accept a backup
+//! growth     adds the shards that a backup needs, and prepares shards that are added later
 //! salvage    combines the replicas of stopped nodes
 //! ```
 //!
@@ -13,11 +14,13 @@
 //! the admin port and that place. See ADR 23 for the design.
 
 mod admission;
+mod growth;
 mod history;
 mod leader;
 mod moment;
 mod restore;
 pub mod salvage;
+mod shard_steps;
 mod snapshots;
 
 use squorum_store::StoreError;

@@ -21,7 +21,7 @@ use squorum_proto::gateway::{
     ChunksRequest, PauseGroupsRequest, ReleaseSnapshotRequest, ResumeGroupsRequest,
 };
 use squorum_store::Store;
-use squorum_types::{Feature, GroupId, NodeId, Timestamp};
+use squorum_types::{Feature, GroupId, NodeId, ShardId, Timestamp};
 use tokio::time::Instant;
 use tonic::{Response, Status};
 
@@ -71,6 +71,13 @@ pub struct ChunkPage {
     pub next: Option<Bytes>,
 }
 
+#[derive(Debug, PartialEq, Eq)]
+struct ShardsByState {
+    open: Vec<ShardId>,
+    /// The shards that cannot have any messages yet. They need no leader.
+    empty: Vec<ShardId>,
+}
+
 impl SnapshotId {
     fn to_bytes(self) -> Bytes {
         Bytes::copy_from_slice(&self.0)
@@ -93,24 +100,63 @@ impl<S: Store> Node<S> {
     pub async fn capture_moment(&self, pause_max: Duration) -> Result<Moment, BackupError> {
         let gateway = &self.inner.gateway;
         gateway.groups.meta.fence.number()?;
-        let leaders = self.groups_by_leader()?;
+        let shards = self.shards_by_state();
+        let leaders = self.groups_by_leader(&shards.open).await?;
         let mut snapshot = SnapshotId([0; 16]);
         gateway.entropy.fill(&mut snapshot.0);
-        let captured = self.pause_and_resume(snapshot, &leaders, pause_max).await;
+        let captured = async {
+            let mut moment = self
+                .pause_and_resume(snapshot, &leaders, &shards.empty, pause_max)
+                .await?;
+            self.check_shards_unchanged(&shards).await?;
+            moment.messages = gateway.backlogs().await.values().map(|it| it.total()).sum();
+            Ok(moment)
+        };
+        let captured = captured.await;
         if captured.is_err() {
             self.release_moment(snapshot).await;
         }
         captured
     }
 
-    fn groups_by_leader(&self) -> Result<BTreeMap<NodeId, Vec<GroupId>>, BackupError> {
+    fn shards_by_state(&self) -> ShardsByState {
         let gateway = &self.inner.gateway;
-        let (meta, shards) = (&gateway.groups.meta.group, gateway.groups.shards.iter());
-        let shards = shards.map(|shard| (shard.group_id(), shard.leadership()));
+        // A restore fills shards before they open.
+        let was_restored = gateway.groups.meta.fence.last_finished().number > 0;
+        let may_have_rows = |shard: &ShardId| was_restored || gateway.is_shard_open(*shard);
+        let (open, empty) = gateway.all_shards().partition(may_have_rows);
+        ShardsByState { open, empty }
+    }
+
+    /// Checks that the metadata in the snapshot has exactly the shards that were captured. Shards are
+    /// never removed or closed, so it does if the metadata before and after the snapshot agree.
+    async fn check_shards_unchanged(&self, before: &ShardsByState) -> Result<(), BackupError> {
+        let meta = &self.inner.gateway.groups.meta;
+        if Feature::Placement.is_enabled_at(*meta.feature_level.borrow()) {
+            meta.confirm().await?;
+        }
+        match self.shards_by_state() == *before {
+            true => Ok(()),
+            false => Err(BackupError::Unavailable(
+                "the cluster is adding shards".to_owned(),
+            )),
+        }
+    }
+
+    async fn groups_by_leader(
+        &self,
+        shards: &[ShardId],
+    ) -> Result<BTreeMap<NodeId, Vec<GroupId>>, BackupError> {
+        let gateway = &self.inner.gateway;
+        let known = gateway.shard_leaders().await;
+        let meta = (GroupId::META, gateway.groups.meta.group.leadership().leader);
+        let shards = shards
+            .iter()
+            .map(|it| (GroupId::for_shard(*it), known.get(it).copied()));
         let mut leaders = BTreeMap::<_, Vec<_>>::new();
-        for (id, leadership) in [(meta.id(), meta.leadership())].into_iter().chain(shards) {
+        for (id, leader) in [meta].into_iter().chain(shards) {
             let no_leader = || BackupError::Unavailable(format!("{id} has no leader"));
-            let leader = leadership.leader.ok_or_else(no_leader)?;
+            let leader = leader.ok_or_else(no_leader)?;
             let report = gateway.cluster.view.report(leader);
             if report.is_some_and(|it| !Feature::Restore.is_enabled_at(it.feature_level)) {
                 return Err(BackupError::Rejected(format!(
@@ -127,8 +173,10 @@ impl<S: Store> Node<S> {
         &self,
         snapshot: SnapshotId,
         leaders: &BTreeMap<NodeId, Vec<GroupId>>,
+        empty: &[ShardId],
         pause_max: Duration,
     ) -> Result<Moment, BackupError> {
+        let empty = empty.iter().copied().map(GroupId::for_shard);
         let (gateway, started_at) = (&self.inner.gateway, Instant::now());
         let failed = |node, failure| {
             let reason = format!("node {node} could not take part in the backup: {failure}");
@@ -139,6 +187,7 @@ impl<S: Store> Node<S> {
                 snapshot: snapshot.to_bytes(),
                 groups: groups.iter().map(|group| group.0).collect(),
                 pause_ms_max: pause_max.min(PAUSE_MAX).as_millis() as u64,
+                empty_groups: empty.clone().map(|group| group.0).collect(),
             };
             let local = gateway.pause_groups(request.clone());
             let rpc = |mut client: Client| async move { client.pause_groups(request).await };
@@ -171,20 +220,18 @@ impl<S: Store> Node<S> {
         });
         try_join_all(resumes).await?;
         let paused = started_at.elapsed();
-        let totals = gateway
-            .groups
-            .shards
-            .replicas()
-            .into_iter()
-            .map(|shard| shard.readiness.totals());
-        let groups = BTreeMap::from_iter(groups.into_iter().flatten());
+        let mut groups = BTreeMap::from_iter(groups.into_iter().flatten());
+        let (meta_leader, _) = groups[&GroupId::META];
+        let unused = Position {
+            clock_ms: taken_at.0,
+            ..Position::default()
+        };
+        groups.extend(empty.map(|group| (group, (meta_leader, unused))));
         Ok(Moment {
             snapshot,
             taken_at,
             paused,
-            messages: totals
-                .map(|it| it.visible + it.in_flight + it.delayed)
-                .sum(),
+            messages: 0,
             groups: groups.into_values().collect(),
         })
     }

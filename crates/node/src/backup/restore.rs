@@ -16,26 +16,24 @@ use squorum_backup::chunk;
 use squorum_meta::command::Restore as MetaStep;
 use squorum_meta::{ClusterId, Command, Outcome, RestoreState, read};
 use squorum_proto::identity::{AccessKeyOwner, AccessState};
-use squorum_proto::queue::command::Operation;
-use squorum_proto::queue::outcome::Kind;
 use squorum_proto::queue::restore::Step;
 use squorum_proto::queue::{
-    CloseShard, Done, FinishShard, LoadRows, RejectionReason, Restore, RestoreProgress,
-    RestoreStage,
+    CloseShard, Done, FinishShard, LoadRows, RestoreProgress, RestoreStage,
 };
 use squorum_records::{RecordKey, RecordKind};
 use squorum_store::{Store, typed};
-use squorum_types::{GroupId, QueueId};
+use squorum_types::{GroupId, ShardId};
 
 use super::BackupError;
 use super::admission::{RestorePlan, not_empty};
+use crate::disk_admission::EMPTY_QUEUE;
 use crate::error::unexpected_outcome;
 use crate::node::Node;
-use crate::proposals::{OperationError, unexpected};
-use crate::shards::ShardHandle;
 
 /// Maximum number of access keys that the result of a restore lists.
 const LISTED_KEYS_MAX: usize = 1000;
+/// Maximum number of steps in one request that remove the rows of a shard that the backup lacks.
+const CLEAR_STEPS_MAX: usize = 100;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct GroupProgress {
@@ -83,6 +81,15 @@ impl<S: Store> Node<S> {
             self.check_space(&plan)?;
         }
         self.check_keys(&plan).await?;
+        let gateway = &self.inner.gateway;
+        gateway.grow_for(&plan).await?;
+        // Do not close the cluster to clients until the new shards are running.
+        try_join_all(
+            gateway
+                .all_shards()
+                .map(|shard| gateway.raise_new_shard(shard)),
+        )
+        .await?;
         let (backup, last_finished) = (plan.backup.clone(), before.last_finished);
         let state = self
             .step_meta(MetaStep::Begin {
@@ -100,6 +107,8 @@ impl<S: Store> Node<S> {
         let is_closed =
             |it: &RestoreProgress| it.number == number && it.stage() != RestoreStage::Cancelled;
         if closed.iter().all(is_closed) {
+            let surplus = (plan.total_shard_count()..closed.len() as u16).map(ShardId);
+            try_join_all(surplus.map(|shard| self.restore_empty(number, shard))).await?;
             tracing::info!(backup = plan.backup, "restoring the cluster from a backup");
             return Ok(number);
         }
@@ -107,6 +116,22 @@ impl<S: Store> Node<S> {
         self.step_shards(number, Step::Cancel(Done {})).await?;
         self.step_meta(MetaStep::Cancel { number }).await?;
         Err(not_empty())
+    }
+
+    /// Completes a closed shard that the backup does not have.
+    async fn restore_empty(&self, number: u32, shard: ShardId) -> Result<(), BackupError> {
+        let (group, clock) = (
+            GroupId::for_shard(shard),
+            self.inner.gateway.groups.meta.wall(),
+        );
+        for _ in 0..CLEAR_STEPS_MAX {
+            if self.prepare_group(number, group).await?.is_prepared {
+                return self.finish_shard(number, group, 0, clock.0).await;
+            }
+        }
+        Err(BackupError::Unavailable(format!(
+            "{group} is still removing its old rows"
+        )))
     }
 
     /// Removes some of a group's old rows. This must be repeated until the group is prepared.
@@ -118,7 +143,10 @@ impl<S: Store> Node<S> {
         match self.shard(group)? {
             Some(shard) => shard_progress(
                 number,
-                step_shard(shard, number, Step::Clear(Done {})).await?,
+                self.inner
+                    .gateway
+                    .step_shard(shard, number, Step::Clear(Done {}))
+                    .await?,
             ),
             None => meta_progress(number, &self.restore_state().await?),
         }
@@ -132,17 +160,20 @@ impl<S: Store> Node<S> {
         chunk: u64,
         contents: Bytes,
     ) -> Result<GroupProgress, BackupError> {
-        // No queue has this ID, so the chunk is admitted like a send to an empty queue.
-        self.inner.gateway.disks.admit(
-            group.shard().unwrap_or(squorum_types::ShardId(0)),
-            QueueId(u64::MAX),
-            contents.len() as u64,
-        )?;
+        // The metadata is small, so any shard's disks are a sufficient check for it.
+        let stored_in = self.shard(group)?.unwrap_or(ShardId(0));
+        self.inner
+            .gateway
+            .disks
+            .admit(stored_in, EMPTY_QUEUE, contents.len() as u64)?;
         let rows = chunk::decode(contents).map_err(|it| BackupError::Rejected(it.to_string()))?;
         match self.shard(group)? {
             Some(shard) => {
                 let load = Step::Load(LoadRows { chunk, rows });
-                shard_progress(number, step_shard(shard, number, load).await?)
+                shard_progress(
+                    number,
+                    self.inner.gateway.step_shard(shard, number, load).await?,
+                )
             }
             None => {
                 let stage = MetaStep::Stage {
@@ -165,7 +196,11 @@ impl<S: Store> Node<S> {
     ) -> Result<(), BackupError> {
         let shard = self.shard(group)?.ok_or_else(|| incomplete(group))?;
         let finish = Step::Finish(FinishShard { chunks, clock_ms });
-        check_restored(number, group, step_shard(shard, number, finish).await?)
+        check_restored(
+            number,
+            group,
+            self.inner.gateway.step_shard(shard, number, finish).await?,
+        )
     }
 
     /// Replaces the metadata, of which `chunks` chunks must have been loaded, and returns the access
@@ -180,12 +215,17 @@ impl<S: Store> Node<S> {
             chunk: u64::MAX,
             rows: Vec::new(),
         });
-        for (group, progress) in (1..)
-            .map(GroupId)
-            .zip(self.step_shards(number, probe).await?)
-        {
-            check_restored(number, group, progress)?;
-        }
+        let gateway = &self.inner.gateway;
+        let probes = gateway.all_shards().map(async |shard| {
+            // A shard that was added after the restore began adopts its number afterwards.
+            let may_be_new = !gateway.is_shard_open(shard);
+            gateway.raise_new_shard(shard).await?;
+            match gateway.step_shard(shard, number, probe.clone()).await? {
+                progress if may_be_new && progress.number < number => Ok(()),
+                progress => check_restored(number, GroupId::for_shard(shard), progress),
+            }
+        });
+        try_join_all(probes).await?;
         let kept = [RecordKey::peer_encryption(), RecordKey::last_backup()];
         let kept_records = kept.iter().map(|key| key.as_bytes().clone()).collect();
         let state = self
@@ -219,11 +259,16 @@ impl<S: Store> Node<S> {
         Ok(keys)
     }
 
-    fn shard(&self, group: GroupId) -> Result<Option<&ShardHandle>, BackupError> {
-        self.inner
-            .gateway
-            .shard_of_group(group)
-            .map_err(BackupError::Rejected)
+    /// Returns the shard that a group replicates, or `None` for the metadata group.
+    fn shard(&self, group: GroupId) -> Result<Option<ShardId>, BackupError> {
+        let mut shards = self.inner.gateway.all_shards();
+        match shards.find(|shard| GroupId::for_shard(*shard) == group) {
+            None if group != GroupId::META => Err(BackupError::Rejected(format!(
+                "the cluster has no group {}",
+                group.0
+            ))),
+            shard => Ok(shard),
+        }
     }
 
     async fn step_meta(&self, step: MetaStep) -> Result<RestoreState, BackupError> {
@@ -246,31 +291,12 @@ impl<S: Store> Node<S> {
         number: u32,
         step: Step,
     ) -> Result<Vec<RestoreProgress>, BackupError> {
-        let shards = self.inner.gateway.groups.shards.iter();
-        try_join_all(shards.map(|shard| step_shard(shard, number, step.clone()))).await
-    }
-}
-
-async fn step_shard(
-    shard: &ShardHandle,
-    number: u32,
-    step: Step,
-) -> Result<RestoreProgress, BackupError> {
-    let step = Some(step);
-    match shard
-        .session
-        .propose(Operation::Restore(Restore { number, step }))
-        .await
-    {
-        Ok(applied) => match applied.kind {
-            Kind::Restore(progress) => Ok(progress),
-            other => Err(unexpected(&other).into()),
-        },
-        Err(OperationError::Rejected(RejectionReason::Malformed)) => {
-            let reason = format!("{} rejected the backup's rows as invalid", shard.group_id());
-            Err(BackupError::Rejected(reason))
-        }
-        Err(error) => Err(error.into()),
+        let gateway = &self.inner.gateway;
+        let steps = gateway.all_shards().map(async |shard| {
+            gateway.raise_new_shard(shard).await?;
+            gateway.step_shard(shard, number, step.clone()).await
+        });
+        try_join_all(steps).await
     }
 }
 

@@ -34,7 +34,7 @@ pub(super) const DISK_TIGHT: &str =
 type ReadPiece = dyn Fn(GroupId, &[u8]) -> Result<Option<(Piece, Bytes)>, StoreError> + Send + Sync;
 
 pub(crate) struct HeldSnapshots {
-    pub(super) apply_on: ApplyOn,
+    pub(crate) apply_on: ApplyOn,
     held: Mutex<VecDeque<Held>>,
     reads: Semaphore,
 }
@@ -45,7 +45,7 @@ struct Held {
     read: Result<Arc<ReadPiece>, &'static str>,
     /// The groups that are waiting for the second round of the pause.
     paused: Option<Vec<PausedGroup>>,
-    /// The groups that this node led when the snapshot was taken.
+    /// The groups that may be read from the snapshot.
     groups: Vec<GroupId>,
     used_at: Instant,
 }
@@ -59,24 +59,31 @@ impl HeldSnapshots {
         }
     }
 
-    /// Holds a snapshot until it is released, becomes idle, or `is_disk_tight` returns `true`.
+    /// Holds a snapshot until it is released, becomes idle, or `is_disk_tight` returns `true`. The
+    /// `empty` groups can be read too, and have no rows.
     pub(super) fn hold(
         self: &Arc<Self>,
         id: Bytes,
         snapshot: impl View + Send + Sync + 'static,
         paused: Vec<PausedGroup>,
+        empty: Vec<GroupId>,
         is_disk_tight: impl Fn() -> bool + Send + 'static,
     ) {
         let mut held = self.held.lock();
         if held.len() == SNAPSHOTS_MAX {
             held.pop_front();
         }
+        let groups = paused.iter().map(|group| group.id);
+        let groups = groups.chain(empty.iter().copied()).collect();
         held.push_back(Held {
             id: id.clone(),
             read: Ok(Arc::new(move |group, start: &[u8]| {
-                chunk::read(&snapshot, group, start)
+                match empty.contains(&group) {
+                    true => Ok(None),
+                    false => chunk::read(&snapshot, group, start),
+                }
             })),
-            groups: paused.iter().map(|group| group.id).collect(),
+            groups,
             paused: Some(paused),
             used_at: Instant::now(),
         });

@@ -14,6 +14,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use squorum_log::Space;
+use squorum_types::limits::MESSAGE_BYTES_MAX;
 use squorum_types::service::ServiceError;
 use squorum_types::{NodeId, QueueId};
 
@@ -23,6 +24,10 @@ use crate::disk_budget::required_headroom;
 /// in the disk usage. The delay occurs because each message is written twice, first to the log and
 /// later to the state store.
 const CHECKS_UNTIL_VISIBLE: u64 = 4;
+
+/// Sends are not rationed on a disk that has at least this much usable space, unless a queue has
+/// grown so large that it needs more headroom than the disk has.
+pub(super) const RATIONING_THRESHOLD_BYTES: u64 = 4 << 30;
 
 /// The free and usable space on a member's disk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -38,6 +43,16 @@ impl MemberDisk {
     pub(super) fn lacks_headroom_for(&self, held_bytes: u64) -> bool {
         self.usable_bytes < required_headroom(held_bytes, self.space)
     }
+
+    /// Returns `true` if a queue on this disk could be too large to accept more messages. A queue
+    /// cannot be larger than the total space in use.
+    pub(super) fn may_lack_headroom(&self) -> bool {
+        self.lacks_headroom_for(self.space.total_bytes.saturating_sub(self.space.free_bytes))
+    }
+
+    pub(super) fn is_rationed(&self) -> bool {
+        self.usable_bytes < RATIONING_THRESHOLD_BYTES || self.may_lack_headroom()
+    }
 }
 
 #[derive(Debug)]
@@ -47,6 +62,7 @@ pub(crate) struct Allowance {
     queue_bytes: Arc<BTreeMap<QueueId, u64>>,
     /// Number of bytes that this gateway may still admit before the next disk space check.
     remaining_bytes: AtomicU64,
+    initial_bytes: u64,
 }
 
 impl Allowance {
@@ -62,11 +78,23 @@ impl Allowance {
             fullest,
             queue_bytes,
             remaining_bytes: AtomicU64::new(remaining_bytes),
+            initial_bytes: remaining_bytes,
         }
     }
 
+    fn held_bytes(&self, queue: QueueId) -> u64 {
+        self.queue_bytes.get(&queue).copied().unwrap_or(0)
+    }
+
+    /// Returns `true` if `queue` has enough headroom and the allowance is not nearly used up.
+    pub(super) fn has_room_for(&self, queue: QueueId) -> bool {
+        let wanted_bytes = (self.initial_bytes / 2).clamp(1, MESSAGE_BYTES_MAX as u64);
+        self.remaining_bytes.load(Ordering::Relaxed) >= wanted_bytes
+            && !self.fullest.lacks_headroom_for(self.held_bytes(queue))
+    }
+
     pub(crate) fn admit(&self, queue: QueueId, bytes: u64) -> Result<(), ServiceError> {
-        let held_bytes = self.queue_bytes.get(&queue).copied().unwrap_or(0);
+        let held_bytes = self.held_bytes(queue);
         if self.fullest.lacks_headroom_for(held_bytes) {
             return Err(self.rejection(Some(held_bytes)));
         }
@@ -145,7 +173,9 @@ mod tests {
     #[test]
     fn a_gateway_admits_only_its_share_between_checks() {
         let allowance = allowance(12 * MIB);
+        assert!(allowance.has_room_for(QueueId(4)) && !allowance.has_room_for(QueueId(1)));
         assert_eq!(allowance.admit(QueueId(4), MIB), Ok(()));
+        assert!(!allowance.has_room_for(QueueId(4)));
         assert!(allowance.admit(QueueId(4), 1).is_err());
     }
 

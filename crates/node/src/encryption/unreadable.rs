@@ -71,6 +71,10 @@ impl Unreadable {
         }
     }
 
+    pub(crate) fn queues(&self) -> Vec<QueueId> {
+        self.0.lock().keys().copied().collect()
+    }
+
     pub(crate) fn has_any_in(&self, queue: QueueId) -> bool {
         self.0.lock().contains_key(&queue)
     }

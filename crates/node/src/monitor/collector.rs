@@ -4,10 +4,12 @@
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 
+use squorum_proto::decode_shards;
+use squorum_proto::gateway::ReadOverviewResponse;
 use squorum_proto::push::JobReport;
 use squorum_store::Store;
 use squorum_types::service::ServiceError;
-use squorum_types::{QueueId, Timestamp};
+use squorum_types::{NodeId, QueueId, Timestamp};
 use tokio::time::Instant;
 
 use super::catalog::{Catalog, Redrive};
@@ -15,11 +17,11 @@ use super::diagnosis::{Evidence, WAIT_MAX, diagnose};
 use super::inspection::Inspections;
 use super::members::Members;
 use super::reports::Responses;
-use super::{
-    Diagnosis, Expiry, FEW_QUEUES, Freshness, QueueMessages, QueueOverview, QueuesOverview,
-};
+use super::survey::Survey;
+use super::{Backlogs, Diagnosis, FEW_QUEUES, Freshness, QueueOverview, QueuesOverview, wire};
 use crate::error::failed_read;
 use crate::operations::Gateway;
+use crate::traffic;
 
 /// The start time of each current problem, keyed by queue and `Problem::onset_number`.
 pub(super) type Onsets = HashMap<(QueueId, u32), Timestamp>;
@@ -30,7 +32,7 @@ pub(super) struct Collector {
     pub(super) members: Members,
     pub(super) onsets: Onsets,
     catalog: Catalog,
-    inspections: Inspections,
+    pub(super) inspections: Inspections,
     /// The time at which each failing job was first reported. It outlives a change of runner only
     /// if the new runner fails before the next overview.
     job_onsets: BTreeMap<String, u64>,
@@ -43,15 +45,15 @@ impl Collector {
         gateway: &Gateway<S>,
         started_at: Instant,
         responses: Responses,
+        survey: Survey,
         freshness: Freshness,
     ) -> Result<QueuesOverview, ServiceError> {
         let silent = responses.iter().filter(|(_, report)| report.is_none());
         let unresponsive = silent.map(|(node, _)| *node).collect();
         self.members.update(responses, started_at);
         self.update_catalog(gateway, freshness)?;
-        let (now, messages) = (gateway.groups.meta.wall(), gateway.backlogs());
-        self.inspections.update(gateway, &messages)?;
-        let (expiries, failing_jobs) = (expiries(gateway, now), self.failing_jobs(&messages, now));
+        let (now, messages) = (gateway.groups.meta.wall(), survey.messages);
+        let failing_jobs = self.failing_jobs(&messages, now);
         let mappings = failing_jobs.iter().filter(|job| !job.queue_arn.is_empty());
         let mappings = BTreeMap::from_iter(mappings.map(|job| (QueueId(job.queue), job)));
 
@@ -73,7 +75,7 @@ impl Collector {
                 traffic: &traffic,
                 unfinished: inspection.map_or(&[], |it| &it.unfinished),
                 processing_time: inspection.map_or(WAIT_MAX, |it| it.processing_time),
-                expired: expiries.get(&id).copied(),
+                expired: survey.expiries.get(&id).copied(),
                 dead_letters,
                 failing_mapping: mappings.get(&id).copied(),
                 previous: self.previous,
@@ -94,7 +96,53 @@ impl Collector {
             queues,
             failing_jobs,
             unresponsive,
+            uncounted_shards: survey.uncounted,
+            backlogs: Arc::new(messages),
             at: now,
+            started_at,
+            metadata_version: self.catalog.version,
+        })
+    }
+
+    /// Builds an overview from a recorder's conclusions and the local catalog.
+    pub(super) fn adopt<S: Store>(
+        &mut self,
+        gateway: &Gateway<S>,
+        started_at: Instant,
+        recorded: ReadOverviewResponse,
+        freshness: Freshness,
+    ) -> Result<QueuesOverview, ServiceError> {
+        self.update_catalog(gateway, freshness)?;
+        let (mut backlogs, mut problems) = (Backlogs::new(), HashMap::<_, Vec<_>>::new());
+        for backlog in &recorded.backlogs {
+            backlogs
+                .entry(QueueId(backlog.queue))
+                .or_default()
+                .add(backlog);
+        }
+        for problem in recorded.problems {
+            let of_queue = problems.entry(QueueId(problem.queue)).or_default();
+            of_queue.extend(wire::decode_problem(problem));
+        }
+        let mut traffic: HashMap<_, _> = recorded
+            .traffic
+            .into_iter()
+            .map(traffic::from_proto)
+            .collect();
+        let queues = self.catalog.entries.iter().map(|entry| QueueOverview {
+            queue: Arc::clone(&entry.queue),
+            messages: backlogs.get(&entry.queue.id).copied().unwrap_or_default(),
+            traffic: traffic.remove(&entry.queue.id).unwrap_or_default(),
+            is_dead_letter_queue: entry.is_dead_letter_queue,
+            problems: problems.remove(&entry.queue.id).unwrap_or_default(),
+        });
+        Ok(QueuesOverview {
+            queues: queues.collect(),
+            failing_jobs: recorded.failing_jobs,
+            unresponsive: recorded.unresponsive.into_iter().map(NodeId).collect(),
+            uncounted_shards: decode_shards(&recorded.uncounted_shards).unwrap_or_default(),
+            backlogs: Arc::new(backlogs),
+            at: Timestamp(recorded.at_ms),
             started_at,
             metadata_version: self.catalog.version,
         })
@@ -117,11 +165,7 @@ impl Collector {
 
     /// Returns the jobs that have a problem. A job keeps its failures until a call succeeds, so they
     /// count only while messages are waiting.
-    fn failing_jobs(
-        &mut self,
-        messages: &BTreeMap<QueueId, QueueMessages>,
-        now: Timestamp,
-    ) -> Vec<JobReport> {
+    fn failing_jobs(&mut self, messages: &Backlogs, now: Timestamp) -> Vec<JobReport> {
         let has_messages = |job: &JobReport| {
             messages
                 .get(&QueueId(job.queue))
@@ -156,16 +200,4 @@ fn carry_onsets(queue: QueueId, problems: &mut [Diagnosis], known: &Onsets, next
             next.insert((queue, number), diagnosis.since);
         }
     }
-}
-
-fn expiries<S: Store>(gateway: &Gateway<S>, now: Timestamp) -> BTreeMap<QueueId, Expiry> {
-    let mut all = BTreeMap::<QueueId, Expiry>::new();
-    for shard in gateway.groups.shards.replicas() {
-        for (queue, expiry) in shard.incidents.expiries(now) {
-            all.entry(queue)
-                .and_modify(|sum| sum.add(expiry))
-                .or_insert(expiry);
-        }
-    }
-    all
 }

@@ -1,16 +1,22 @@
-//! The message counts of queues, according to the local replicas.
+//! The message counts of queues.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::time::Duration;
 
+use squorum_proto::gateway::{Backlog, ReplicaTopic};
 use squorum_store::Store;
+use squorum_types::QueueId;
 use squorum_types::service::QueueInfo;
-use squorum_types::{QueueId, Timestamp};
 
+use super::replica_reports::all_backlogs;
+use super::survey::Survey;
 use crate::operations::Gateway;
-use crate::replicas::ReadinessTotals;
-use crate::routing;
+use crate::replica_reads::Queries;
 use crate::shards::Replica;
+
+/// The message counts of the non-empty queues, including internal ones.
+pub type Backlogs = BTreeMap<QueueId, QueueMessages>;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct QueueMessages {
@@ -26,51 +32,55 @@ impl QueueMessages {
         self.visible + self.in_flight + self.delayed
     }
 
-    fn add(&mut self, totals: &ReadinessTotals, now: Timestamp) {
-        self.visible += totals.visible;
-        self.in_flight += totals.in_flight;
-        self.delayed += totals.delayed;
-        let age = totals.oldest_sent_at.map(|at| now.ms_since(at));
-        self.oldest_age = self.oldest_age.max(age.map(Duration::from_millis));
+    pub(super) fn add(&mut self, backlog: &Backlog) {
+        self.visible += backlog.visible;
+        self.in_flight += backlog.in_flight;
+        self.delayed += backlog.delayed;
+        let age = backlog.oldest_age_ms.map(Duration::from_millis);
+        self.oldest_age = self.oldest_age.max(age);
     }
 }
 
 impl<S: Store> Gateway<S> {
-    /// Returns the current message counts of one queue.
-    pub fn messages_of(&self, queue: &QueueInfo) -> QueueMessages {
+    /// Returns the current message counts of one queue, and whether all of its shards responded.
+    pub async fn messages_of(&self, queue: &QueueInfo) -> (QueueMessages, bool) {
+        let partitions = queue.partitions(self.cluster.shard_count);
+        let queries = Queries::from_iter(partitions.map(|it| (it.shard, vec![queue.id])));
+        let shard_count = queries.len();
+        let reports = self.read_shards(ReplicaTopic::Backlogs, queries).await;
         let mut messages = QueueMessages::default();
-        for partition in routing::partitions(queue) {
-            if let Some(shard) = self
-                .shard_of(queue, partition)
-                .ok()
-                .and_then(|it| it.replica())
-            {
-                let mut totals = ReadinessTotals::default();
-                totals.add(&shard.readiness.status(partition));
-                messages.add(&totals, shard.log_clock.now());
-            }
+        for backlog in reports.values().flat_map(|report| &report.backlogs) {
+            messages.add(backlog);
         }
-        messages
+        (messages, reports.len() == shard_count)
     }
 
-    /// Returns the message counts of each queue, summed over the shards for which `include` returns
-    /// `true`.
-    pub(crate) fn queue_messages(
-        &self,
-        include: impl Fn(&Replica) -> bool,
-    ) -> BTreeMap<QueueId, QueueMessages> {
-        let mut queues: BTreeMap<QueueId, QueueMessages> = BTreeMap::new();
-        for shard in self
-            .groups
-            .shards
-            .replicas()
-            .into_iter()
-            .filter(|shard| include(shard))
-        {
-            let now = shard.log_clock.now();
-            for (queue, totals) in shard.readiness.queues() {
-                queues.entry(queue).or_default().add(&totals, now);
-            }
+    /// Returns the message counts of all queues.
+    pub async fn backlogs(&self) -> Backlogs {
+        let reports = self.read_all_shards(ReplicaTopic::Overview).await;
+        Survey::new(&reports, Vec::new()).messages
+    }
+
+    /// Returns the message counts of all queues without waiting. If this node lacks some shards,
+    /// they come from its latest overview.
+    pub(crate) fn known_backlogs(&self) -> Arc<Backlogs> {
+        let latest = self.monitor.latest.lock().clone();
+        match latest.filter(|_| !self.stores_everything()) {
+            Some(overview) => Arc::clone(&overview.backlogs),
+            None => Arc::new(self.local_backlogs(|_| true)),
+        }
+    }
+
+    /// Returns the message counts of each queue, summed over the local replicas for which `include`
+    /// returns `true`.
+    pub(crate) fn local_backlogs(&self, include: impl Fn(&Replica) -> bool) -> Backlogs {
+        let (mut queues, replicas) = (Backlogs::new(), self.groups.shards.replicas());
+        let included = replicas.iter().filter(|replica| include(replica));
+        for backlog in included.flat_map(|replica| all_backlogs(replica)) {
+            queues
+                .entry(QueueId(backlog.queue))
+                .or_default()
+                .add(&backlog);
         }
         queues
     }

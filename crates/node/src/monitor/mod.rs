@@ -3,7 +3,7 @@
 //!
 //! ```text
 //!  catalog      the queue definitions, from the local replica
-//!  messages     the message counts, from the local replicas
+//!  survey       the message counts, from one replica of each shard
 //!  reports      the traffic and the failing jobs of every member, accumulated in `members`
 //!  inspection   the messages that consumers do not finish
 //!      │
@@ -13,7 +13,8 @@
 //!  history      keeps a sample of the overview for every ten seconds
 //! ```
 //!
-//! Nothing here is replicated, and nothing needs a quorum. Every node reaches its own conclusions.
+//! Nothing here is replicated, and nothing needs a quorum. Without a placement, every node reaches
+//! its own conclusions. With one, a few nodes do so for all of them (see `remote`).
 
 mod catalog;
 mod collector;
@@ -25,14 +26,18 @@ mod messages;
 mod overview;
 mod problem;
 mod recorder;
+mod remote;
+pub(crate) mod replica_reports;
 mod reports;
+mod survey;
+mod wire;
 
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use parking_lot::Mutex;
+use squorum_proto::gateway::ReplicaTopic;
 use squorum_store::Store;
-use squorum_types::QueueId;
 use squorum_types::service::ServiceError;
 use tokio::sync::OwnedMutexGuard;
 use tokio::time::Instant;
@@ -41,9 +46,10 @@ use self::collector::Collector;
 pub use self::diagnosis::PROCESSING_TIME_TAG;
 use self::history::History;
 pub use self::history::{Sample, Series};
-pub use self::messages::QueueMessages;
+pub use self::messages::{Backlogs, QueueMessages};
 pub use self::overview::{QueueOverview, QueuesOverview};
 pub use self::problem::{Diagnosis, Problem, StuckMessage};
+use self::survey::Survey;
 use crate::error::internal;
 use crate::operations::Gateway;
 pub use crate::replicas::Expiry;
@@ -110,11 +116,6 @@ impl<S: Store> Gateway<S> {
         }
     }
 
-    /// Returns the recorded history of a queue, or of all queues together if `queue` is `None`.
-    pub fn history(&self, queue: Option<QueueId>) -> Series {
-        self.monitor.history.lock().series(queue)
-    }
-
     /// Returns the log index of the last change to the metadata that this node has applied.
     pub fn metadata_version(&self) -> u64 {
         self.groups.meta.group.applied_index().unwrap_or_default()
@@ -126,21 +127,53 @@ impl<S: Store> Gateway<S> {
         mut collector: OwnedMutexGuard<Collector>,
         freshness: Freshness,
     ) -> Result<(Arc<QueuesOverview>, OwnedMutexGuard<Collector>), ServiceError> {
-        let (gateway, started_at) = (Arc::clone(self), Instant::now());
-        let responses = self
-            .ask_members(|node| collector.members.request_for(node))
-            .await;
-        // Use a blocking thread, because this reads from the state store and can take several
-        // milliseconds.
-        let collected = tokio::task::spawn_blocking(move || {
-            let overview = Arc::new(collector.collect(&gateway, started_at, responses, freshness)?);
+        let started_at = Instant::now();
+        if !self.is_recorder()
+            && let Some(recorded) = self.fetch_overview(freshness).await
+        {
+            let adopt = move |collector: &mut Collector, gateway: &Gateway<S>| {
+                collector.adopt(gateway, started_at, recorded, freshness)
+            };
+            return self.publish_overview(collector, adopt).await;
+        }
+        let responses = self.ask_members(|node| collector.members.request_for(node));
+        let (responses, reports) =
+            tokio::join!(responses, self.read_all_shards(ReplicaTopic::Overview));
+        let open_shards = self
+            .all_shards()
+            .filter(|it| self.is_shard_open(*it))
+            .collect();
+        let survey = blocking(move || Ok(Survey::new(&reports, open_shards))).await?;
+        collector.inspections.update(self, &survey).await?;
+        let collect = move |collector: &mut Collector, gateway: &Gateway<S>| {
+            collector.collect(gateway, started_at, responses, survey, freshness)
+        };
+        self.publish_overview(collector, collect).await
+    }
+
+    async fn publish_overview(
+        self: &Arc<Self>,
+        mut collector: OwnedMutexGuard<Collector>,
+        build: impl FnOnce(&mut Collector, &Gateway<S>) -> Result<QueuesOverview, ServiceError>
+        + Send
+        + 'static,
+    ) -> Result<(Arc<QueuesOverview>, OwnedMutexGuard<Collector>), ServiceError> {
+        let gateway = Arc::clone(self);
+        blocking(move || {
+            let overview = Arc::new(build(&mut collector, &gateway)?);
             let _previous = gateway.monitor.latest.lock().replace(Arc::clone(&overview));
             Ok((overview, collector))
-        });
-        collected
-            .await
-            .map_err(|error| internal(&error.to_string()))?
+        })
+        .await
     }
+}
+
+/// Runs work that reads from the state store or can take several milliseconds.
+async fn blocking<T: Send + 'static>(
+    work: impl FnOnce() -> Result<T, ServiceError> + Send + 'static,
+) -> Result<T, ServiceError> {
+    let result = tokio::task::spawn_blocking(work).await;
+    result.map_err(|error| internal(&error.to_string()))?
 }
 
 /// Returns the time for which an overview of this many queues is shared.

@@ -4,10 +4,10 @@ use std::sync::Arc;
 
 use squorum_proto::push::JobReport;
 use squorum_types::service::QueueInfo;
-use squorum_types::{NodeId, Timestamp};
+use squorum_types::{NodeId, ShardId, Timestamp};
 use tokio::time::Instant;
 
-use super::{Diagnosis, QueueMessages};
+use super::{Backlogs, Diagnosis, QueueMessages};
 use crate::traffic::QueueTraffic;
 
 #[derive(Debug)]
@@ -20,6 +20,9 @@ pub struct QueuesOverview {
     /// The members that did not respond. Requests that these members handled are missing from the
     /// traffic statistics.
     pub unresponsive: Vec<NodeId>,
+    /// The shards of which no replica responded. Their messages are missing from the counts.
+    pub uncounted_shards: Vec<ShardId>,
+    pub(super) backlogs: Arc<Backlogs>,
     /// The wall-clock time of the overview.
     pub at: Timestamp,
     pub(super) started_at: Instant,

@@ -10,7 +10,7 @@ use squorum_types::service::ServiceError;
 use squorum_types::{NodeId, QueueId, Timestamp};
 use tokio::time::{Instant, sleep};
 
-use super::collector::Onsets;
+use super::collector::{Collector, Onsets};
 use super::history::{FINE_STEP_MS, History, PAGES_MAX};
 use super::{Freshness, Monitor};
 use crate::error::internal;
@@ -20,21 +20,34 @@ use crate::proposals::Client;
 /// The history is copied before one of the first few samples, as soon as a member provides it.
 const COPY_ATTEMPTS: usize = 3;
 const COPY_TIMEOUT: Duration = Duration::from_secs(5);
+/// A node that is no longer a recorder keeps its history for this many slots, so that its successor
+/// can copy it.
+const KEPT_SLOTS: usize = 6;
 
 impl<S: Store> Gateway<S> {
-    /// Records a sample of all queues every ten seconds. The future never completes.
+    /// Records a sample of all queues every ten seconds while this node is a recorder. The future
+    /// never completes.
     pub async fn record_history(self: &Arc<Self>) {
-        let mut attempts = COPY_ATTEMPTS;
+        let (mut attempts, mut idle_slots) = (COPY_ATTEMPTS, 0);
         loop {
-            if attempts > 0 {
-                attempts = if self.copy_history().await {
-                    0
-                } else {
-                    attempts - 1
-                };
-            }
-            if let Err(error) = self.record_sample().await {
-                tracing::warn!(%error, "could not record the history of the queues");
+            if self.is_recorder() {
+                idle_slots = 0;
+                if attempts > 0 {
+                    attempts = if self.copy_history().await {
+                        0
+                    } else {
+                        attempts - 1
+                    };
+                }
+                if let Err(error) = self.record_sample().await {
+                    tracing::warn!(%error, "could not record the history of the queues");
+                }
+            } else {
+                (attempts, idle_slots) = (COPY_ATTEMPTS, (idle_slots + 1) % KEPT_SLOTS);
+                if idle_slots == 0 {
+                    *self.monitor.collector.lock().await = Collector::default();
+                    *self.monitor.history.lock() = History::default();
+                }
             }
             // Sample shortly after the start of each slot, so that all members agree on the values.
             let into_slot_ms = self.groups.meta.wall().0 % FINE_STEP_MS;

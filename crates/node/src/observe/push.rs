@@ -45,12 +45,6 @@ pub struct DeliveryCounts {
 }
 
 impl<S: Store> Gateway<S> {
-    /// Returns the message counts of the non-empty queues, including internal ones, according to
-    /// the local replicas.
-    pub fn backlogs(&self) -> BTreeMap<QueueId, QueueMessages> {
-        self.queue_messages(|_| true)
-    }
-
     pub(super) fn observe_push(&self) -> PushObservation {
         let mut push = PushObservation::default();
         for (subject, metrics) in self.push_activity().metrics() {
@@ -65,7 +59,7 @@ impl<S: Store> Gateway<S> {
         if jobs.is_empty() {
             return push;
         }
-        let backlogs = self.backlogs();
+        let backlogs = self.known_backlogs();
         for job in &jobs {
             let messages = backlogs
                 .get(&QueueId(job.queue))

@@ -20,12 +20,12 @@ const TOP_QUEUES: usize = 200;
 impl<S: Store> Inner<S> {
     pub(super) fn queues_by_name(&self) -> QueuesByName {
         let counters = self.gateway.activity.traffic.counters();
-        let led = self.gateway.queue_messages(leads);
+        let led = self.gateway.local_backlogs(leads);
         let mut named = BTreeMap::new();
         // Rank the queues using all of their partitions, not just the ones that this node leads.
         // That way every member selects the same queues, and their metrics can be summed across
         // nodes.
-        for queue in top_queues(&self.gateway.queue_messages(|_| true)) {
+        for queue in top_queues(&self.gateway.known_backlogs()) {
             if let Ok(Some(info)) = self.gateway.groups.meta.live_queue(queue)
                 && !info.name.is_internal()
             {

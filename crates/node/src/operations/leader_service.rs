@@ -236,6 +236,30 @@ impl<S: Store> GatewayRpc for LeaderService<S> {
         Ok(Response::new(page))
     }
 
+    async fn read_replicas(
+        &self,
+        request: Request<proto::ReadReplicasRequest>,
+    ) -> Result<Response<proto::ReadReplicasResponse>, Status> {
+        let (request, gateway) = (request.into_inner(), self.gateway()?);
+        Ok(Response::new(gateway.read_local_replicas(request).await))
+    }
+
+    async fn read_overview(
+        &self,
+        request: Request<proto::ReadOverviewRequest>,
+    ) -> Result<Response<proto::ReadOverviewResponse>, Status> {
+        let (request, gateway) = (request.into_inner(), self.gateway()?);
+        gateway.serve_overview(request).await.map(Response::new)
+    }
+
+    async fn read_series(
+        &self,
+        request: Request<proto::ReadSeriesRequest>,
+    ) -> Result<Response<proto::ReadSeriesResponse>, Status> {
+        let (request, gateway) = (request.into_inner(), self.gateway()?);
+        gateway.serve_series(&request).map(Response::new)
+    }
+
     async fn read_jobs(
         &self,
         request: Request<ReadJobsRequest>,

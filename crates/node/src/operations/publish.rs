@@ -107,7 +107,11 @@ impl<S: Store> Gateway<S> {
         let mut by_key: Vec<(Option<Arc<MessageKey>>, Vec<_>)> = Vec::new();
         for recipient in &publication.recipients {
             let account = &recipient.queue.account;
-            reservations.extend(self.quotas.reserve(&self.groups.store, account, bytes)?);
+            reservations.extend(
+                self.quotas
+                    .reserve(&self.groups.store, account, bytes)
+                    .await?,
+            );
             let partition = self.partition_for_copy(&recipient.queue, publication, topic_shard)?;
             self.admit_to_disks(partition.shard, recipient.queue.id, bytes)?;
             let key = self.encryptor.message_key(&recipient.queue).await?;

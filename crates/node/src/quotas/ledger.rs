@@ -19,8 +19,23 @@ pub(super) struct Ledger {
     /// The non-empty partitions whose account is not known yet. Shards do not store account IDs,
     /// and the local replica of the metadata may not contain the queue yet.
     unassigned: BTreeSet<PartitionId>,
-    /// The total for each account. Accounts whose total is zero are omitted.
+    totals: Totals,
+    /// The number of the meter that is responsible for each shard.
+    pub(super) meters: BTreeMap<ShardId, u64>,
+}
+
+/// The total for each account. Accounts whose total is zero are omitted.
+#[derive(Debug, Default)]
+struct Totals {
     accounts: BTreeMap<AccountId, i64>,
+    by_shard: BTreeMap<ShardId, BTreeMap<AccountId, i64>>,
+}
+
+impl Totals {
+    fn add(&mut self, shard: ShardId, account: &AccountId, bytes: i64) {
+        add(&mut self.accounts, account, bytes);
+        add(self.by_shard.entry(shard).or_default(), account, bytes);
+    }
 }
 
 #[derive(Debug)]
@@ -65,7 +80,7 @@ impl Ledger {
                 };
                 entry.bytes += bytes;
                 match &entry.owner {
-                    Some(owner) => add(&mut self.accounts, owner, bytes),
+                    Some(owner) => self.totals.add(shard, owner, bytes),
                     None => drop(self.unassigned.insert(partition)),
                 }
             }
@@ -81,7 +96,7 @@ impl Ledger {
 
     /// Forgets which account each partition belongs to, so that it is looked up again.
     pub(super) fn forget_owners(&mut self) {
-        self.accounts.clear();
+        self.totals = Totals::default();
         for (partition, entry) in &mut self.partitions {
             entry.owner = None;
             self.unassigned.insert(*partition);
@@ -93,7 +108,7 @@ impl Ledger {
         if let Some(entry) = self.partitions.remove(&partition)
             && let Some(owner) = &entry.owner
         {
-            add(&mut self.accounts, owner, -entry.bytes);
+            self.totals.add(entry.shard, owner, -entry.bytes);
         }
     }
 
@@ -104,7 +119,7 @@ impl Ledger {
             if let Some(entry) = self.partitions.get_mut(&partition)
                 && let Some(owner) = owner_of(partition.queue)
             {
-                add(&mut self.accounts, &owner, entry.bytes);
+                self.totals.add(entry.shard, &owner, entry.bytes);
                 entry.owner = Some(owner);
                 self.unassigned.remove(&partition);
             }
@@ -112,14 +127,22 @@ impl Ledger {
     }
 
     pub(super) fn bytes_of(&self, account: &AccountId) -> u64 {
-        let sum = self.accounts.get(account).copied().unwrap_or(0);
+        let sum = self.totals.accounts.get(account).copied().unwrap_or(0);
         u64::try_from(sum).unwrap_or(0)
     }
 
     pub(super) fn accounts(&self) -> impl Iterator<Item = (AccountId, u64)> {
-        let accounts = self.accounts.iter();
-        accounts.filter_map(|(account, sum)| Some((account.clone(), u64::try_from(*sum).ok()?)))
+        self.totals.accounts.iter().filter_map(positive)
     }
+
+    pub(super) fn accounts_in(&self, shard: ShardId) -> impl Iterator<Item = (AccountId, u64)> {
+        let accounts = self.totals.by_shard.get(&shard).into_iter().flatten();
+        accounts.filter_map(positive)
+    }
+}
+
+fn positive((account, sum): (&AccountId, &i64)) -> Option<(AccountId, u64)> {
+    Some((account.clone(), u64::try_from(*sum).ok()?))
 }
 
 #[cfg(test)]
@@ -162,8 +185,10 @@ mod tests {
             "cleaning up purged messages must not change the total"
         );
         assert_eq!(after(ledger, &[Dropped(new.partition), Bytes(new, -3)]), 5);
+        let in_shard = |id| Vec::from_iter(ledger.accounts_in(ShardId(id)).map(|(_, it)| it));
+        assert_eq!((in_shard(0), in_shard(1)), (vec![5], vec![]));
         ledger.forget_shard(ShardId(0));
-        assert!(ledger.partitions.is_empty() && ledger.accounts.is_empty());
+        assert!(ledger.partitions.is_empty() && ledger.totals.accounts.is_empty());
     }
 
     #[test]

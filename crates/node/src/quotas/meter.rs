@@ -18,6 +18,8 @@ const SCAN_STEP_BYTES: i64 = 4 << 20;
 pub(crate) struct Meter {
     stored: Arc<StoredBytes>,
     shard: ShardId,
+    /// Distinguishes this meter from that of an earlier replica of the same shard.
+    number: u64,
     runtime: Handle,
     /// A cancellation token. Dropping it stops the initial scan.
     scan: Arc<()>,
@@ -29,9 +31,17 @@ impl Meter {
         store: &S,
         shard: ShardId,
     ) -> Result<Meter, StoreError> {
+        let mut ledger = stored.ledger.lock();
+        let number = *ledger
+            .meters
+            .entry(shard)
+            .and_modify(|it| *it += 1)
+            .or_default();
+        drop(ledger);
         let mut meter = Meter {
             stored: Arc::clone(stored),
             shard,
+            number,
             runtime: Handle::current(),
             scan: Arc::default(),
         };
@@ -87,6 +97,17 @@ impl Meter {
     }
 }
 
+/// Removes the bytes of a replica that has stopped, unless a new replica has already taken over.
+impl Drop for Meter {
+    fn drop(&mut self) {
+        let mut ledger = self.stored.ledger.lock();
+        self.scan = Arc::default();
+        if ledger.meters.get(&self.shard) == Some(&self.number) {
+            ledger.forget_shard(self.shard);
+        }
+    }
+}
+
 /// A background scan that measures the messages that were already in a shard when we started
 /// tracking its size.
 struct Scan {
@@ -126,5 +147,35 @@ impl Scan {
         }
         ledger.record(self.shard, SizeChange::Bytes(generation, bytes));
         ControlFlow::Continue(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use squorum_store::memory::MemoryStore;
+    use squorum_types::{AccountId, PartitionId, QueueId};
+
+    use super::*;
+
+    #[tokio::test]
+    async fn only_the_current_meter_of_a_shard_takes_its_bytes_away() {
+        let (stored, store, shard) = (StoredBytes::new(100), MemoryStore::new(), ShardId(3));
+        let [old, new] = [(); 2].map(|()| Meter::start(&stored, &store, shard).unwrap());
+        let generation = Generation {
+            partition: PartitionId {
+                queue: QueueId(1),
+                index: 0,
+            },
+            number: 0,
+        };
+        let mut ledger = stored.ledger.lock();
+        ledger.record(shard, SizeChange::Current(generation));
+        ledger.record(shard, SizeChange::Bytes(generation, 100));
+        ledger.assign(|_| Some(AccountId::default()));
+        drop(ledger);
+        drop(old);
+        assert!(stored.is_full(&AccountId::default()));
+        drop(new);
+        assert!(!stored.is_full(&AccountId::default()));
     }
 }

@@ -2,12 +2,14 @@
 //!
 //! Each node enforces its own quota settings against its local replicas before it proposes a
 //! command. A rejected request therefore has no effect, and quotas are not part of the replicated
-//! state.
+//! state. A node that lacks some shards reads their stored bytes from other nodes.
 
+mod cluster_usage;
 mod creation;
 mod inventory;
 mod ledger;
 mod meter;
+mod refresh;
 mod regions;
 mod stored_bytes;
 
@@ -20,6 +22,7 @@ use squorum_types::{AccountId, Region};
 use tokio::sync::Mutex;
 
 pub(crate) use self::meter::Meter;
+pub(crate) use self::refresh::UsageRefresher;
 pub(crate) use self::stored_bytes::{Reservation, StoredBytes};
 
 /// Number of locks that serialize the creation of queues and topics. Each account maps to one lock.
@@ -75,15 +78,17 @@ impl AccountQuotas {
     }
 
     /// Reserves space for messages that are about to be sent to an account's queues.
-    pub(crate) fn reserve(
+    pub(crate) async fn reserve(
         &self,
         meta: &impl View,
         account: &AccountId,
         bytes: usize,
     ) -> Result<Option<Reservation>, ServiceError> {
-        let stored = self.stored_bytes.as_ref();
-        let reserved = stored.map(|stored| stored.reserve(meta, account, bytes as u64));
-        reserved.transpose().map_err(|error| self.reject(error))
+        let Some(stored) = &self.stored_bytes else {
+            return Ok(None);
+        };
+        let reserved = stored.reserve(meta, account, bytes as u64).await;
+        reserved.map(Some).map_err(|error| self.reject(error))
     }
 
     /// Returns `true` if a move task has to pause. This happens when it moves messages to a

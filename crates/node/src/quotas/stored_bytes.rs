@@ -6,11 +6,15 @@ use std::sync::Arc;
 
 use parking_lot::{Mutex, MutexGuard};
 use squorum_meta::read;
+use squorum_proto::gateway::AccountBytes;
 use squorum_store::View;
-use squorum_types::AccountId;
 use squorum_types::service::QuotaError;
+use squorum_types::{AccountId, ShardId};
+use tokio::sync::Notify;
 
+use super::cluster_usage::ClusterUsage;
 use super::ledger::{Ledger, add};
+use super::refresh::{ADMIT_AGE_MAX, REJECT_AGE_MAX};
 
 /// Maximum number of accounts that are reported in metrics.
 const OBSERVED_MAX: usize = 1_000;
@@ -22,6 +26,11 @@ pub(crate) struct StoredBytes {
     /// For each account, the total size of the sends that this node has accepted but not yet
     /// completed. To avoid deadlock, always lock `ledger` before this field.
     reserved: Mutex<BTreeMap<AccountId, i64>>,
+    /// The usage of all shards, or `None` if the ledger covers them all. This lock is taken last.
+    pub(super) cluster: Mutex<Option<ClusterUsage>>,
+    /// Notified to request a refresh of `cluster`, and after each refresh.
+    pub(super) wanted: Notify,
+    pub(super) refreshed: Notify,
     /// Held during the initial scan of a shard, so that only one shard is scanned at a time.
     pub(super) scan_lock: Arc<tokio::sync::Mutex<()>>,
 }
@@ -40,6 +49,9 @@ impl StoredBytes {
             bytes_max,
             ledger: Mutex::default(),
             reserved: Mutex::default(),
+            cluster: Mutex::default(),
+            wanted: Notify::new(),
+            refreshed: Notify::new(),
             scan_lock: Arc::default(),
         })
     }
@@ -52,7 +64,30 @@ impl StoredBytes {
         ledger
     }
 
-    pub(super) fn reserve(
+    fn bytes_of(&self, ledger: &Ledger, account: &AccountId) -> u64 {
+        match &*self.cluster.lock() {
+            Some(cluster) => cluster.bytes_of(account),
+            None => ledger.bytes_of(account),
+        }
+    }
+
+    pub(super) async fn reserve(
+        self: &Arc<Self>,
+        meta: &impl View,
+        account: &AccountId,
+        bytes: u64,
+    ) -> Result<Reservation, QuotaError> {
+        if !self.is_older_than(ADMIT_AGE_MAX)
+            && let Ok(reservation) = self.try_reserve(meta, account, bytes)
+        {
+            return Ok(reservation);
+        }
+        // Box the future so that this rare path does not increase the size of every request future.
+        Box::pin(self.refresh(REJECT_AGE_MAX)).await;
+        self.try_reserve(meta, account, bytes)
+    }
+
+    fn try_reserve(
         self: &Arc<Self>,
         meta: &impl View,
         account: &AccountId,
@@ -61,7 +96,11 @@ impl StoredBytes {
         let (ledger, mut reserved) = (self.lock_ledger(meta), self.reserved.lock());
         let pending = reserved.get(account).map_or(0, |sum| sum.unsigned_abs());
         let account = account.clone();
-        if ledger.bytes_of(&account) + pending + bytes > self.bytes_max {
+        if self
+            .bytes_of(&ledger, &account)
+            .saturating_add(pending + bytes)
+            > self.bytes_max
+        {
             let limit_mib = self.bytes_max >> 20;
             return Err(QuotaError::StoredBytes { account, limit_mib });
         }
@@ -75,15 +114,36 @@ impl StoredBytes {
 
     pub(crate) fn forget_owners(&self) {
         self.ledger.lock().forget_owners();
+        if let Some(cluster) = &mut *self.cluster.lock() {
+            *cluster = ClusterUsage::default();
+        }
+    }
+
+    /// Returns the bytes that each account stores in the local replica of `shard`.
+    pub(crate) fn in_shard(&self, meta: &impl View, shard: ShardId) -> Vec<AccountBytes> {
+        let ledger = self.lock_ledger(meta);
+        let accounts = ledger
+            .accounts_in(shard)
+            .map(|(account, bytes)| AccountBytes {
+                account: account.as_str().to_owned(),
+                bytes,
+            });
+        accounts.collect()
     }
 
     /// Returns `true` if the account has reached its storage quota.
     pub(crate) fn is_full(&self, account: &AccountId) -> bool {
-        self.ledger.lock().bytes_of(account) >= self.bytes_max
+        // The caller cannot wait, so the refresh that this may request serves its next call.
+        self.is_older_than(ADMIT_AGE_MAX);
+        self.bytes_of(&self.ledger.lock(), account) >= self.bytes_max
     }
 
     pub(super) fn largest(&self, meta: &impl View) -> Vec<(AccountId, u64)> {
-        let mut accounts: Vec<_> = self.lock_ledger(meta).accounts().collect();
+        let cluster = self.cluster.lock().as_ref().map(|it| it.totals.clone());
+        let mut accounts: Vec<_> = match cluster {
+            Some(totals) => totals.into_iter().collect(),
+            None => self.lock_ledger(meta).accounts().collect(),
+        };
         accounts.sort_by_key(|(_, bytes)| Reverse(*bytes));
         accounts.truncate(OBSERVED_MAX);
         accounts
@@ -92,6 +152,10 @@ impl StoredBytes {
 
 impl Drop for Reservation {
     fn drop(&mut self) {
-        add(&mut self.stored.reserved.lock(), &self.account, -self.bytes);
+        let mut reserved = self.stored.reserved.lock();
+        add(&mut reserved, &self.account, -self.bytes);
+        if let Some(cluster) = &mut *self.stored.cluster.lock() {
+            cluster.record_send(&self.account, self.bytes);
+        }
     }
 }

@@ -57,6 +57,7 @@ pub(super) fn new_gateway<S: Store>(
             log.clone(),
             groups.shards.clone(),
             parts.view.clone(),
+            parts.membership.watch(),
         )),
         groups: LocalGroups {
             work: WorkDriver::new(groups.meta.clone(), groups.shards.clone()),

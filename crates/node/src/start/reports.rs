@@ -11,7 +11,7 @@ use squorum_encryption::MasterKeyRing;
 use squorum_functions::PushSettings;
 use squorum_log::LogId;
 use squorum_peer::PeerTls;
-use squorum_proto::cluster::{EncryptionReport, ShardLoad, SpaceReport};
+use squorum_proto::cluster::{EncryptionReport, ShardLoad, ShardSize, SpaceReport};
 use squorum_proto::push::PushReport;
 use squorum_store::Store;
 use squorum_types::{GroupId, NodeId};
@@ -119,6 +119,11 @@ impl<S: Store> ReportSource for Reports<S> {
 
     fn space(&self) -> Option<SpaceReport> {
         self.started.get()?.disks.standby.report()
+    }
+
+    fn shard_sizes(&self) -> Vec<ShardSize> {
+        let gateway = self.started.get();
+        gateway.map(|it| it.disks.shard_sizes()).unwrap_or_default()
     }
 
     fn push(&self) -> Option<PushReport> {

@@ -8,6 +8,7 @@ use tokio::task::JoinSet;
 
 use crate::operations::{Gateway, WeakGateway};
 use crate::options::NodeOptions;
+use crate::quotas::UsageRefresher;
 use crate::replicas::GroupParts;
 use crate::workers::{
     Checkpointer, Confirmer, Controller, KeyRewrapper, KeyUseRecorder, KmsKeyManager,
@@ -65,6 +66,8 @@ impl<S: Store> Workers<'_, S> {
         tasks.spawn(controller.run(shutdown.clone()));
         let gateway = self.started.clone();
         tasks.spawn(RestoreFollower { gateway }.run(shutdown.clone()));
+        let gateway = self.started.clone();
+        tasks.spawn(UsageRefresher { gateway }.run(shutdown.clone()));
         self.spawn_security_workers(shutdown, tasks);
         self.spawn_placement_workers(shutdown, tasks);
         self.spawn_shard_workers(shutdown, tasks);

@@ -7,6 +7,7 @@
 
 use std::time::Duration;
 
+use futures::future::join_all;
 use squorum_aws_client::kms::{GeneratedKey, KmsError};
 use squorum_cluster::stopped;
 use squorum_encryption::MasterKeyRing;
@@ -19,7 +20,6 @@ use tokio::time::{Instant, sleep};
 
 use crate::encryption::KmsOptions;
 use crate::operations::{Gateway, WeakGateway};
-use crate::routing;
 
 const INTERVAL: Duration = Duration::from_secs(1);
 const STARTUP_INTERVAL: Duration = Duration::from_millis(20);
@@ -105,9 +105,12 @@ async fn round<S: Store>(gateway: &Gateway<S>, schedule: &mut Schedule) {
 /// is receiving through this node.
 async fn retry_unreadable<S: Store>(gateway: &Gateway<S>, round_number: usize) {
     let data_keys = &gateway.encryptor.data_keys;
+    let queues = data_keys.unreadable.queues().into_iter();
+    let checks = queues.map(|queue| async move { (queue, is_empty(gateway, queue).await) });
+    let checked = join_all(checks).await;
     let names = data_keys
         .unreadable
-        .prune(|queue| has_messages(gateway, queue));
+        .prune(|queue| !checked.contains(&(queue, true)));
     if !names.is_empty() {
         let deadline = Instant::now() + RETRY_TIMEOUT;
         let name = &names[round_number % names.len()];
@@ -115,20 +118,13 @@ async fn retry_unreadable<S: Store>(gateway: &Gateway<S>, round_number: usize) {
     }
 }
 
-fn has_messages<S: Store>(gateway: &Gateway<S>, queue: QueueId) -> bool {
+/// Returns `true` if the queue is known to have no messages in any shard.
+async fn is_empty<S: Store>(gateway: &Gateway<S>, queue: QueueId) -> bool {
     let Ok(Some(queue)) = gateway.groups.meta.live_queue(queue) else {
-        return false;
+        return true;
     };
-    routing::partitions(&queue).any(|partition| {
-        gateway
-            .shard_of(&queue, partition)
-            .ok()
-            .and_then(|it| it.replica())
-            .is_some_and(|shard| {
-                let status = shard.readiness.status(partition);
-                status.visible + status.in_flight + status.delayed > 0
-            })
-    })
+    let (messages, is_complete) = gateway.messages_of(&queue).await;
+    is_complete && messages.total() == 0
 }
 
 /// Builds the record that stores a newly generated master key, wrapped by the KMS.

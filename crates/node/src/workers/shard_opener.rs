@@ -58,6 +58,7 @@ async fn open<S: Store>(gateway: &Gateway<S>, id: ShardId) -> Result<(), Service
         replica.group.can_serve_locally() && Feature::Placement.is_enabled_at(level)
     });
     if is_ready {
+        gateway.adopt_restore(id).await?;
         let open = Command::ChangePlacement(PlacementChange::OpenShard(id));
         meta.propose(&open).await?;
     }

@@ -57,6 +57,8 @@ pub struct NodeReport {
     /// The node's disk space state. `None` if the node cannot measure its data directory or runs an
     /// older version.
     pub space: Option<proto::SpaceReport>,
+    /// The sizes of the node's replicas. They are reported only while disk space is low.
+    pub shard_sizes: Vec<proto::ShardSize>,
     /// The state of the node's outgoing calls. `None` if the node runs an older version.
     pub push: Option<PushReport>,
 }
@@ -143,6 +145,11 @@ pub trait ReportSource: Send + Sync + 'static {
     /// Returns the node's disk space state, or `None` if the node does not measure its disk.
     fn space(&self) -> Option<proto::SpaceReport>;
 
+    /// Returns the sizes of the node's replicas if other nodes need them for disk admission control.
+    fn shard_sizes(&self) -> Vec<proto::ShardSize> {
+        Vec::new()
+    }
+
     /// Returns the state of the node's outgoing calls, if it is known.
     fn push(&self) -> Option<PushReport>;
 }
@@ -182,6 +189,7 @@ impl Reporter {
             encryption: self.source.encryption(),
             load: self.source.load(),
             space: self.source.space(),
+            shard_sizes: self.source.shard_sizes(),
             push: self.source.push(),
         }
     }
@@ -223,6 +231,7 @@ impl From<NodeReport> for proto::NodeReport {
             encryption: Some(report.encryption),
             load: report.load,
             space: report.space,
+            shard_sizes: report.shard_sizes,
             push: report.push,
         }
     }
@@ -257,6 +266,7 @@ impl From<proto::NodeReport> for NodeReport {
             encryption: report.encryption.unwrap_or_default(),
             load: report.load,
             space: report.space,
+            shard_sizes: report.shard_sizes,
             push: report.push,
         }
     }

@@ -1,6 +1,7 @@
 //! Reads the data directories of stopped nodes for `squorum backup salvage`.
 
 mod copy;
+mod coverage;
 
 use std::collections::BTreeMap;
 
@@ -14,6 +15,7 @@ use squorum_types::GroupId;
 use tempfile::TempDir;
 
 use self::copy::PrivateCopy;
+use self::coverage::{has_every_write, missing_shards};
 
 pub(crate) fn read_survivors(
     request: &SalvageRequest,
@@ -31,7 +33,7 @@ fn read(request: &SalvageRequest, progress: &dyn Progress) -> anyhow::Result<Sal
         )
     })?;
     let (mut nodes, mut survivors, mut locks) = (BTreeMap::new(), Vec::new(), Vec::new());
-    let mut skipped_logs = BTreeMap::new();
+    let (mut skipped_logs, mut ids) = (BTreeMap::new(), Vec::new());
     for (index, directory) in request.directories.iter().enumerate() {
         let path = scratch.path().join(index.to_string());
         let copy = PrivateCopy::open(directory, &path, request.skips_damaged_logs)?;
@@ -46,6 +48,7 @@ fn read(request: &SalvageRequest, progress: &dyn Progress) -> anyhow::Result<Sal
                 directory.display()
             );
         }
+        ids.push(copy.node);
         survivors.push(copy.survivor);
         locks.push(copy.lock);
     }
@@ -59,17 +62,16 @@ fn read(request: &SalvageRequest, progress: &dyn Progress) -> anyhow::Result<Sal
     let salvaged = salvaged?;
 
     let groups = (0..).map(GroupId).zip(&salvaged.groups);
-    let groups = groups.map(|(id, group)| SalvagedGroup {
-        name: id.to_string(),
-        directory: survivors[group.survivor].name.clone(),
-        term: group.position.term,
-        index: group.position.index,
+    let is_intact = |index: usize| Some(ids[index]).filter(|it| !skipped_logs.contains_key(it));
+    let has_every_write = has_every_write(&salvaged, is_intact);
+    let groups = groups.filter_map(|(id, group)| {
+        Some(SalvagedGroup {
+            name: id.to_string(),
+            directory: survivors[group.survivor?].name.clone(),
+            term: group.position.term,
+            index: group.position.index,
+        })
     });
-    let members = salvaged.membership.active().count();
-    let lost = salvaged
-        .membership
-        .active()
-        .filter(|node| !nodes.contains_key(node) || skipped_logs.contains_key(node));
     let capture = Capture {
         taken_at: salvaged.last_write_at,
         is_salvaged: true,
@@ -79,8 +81,9 @@ fn read(request: &SalvageRequest, progress: &dyn Progress) -> anyhow::Result<Sal
     let stores = salvaged.groups.iter().map(|group| group.store.clone());
     Ok(Salvaged {
         groups: groups.collect(),
-        members,
-        has_every_write: lost.count() * 2 <= members,
+        members: salvaged.membership.active().count(),
+        missing_shards: missing_shards(&salvaged),
+        has_every_write,
         skipped_logs: skipped_logs.into_values().collect(),
         source: Box::new(Survivors {
             source: LocalSource::new(capture, stores.collect()),

@@ -84,7 +84,8 @@ impl Outline {
             );
             queues.insert(id, record);
         }
-        let shards = (0..cluster.shard_count).map(ShardId).map(read_shard);
+        let shards = (0..cluster.total_shard_count()).map(ShardId);
+        let shards = shards.map(read_shard);
         Ok(Outline {
             keys: needed_keys(meta, restore.kms_cluster_id.unwrap_or(cluster.id))?,
             has_authentication: read::record(meta, RecordKey::access().as_bytes())?.is_some(),
@@ -100,6 +101,12 @@ impl Outline {
     /// Returns each shard together with its ID.
     pub fn shards(&self) -> impl Iterator<Item = (ShardId, &Summary)> + Clone {
         (0..).map(ShardId).zip(&self.shards)
+    }
+
+    /// Returns `true` if the backup can only be restored into a cluster with a replication factor.
+    pub fn needs_placement(&self) -> bool {
+        let mut queues = self.queues.values();
+        self.cluster.added_shard_count > 0 || queues.any(|queue| !queue.info.shards.is_empty())
     }
 
     pub fn queue_counts(&self) -> Vec<QueueCounts> {
@@ -130,6 +137,7 @@ impl Outline {
             groups,
             queues: self.queue_counts(),
             master_keys: self.keys.names.iter().cloned().collect(),
+            added_shard_count: self.cluster.added_shard_count.into(),
         }
     }
 }

@@ -4,15 +4,16 @@
 //! that another has missed. The plan never removes a message, unless a purge or a queue deletion that
 //! one group has recorded would have removed it too.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use squorum_meta::QueueKey;
 use squorum_meta::backup::Repair as MetaRepair;
 use squorum_proto::queue::{QueueRow, QueueSettings};
 use squorum_queue::backup::Repair as ShardRepair;
+use squorum_types::service::QueueInfo;
 use squorum_types::{
-    AccountId, DeduplicationScope, FifoAttributes, FifoThroughputLimit, QueueArn, QueueAttributes,
-    QueueId, QueueName, Region, ShardId,
+    AccountId, DeduplicationScope, FifoAttributes, FifoThroughputLimit, PartitionId, QueueArn,
+    QueueAttributes, QueueId, QueueName, Region, ShardId,
 };
 
 use crate::Outline;
@@ -38,11 +39,20 @@ pub struct Effects {
     pub duplicated_transfers: u64,
     /// The queues whose definition was lost, under the names that they were given.
     pub adopted_queues: Vec<QueueArn>,
+    /// The queues that have a partition in a missing shard.
+    pub incomplete_queues: Vec<QueueArn>,
 }
 
-pub fn plan(outline: &Outline) -> Plan {
+/// Plans the repairs. `missing` lists the shards that no survivor has. They are empty in `outline`.
+pub fn plan(outline: &Outline, missing: &BTreeSet<ShardId>) -> Plan {
     let mut plan = Plan::default();
-    plan_transfers(outline, &mut plan);
+    plan_transfers(outline, missing, &mut plan);
+    for record in outline.queues.values() {
+        let mut partitions = record.info.partitions(outline.cluster.shard_count);
+        if partitions.any(|partition| missing.contains(&partition.shard)) {
+            plan.effects.incomplete_queues.push(record.info.arn());
+        }
+    }
     let known = outline.shards.iter().flat_map(|shard| shard.queues.keys());
     let queues = BTreeSet::from_iter(known.copied());
     for queue in &queues {
@@ -54,19 +64,22 @@ pub fn plan(outline: &Outline) -> Plan {
     plan
 }
 
-fn plan_transfers(outline: &Outline, plan: &mut Plan) {
+fn plan_transfers(outline: &Outline, missing: &BTreeSet<ShardId>, plan: &mut Plan) {
     for (source, sender) in outline.shards() {
         for (target, receiver) in outline.shards() {
             let (pending, expected) = (sender.outbox(target), receiver.expected_from(source));
+            // A missing shard has forgotten every transfer, including those of long ago.
+            let is_counted = !missing.contains(&source) && !missing.contains(&target);
+            let count = |transfers| if is_counted { transfers } else { 0 };
             if expected < pending.start {
                 // The target would wait forever for transfers that the source no longer has.
-                plan.effects.lost_transfers += pending.start - expected;
+                plan.effects.lost_transfers += count(pending.start - expected);
                 let below = pending.start;
                 let repair = ShardRepair::SkipIncoming { source, below };
                 plan.shards.push((target, repair));
             } else if expected > pending.end {
                 // The source would reuse numbers, and the target would discard them as repeats.
-                plan.effects.duplicated_transfers += expected - pending.end;
+                plan.effects.duplicated_transfers += count(expected - pending.end);
                 let inbox = receiver.inboxes.get(&source);
                 let repair = ShardRepair::SkipOutgoing {
                     target,
@@ -99,7 +112,10 @@ fn plan_queue(outline: &Outline, queue: QueueId, plan: &mut Plan) {
         .max_by_key(|row| row.version);
     let Some(newest) = newest else { return };
     let (version, purge_id) = match (record, &newest.settings) {
-        (Some(record), _) => (record.info.version, record.purge_id),
+        (Some(record), _) => {
+            widen(outline, &record.info, plan);
+            (record.info.version, record.purge_id)
+        }
         (None, Some(settings)) => {
             adopt(outline, queue, settings, plan);
             (0, 0)
@@ -130,10 +146,45 @@ fn plan_queue(outline: &Outline, queue: QueueId, plan: &mut Plan) {
     }
 }
 
+/// Returns the shard of each partition of `queue` that the shards know.
+fn stored_partitions(outline: &Outline, queue: QueueId) -> BTreeMap<u16, ShardId> {
+    let partitions = outline.shards().flat_map(|(shard, summary)| {
+        let stored = summary.partitions_of(queue);
+        stored.map(move |(id, _)| (id.index, shard))
+    });
+    partitions.collect()
+}
+
+/// Returns a list of shards that contains the `known` partitions. A partition in between has never
+/// been used, so it gets any shard that the queue does not use yet.
+fn list_shards(outline: &Outline, known: &BTreeMap<u16, ShardId>) -> Vec<ShardId> {
+    let all = outline.shards().map(|(id, _)| id);
+    let mut unused = all.filter(|id| !known.values().any(|used| used == id));
+    let count = known.last_key_value().map_or(0, |(index, _)| index + 1);
+    let shards = (0..count).map(|index| known.get(&index).copied().or_else(|| unused.next()));
+    shards.map(|shard| shard.unwrap_or(ShardId(0))).collect()
+}
+
+/// Adds the partitions that a queue received after the metadata replica stopped.
+fn widen(outline: &Outline, queue: &QueueInfo, plan: &mut Plan) {
+    let mut known = stored_partitions(outline, queue.id);
+    if known.keys().any(|index| *index >= queue.partition_count) {
+        let listed = queue.partitions(outline.cluster.shard_count);
+        known.extend(listed.map(|partition| (partition.id.index, partition.shard)));
+        plan.meta.push(MetaRepair::SetShards {
+            queue: queue.id,
+            shards: list_shards(outline, &known),
+        });
+    }
+}
+
 /// Gives a name to a queue that was created after the metadata replica stopped.
 fn adopt(outline: &Outline, queue: QueueId, settings: &QueueSettings, plan: &mut Plan) {
-    let partitions = outline.shards.iter().flat_map(|it| it.partitions_of(queue));
-    let partition_count = partitions.map(|(id, _)| id.index + 1).max().unwrap_or(1);
+    let known = stored_partitions(outline, queue);
+    let partition_count = known.last_key_value().map_or(1, |(index, _)| index + 1);
+    let follows_formula = known.iter().all(|(&index, shard)| {
+        PartitionId { queue, index }.shard(outline.cluster.shard_count) == *shard
+    });
     let fifo = FifoAttributes {
         deduplication_scope: match partition_count {
             1 => DeduplicationScope::Queue,
@@ -161,5 +212,9 @@ fn adopt(outline: &Outline, queue: QueueId, settings: &QueueSettings, plan: &mut
         key,
         attributes: Box::new(attributes),
         partition_count,
+        shards: match follows_formula {
+            true => Vec::new(),
+            false => list_shards(outline, &known),
+        },
     });
 }

@@ -68,9 +68,32 @@ impl<'a> Verifier<'a> {
         if outline.queue_counts() != self.manifest.queues {
             return Err(invalid("the queues differ from the manifest".to_owned()));
         }
+        check_partitions(&outline)?;
         check_transfers(&outline)?;
         Ok(outline)
     }
+}
+
+/// Checks that every message is in a shard in which the restored cluster will look for it.
+fn check_partitions(outline: &Outline) -> Result<(), FormatError> {
+    for (shard, summary) in outline.shards() {
+        for (id, row) in &summary.partitions {
+            let Some(queue) = outline.queues.get(&id.queue) else {
+                continue;
+            };
+            let listed = queue.info.partition(id.index, outline.cluster.shard_count);
+            let has_messages = row.visible + row.in_flight + row.delayed > 0;
+            if has_messages && listed.map(|it| it.shard) != Some(shard) {
+                return Err(invalid(format!(
+                    "shard {} holds partition {} of {}, which the metadata does not place there",
+                    shard.0,
+                    id.index,
+                    queue.info.arn()
+                )));
+            }
+        }
+    }
+    Ok(())
 }
 
 /// Checks that the transfer that each shard expects next is one that its source can supply.

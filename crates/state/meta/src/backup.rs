@@ -5,7 +5,7 @@ use std::ops::Range;
 
 use bytes::Bytes;
 use squorum_store::{StoreError, View};
-use squorum_types::{QueueAttributes, QueueId};
+use squorum_types::{QueueAttributes, QueueId, ShardId};
 
 use crate::command::{self, Command, CreateQueue, DeleteQueue, RequestId};
 use crate::context::Context;
@@ -35,7 +35,16 @@ pub enum Repair {
         key: QueueKey,
         attributes: Box<QueueAttributes>,
         partition_count: u16,
+        /// The shard of each partition, or an empty list if the formula gives the right shards.
+        shards: Vec<ShardId>,
     },
+    /// Replaces a queue's list of shards, because only the shards know some of its partitions.
+    SetShards {
+        queue: QueueId,
+        shards: Vec<ShardId>,
+    },
+    /// Raises the total number of shards to at least this value.
+    CountShards(u16),
     /// Raises a queue's version and purge ID to at least the given values, and sends its settings
     /// to the shards again.
     Reconfigure {
@@ -58,6 +67,7 @@ impl Repair {
                 key,
                 attributes,
                 partition_count,
+                shards,
             } => {
                 context.state.next_queue_id = queue.0;
                 let create = CreateQueue {
@@ -72,6 +82,22 @@ impl Repair {
                     deduplication_key: 0,
                 };
                 command::run(context, &cluster, Command::CreateQueue(Box::new(create)))?;
+                // The command would reject shards that the salvaged placement does not list as open.
+                if !shards.is_empty() {
+                    Repair::SetShards { queue, shards }.apply(context)?;
+                }
+            }
+            Repair::SetShards { queue, shards } => {
+                let record = context.live_queue(queue)?;
+                let mut record = record.ok_or_else(|| missing(&format!("queue {queue}")))?;
+                (record.info.partition_count, record.info.shards) = (shards.len() as u16, shards);
+                context.put_queue(&record);
+                context.add_work(&cluster, &record, WorkKind::Configure, record.info.version);
+            }
+            Repair::CountShards(total) => {
+                let mut cluster = cluster;
+                cluster.added_shard_count += total.saturating_sub(cluster.total_shard_count());
+                command::bootstrap::put_cluster(context, cluster);
             }
             Repair::Reconfigure {
                 queue,

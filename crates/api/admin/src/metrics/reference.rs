@@ -37,7 +37,7 @@ const SECTIONS: &[(&str, &str, &str)] = &[
     ("squorum_limit_rejections_total", "Quotas and limits", ""),
     ("squorum_node_info", "Cluster and Raft groups",
         "The `group` label is `meta` for the metadata group and `shard-N` for a shard. The `replica` label is a \
-         node ID."),
+         node ID. A node reports only the groups that it stores."),
     ("squorum_replication_factor", "Placement",
         "These metrics are exported only if the cluster has a [replication factor](../deploy/scaling.md). \
          Except for the last two, they describe the whole cluster as one node sees it. A node that is cut \

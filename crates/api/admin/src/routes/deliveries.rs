@@ -1,4 +1,4 @@
-//! Combines the runners' reports with the local message counts, to describe the progress of mappings
+//! Combines the runners' reports with the message counts, to describe the progress of mappings
 //! and of subscriptions whose endpoint is a URL or a function.
 
 use std::collections::BTreeMap;
@@ -25,7 +25,7 @@ impl Deliveries {
         let jobs = gateway.jobs(prefix).await.into_iter();
         Deliveries {
             jobs: jobs.map(|job| (job.1.id.clone(), job)).collect(),
-            messages: gateway.backlogs(),
+            messages: gateway.backlogs().await,
         }
     }
 

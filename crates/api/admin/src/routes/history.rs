@@ -17,7 +17,9 @@ const TREND_POINTS_MAX: usize = 60;
 
 pub(crate) async fn of_cluster<S: Store>(State(state): State<AdminState<S>>) -> Response {
     match state.running() {
-        Some(running) => json(&to_history(&running.node.gateway().history(None))),
+        Some(running) => json(&to_history(
+            &running.node.gateway().history(&[None]).await[0],
+        )),
         None => starting(&state),
     }
 }
@@ -28,7 +30,10 @@ pub(crate) async fn of_queue<S: Store>(
     _: Query<QueueParameters>,
 ) -> Response {
     match existing(&state, &target) {
-        Ok((running, queue)) => json(&to_history(&running.node.gateway().history(Some(queue.id)))),
+        Ok((running, queue)) => {
+            let series = running.node.gateway().history(&[Some(queue.id)]).await;
+            json(&to_history(&series[0]))
+        }
         Err(response) => *response,
     }
 }

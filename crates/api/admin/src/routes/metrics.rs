@@ -32,8 +32,15 @@ pub(crate) async fn metrics<S: Store>(
     let text = match parameters.names.as_deref() {
         None => {
             // The other metrics are still useful if the node is starting or cannot read its queues.
-            let overview = overview(&state, Freshness::Recent).await.ok();
-            let list = overview.map(|it| diagnosis::all(&it, &state.subscriptions, PROBLEMS_MAX));
+            let quotas = async {
+                if let Some(running) = state.running() {
+                    running.node.gateway().refresh_quotas().await;
+                }
+            };
+            let (overview, ()) = tokio::join!(overview(&state, Freshness::Recent), quotas);
+            let list = overview
+                .ok()
+                .map(|it| diagnosis::all(&it, &state.subscriptions, PROBLEMS_MAX));
             metrics::text(state.scrape(list.unwrap_or_default().problems), format)
         }
         Some("cloudwatch") => match overview(&state, Freshness::Current).await {

@@ -12,15 +12,21 @@ pub(super) struct Choice {
     pub(super) index: usize,
     pub(super) applied: Option<LogId>,
     pub(super) last: LogId,
+    /// The positions of all survivors whose replica has not lost entries through a deletion.
+    pub(super) current: Vec<usize>,
 }
 
 /// Chooses the most recent log among those that have every entry that any survivor has committed.
+/// Returns `None` if no survivor has a replica of the group.
 pub(super) fn choose<S: Store, L: EntryLog>(
     survivors: &[Survivor<S, L>],
     group: GroupId,
-) -> Result<Choice, SalvageError> {
+) -> Result<Option<Choice>, SalvageError> {
     let mut candidates = Vec::new();
     for (index, survivor) in survivors.iter().enumerate() {
+        if is_deleted(survivor, group) {
+            continue;
+        }
         let is_complete = has_committed_entries(survivor, survivors, group)?;
         let applied = applied_in(&survivor.store, group);
         let applied = applied.map_err(|error| survivor.unreadable(group, &error))?;
@@ -29,12 +35,28 @@ pub(super) fn choose<S: Store, L: EntryLog>(
         candidates.extend(last.map(|last| (is_complete, last, index, applied)));
     }
     let best = candidates.into_iter().max();
-    let (_, last, index, applied) = best.ok_or(SalvageError::MissingGroup(group))?;
-    Ok(Choice {
+    let current = survivors
+        .iter()
+        .enumerate()
+        .filter(|(_, it)| is_current(it, group));
+    Ok(best.map(|(_, last, index, applied)| Choice {
         index,
         applied,
         last,
-    })
+        current: current.map(|(index, _)| index).collect(),
+    }))
+}
+
+/// Returns `true` if the node has deleted its replica. Any rows that remain are incomplete.
+fn is_deleted<S, L: EntryLog>(survivor: &Survivor<S, L>, group: GroupId) -> bool {
+    survivor.log.state(group).is_deleted()
+}
+
+/// Returns `true` if the node still has every entry of the group that it has ever acknowledged.
+fn is_current<S, L: EntryLog>(survivor: &Survivor<S, L>, group: GroupId) -> bool {
+    let state = survivor.log.state(group);
+    let forgotten = state.tombstone.and_then(|tombstone| tombstone.last);
+    state.last.is_some() && state.last.map(|it| it.index) >= forgotten.map(|it| it.index)
 }
 
 /// Returns `true` if `survivor` has the last committed entry of each of the `others`.
@@ -47,7 +69,7 @@ fn has_committed_entries<S: Store, L: EntryLog>(
     group: GroupId,
 ) -> Result<bool, SalvageError> {
     let mut has_all = true;
-    for other in others {
+    for other in others.iter().filter(|other| !is_deleted(other, group)) {
         let committed = history(other, group).last_committed();
         let Some(entry) = committed.map_err(|error| other.unreadable(group, &error))? else {
             continue;

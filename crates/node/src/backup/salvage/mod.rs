@@ -2,12 +2,14 @@
 //! written. This is the way back after a cluster has lost its majority.
 
 mod choice;
+mod groups;
 mod replay;
 
 use squorum_backup::repair::{self, Effects};
 use squorum_backup::{FormatError, Outline, Position};
 use squorum_cluster::{ClusterRecord, read_record};
 use squorum_consensus::EntryLog;
+use squorum_meta::backup::Repair as MetaRepair;
 use squorum_meta::{ClusterMembership, Meta, read};
 use squorum_queue::backup::Summary;
 use squorum_queue::{Limits, Shard};
@@ -15,8 +17,7 @@ use squorum_store::{Overlay, Store, StoreError};
 use squorum_types::{GroupId, ShardId, Timestamp};
 use thiserror::Error;
 
-use self::choice::{Choice, choose};
-use self::replay::replay;
+use self::groups::salvage_groups;
 
 /// The storage of a stopped node. Salvaging writes to `store`, so it must be a private copy.
 #[derive(Debug)]
@@ -41,8 +42,11 @@ pub struct Salvaged<S> {
 
 #[derive(Debug)]
 pub struct SalvagedGroup<S> {
-    /// The index of the survivor that had the most recent log.
-    pub survivor: usize,
+    /// The index of the survivor that had the most recent log. If it is `None`, no survivor has a
+    /// replica of the shard, and the shard is empty.
+    pub survivor: Option<usize>,
+    /// The indexes of the survivors that have every entry of the group that they acknowledged.
+    pub current_survivors: Vec<usize>,
     /// The store that holds the group's rows.
     pub store: S,
     pub position: Position,
@@ -86,20 +90,25 @@ pub fn salvage<S: Store, L: EntryLog>(
     survivors: &[Survivor<S, L>],
     on_group: impl Fn(u32, u32),
 ) -> Result<Salvaged<S>, SalvageError> {
-    let (record, mut groups) = (common_record(survivors)?, Vec::new());
-    for group in record.groups() {
-        on_group(group.0, u32::from(record.shard_count) + 1);
-        groups.push(salvage_group(survivors, group)?);
-    }
+    let record = common_record(survivors)?;
+    let mut groups = salvage_groups(survivors, &record, on_group)?;
     let store_of = |shard: ShardId| &groups[usize::from(shard.0) + 1].store;
     let meta_store = &groups[0].store;
+    let mut meta = Meta::open(meta_store).map_err(StoreError::from)?;
+    let mut txn = Overlay::new(meta_store);
+    let count = MetaRepair::CountShards(groups.len() as u16 - 1);
+    meta.repair(&mut txn, &count).map_err(StoreError::from)?;
+    txn.commit()?;
     let outline = Outline::read(meta_store, |shard| Summary::read(store_of(shard), shard))?;
     if outline.restore.is_in_progress() {
         return Err(SalvageError::Restoring);
     }
 
-    let plan = repair::plan(&outline);
-    let mut meta = Meta::open(meta_store).map_err(StoreError::from)?;
+    let missing = (0..)
+        .map(ShardId)
+        .zip(&groups[1..])
+        .filter(|(_, it)| it.survivor.is_none());
+    let plan = repair::plan(&outline, &missing.map(|(shard, _)| shard).collect());
     let mut txn = Overlay::new(meta_store);
     for repair in &plan.meta {
         meta.repair(&mut txn, repair).map_err(StoreError::from)?;
@@ -152,28 +161,6 @@ fn common_record<S: Store, L>(survivors: &[Survivor<S, L>]) -> Result<ClusterRec
     first
         .map(|(_, record)| record)
         .ok_or(SalvageError::MissingGroup(GroupId::META))
-}
-
-fn salvage_group<S: Store, L: EntryLog>(
-    survivors: &[Survivor<S, L>],
-    group: GroupId,
-) -> Result<SalvagedGroup<S>, SalvageError> {
-    let Choice {
-        index,
-        applied,
-        last,
-    } = choose(survivors, group)?;
-    let survivor = &survivors[index];
-    replay(survivor, group, applied, last).map_err(|error| survivor.unreadable(group, &error))?;
-    Ok(SalvagedGroup {
-        survivor: index,
-        store: survivor.store.clone(),
-        position: Position {
-            term: last.term,
-            index: last.index,
-            clock_ms: 0,
-        },
-    })
 }
 
 impl<S, L> Survivor<S, L> {

@@ -2,7 +2,7 @@
 
 use squorum_proto::gateway::Samples;
 
-const VALUES: usize = 7;
+pub(super) const VALUES: usize = 7;
 
 /// The state of a queue at one time, and its traffic since the previous sample. The values
 /// saturate at `u32::MAX`.
@@ -48,7 +48,7 @@ impl Sample {
         self.oldest_age_seconds = self.oldest_age_seconds.max(other.oldest_age_seconds);
     }
 
-    fn values(self) -> [u32; VALUES] {
+    pub(super) fn values(self) -> [u32; VALUES] {
         let Sample {
             visible,
             in_flight,
@@ -69,7 +69,7 @@ impl Sample {
         ]
     }
 
-    fn from_values(values: [u32; VALUES]) -> Sample {
+    pub(super) fn from_values(values: [u32; VALUES]) -> Sample {
         let [
             visible,
             in_flight,

@@ -130,3 +130,20 @@ fn traffic_that_a_copied_history_includes_is_not_counted_again() {
     assert_eq!(values(&copy, Some(1)), expected);
     assert_eq!(values(&copy, None), expected);
 }
+
+#[test]
+fn a_series_with_a_gap_reaches_another_node_unchanged() {
+    let sample = |visible| {
+        Some(Sample {
+            visible,
+            deleted: 3,
+            ..Sample::default()
+        })
+    };
+    let series = Series {
+        start: Timestamp(50_000),
+        step_seconds: 10,
+        samples: vec![sample(1), None, sample(2)],
+    };
+    assert_eq!(Series::from_proto(&series.to_proto()), series);
+}

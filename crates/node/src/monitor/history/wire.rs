@@ -2,11 +2,11 @@
 
 use std::ops::Bound;
 
-use squorum_proto::gateway::{QueueHistory, ReadHistoryResponse};
-use squorum_types::QueueId;
+use squorum_proto::gateway::{QueueHistory, ReadHistoryResponse, RecordedSeries};
+use squorum_types::{QueueId, Timestamp};
 
-use super::ring::Ring;
-use super::{FINE_QUEUES_MAX, History, QUEUES_MAX, SLOTS};
+use super::ring::{Ring, VALUES};
+use super::{FINE_QUEUES_MAX, History, QUEUES_MAX, SLOTS, Sample, Series};
 
 /// Number of queues in a page, which keeps the page below 4 MiB.
 const PAGE_LENGTH: usize = 250;
@@ -70,6 +70,31 @@ impl History {
             if let Some(fine) = fine.as_ref().filter(|_| self.fine.len() < FINE_QUEUES_MAX) {
                 self.fine.insert(QueueId(*queue), Ring::from_proto(fine));
             }
+        }
+    }
+}
+
+impl Series {
+    pub(in crate::monitor) fn to_proto(&self) -> RecordedSeries {
+        let recorded = self.samples.iter().flatten();
+        RecordedSeries {
+            start_ms: self.start.0,
+            step_seconds: self.step_seconds,
+            is_recorded: self.samples.iter().map(Option::is_some).collect(),
+            values: recorded.flat_map(|sample| sample.values()).collect(),
+        }
+    }
+
+    pub(in crate::monitor) fn from_proto(series: &RecordedSeries) -> Series {
+        let mut values = series.values.chunks_exact(VALUES);
+        let mut next = || Some(Sample::from_values(values.next()?.try_into().ok()?));
+        let samples = series.is_recorded.iter().take(SLOTS);
+        Series {
+            start: Timestamp(series.start_ms),
+            step_seconds: series.step_seconds,
+            samples: samples
+                .map(|is_recorded| is_recorded.then(&mut next).flatten())
+                .collect(),
         }
     }
 }

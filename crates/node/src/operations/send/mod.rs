@@ -46,7 +46,8 @@ impl<S: Store> Gateway<S> {
         let bytes = bytes.sum();
         let _reservation = self
             .quotas
-            .reserve(&self.groups.store, &queue.account, bytes)?;
+            .reserve(&self.groups.store, &queue.account, bytes)
+            .await?;
         let admission = self.admit_to_memory(entries.len(), bytes)?;
         let mut results: Results = vec![Err(MessageError::Unavailable); entries.len()];
         let key = self.encryptor.message_key(&queue).await?;

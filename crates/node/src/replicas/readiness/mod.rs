@@ -284,6 +284,16 @@ impl ReadinessIndex {
         queues
     }
 
+    /// Returns the status of the partitions of `queue` that are in the index.
+    pub(crate) fn partitions_of(&self, queue: QueueId) -> Vec<(PartitionId, PartitionStatus)> {
+        let (inner, id) = (self.shared.inner.lock(), |index| PartitionId {
+            queue,
+            index,
+        });
+        let slots = inner.partitions.range(id(0)..=id(u16::MAX));
+        slots.map(|(id, slot)| (*id, slot.status)).collect()
+    }
+
     /// Returns the partitions that contain the most messages, up to a maximum of `count`.
     pub(crate) fn largest(&self, count: usize) -> Vec<PartitionId> {
         let mut largest = BTreeSet::new();

@@ -4,6 +4,7 @@
 mod ballast_plan;
 mod standby_plan;
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
@@ -11,15 +12,16 @@ use std::time::Duration;
 use squorum_cluster::{Introducer, stopped};
 use squorum_consensus::RaftTransport;
 use squorum_log::{Log, Space};
+use squorum_meta::ClusterMembership;
 use squorum_proto::cluster::SpaceReport;
 use squorum_store::{DiskNeeds, Store};
-use squorum_types::Feature;
+use squorum_types::{Feature, NodeId};
 use tokio::sync::watch;
 use tokio::task::spawn_blocking;
 use tokio::time::{Instant, sleep};
 
 use self::ballast_plan::{Disk, Step};
-use self::standby_plan::{OwnDisk, Peer, Situation, should_stand_by};
+use self::standby_plan::{OwnDisk, Peer, Quorum, Situation, should_stand_by};
 use crate::ballast::{Ballast, allocated_bytes};
 use crate::disk_budget::{Budget, state_bytes_max};
 use crate::operations::{Gateway, WeakGateway};
@@ -123,6 +125,7 @@ impl<S: Store> DiskManager<S> {
             reserve_bytes: budget.reserve_bytes,
             state_bytes: self.store.stored_bytes(),
         };
+        gateway.disks.measure_shards();
         let was_standby = gateway.disks.standby.is_on();
         let situation = match was_standby || own.is_low_on_space() {
             true => Some(self.situation(&gateway, own).await),
@@ -161,23 +164,51 @@ impl<S: Store> DiskManager<S> {
         let all_support_standby = reports
             .iter()
             .all(|it| Feature::Standby.is_enabled_at(it.feature_level));
-        let peers = reports.iter().filter_map(|report| {
+        let peers = BTreeMap::from_iter(reports.iter().filter_map(|report| {
             // A node that cannot measure its disk space never rejects sends, so we treat its usable
             // space as unlimited.
             let space = report.space.unwrap_or_default();
             let has_groups = !report.groups.is_empty();
             let replicates = has_groups && !space.is_standby && !space.is_at_risk;
-            (all_support_standby && replicates).then_some(Peer {
+            let peer = Peer {
                 usable_bytes: report.usable_bytes.unwrap_or(u64::MAX),
                 state_bytes: space.state_bytes,
-            })
-        });
+            };
+            (all_support_standby && replicates).then_some((report.node, peer))
+        }));
+        let quorums = voter_sets(&members, view.node())
+            .into_iter()
+            .map(|voters| Quorum {
+                peers: voters
+                    .iter()
+                    .filter_map(|it| peers.get(it))
+                    .copied()
+                    .collect(),
+                majority: voters.len() / 2 + 1,
+            });
+        let current_state_bytes = match members.placement {
+            Some(_) => (gateway.disks.state_after_catch_up()).unwrap_or(own.state_bytes),
+            None => peers.values().map(|it| it.state_bytes).max().unwrap_or(0),
+        };
         Situation {
             is_standby: gateway.disks.standby.is_on(),
             own,
             other_files_bytes: used_bytes.saturating_sub(own_bytes.unwrap_or(u64::MAX)),
-            peers: peers.collect(),
-            majority: members.active().count() / 2 + 1,
+            current_state_bytes,
+            quorums: quorums.collect(),
         }
     }
+}
+
+/// Returns the voters of the shards that `node` stores. A shard that is moving has two sets.
+fn voter_sets(members: &ClusterMembership, node: NodeId) -> BTreeSet<BTreeSet<NodeId>> {
+    let Some(placement) = &members.placement else {
+        return [members.active_set()].into();
+    };
+    let sets = placement
+        .shards()
+        .flat_map(|(_, it)| [&it.replicas, &it.target]);
+    sets.filter(|voters| voters.contains(&node))
+        .cloned()
+        .collect()
 }

@@ -36,6 +36,15 @@ pub(super) struct Situation {
     pub(super) own: OwnDisk,
     /// The disk space used outside the data directory.
     pub(super) other_files_bytes: u64,
+    /// The size that the node's state would have if it were up to date.
+    pub(super) current_state_bytes: u64,
+    /// The sets of voters that this node belongs to. Standby stops all of the node's shards, so each
+    /// set must be able to do without it.
+    pub(super) quorums: Vec<Quorum>,
+}
+
+#[derive(Clone, Debug)]
+pub(super) struct Quorum {
     pub(super) peers: Vec<Peer>,
     pub(super) majority: usize,
 }
@@ -65,14 +74,21 @@ impl Situation {
 }
 
 pub(super) fn should_stand_by(situation: &Situation) -> bool {
-    let Situation { own, peers, .. } = situation;
-    if !situation.is_filled_by_other_files() || peers.len() < situation.majority {
+    let Situation { own, quorums, .. } = situation;
+    let have_majorities = |usable_bytes_min| {
+        quorums.iter().all(|Quorum { peers, majority }| {
+            let with_space = peers
+                .iter()
+                .filter(|it| it.usable_bytes >= usable_bytes_min);
+            with_space.count() >= *majority
+        })
+    };
+    if !situation.is_filled_by_other_files() || !have_majorities(0) {
         return false;
     }
     // A node in standby does not apply deletes, so its own state may be much larger than the
-    // cluster's current state. Use the size of the peers' state instead, since that is what this
-    // node would store after catching up.
-    let state_bytes = peers.iter().map(|peer| peer.state_bytes).max().unwrap_or(0);
+    // cluster's current state. Use the size that it would have after catching up instead.
+    let state_bytes = situation.current_state_bytes;
     let (usable_bytes, needed_bytes) = (
         own.usable_bytes_with(state_bytes),
         own.usable_bytes_needed(state_bytes),
@@ -82,10 +98,7 @@ pub(super) fn should_stand_by(situation: &Situation) -> bool {
     }
     // Entering standby reduces redundancy, so only do it if a majority has enough space to keep
     // accepting sends.
-    let with_space = peers
-        .iter()
-        .filter(|it| it.usable_bytes >= 2 * needed_bytes);
-    own.is_low_on_space() && usable_bytes < needed_bytes && with_space.count() >= situation.majority
+    own.is_low_on_space() && usable_bytes < needed_bytes && have_majorities(2 * needed_bytes)
 }
 
 #[cfg(test)]
@@ -111,8 +124,14 @@ mod tests {
                 state_bytes: 80 * MIB,
             },
             other_files_bytes: 200 * MIB,
-            peers: vec![peer; 2],
-            majority: 2,
+            current_state_bytes: 80 * MIB,
+            quorums: vec![
+                Quorum {
+                    peers: vec![peer; 2],
+                    majority: 2
+                };
+                2
+            ],
         }
     }
 
@@ -123,7 +142,7 @@ mod tests {
         own_data.other_files_bytes = 20 * MIB;
         assert!(!should_stand_by(&own_data));
         let mut two_full = crowded();
-        two_full.peers[0].usable_bytes = 0;
+        two_full.quorums[1].peers[0].usable_bytes = 0;
         assert!(!should_stand_by(&two_full));
     }
 
@@ -135,13 +154,13 @@ mod tests {
         };
         assert!(should_stand_by(&standby));
         let mut needed = standby.clone();
-        needed.peers.pop();
+        needed.quorums[1].peers.pop();
         assert!(!should_stand_by(&needed));
         let mut freed = standby.clone();
         freed.own.space.free_bytes = 120 * MIB;
         assert!(!should_stand_by(&freed));
         let mut drained = standby;
-        drained.peers.iter_mut().for_each(|it| it.state_bytes = MIB);
+        drained.current_state_bytes = MIB;
         assert!(!should_stand_by(&drained));
         drained.is_standby = false;
         assert!(!should_stand_by(&drained));

@@ -143,6 +143,7 @@ async fn advance_with_reports(view: &ClusterView, nodes: &[(u64, u64)], millisec
                 encryption: Default::default(),
                 load: Vec::new(),
                 space: None,
+                shard_sizes: Vec::new(),
                 push: None,
             };
             let offset = ClockOffset {

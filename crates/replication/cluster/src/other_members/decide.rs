@@ -218,6 +218,7 @@ mod tests {
             encryption: Default::default(),
             load: Vec::new(),
             space: None,
+            shard_sizes: Vec::new(),
             push: None,
         }))
     }

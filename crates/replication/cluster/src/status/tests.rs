@@ -163,6 +163,7 @@ pub(super) fn report(node: u64) -> NodeReport {
         encryption: Default::default(),
         load: Vec::new(),
         space: None,
+        shard_sizes: Vec::new(),
         push: None,
     }
 }

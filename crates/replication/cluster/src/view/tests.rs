@@ -31,6 +31,7 @@ fn report(node: u64) -> NodeReport {
         encryption: Default::default(),
         load: Vec::new(),
         space: None,
+        shard_sizes: Vec::new(),
         push: None,
     }
 }

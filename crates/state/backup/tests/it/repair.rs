@@ -1,7 +1,10 @@
 //! Combines groups from different moments of one cluster, as salvaging may have to.
 
+use std::collections::BTreeSet;
+
 use squorum_backup::chunk;
 use squorum_backup::repair::{Effects, plan};
+use squorum_meta::backup::Repair;
 use squorum_meta::command::{DeleteQueue, Purge, RequestId};
 use squorum_meta::{Command, Meta};
 use squorum_proto::queue::command::Operation;
@@ -62,7 +65,11 @@ fn rewind(cluster: &Cluster, group: u32, earlier: &Cluster) {
 }
 
 fn repair(cluster: &Cluster) -> Effects {
-    let plan = plan(&cluster.outline());
+    repair_without(cluster, &BTreeSet::new())
+}
+
+fn repair_without(cluster: &Cluster, missing: &BTreeSet<ShardId>) -> Effects {
+    let plan = plan(&cluster.outline(), missing);
     let mut txn = Overlay::new(&cluster.store);
     let mut meta = Meta::open(&txn).unwrap();
     for repair in &plan.meta {
@@ -186,4 +193,63 @@ fn purges_and_deletions_that_one_group_missed_are_completed() {
         [QueueId(1)]
     );
     assert_eq!(dropped.stored(1), 1);
+}
+
+fn send_to_partition(cluster: &mut Cluster, shard: u16, queue: u64, index: u32) {
+    cluster.configure(shard, queue, Default::default());
+    let send = proto::Send {
+        partition: Some(proto::Partition { queue, index }),
+        version: 1,
+        messages: vec![proto::NewMessage {
+            id: vec![7; 16].into(),
+            ..Default::default()
+        }],
+    };
+    cluster.run(shard, Operation::Send(send));
+}
+
+fn shards_of(cluster: &Cluster, queue: u64) -> Vec<u16> {
+    let outline = cluster.outline();
+    let partitions = outline.queues[&QueueId(queue)].info.partitions(2);
+    partitions.map(|partition| partition.shard.0).collect()
+}
+
+#[test]
+fn an_adopted_queue_stays_on_its_shards() {
+    let mut cluster = cluster();
+    // The formula would put the first partition of queue 3 on shard 1.
+    send_to_partition(&mut cluster, 0, 3, 0);
+    repair(&cluster);
+    assert_eq!(shards_of(&cluster, 3), [0]);
+}
+
+#[test]
+fn the_metadata_learns_of_partitions_and_shards_that_were_added_later() {
+    let mut cluster = cluster();
+    send_to_partition(&mut cluster, 3, 1, 2);
+    let mut txn = Overlay::new(&cluster.store);
+    let mut meta = Meta::open(&txn).unwrap();
+    meta.repair(&mut txn, &Repair::CountShards(4)).unwrap();
+    txn.commit().unwrap();
+    let error = cluster.verify(|_| true).unwrap_err().to_string();
+    assert!(error.contains("shard 3 holds partition 2"), "{error}");
+    repair(&cluster);
+    assert_eq!(shards_of(&cluster, 1), [1, 0, 3]);
+    assert!(cluster.outline().needs_placement());
+}
+
+#[test]
+fn a_missing_shard_starts_empty_and_its_queues_are_reported() {
+    let mut cluster = cluster();
+    dead_letter(&mut cluster, "lost with the shard");
+    relay(&mut cluster);
+    dead_letter(&mut cluster, "pending");
+    rewind(&cluster, 1, &Cluster::new(1, START_MS));
+    let effects = repair_without(&cluster, &[ShardId(0)].into());
+    let names = effects.incomplete_queues.iter().map(|it| it.name.as_str());
+    assert_eq!(Vec::from_iter(names), ["dead"]);
+    assert_eq!(effects.lost_transfers, 0);
+    cluster.configure(0, 2, Default::default());
+    relay(&mut cluster);
+    assert_eq!(cluster.stored(0), 1);
 }

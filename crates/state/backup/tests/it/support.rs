@@ -264,11 +264,11 @@ impl Cluster {
 
     /// Verifies a backup of the cluster, from which `is_kept` may remove chunks.
     pub(crate) fn verify(&self, is_kept: impl Fn(&Piece) -> bool) -> Result<Outline, FormatError> {
-        let manifest =
-            self.outline()
-                .manifest(Timestamp(self.wall_ms), false, vec![Group::default(); 3]);
+        let outline = self.outline();
+        let groups = vec![Group::default(); outline.shards.len() + 1];
+        let manifest = outline.manifest(Timestamp(self.wall_ms), false, groups);
         let mut verifier = Verifier::new(&manifest)?;
-        for group in 0..3 {
+        for group in 0..manifest.groups.len() as u32 {
             for piece in self.pieces(group).into_iter().filter(&is_kept) {
                 verifier.add(GroupId(group), &piece.reference(), piece.contents)?;
             }

@@ -130,7 +130,7 @@ fn put_initial_members<V: View>(
     }
 }
 
-pub(super) fn put_cluster<V: View>(context: &mut Context<'_, V>, cluster: Cluster) {
+pub(crate) fn put_cluster<V: View>(context: &mut Context<'_, V>, cluster: Cluster) {
     let row = proto::ClusterRow::from(&cluster);
     rows::put(&mut context.txn, keys::cluster(), &row);
     context.cluster = Some(cluster);

@@ -5,7 +5,7 @@ mod admit_node;
 mod advance_member;
 pub(crate) mod attempt;
 mod attributes;
-mod bootstrap;
+pub(crate) mod bootstrap;
 mod change_cluster_settings;
 mod change_records;
 mod create_queue;

@@ -163,6 +163,7 @@ fn describe(id: &BackupId, manifest: &Manifest, outline: &Outline) -> BackupDesc
         id: id.to_string(),
         feature_level: manifest.feature_level,
         shards: outline.cluster.shard_count,
+        added_shards: (outline.needs_placement()).then_some(outline.cluster.added_shard_count),
         bytes: manifest::bytes(manifest),
         metadata_bytes: metadata.map(|(_, chunk)| chunk.bytes).sum(),
         master_keys: outline.keys.names.iter().cloned().collect(),

@@ -30,7 +30,9 @@ pub struct Salvaged {
     pub source: Box<dyn Source>,
     pub groups: Vec<SalvagedGroup>,
     pub members: usize,
-    /// Whether every possible majority of the cluster includes one of the survivors.
+    /// The names of the shards that none of the survivors has. They are empty in the backup.
+    pub missing_shards: Vec<String>,
+    /// Whether every possible majority of each group includes one of the survivors.
     pub has_every_write: bool,
     /// The data directories that were read without their logs.
     pub skipped_logs: Vec<String>,
@@ -82,6 +84,10 @@ pub(super) struct SalvageReport {
     /// Whether writes that only the lost nodes had may be missing.
     may_lack_writes: bool,
     skipped_logs: Vec<String>,
+    /// The shards that none of the survivors has.
+    missing_shards: Vec<String>,
+    /// The queues that had a partition in a missing shard.
+    incomplete_queues: Vec<String>,
     lost_transfers: u64,
     duplicated_transfers: u64,
     renamed_queues: Vec<String>,
@@ -115,6 +121,12 @@ pub(super) fn run(
         members: salvaged.members,
         may_lack_writes: !salvaged.has_every_write,
         skipped_logs: salvaged.skipped_logs,
+        missing_shards: salvaged.missing_shards,
+        incomplete_queues: effects
+            .incomplete_queues
+            .iter()
+            .map(ToString::to_string)
+            .collect(),
         lost_transfers: effects.lost_transfers,
         duplicated_transfers: effects.duplicated_transfers,
         renamed_queues: effects
@@ -161,6 +173,16 @@ impl SalvageReport {
         lines.extend(self.skipped_logs.iter().map(|directory| {
             format!("The log of {directory} was skipped, so its writes after its last checkpoint are missing.")
         }));
+        if !self.missing_shards.is_empty() {
+            lines.push(format!(
+                "None of the directories has a replica of {}, so the backup lacks the messages that \
+                 were stored there. If another node has survived, run the command again with its \
+                 directory as well.",
+                self.missing_shards.join(", ")
+            ));
+        }
+        let incomplete = self.incomplete_queues.iter();
+        lines.extend(incomplete.map(|arn| format!("Messages may be missing from {arn}.")));
         let moved = |number| count(number, "dead-lettered, redriven or published message");
         if self.lost_transfers > 0 {
             lines.push(format!(

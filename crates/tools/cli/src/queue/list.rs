@@ -93,7 +93,18 @@ pub(super) fn run(
         0 if is_filtered || arguments.problems => "No queues match.\n".to_owned(),
         _ => render(&list, |list| format(list, without_problems)),
     };
-    Ok(text + &others + &render(&list, |list| unreachable_nodes(list, &names)))
+    let gaps = |list: &QueueList| unreachable_nodes(list, &names) + &uncounted_shards(list);
+    Ok(text + &others + &render(&list, gaps))
+}
+
+fn uncounted_shards(list: &QueueList) -> String {
+    let names = list.uncounted_shards.iter().map(|it| format!("shard-{it}"));
+    match Vec::from_iter(names).join(", ") {
+        names if names.is_empty() => names,
+        names => {
+            format!("The counts omit the messages in {names}, because no replica responded.\n")
+        }
+    }
 }
 
 fn failing_subscriptions(list: &ProblemList) -> String {

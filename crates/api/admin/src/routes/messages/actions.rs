@@ -128,6 +128,7 @@ async fn perform<S: Store>(
     };
     let mut outcomes = BTreeMap::new();
     if action == MessageAction::Redrive {
+        call.backend.refresh_quotas().await;
         let finder = Destinations {
             call,
             source: queue,

@@ -63,18 +63,17 @@ pub(crate) async fn list<S: Store>(
     if parameters.reverse {
         selected.reverse();
     }
-    let page = selected
-        .iter()
-        .skip(parameters.offset)
-        .take(limit)
-        .map(|queue| {
-            let mut summary = to_summary(queue, overview.at);
-            let history = parameters
-                .trends
-                .then(|| running.node.gateway().history(Some(queue.queue.id)));
-            summary.trend = history.map(|series| history::trend(&series, queue.messages.total()));
-            summary
-        });
+    let page = Vec::from_iter(selected.iter().skip(parameters.offset).take(limit));
+    let with_trend = page.iter().filter(|_| parameters.trends);
+    let with_trend = Vec::from_iter(with_trend.map(|queue| Some(queue.queue.id)));
+    let series = running.node.gateway().history(&with_trend).await;
+    let page = page.iter().enumerate().map(|(index, queue)| {
+        let mut summary = to_summary(queue, overview.at);
+        summary.trend = series
+            .get(index)
+            .map(|it| history::trend(it, queue.messages.total()));
+        summary
+    });
     Ok(json(&QueueList {
         queues: page.collect(),
         queue_count: selected.len(),
@@ -84,6 +83,7 @@ pub(crate) async fn list<S: Store>(
             .iter()
             .map(ToString::to_string)
             .collect(),
+        uncounted_shards: overview.uncounted_shards.iter().map(|it| it.0).collect(),
         totals,
     }))
 }

@@ -44,7 +44,7 @@ pub(crate) async fn show<S: Store>(
     let overview = overview(&state, Freshness::Current).await?;
     let found = overview.find(&queue).ok_or_else(not_found)?;
     // The overview of a large cluster may be a few seconds old, but one queue is cheap to count.
-    let messages = running.node.gateway().messages_of(&queue);
+    let (messages, _) = running.node.gateway().messages_of(&queue).await;
     Ok(json(&summary::to_summary(
         &QueueOverview {
             messages,

@@ -1,0 +1,111 @@
+//! Collects the state of the members' disks.
+
+use squorum_log::Space;
+use squorum_store::Store;
+use squorum_types::NodeId;
+
+use super::allowance::MemberDisk;
+use super::placed::{PlacedDisks, ReportedDisk};
+use super::queue_sizes::shard_sizes;
+use super::standby::usable_after_catch_up;
+use super::{DiskAdmission, MEASURE_INTERVAL, is_due};
+use crate::disk_budget::Budget;
+
+impl<S: Store> DiskAdmission<S> {
+    /// Returns each live member and its usable space in bytes.
+    pub(crate) fn usable_bytes(&self) -> Vec<(NodeId, u64)> {
+        let disks = self.members().into_iter().map(|member| member.disk);
+        disks.map(|disk| (disk.node, disk.usable_bytes)).collect()
+    }
+
+    /// Returns `true` if this node should compact its state store to help a member that is in
+    /// standby.
+    ///
+    /// To catch up, that member has to store a copy of our state. Deleted messages remain part of
+    /// the state until they are removed by a compaction. The state can therefore be too large for
+    /// that member's disk even when our own disk has plenty of space.
+    pub(crate) fn should_shrink(&self) -> bool {
+        let disks = &self.members();
+        if let Some(placement) = &self.membership.get().placement {
+            let placed = PlacedDisks { placement, disks };
+            return placed.standby_peers(self.view.node()).any(|member| {
+                let state_bytes_max = member.space.map_or(0, |it| it.state_bytes_max);
+                placed.future_disk(member).usable_bytes < state_bytes_max / 2
+            });
+        }
+        let reports = Vec::from_iter(disks.iter().filter_map(|member| member.space));
+        reports.iter().any(|member| {
+            usable_after_catch_up(member, &reports)
+                .is_some_and(|member_disk| member_disk < member.state_bytes_max / 2)
+        })
+    }
+
+    /// Returns the size that this node's state will have after it leaves standby. Returns `None` if
+    /// it is not in standby or the cluster has no placement.
+    pub(crate) fn state_after_catch_up(&self) -> Option<u64> {
+        let (membership, disks) = (self.membership.get(), &self.members());
+        let placement = membership.placement.as_ref()?;
+        let own = disks.iter().find(|it| it.disk.node == self.view.node())?;
+        PlacedDisks { placement, disks }.state_after_catch_up(own)
+    }
+
+    /// Measures the local replicas if a gateway may need their sizes, which is the case if this
+    /// node's disk is nearly full or a node that shares a shard with it is in standby.
+    pub(crate) fn measure_shards(&self) {
+        let (membership, node) = (self.membership.get(), self.view.node());
+        let Some(placement) = &membership.placement else {
+            return;
+        };
+        if !is_due(&mut self.last.lock().measured_at, MEASURE_INTERVAL) {
+            return;
+        }
+        let disks = &self.members();
+        let is_low = |it: &ReportedDisk| it.disk.node == node && it.disk.may_lack_headroom();
+        let placed = PlacedDisks { placement, disks };
+        let sizes = match disks.iter().any(is_low) || placed.standby_peers(node).next().is_some() {
+            true => shard_sizes(&self.store, &self.shards.replicas()),
+            false => Vec::new(),
+        };
+        self.last.lock().shard_sizes = sizes;
+    }
+
+    /// Returns the disks of this node and of the live members, omitting any disk whose size is
+    /// unknown.
+    ///
+    /// A member that is down does not block sends. It catches up after it restarts.
+    pub(super) fn members(&self) -> Vec<ReportedDisk> {
+        let own = self.log.space().map(|space| ReportedDisk {
+            disk: MemberDisk {
+                node: self.view.node(),
+                usable_bytes: Budget::new(space, self.store.disk_needs()).usable_bytes,
+                space,
+            },
+            space: self.standby.report(),
+            shard_sizes: self.shard_sizes(),
+        });
+        let alive = self.view.watch_alive().borrow().clone();
+        let others = alive.iter().filter(|node| **node != self.view.node());
+        let others = others.filter_map(|node| {
+            let report = self.view.report(*node)?;
+            // Ignore a disk size of 0. Some file systems report this, and nodes that run an older
+            // version pass it on unchanged.
+            let disk = report.disk.filter(|disk| disk.total_bytes > 0)?;
+            // Nodes that run the first release of Squorum do not report their usable space. For
+            // those nodes, we estimate it from their free and total space.
+            let estimate = || Budget::estimate_peer_usable_bytes(disk.free_bytes, disk.total_bytes);
+            Some(ReportedDisk {
+                disk: MemberDisk {
+                    node: *node,
+                    usable_bytes: report.usable_bytes.unwrap_or_else(estimate),
+                    space: Space {
+                        free_bytes: disk.free_bytes,
+                        total_bytes: disk.total_bytes,
+                    },
+                },
+                space: report.space,
+                shard_sizes: report.shard_sizes.clone(),
+            })
+        });
+        others.chain(own).collect()
+    }
+}

@@ -1,0 +1,102 @@
+//! Describes the queues in one local replica.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use squorum_proto::gateway::{Backlog, ReplicaReport, UnfinishedMessage};
+use squorum_queue::{inspect, read_message};
+use squorum_store::{Store, StoreError};
+use squorum_types::{PartitionId, QueueId, Timestamp};
+
+use super::{StuckMessage, wire};
+use crate::encryption::id_and_group;
+use crate::replicas::ReadinessTotals;
+use crate::shards::Replica;
+
+pub(super) fn backlog(queue: QueueId, totals: &ReadinessTotals, now: Timestamp) -> Backlog {
+    Backlog {
+        queue: queue.0,
+        visible: totals.visible,
+        in_flight: totals.in_flight,
+        delayed: totals.delayed,
+        oldest_age_ms: totals.oldest_sent_at.map(|at| now.ms_since(at)),
+    }
+}
+
+pub(crate) fn backlogs(replica: &Replica, queues: &[QueueId]) -> Vec<Backlog> {
+    let backlogs = queues.iter().map(|&queue| {
+        let mut totals = ReadinessTotals::default();
+        for (_, status) in replica.readiness.partitions_of(queue) {
+            totals.add(&status);
+        }
+        backlog(queue, &totals, replica.log_clock.now())
+    });
+    backlogs.collect()
+}
+
+pub(super) fn all_backlogs(replica: &Replica) -> impl Iterator<Item = Backlog> + use<> {
+    let (queues, now) = (replica.readiness.queues(), replica.log_clock.now());
+    queues
+        .into_iter()
+        .map(move |(queue, totals)| backlog(queue, &totals, now))
+}
+
+/// Describes all queues. `wall` is the current wall-clock time.
+pub(crate) fn overview(replica: &Replica, wall: Timestamp) -> ReplicaReport {
+    let expiries = replica.incidents.expiries(wall).into_iter();
+    let suspects = replica.incidents.suspects().into_iter();
+    ReplicaReport {
+        backlogs: all_backlogs(replica).collect(),
+        expiries: expiries
+            .map(|(id, it)| wire::encode_expiry(id, it))
+            .collect(),
+        suspect_queues: suspects.map(|(partition, _)| partition.queue.0).collect(),
+        ..ReplicaReport::default()
+    }
+}
+
+/// Finds messages of `queues` that consumers have received but not finished. The function blocks.
+pub(crate) fn unfinished<S: Store>(
+    store: &S,
+    replica: &Replica,
+    queues: &[QueueId],
+) -> Result<Vec<UnfinishedMessage>, StoreError> {
+    let (suspects, mut found) = (
+        BTreeMap::from_iter(replica.incidents.suspects()),
+        Vec::new(),
+    );
+    for &queue in queues {
+        let partition = |index| PartitionId { queue, index };
+        let with_suspects = suspects.range(partition(0)..=partition(u16::MAX));
+        let mut partitions = BTreeSet::from_iter(with_suspects.map(|(id, _)| *id));
+        let statuses = replica.readiness.partitions_of(queue).into_iter();
+        let with_messages = statuses.filter(|(_, status)| status.visible + status.in_flight > 0);
+        partitions.extend(with_messages.map(|(id, _)| id));
+        for partition in partitions {
+            let suspects = suspects.get(&partition).map_or(&[][..], Vec::as_slice);
+            let messages = inspect_partition(store, replica, partition, suspects)?;
+            found.extend(messages.iter().map(|it| wire::encode_stuck(queue, it)));
+        }
+    }
+    Ok(found)
+}
+
+fn inspect_partition<S: Store>(
+    store: &S,
+    replica: &Replica,
+    partition: PartitionId,
+    suspects: &[u64],
+) -> Result<Vec<StuckMessage>, StoreError> {
+    let (view, shard) = (store.snapshot(), replica.id);
+    let found = inspect(&view, shard, partition, suspects)?;
+    replica.incidents.clear_suspects(partition, |seq| {
+        suspects.contains(&seq) && !found.iter().any(|message| message.seq == seq)
+    });
+    let identified = found.into_iter().map(|delivery| {
+        let stored = read_message(&view, shard, partition, delivery.lane, delivery.seq)?;
+        Ok(StuckMessage {
+            id: stored.as_ref().and_then(id_and_group).map(|(id, _)| id),
+            delivery,
+        })
+    });
+    identified.collect()
+}
