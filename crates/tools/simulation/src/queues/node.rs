@@ -2,11 +2,14 @@
 
 use std::error::Error;
 use std::sync::Arc;
+use std::time::Duration;
 
 use futures::StreamExt;
 use squorum_consensus::ApplyOn;
 use squorum_meta::MEMBERS_MAX;
-use squorum_node::{CheckpointOptions, Disk, DiskSpace, Node, NodeOptions, NodeParts};
+use squorum_node::{
+    CheckpointOptions, Disk, DiskSpace, Node, NodeOptions, NodeParts, RebalanceOptions,
+};
 use squorum_types::{FEATURE_LEVEL, Feature, Random};
 use tokio::sync::watch;
 
@@ -16,6 +19,12 @@ use crate::machine::{Machine, Process, SimStore, write_log};
 use crate::world::{SimDialer, address_of, listen, node_names};
 
 const CHECKPOINT_LOG_BYTES: u64 = 64 << 10;
+/// The delays are short enough for the longer faults to trigger repairs.
+const REBALANCE: RebalanceOptions = RebalanceOptions {
+    replace_after: Duration::from_secs(4),
+    widen_after: Duration::from_secs(2),
+    narrow_after: Duration::from_secs(5),
+};
 
 /// Reports the free space on the simulated log disk, which the node gossips to other members.
 struct LogDisk(Machine);
@@ -76,6 +85,9 @@ pub(super) async fn start(
             .is_enabled_at(feature_level)
             .then(|| machine.next_incarnation()),
         shard_count: SHARDS,
+        replication_factor: layout.replication_factor,
+        zone: layout.zone(machine.number()),
+        rebalance: REBALANCE,
         apply_on: ApplyOn::Caller,
         feature_level,
         checkpoint: CheckpointOptions {

@@ -1,5 +1,6 @@
 //! The requests that the operator sends to a node. This module takes the place of the admin API.
 
+use squorum_meta::ReplicationFactor;
 use squorum_meta::command::PlacementChange;
 use squorum_node::Node;
 use squorum_types::NodeId;
@@ -10,6 +11,7 @@ use crate::machine::SimStore;
 
 #[derive(Clone, Debug)]
 pub(super) enum AdminRequest {
+    SetReplicationFactor(ReplicationFactor),
     Add(NodeId),
     Drain(NodeId),
     Remove(NodeId),
@@ -25,6 +27,7 @@ pub(super) struct AdminCall {
 pub(super) async fn serve(node: Node<SimStore>, call: AdminCall) {
     let work = async {
         match call.request {
+            AdminRequest::SetReplicationFactor(it) => text(node.set_replication_factor(it).await),
             AdminRequest::Add(id) => text(node.add_node(id).await),
             AdminRequest::Drain(id) => text(node.drain_node(id).await),
             AdminRequest::Remove(id) => text(node.remove_node(id).await),

@@ -3,7 +3,6 @@
 //! Only one node is permanently lost at a time, because no group of three survives the loss of two.
 
 use futures::future::try_join_all;
-use squorum_meta::command::PlacementChange;
 use squorum_types::NodeId;
 
 use super::admin::AdminRequest;
@@ -57,8 +56,7 @@ impl Operator {
         }
         let is_upgraded = || (!self.shared.versions.is_upgrading()).then_some(());
         self.wait("the cluster is upgraded", is_upgraded).await?;
-        let change = PlacementChange::SetReplicationFactor(self.plan.replication_factor);
-        self.insist(|_| AdminRequest::Change(change.clone()))
+        self.insist(|it| AdminRequest::SetReplicationFactor(it.plan.replication_factor))
             .await?;
         self.control.count(Counted::LateReplicationFactor);
         Ok(())
