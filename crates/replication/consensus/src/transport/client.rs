@@ -222,7 +222,12 @@ impl RaftNetworkV2<TypeConfig> for PeerClient {
         }
         let node = self.node;
         Box::pin(async move {
-            let connection = self.transport.connection(node, Lane::Append)?;
+            let connection = match self.transport.connection(node, Lane::Append) {
+                Ok(connection) => connection,
+                // A removed member has no address, but is a learner until the next configuration
+                // change. openraft backs off by delaying the first request, so wait for that.
+                Err(error) => return Ok(input.take(1).map(move |_| Err(error.clone())).boxed()),
+            };
             let lease_acks = Arc::clone(&self.lease_acks);
             let on_ack = move |term, sent_at| lease_acks.record_ack(node, term, sent_at);
             Ok(append::stream(connection, self.group, input, on_ack).boxed())
