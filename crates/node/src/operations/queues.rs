@@ -27,6 +27,7 @@ use tokio::time::Instant;
 use crate::error::unexpected_outcome;
 use crate::operations::Gateway;
 use crate::proposals::PROPOSAL_TIMEOUT;
+use crate::routing;
 
 /// When a dead-letter queue changes, at most this many of its source queues are reconfigured
 /// concurrently.
@@ -235,8 +236,14 @@ impl<S: Store> Gateway<S> {
         let current = self.groups.meta.queue(queue.id)?;
         let queue = current.ok_or(ServiceError::QueueDoesNotExist)?;
         let deadline = Instant::now() + PROPOSAL_TIMEOUT;
-        let partitions = self.available_partitions(&queue).into_iter();
-        let counts = partitions.map(|partition| self.count(partition, deadline));
+        // The counts of a FIFO queue are exact, so they need every partition.
+        let partitions = match queue.attributes.is_fifo() {
+            true => routing::partitions(&queue).collect(),
+            false => self.available_partitions(&queue),
+        };
+        let counts = partitions
+            .into_iter()
+            .map(|partition| self.count(partition, deadline));
         let mut counters = QueueCounters::default();
         for counts in try_join_all(counts).await? {
             counters.visible += counts.visible;
