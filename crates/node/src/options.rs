@@ -141,6 +141,9 @@ pub struct RebalanceOptions {
     pub widen_after: Duration,
     /// Time for which a standard queue must be calm before it gets fewer active partitions.
     pub narrow_after: Duration,
+    /// Overrides the number of replicas per node up to which shards are added. Simulations lower
+    /// it, because their cost grows with the number of shards.
+    pub replicas_per_node: Option<usize>,
 }
 
 impl Default for RebalanceOptions {
@@ -149,6 +152,7 @@ impl Default for RebalanceOptions {
             replace_after: Duration::from_secs(15 * 60),
             widen_after: Duration::from_secs(10),
             narrow_after: Duration::from_secs(5 * 60),
+            replicas_per_node: None,
         }
     }
 }

@@ -9,7 +9,7 @@ use squorum_types::service::{
     Authorized, ChangeVisibilityEntry, CreateQueue, MessageError, Messages, MoveTasks, Queues,
     ReceiveRequest, ReceivedMessage, SendEntry, SentMessage, ServiceError, StartMove,
 };
-use squorum_types::{AccountId, Caller, QueueName, Region};
+use squorum_types::{AccountId, Caller, QueueName, Region, ShardId};
 use tokio::sync::oneshot;
 
 use super::plan::{QueuePlan, arn_of};
@@ -34,10 +34,16 @@ pub(super) enum Call {
     },
     Publish {
         topic_id: u128,
+        shard: Option<ShardId>,
         /// The message to publish. The node fills in its recipients from `queues`.
         publication: Box<Publication>,
         queues: Vec<QueueName>,
         respond: ReplySender<Vec<SentMessage>>,
+    },
+    /// Chooses the shard that a new FIFO topic would store.
+    PlaceTopic {
+        topic_id: u128,
+        respond: ReplySender<Option<ShardId>>,
     },
     Receive {
         queue: QueueName,
@@ -118,6 +124,7 @@ pub(super) async fn serve(node: Node<SimStore>, call: Call) {
         }
         Call::Publish {
             topic_id,
+            shard,
             mut publication,
             queues,
             respond: to,
@@ -132,7 +139,7 @@ pub(super) async fn serve(node: Node<SimStore>, call: Call) {
                     });
                 }
                 let publish = Publish {
-                    shard: None,
+                    shard,
                     deduplication_key: 0,
                     topic_id,
                     publications: vec![*publication],
@@ -140,6 +147,12 @@ pub(super) async fn serve(node: Node<SimStore>, call: Call) {
                 gateway.publish(&caller, Authorized::new(publish)).await
             })
             .await;
+        }
+        Call::PlaceTopic {
+            topic_id,
+            respond: to,
+        } => {
+            respond(to, async { Ok(gateway.new_topic_shard(topic_id)) }).await;
         }
         Call::Receive {
             queue,

@@ -12,6 +12,8 @@ pub(super) struct Layout {
     pub(super) replication_factor: Option<ReplicationFactor>,
     /// Number of zones, to which the machines are assigned in turn. Zero means that there are none.
     pub(super) zones: usize,
+    /// The number of replicas per node up to which shards are added, if it is not the default.
+    pub(super) replicas_per_node: Option<usize>,
     /// Whether the session limit of the earlier feature levels is reduced in proportion to the size
     /// of the cluster, so that a few nodes reach it as soon as fifty nodes would.
     pub(super) scales_session_limit: bool,
@@ -24,6 +26,7 @@ impl Layout {
         founders: NODE_NAMES.len(),
         replication_factor: None,
         zones: 0,
+        replicas_per_node: None,
         scales_session_limit: false,
     };
 

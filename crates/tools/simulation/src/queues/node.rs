@@ -19,12 +19,6 @@ use crate::machine::{Machine, Process, SimStore, write_log};
 use crate::world::{SimDialer, address_of, listen, node_names};
 
 const CHECKPOINT_LOG_BYTES: u64 = 64 << 10;
-/// The delays are short enough for the longer faults to trigger repairs.
-const REBALANCE: RebalanceOptions = RebalanceOptions {
-    replace_after: Duration::from_secs(4),
-    widen_after: Duration::from_secs(2),
-    narrow_after: Duration::from_secs(5),
-};
 
 /// Reports the free space on the simulated log disk, which the node gossips to other members.
 struct LogDisk(Machine);
@@ -87,7 +81,13 @@ pub(super) async fn start(
         shard_count: SHARDS,
         replication_factor: layout.replication_factor,
         zone: layout.zone(machine.number()),
-        rebalance: REBALANCE,
+        // The delays are short enough for the longer faults to trigger repairs.
+        rebalance: RebalanceOptions {
+            replace_after: Duration::from_secs(4),
+            widen_after: Duration::from_secs(2),
+            narrow_after: Duration::from_secs(5),
+            replicas_per_node: layout.replicas_per_node,
+        },
         apply_on: ApplyOn::Caller,
         feature_level,
         checkpoint: CheckpointOptions {

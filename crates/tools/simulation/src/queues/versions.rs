@@ -81,8 +81,13 @@ impl Versions {
 
     /// Disables rollbacks and returns the machines that are still running the previous version.
     pub(super) fn settle(&self) -> Vec<usize> {
-        let mut inner = self.inner.lock();
-        inner.is_settled = true;
+        self.inner.lock().is_settled = true;
+        self.older()
+    }
+
+    /// Returns the machines that are running the previous version.
+    pub(super) fn older(&self) -> Vec<usize> {
+        let inner = self.inner.lock();
         let older = inner.levels.iter().filter(|(_, level)| **level == OLDER);
         older.map(|(machine, _)| *machine).collect()
     }

@@ -29,7 +29,8 @@ impl Layout {
         if member_count <= factor || members.clone().any(|it| !it.is_up) || self.is_changing() {
             return Vec::new();
         }
-        let wanted = (member_count * REPLICAS_PER_NODE).div_ceil(factor);
+        let wanted =
+            (member_count * self.replicas_per_node.unwrap_or(REPLICAS_PER_NODE)).div_ceil(factor);
         let existing = self.groups.len() - 1;
         let missing = wanted.min(SHARDS_MAX.into()).saturating_sub(existing);
         let group_count = self.groups.len();

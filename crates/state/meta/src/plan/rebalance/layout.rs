@@ -74,6 +74,7 @@ pub(super) struct Layout {
     pub(super) zones: Zones,
     pub(super) replication_factor: usize,
     pub(super) founding_shard_count: usize,
+    pub(super) replicas_per_node: Option<usize>,
     pub(super) meta_leader: Option<usize>,
 }
 
@@ -138,6 +139,7 @@ impl Layout {
             nodes,
             groups: Vec::with_capacity(placement.groups.len()),
             replication_factor: placement.replication_factor.get(),
+            replicas_per_node: observed.replicas_per_node,
             founding_shard_count: observed.founding_shard_count.max(1).into(),
             meta_leader: None,
         };

@@ -11,6 +11,8 @@ pub struct Observations {
     pub founding_shard_count: u16,
     /// Time without a response after which a node's replicas are rebuilt on other nodes.
     pub replace_after_ms: u64,
+    /// The number of replicas per node up to which shards are added, if it is not the default.
+    pub replicas_per_node: Option<usize>,
     pub meta_leader: Option<NodeId>,
     /// The condition of each member. A member that is missing has only just stopped responding.
     pub nodes: BTreeMap<NodeId, NodeCondition>,

@@ -6,7 +6,7 @@
 
 use squorum_proto::topic::Notification;
 use squorum_topics::Publication;
-use squorum_types::{DeduplicationHash, MessageId};
+use squorum_types::{DeduplicationHash, MessageId, ShardId};
 
 use super::{Call, CallOutcome, Client, TIMEOUT};
 use crate::history::{Published, SendOutcome, Sent, Tag};
@@ -23,15 +23,28 @@ const GROUPS: u64 = 4;
 pub(super) struct Publisher {
     client: Client,
     topic_id: u128,
+    /// The shard of the FIFO topic, if the cluster had a replication factor when it was created.
+    shard: Option<ShardId>,
 }
 
 impl Publisher {
     pub(super) fn new(mut client: Client) -> Publisher {
         let topic_id = client.random.next_u64().into();
-        Publisher { client, topic_id }
+        Publisher {
+            client,
+            topic_id,
+            shard: None,
+        }
     }
 
     pub(super) async fn run(mut self) {
+        if self.client.shared.plan.layout.replication_factor.is_some() {
+            let topic_id = self.topic_id + 1;
+            let make = |respond| Call::PlaceTopic { topic_id, respond };
+            if let (CallOutcome::Done(shard), _) = self.client.call(TIMEOUT, make).await {
+                self.shard = shard;
+            }
+        }
         for tag in (FIRST_TAG..).step_by(TAG_STEP).map(Tag) {
             if self.client.is_healed() {
                 return;
@@ -64,6 +77,7 @@ impl Publisher {
         let id = MessageId(u128::from(client.random.next_u64()).to_be_bytes());
         let make = |respond| Call::Publish {
             topic_id: self.topic_id + u128::from(group.is_some()),
+            shard: group.and(self.shard),
             publication: Box::new(publication(id, tag, group)),
             queues: names,
             respond,

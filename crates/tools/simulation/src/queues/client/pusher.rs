@@ -152,6 +152,7 @@ impl Pusher {
     async fn publish(&mut self, tag: Tag) -> Acceptance {
         let id = MessageId(u128::from(self.client.random.next_u64()).to_be_bytes());
         let make = |respond| Call::Publish {
+            shard: None,
             topic_id: 1,
             publication: Box::new(publication(id, tag, None)),
             queues: vec![self.route.queue()],

@@ -24,6 +24,7 @@ pub fn run(seed: u64, nodes: usize, trace: Trace) -> Report {
         founders: nodes,
         replication_factor: Some(ReplicationFactor::Three),
         zones: 3,
+        replicas_per_node: None,
         scales_session_limit: false,
     };
     let shared = Shared::new(workload, random.next_u64(), trace.clone());

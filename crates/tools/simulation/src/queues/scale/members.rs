@@ -50,11 +50,19 @@ impl Operator {
     /// Upgrades the running cluster if necessary, and gives it a replication factor.
     async fn set_replication_factor(&mut self) -> Step {
         self.pause(self.shared.plan.fault_phase_ms / 3).await;
-        for node in self.shared.versions.settle() {
+        for node in self.shared.versions.older() {
             self.restart(node);
             self.pause(PAUSE_MS_MAX / 3).await;
         }
-        let is_upgraded = || (!self.shared.versions.is_upgrading()).then_some(());
+        let is_upgraded = || {
+            // Until all nodes run the new version, any restart may roll a node back.
+            self.shared
+                .versions
+                .older()
+                .into_iter()
+                .for_each(|node| self.restart(node));
+            (!self.shared.versions.is_upgrading()).then_some(())
+        };
         self.wait("the cluster is upgraded", is_upgraded).await?;
         self.insist(|it| AdminRequest::SetReplicationFactor(it.plan.replication_factor))
             .await?;

@@ -3,7 +3,7 @@
 use crate::history::{Interval, Recorder};
 
 /// Time that the cluster may take to recover after the last fault has ended.
-const RECOVERY_MS: u64 = 4_000;
+pub(super) const RECOVERY_MS: u64 = 4_000;
 
 #[derive(Debug, Default)]
 pub(super) struct Outages {

@@ -61,6 +61,8 @@ impl ScalePlan {
                 Some(Scenario::DeadZone) => 3,
                 _ => [0, 2, 3, 3, 4][random.below(5) as usize],
             },
+            // Most seeds have fewer shards than a real cluster, which keeps each shard busy.
+            replicas_per_node: (!random.once_in(10)).then_some(replication_factor.get()),
             scales_session_limit: scenario == Some(Scenario::RollingRestarts),
         };
         workload.starts_with_old_version &= is_set_later;

@@ -1,5 +1,6 @@
 //! The requests that scenarios make to queues of their own, which the oracle does not check.
 
+use std::cell::Cell;
 use std::time::Duration;
 
 use squorum_types::service::ReceiveRequest;
@@ -8,7 +9,7 @@ use squorum_types::{GroupId, QueueAttributes, QueueName};
 use super::operator::{Operator, Step, sleep_ms};
 use crate::endpoint::CallResult;
 use crate::environment::elapsed_ms;
-use crate::history::Tag;
+use crate::history::{Interval, Tag};
 use crate::oracle::{Rule, Violation};
 use crate::queues::SHARDS;
 use crate::queues::call::{Call, ReplySender};
@@ -58,7 +59,23 @@ impl Operator {
             respond,
         };
         let is_sent = |results: &Vec<Result<_, _>>| results.iter().all(Result::is_ok);
-        self.call(machine, make, is_sent).await.map(drop)
+        let (began_ms, attempts) = (elapsed_ms(), Cell::new(0));
+        let counted = |respond| {
+            attempts.set(attempts.get() + 1);
+            make(respond)
+        };
+        self.call(machine, counted, is_sent).await?;
+        if attempts.get() > 1 {
+            let interval = Interval {
+                began_ms,
+                ended_ms: elapsed_ms(),
+            };
+            let failure = (interval, format!("a send to {} was repeated", probe.name));
+            self.shared
+                .recorder
+                .record(|history| history.failures.push(failure));
+        }
+        Ok(())
     }
 
     /// Receives a message and leaves it visible. Returns `false` if the queue had none.

@@ -1,10 +1,13 @@
 //! Scenarios about the creation and deletion of replicas.
 
+use std::cell::Cell;
+
 use squorum_meta::command::PlacementChange;
 use squorum_types::{GroupId, QueueAttributes, ShardId};
 
 use crate::queues::scale::admin::AdminRequest;
 use crate::queues::scale::operator::{Operator, Step, sleep_ms};
+use crate::queues::scale::outages::RECOVERY_MS;
 
 /// Time that is long enough for several elections.
 const ELECTIONS_MS: u64 = 3_000;
@@ -41,9 +44,22 @@ pub(super) async fn returning_replica(operator: &mut Operator) -> Step {
     let group = probe.group;
     operator.move_group(group, &[a, b, c]).await?;
     operator.send(c, &probe).await?;
-    sleep_ms(REMEMBERED_MS).await;
-    operator.move_group(group, &[a, b, d]).await?;
-    operator.wait_for_deletion(group, c).await?;
+    sleep_ms(REMEMBERED_MS.max(RECOVERY_MS)).await;
+    // The node keeps sending while its replica goes away.
+    let (sender, is_deleted) = (operator.fork(), Cell::new(false));
+    let send = async {
+        while !is_deleted.get() {
+            sender.send(c, &probe).await?;
+        }
+        Step::Ok(())
+    };
+    let give_away = async {
+        operator.move_group(group, &[a, b, d]).await?;
+        operator.wait_for_deletion(group, c).await?;
+        is_deleted.set(true);
+        Ok(())
+    };
+    futures::try_join!(send, give_away)?;
     operator.pause(REMEMBERED_MS).await;
     operator.restart(c);
     operator.send(c, &probe).await?;
