@@ -38,6 +38,7 @@ mod group;
 mod history;
 mod options;
 mod raft_types;
+mod restart;
 mod rows;
 mod runtime;
 mod sleep_watch;
@@ -61,6 +62,7 @@ pub use self::group::{
 };
 pub use self::history::{CommittedEntry, Comparison, History};
 pub use self::options::{ApplyOn, GroupOptions, Timings};
+pub use self::restart::ForcedRestart;
 pub use self::rows::{FIRST_STATE_BYTE, group_key_range};
 pub use self::sleep_watch::SleepWatch;
 pub use self::snapshot::SnapshotError;

@@ -51,6 +51,12 @@ impl<O: Send + 'static> Group<O> {
         Some(matched.min(self.applied()?))
     }
 
+    /// Returns the ID of the last entry in this node's log or in its applied state.
+    pub fn last_log_id(&self) -> Option<LogId> {
+        let state = self.inner.entries.state(self.inner.group);
+        state.last.max(self.applied())
+    }
+
     /// Returns the index of the last entry in this node's log.
     pub fn last_log_index(&self) -> Option<u64> {
         let state = self.inner.entries.state(self.inner.group);

@@ -7,6 +7,7 @@ mod cluster;
 mod deletion;
 mod elections;
 mod fatal;
+mod forced_restart;
 mod harness;
 mod leadership_transfer;
 mod lifecycle;
