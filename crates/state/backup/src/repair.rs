@@ -22,6 +22,10 @@ use crate::Outline;
 /// surviving group knows, and its ID must not be given to a new queue.
 const QUEUE_ID_MARGIN: u64 = 1 << 16;
 
+/// A recovery raises a shard's transfer numbers by 65,536 for every millisecond that has passed, so
+/// it leaves a gap of at least this size.
+const SKIPPED_NUMBERS_MIN: u64 = 1 << 24;
+
 #[derive(Debug, Default, PartialEq, Eq)]
 pub struct Plan {
     pub meta: Vec<MetaRepair>,
@@ -73,7 +77,10 @@ fn plan_transfers(outline: &Outline, missing: &BTreeSet<ShardId>, plan: &mut Pla
             let count = |transfers| if is_counted { transfers } else { 0 };
             if expected < pending.start {
                 // The target would wait forever for transfers that the source no longer has.
-                plan.effects.lost_transfers += count(pending.start - expected);
+                let gap = pending.start - expected;
+                if !sender.is_recovered || gap < SKIPPED_NUMBERS_MIN {
+                    plan.effects.lost_transfers += count(gap);
+                }
                 let below = pending.start;
                 let repair = ShardRepair::SkipIncoming { source, below };
                 plan.shards.push((target, repair));

@@ -101,7 +101,9 @@ fn check_transfers(outline: &Outline) -> Result<(), FormatError> {
     for (source, sender) in outline.shards() {
         for (target, receiver) in outline.shards() {
             let (pending, expected) = (sender.outbox(target), receiver.expected_from(source));
-            if !(pending.start..=pending.end).contains(&expected) {
+            // After a recovery, the next transfer makes the target skip the missing numbers.
+            let may_skip = sender.is_recovered || receiver.is_recovered;
+            if expected > pending.end || (expected < pending.start && !may_skip) {
                 return Err(invalid(format!(
                     "shard {} expects transfer {expected} from shard {}, whose outbox holds the \
                      numbers {pending:?}",

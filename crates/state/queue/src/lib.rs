@@ -45,6 +45,7 @@ mod partitions;
 mod peek;
 mod publications;
 mod queues;
+mod recovery;
 mod restore;
 mod rows;
 mod session;
@@ -66,6 +67,7 @@ pub use peek::{
     PeekBounds, PeekSelection, Peeked, PeekedGroup, PeekedGroups, PeekedRow, find_message, peek,
     peek_groups,
 };
+pub use recovery::Recovery;
 pub use shard::Shard;
 pub use sizes::{Generation, SizeChange, read_generations, scan_sizes, size_changes};
 pub use stored_message::{StoredMessage, read_message};

@@ -17,7 +17,7 @@ use bytes::Bytes;
 use squorum_proto::queue::{
     FanOutBatch, OutboxHeadRow, OutboxRow, Partition, ShardRow, Transfer, TransferredMessage,
 };
-use squorum_store::{Cursor, StoreError, Txn, View};
+use squorum_store::{Cursor, Key, StoreError, Txn, View};
 use squorum_types::{PartitionId, ShardId, Timestamp};
 
 use crate::keys::{ShardKeys, Table};
@@ -30,6 +30,13 @@ use crate::step::EntryTime;
 /// recipient. The total size of those copies is limited to the request's size limit multiplied by
 /// this factor.
 const COPY_FACTOR: usize = 16;
+
+const EMPTY_HEAD: OutboxHeadRow = OutboxHeadRow {
+    first_number: 1,
+    next_number: 1,
+    fan_out_batches: 0,
+    key_offset: 0,
+};
 
 /// Tracks which transfers are pending for each target shard. Only the ranges of transfer numbers
 /// are kept in memory, and the transfers themselves stay on disk.
@@ -96,8 +103,8 @@ impl Outbox {
             message: Some(message),
             ..OutboxRow::default()
         };
-        let number = self.take_number(shard, &row);
-        rows::put(txn, self.shard.outbox(shard, number), &row);
+        let (_, key) = self.take_number(shard, &row);
+        rows::put(txn, key, &row);
     }
 
     /// Adds a fan-out batch to the outbox, to be transferred to `shard`. Returns the number of the
@@ -112,21 +119,19 @@ impl Outbox {
             fan_out_batch: Some(fan_out_batch),
             ..OutboxRow::default()
         };
-        let number = self.take_number(shard, &row);
-        rows::insert(txn, self.shard.outbox(shard, number), &row);
+        let (number, key) = self.take_number(shard, &row);
+        rows::insert(txn, key, &row);
         number
     }
 
-    fn take_number(&mut self, shard: ShardId, row: &OutboxRow) -> u64 {
-        let head = self.heads.entry(shard).or_insert(OutboxHeadRow {
-            first_number: 1,
-            next_number: 1,
-            fan_out_batches: 0,
-        });
+    /// Allocates a transfer number, and returns it together with the key of the transfer's row.
+    fn take_number(&mut self, shard: ShardId, row: &OutboxRow) -> (u64, Key) {
+        let head = self.heads.entry(shard).or_insert(EMPTY_HEAD);
         head.fan_out_batches += u64::from(row.fan_out_batch.is_some());
         head.next_number += 1;
         self.moved.insert(shard);
-        head.next_number - 1
+        let number = head.next_number - 1;
+        (number, self.shard.outbox(shard, number - head.key_offset))
     }
 
     /// Removes up to `count` of the oldest transfers and returns them along with their numbers.
@@ -145,7 +150,7 @@ impl Outbox {
         let numbers = (head.first_number..end).take(count);
         let mut taken = Vec::new();
         for number in numbers {
-            let key = self.shard.outbox(shard, number);
+            let key = self.shard.outbox(shard, number - head.key_offset);
             let row: OutboxRow =
                 rows::get(txn, &key)?.ok_or_else(|| corrupt("missing outbox row"))?;
             head.fan_out_batches -= u64::from(row.fan_out_batch.is_some());
@@ -162,13 +167,24 @@ impl Outbox {
         let head = OutboxHeadRow {
             first_number: number,
             next_number: number,
-            fan_out_batches: 0,
+            ..EMPTY_HEAD
         };
         let before = self.heads.insert(shard, head);
         assert!(
             before.is_none_or(|before| length(&before) == 0),
             "pending transfers must not be skipped"
         );
+        self.moved.insert(shard);
+    }
+
+    /// Renumbers the pending and future transfers to `shard` so that they start at `floor` or higher.
+    /// Their rows stay where they are.
+    pub(crate) fn renumber(&mut self, shard: ShardId, floor: u64) {
+        let head = self.heads.entry(shard).or_insert(EMPTY_HEAD);
+        let shift = floor.max(head.next_number) - head.first_number;
+        head.first_number += shift;
+        head.next_number += shift;
+        head.key_offset += shift;
         self.moved.insert(shard);
     }
 
@@ -217,7 +233,7 @@ pub fn read_outbox<V: View>(
         }
         // The row may be missing, because the outbox can be truncated after we read the range of
         // pending transfers.
-        let Some(row) = view.get(&keys.outbox(target, number))? else {
+        let Some(row) = view.get(&keys.outbox(target, number - head.key_offset))? else {
             break;
         };
         bytes_read += row.len();

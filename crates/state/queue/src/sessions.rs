@@ -102,6 +102,13 @@ impl Sessions {
         self.active.insert(batch.session);
     }
 
+    /// Removes every session.
+    pub(crate) fn clear<T: Txn>(&mut self, txn: &mut T) {
+        for session in std::mem::take(&mut self.by_id).into_values() {
+            session.delete(txn, self.shard);
+        }
+    }
+
     /// Marks every session as active at `now`. This is needed when the log clock moves backward.
     pub(crate) fn touch_all(&mut self, now: Timestamp) {
         for (id, session) in &mut self.by_id {

@@ -32,7 +32,8 @@ pub enum Repair {
 }
 
 impl Shard {
-    /// Applies a repair directly, without a log entry. This must never be used on a replica.
+    /// Applies a repair directly, without a log entry. This must never be used on a running
+    /// replica, or on one that shares its history with another replica.
     pub fn repair<V: View>(
         &mut self,
         txn: &mut Overlay<'_, V>,

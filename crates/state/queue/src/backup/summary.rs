@@ -17,6 +17,8 @@ use crate::shard::Shard;
 pub struct Summary {
     pub clock_ms: u64,
     pub wall_ahead_ms: i64,
+    /// Whether the shard has been recovered. Its transfer numbers may then have gaps.
+    pub is_recovered: bool,
     pub queues: BTreeMap<QueueId, QueueRow>,
     pub partitions: BTreeMap<PartitionId, PartitionRow>,
     /// The numbers of the pending transfers to each shard.
@@ -34,6 +36,7 @@ impl Summary {
         Ok(Summary {
             clock_ms: shard.clock().0,
             wall_ahead_ms: shard.wall_ahead_ms(),
+            is_recovered: shard.row.restore.as_ref().is_some_and(|it| it.is_recovered),
             queues: read_table(view, keys, Table::Queue, |key| {
                 trailing_seq(key).map(QueueId)
             })?,

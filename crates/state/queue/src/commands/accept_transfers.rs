@@ -5,7 +5,7 @@ use squorum_proto::queue::{
     RejectionReason, Transfer, Transferred,
 };
 use squorum_store::{StoreError, Txn};
-use squorum_types::{PartitionId, QueueId, ShardId};
+use squorum_types::{Feature, PartitionId, QueueId, ShardId};
 
 use super::{TRANSFERS_MAX, done, rejected, send};
 use crate::inbox::Inbox;
@@ -23,6 +23,11 @@ pub(super) fn run<T: Txn>(
         return Ok(rejected(RejectionReason::Malformed));
     };
     let mut inbox = Inbox::load(txn, shard.keys, source)?;
+    // The source is only ahead of the inbox if one of the two shards has been recovered. It cannot
+    // supply the missing numbers, so stop waiting for them.
+    if Feature::Placement.is_enabled_at(shard.feature_level()) {
+        inbox.skip_to(accept.settled_below);
+    }
     let Some(new) = new_transfers(&accept.transfers, inbox.next_number()) else {
         return Ok(rejected(RejectionReason::Malformed));
     };

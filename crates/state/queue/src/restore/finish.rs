@@ -39,23 +39,34 @@ pub(super) fn run<T: Txn>(
     shard.row.clock_ms = finish.clock_ms.max(source.clock_ms);
     shard.row.wall_ahead_ms = wall_ms.wrapping_sub(shard.row.clock_ms).cast_signed();
 
+    let floors = floors_after(source, wall_ms);
+    shard.row.next_delivery_number = floors.seq_floor;
+    shard.row.restore = Some(RestoreRow {
+        progress: Some(progress),
+        clock_restore: progress.number,
+        ..floors
+    });
+    shard.sessions.touch_all(shard.clock());
+    shard.reload_rows(txn)
+}
+
+/// Returns the floor for new numbers in a shard that continues from `source` at `wall_ms`, and the
+/// delivery numbers that only another continuation of `source` can have issued.
+pub(crate) fn floors_after(source: ShardRow, wall_ms: u64) -> RestoreRow {
     let next_delivery_number = source.next_delivery_number.max(1);
     let floor = wall_ms.saturating_mul(NUMBERS_PER_MS);
     let floor = floor.max(next_delivery_number).max(source.seq_floor());
-    let mut foreign_deliveries = source.restore.unwrap_or_default().foreign_deliveries;
+    let earlier = source.restore.unwrap_or_default();
+    let mut foreign_deliveries = earlier.foreign_deliveries;
     foreign_deliveries.push(NumberRange {
         first: next_delivery_number,
         last: floor - 1,
     });
     foreign_deliveries.drain(..foreign_deliveries.len().saturating_sub(FOREIGN_RANGES_MAX));
-    shard.row.next_delivery_number = floor;
-    shard.row.restore = Some(RestoreRow {
-        progress: Some(progress),
-        clock_restore: progress.number,
+    RestoreRow {
         seq_floor: floor,
         foreign_deliveries,
+        is_recovered: earlier.is_recovered,
         ..RestoreRow::default()
-    });
-    shard.sessions.touch_all(shard.clock());
-    shard.reload_rows(txn)
+    }
 }

@@ -16,6 +16,7 @@ use squorum_proto::queue::{
 };
 use squorum_store::{Cursor, Key, StoreError, Txn, View};
 
+pub(crate) use self::finish::floors_after;
 pub(crate) use self::state::RestoreState;
 use crate::commands::rejected;
 use crate::garbage::keys_of;

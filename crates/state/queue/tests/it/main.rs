@@ -16,6 +16,7 @@ mod model;
 mod outcome;
 mod peek;
 mod publish;
+mod recovery;
 mod replica;
 mod run;
 mod scenario;

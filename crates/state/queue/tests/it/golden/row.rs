@@ -183,6 +183,7 @@ fn transfers() {
         "0a0508ad02100212380a08656e76656c6f70651080d095ffbc311a0567726f757020032881d095ffbc31320508ac0210023a0361726e42090806120508ac021002",
     );
     let head = proto::OutboxHeadRow {
+        key_offset: 0,
         first_number: 300,
         next_number: 301,
         fan_out_batches: 0,
