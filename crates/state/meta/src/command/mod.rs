@@ -37,7 +37,8 @@ pub use move_tasks::{CancelMove, CancelMoveOutcome, ReportMove, StartMove, Start
 pub use name_members::NameMembers;
 pub use permissions::{AddPermission, PermissionOutcome, RemovePermission};
 pub use placement::{
-    GroupMove, PlacementChange, PlacementRejection, SetPartitions, ZONE_BYTES_MAX,
+    GroupMove, PlacementChange, PlacementRejection, RecoverShards, SetPartitions, ShardRestart,
+    ZONE_BYTES_MAX,
 };
 pub use purge::{Purge, PurgeOutcome};
 pub use raise_feature_level::RaiseFeatureLevelOutcome;

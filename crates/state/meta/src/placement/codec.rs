@@ -38,6 +38,8 @@ impl From<&Placement> for proto::Placement {
             settled_index: group.settled_index,
             founders: encode_nodes(&group.founders),
             is_open: group.is_open,
+            recoveries: group.recoveries,
+            restart_node: group.restart_node.map(|node| node.0),
         });
         proto::Placement {
             replication_factor: placement.replication_factor as u32,
@@ -64,6 +66,8 @@ impl TryFrom<&proto::Placement> for Placement {
             settled_index: group.settled_index,
             founders: decode_nodes(&group.founders),
             is_open: group.is_open,
+            recoveries: group.recoveries,
+            restart_node: group.restart_node.map(NodeId),
         });
         Ok(Placement {
             replication_factor: factor.ok_or(MalformedError("replication factor"))?,

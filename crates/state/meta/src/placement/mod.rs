@@ -8,8 +8,9 @@
 //! 1. `holders` contains `replicas` and `target`, and every node in the group's Raft configuration.
 //!    The learners of the metadata group are the only exception.
 //! 2. A node stops being a holder only after the group's leader has reported a committed
-//!    configuration that does not contain it.
-//! 3. Every holder is a member, and `target` is never empty.
+//!    configuration that does not contain it, or when the group is recovered.
+//! 3. `target` is never empty, and contains only members. Any other holder is a member too, unless a
+//!    recovery has removed it and the group has not settled since.
 //! 4. Groups are only added, and the founders of a group never change.
 
 mod codec;
@@ -88,6 +89,11 @@ pub struct GroupPlacement {
     pub founders: BTreeSet<NodeId>,
     /// Whether queues and topics may be placed on the shard.
     pub is_open: bool,
+    /// Number of times that the shard has been recovered after losing its majority.
+    pub recoveries: u32,
+    /// The node that restarts the shard as its only voter after the last recovery. This is cleared
+    /// when the next move settles, because the node may then give its replica away.
+    pub restart_node: Option<NodeId>,
 }
 
 impl GroupPlacement {
@@ -120,6 +126,14 @@ impl GroupPlacement {
         self.replicas = self.target.clone();
         self.holders = self.target.clone();
         self.settled_index = self.settled_index.max(index);
+        self.restart_node = None;
+    }
+
+    /// Returns the term and the index at which the shard's log continues after its last recovery.
+    /// Both exceed any that the lost history can have reached, so no log ID is ever reused.
+    pub fn restart_position(&self) -> (u64, u64) {
+        let recoveries = u64::from(self.recoveries);
+        (recoveries << 32, recoveries << 44)
     }
 }
 

@@ -5,6 +5,7 @@ mod leaders;
 mod membership;
 mod partitions;
 mod rebalance;
+mod recovery;
 mod width;
 
 pub use self::converge::{Step, group_step, next_placed_step};
@@ -18,6 +19,7 @@ pub use self::rebalance::{
     DiskUsage, Forecast, MoveReason, MoveRejection, NodeCondition, Observations, Obstacle,
     PlannedMove, RebalancePlan, ZoneCheck, check_zones, forecast, manual_move, rebalance,
 };
+pub use self::recovery::{RecoveryPlan, ShardRecovery, Survivor, may_need_recovery, recovery};
 pub use self::width::{
     ClusterLoad, OpenShards, PartitionLoad, STANDARD_PARTITIONS, ShardLoad, WidthChange,
     WidthReason, WidthTracker,

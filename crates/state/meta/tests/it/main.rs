@@ -14,6 +14,7 @@ mod model;
 mod permissions_and_tags;
 mod placement;
 mod policies;
+mod recovery;
 mod replica;
 mod support;
 

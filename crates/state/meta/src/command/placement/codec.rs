@@ -4,7 +4,7 @@ use squorum_proto::meta::change_placement::Change;
 use squorum_proto::{MalformedError, decode_shard, decode_shards, encode_shards, meta as proto};
 use squorum_types::{GroupId, NodeId, QueueId};
 
-use super::{GroupMove, PlacementChange, SetPartitions, ZONE_BYTES_MAX};
+use super::{GroupMove, PlacementChange, RecoverShards, SetPartitions, ZONE_BYTES_MAX};
 use crate::ReplicationFactor;
 use crate::placement::{decode_nodes, encode_nodes};
 
@@ -50,6 +50,7 @@ impl From<&PlacementChange> for proto::ChangePlacement {
                 version: *version,
                 index: *index,
             }),
+            PlacementChange::Recover(recover) => Change::Recover(recover.into()),
             PlacementChange::SetPartitions(set) => Change::SetPartitions(proto::SetPartitions {
                 queue: set.queue.0,
                 known_count: set.known_count.into(),
@@ -98,6 +99,7 @@ impl PlacementChange {
                 version: settle.version,
                 index: settle.index,
             },
+            Change::Recover(recover) => PlacementChange::Recover(RecoverShards::decode(recover)?),
             Change::SetPartitions(set) => PlacementChange::SetPartitions(SetPartitions {
                 queue: QueueId(set.queue),
                 known_count: count(set.known_count)?,

@@ -43,6 +43,7 @@ impl PlacementChange {
                 version,
                 index,
             } => group_at(membership, group, version)?.settle(index),
+            PlacementChange::Recover(recover) => recover.change(membership)?,
             PlacementChange::SetPartitions(_) => {}
         }
         Ok(())
@@ -97,7 +98,7 @@ fn start_move(membership: &mut ClusterMembership, started: GroupMove) -> Changed
     Ok(())
 }
 
-fn check_nodes(membership: &ClusterMembership, nodes: &BTreeSet<NodeId>) -> Changed {
+pub(super) fn check_nodes(membership: &ClusterMembership, nodes: &BTreeSet<NodeId>) -> Changed {
     let can_store = |node: &NodeId| {
         let member = membership.member(*node);
         member.is_some_and(|member| member.state != MemberState::Admitted)
@@ -109,7 +110,9 @@ fn check_nodes(membership: &ClusterMembership, nodes: &BTreeSet<NodeId>) -> Chan
     }
 }
 
-fn placement(membership: &mut ClusterMembership) -> Result<&mut Placement, PlacementRejection> {
+pub(super) fn placement(
+    membership: &mut ClusterMembership,
+) -> Result<&mut Placement, PlacementRejection> {
     let placement = membership.placement.as_mut();
     placement.ok_or(PlacementRejection::NoReplicationFactor)
 }
@@ -123,7 +126,7 @@ fn group_mut(
 }
 
 /// Returns the placement of `group` if it still has the given version.
-fn group_at(
+pub(super) fn group_at(
     membership: &mut ClusterMembership,
     group: GroupId,
     version: u64,

@@ -3,6 +3,7 @@
 mod codec;
 mod groups;
 mod partitions;
+mod recover;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -10,6 +11,7 @@ use squorum_store::{StoreError, View};
 use squorum_types::{Feature, GroupId, NodeId, QueueId, ShardId};
 
 pub(super) use self::partitions::are_open;
+pub use self::recover::{RecoverShards, ShardRestart};
 use super::bootstrap::put_cluster;
 use crate::context::Context;
 use crate::{Cluster, MetaRejection, Outcome, ReplicationFactor};
@@ -42,6 +44,7 @@ pub enum PlacementChange {
         index: u64,
     },
     SetPartitions(SetPartitions),
+    Recover(RecoverShards),
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
