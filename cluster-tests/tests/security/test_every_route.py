@@ -197,6 +197,8 @@ ROUTES = {
     ("POST", "/cluster"): True,
     ("GET", "/rebalance"): True,
     ("POST", "/rebalance"): True,
+    ("GET", "/recovery"): True,
+    ("POST", "/recovery"): True,
     ("GET", "/access"): False,
     ("POST", "/access"): False,
     ("GET", "/keys"): True,

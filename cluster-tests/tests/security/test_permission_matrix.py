@@ -316,6 +316,8 @@ ADMIN = {
     ("POST", "/cluster"): "ChangeMembers",
     ("GET", "/rebalance"): "GetStatus",
     ("POST", "/rebalance"): "ChangeMembers",
+    ("GET", "/recovery"): "GetStatus",
+    ("POST", "/recovery"): "ChangeMembers",
     ("POST", "/backup"): "Backup",
     ("GET", "/backup/chunks"): "Backup",
     ("GET", "/backup/chunk"): "Backup",

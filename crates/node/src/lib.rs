@@ -54,7 +54,7 @@ pub use squorum_cluster::{
 };
 pub use squorum_consensus::SnapshotCounts;
 pub use squorum_meta::command::ChangeRecords;
-pub use squorum_meta::plan::Obstacle;
+pub use squorum_meta::plan::{Obstacle, RecoveryPlan};
 pub use squorum_meta::{Placement, QueueKey, ReplicationFactor};
 pub use squorum_proto::identity::EncryptionStart;
 pub use squorum_queue::Discards;
@@ -63,7 +63,7 @@ pub use self::administration::{
     AdministrationError, ClusterKeyInfo, ExposureReport, KeyOverview, KmsKeyUse, MessageScan,
     NeededKmsKeys, NodeKeys, Secret, UpgradeError, certificate_finding,
 };
-pub use self::administration::{Assumptions, PlacementError, RebalanceForecast};
+pub use self::administration::{Assumptions, PlacementError, RebalanceForecast, RecoveryError};
 pub use self::ballast::Ballast;
 pub use self::encryption::KmsOptions;
 pub use self::error::NodeError;

@@ -17,6 +17,7 @@ pub mod policy;
 pub mod problems;
 pub mod queues;
 pub mod rebalance;
+pub mod recovery;
 mod renamed;
 pub mod restore;
 pub mod session;

@@ -62,7 +62,7 @@ pub enum AdministrationError {
     Service(#[from] ServiceError),
 }
 
-fn join(nodes: &[NodeId]) -> String {
+pub(super) fn join(nodes: &[NodeId]) -> String {
     let nodes: Vec<_> = nodes.iter().map(ToString::to_string).collect();
     nodes.join(", ")
 }

@@ -12,6 +12,7 @@ mod kms_findings;
 mod kms_keys;
 mod members;
 mod placement;
+mod recovery;
 mod upgrade;
 
 pub(crate) use self::access::access_finding;
@@ -23,4 +24,5 @@ pub use self::keys::{KeyOverview, NodeKeys};
 pub use self::kms_keys::{KmsKeyUse, MessageScan, NeededKmsKeys};
 pub use self::members::AdministrationError;
 pub use self::placement::{Assumptions, PlacementError, RebalanceForecast};
+pub use self::recovery::RecoveryError;
 pub use self::upgrade::UpgradeError;

@@ -187,14 +187,19 @@ impl<S: Store> Node<S> {
 
     /// Returns the latest membership if it has a placement. Nodes that run an older version could
     /// not decode a placement change, and a placement proves that there are none.
-    async fn confirmed_placement(&self) -> Result<Arc<ClusterMembership>, PlacementError> {
+    pub(super) async fn confirmed_placement(
+        &self,
+    ) -> Result<Arc<ClusterMembership>, PlacementError> {
         self.inner.gateway.groups.meta.catch_up().await?;
         let membership = Some(self.inner.members.membership.get());
         let membership = membership.filter(|it| it.placement.is_some());
         Ok(membership.ok_or(PlacementRejection::NoReplicationFactor)?)
     }
 
-    async fn propose_placement(&self, change: PlacementChange) -> Result<(), PlacementError> {
+    pub(super) async fn propose_placement(
+        &self,
+        change: PlacementChange,
+    ) -> Result<(), PlacementError> {
         let command = Command::ChangePlacement(change);
         match self.inner.gateway.groups.meta.propose(&command).await? {
             Outcome::Done => Ok(()),

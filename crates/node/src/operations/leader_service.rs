@@ -89,6 +89,17 @@ impl<S: Store> GatewayRpc for LeaderService<S> {
         Ok(Response::new(report_leader(&replica, request).await))
     }
 
+    async fn inspect_survivor(
+        &self,
+        request: Request<proto::InspectSurvivorRequest>,
+    ) -> Result<Response<proto::SurvivorState>, Status> {
+        let shard = decode_shard(request.into_inner().shard).map_err(|_| malformed("shard"))?;
+        let state = self.gateway()?.inspect_survivor(shard);
+        state
+            .map(Response::new)
+            .map_err(|error| Status::unavailable(error.to_string()))
+    }
+
     type WatchBoardStream = BoxStream<'static, Result<proto::BoardUpdate, Status>>;
 
     async fn watch_board(

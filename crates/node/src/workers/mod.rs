@@ -21,6 +21,7 @@ mod replica_manager;
 mod restore_follower;
 mod service_keys;
 mod shard_opener;
+mod shard_restart;
 mod ticker;
 mod tls_enforcer;
 mod watchdog;

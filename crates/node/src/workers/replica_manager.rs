@@ -8,10 +8,11 @@ use squorum_cluster::stopped;
 use squorum_consensus::InitializeError;
 use squorum_meta::{ClusterMembership, GroupPlacement};
 use squorum_store::Store;
-use squorum_types::{GroupId, NodeId, ShardId};
+use squorum_types::{GroupId, NodeId, ShardId, Timestamp};
 use tokio::sync::watch;
 
 use super::OutboxRelay;
+use super::shard_restart::{pending_restart, restart_alone};
 use super::ticker::Ticker;
 use crate::disk_admission::DiskAdmission;
 use crate::error::NodeError;
@@ -66,6 +67,9 @@ impl<S: Store> ReplicaManager<S> {
         for shard in self.shards.iter().filter(|_| known.placement.is_some()) {
             let is_holder = known.holds(self.parts.node, shard.group_id());
             match shard.replica() {
+                Some(replica) if pending_restart(&known, &replica).is_some() => {
+                    self.restart(shard, replica, shutdown).await?;
+                }
                 Some(replica) => {
                     register(shard, replica, &known);
                     surplus.extend((!is_holder).then_some(shard));
@@ -104,6 +108,32 @@ impl<S: Store> ReplicaManager<S> {
         self.spawn_relay(start_replica(&self.parts, shard, &known).await?);
         tracing::info!(group = %shard.group_id(), "started a replica");
         Ok(())
+    }
+
+    /// Restarts a recovered shard with this node as its only voter. If the metadata group or the time
+    /// is unavailable, this does nothing, and the next round tries again.
+    async fn restart(
+        &self,
+        shard: &ShardHandle,
+        replica: Arc<Replica>,
+        shutdown: &mut watch::Receiver<bool>,
+    ) -> Result<(), NodeError> {
+        let is_confirmed = tokio::select! {
+            biased;
+            () = stopped(shutdown) => false,
+            confirmed = self.meta.confirm() => confirmed.is_ok(),
+        };
+        let known = self.parts.membership.watch().get();
+        let restart = pending_restart(&known, &replica).filter(|_| is_confirmed);
+        let Some((restart, wall)) = restart.zip(self.parts.clocks.wall(Timestamp(0))) else {
+            return Ok(());
+        };
+        let removing = self.shards.lock_removals().await;
+        shard.set_replica(None, false);
+        replica.stop().await;
+        drop(removing);
+        restart_alone(&self.parts, shard.id, restart, wall).await?;
+        self.start(shard).await
     }
 
     /// Stops a replica that the placement no longer lists. Returns the index for its tombstone if it

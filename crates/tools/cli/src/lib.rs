@@ -29,6 +29,7 @@ mod queue;
 mod quorum;
 pub mod reference;
 mod secure;
+mod shard;
 mod shell;
 mod signals;
 mod status;
@@ -59,6 +60,8 @@ pub enum Command {
     Node(node::NodeArguments),
     /// Set the replication factor and control rebalancing
     Cluster(cluster::ClusterArguments),
+    /// Recover shards that have lost their majority
+    Shard(shard::ShardArguments),
     /// Finish a rolling upgrade
     Upgrade(upgrade::UpgradeArguments),
     /// Create, inspect, change and delete queues, and send and receive messages
@@ -89,6 +92,7 @@ impl Command {
             Command::Top(arguments) => top::run(arguments),
             Command::Node(arguments) => node::run(arguments),
             Command::Cluster(arguments) => cluster::run(arguments),
+            Command::Shard(arguments) => shard::run(arguments),
             Command::Upgrade(arguments) => upgrade::run(arguments),
             Command::Queue(arguments) => queue::run(arguments),
             Command::Message(arguments) => message::run(arguments),

@@ -11,6 +11,7 @@ use squorum_admin_api::policy::Explanation;
 use squorum_admin_api::problems::ProblemList;
 use squorum_admin_api::queues::{QueueClients, QueueLinks, QueueList, QueueSummary};
 use squorum_admin_api::rebalance::{ClusterChange, RebalanceStatus, RebalanceStep};
+use squorum_admin_api::recovery::{RecoveryRequest, ShardRecoveryPlan};
 use squorum_admin_api::restore::{
     GroupProgress, RestoreFinished, RestoreNumber, RestoreStatus, RestoreStep,
 };
@@ -256,6 +257,15 @@ fn administration() -> Vec<RouteDoc> {
                  if the move is unsafe or would be reversed.")
             .request::<RebalanceStep>()
             .response::<RebalanceStatus>(),
+        route("GET /recovery", "Returns the plan for recovering the shards that have lost their majority.")
+            .details("The node polls every member first, which takes a few seconds if one is down. See \
+                 [Disaster recovery](../operate/disaster-recovery.md#recover-a-shard).")
+            .response::<ShardRecoveryPlan>(),
+        route("POST /recovery", "Removes the lost members and restarts the shards that have lost their majority.")
+            .details("The writes that only the lost members had are gone. The request fails with status \
+                 409 if a listed member responds, or if the list differs from the current plan.")
+            .request::<RecoveryRequest>()
+            .response::<ShardRecoveryPlan>(),
     ]
 }
 

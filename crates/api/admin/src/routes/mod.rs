@@ -15,6 +15,7 @@ mod policy;
 mod problems;
 mod queues;
 mod rebalance;
+mod recovery;
 mod request;
 mod response;
 mod restore;
@@ -35,6 +36,7 @@ use squorum_admin_api::access::AccessStep;
 use squorum_admin_api::backup::BackupStep;
 use squorum_admin_api::keys::KeyRotation;
 use squorum_admin_api::rebalance::{ClusterChange, RebalanceStep};
+use squorum_admin_api::recovery::RecoveryRequest;
 use squorum_admin_api::restore::RestoreStep;
 use squorum_admin_api::{NodeChange, UpgradeStep};
 
@@ -74,6 +76,8 @@ pub(crate) fn all<S: Store>() -> Vec<Route<S>> {
         Route::get("/keys", Cluster(GET_STATUS), keys::show),
         Route::post::<KeyRotation, _>("/keys", Cluster("squorum:RotateKeys"), keys::rotate),
         Route::post::<NodeChange, _>("/nodes", Cluster(CHANGE_MEMBERS), nodes::change),
+        Route::get("/recovery", Cluster(GET_STATUS), recovery::plan),
+        Route::post::<RecoveryRequest, _>("/recovery", Cluster(CHANGE_MEMBERS), recovery::recover),
         Route::post::<UpgradeStep, _>("/upgrade", Cluster(CHANGE_MEMBERS), upgrade::upgrade),
         Route::post::<ClusterChange, _>("/cluster", Cluster(CHANGE_MEMBERS), rebalance::change_cluster),
         Route::get("/rebalance", Cluster(GET_STATUS), rebalance::show),

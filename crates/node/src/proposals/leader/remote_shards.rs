@@ -1,7 +1,10 @@
 //! The RPCs that a gateway uses for shards of which it has no replica.
 
 use futures::Stream;
-use squorum_proto::gateway::{BoardRequest, BoardUpdate, FindLeaderRequest, ShardLeader};
+use squorum_proto::gateway::{
+    BoardRequest, BoardUpdate, FindLeaderRequest, InspectSurvivorRequest, ShardLeader,
+    SurvivorState,
+};
 use squorum_types::NodeId;
 use tokio::time::Instant;
 use tonic::Streaming;
@@ -18,6 +21,16 @@ impl LeaderClient {
     ) -> Result<ShardLeader, SubmitError> {
         let rpc = |mut client: Client| async move { client.find_leader(request).await };
         self.send_rpc(replica, deadline, rpc).await
+    }
+
+    pub(crate) async fn inspect_survivor(
+        &self,
+        node: NodeId,
+        request: InspectSurvivorRequest,
+        deadline: Instant,
+    ) -> Result<SurvivorState, SubmitError> {
+        let rpc = |mut client: Client| async move { client.inspect_survivor(request).await };
+        self.send_rpc(node, deadline, rpc).await
     }
 
     /// Opens the stream of a board. The deadline applies only to opening it.

@@ -1,0 +1,205 @@
+"""`squorum shard recover` brings back shards that have lost their majority."""
+
+import json
+from dataclasses import dataclass
+
+import pytest
+
+from squorum_tests.nodes.large_cluster import EXIT_DEADLINE_SECONDS, LargeCluster
+from squorum_tests.nodes.leaders import settled
+from squorum_tests.programs.documents import commands
+from squorum_tests.sqs import client
+from squorum_tests.sqs.placed import create_queue
+from squorum_tests.sqs.queue import Queue
+from squorum_tests.sqs.redrive import move_back, send_dead_letters
+from squorum_tests.sqs.topic import RAW, Topic, sns_at
+
+pytestmark = [pytest.mark.xdist_group("scale"), pytest.mark.timeout(900)]
+
+MANUAL = "docs/operate/disaster-recovery.md"
+WAIT_SECONDS = 20
+MOVE_SECONDS = 120
+# The shards that the test arranges. The survivor of the first one misses some writes.
+STALE, EXPOSED, HEALTHY = 0, 1, 2
+
+
+@dataclass(frozen=True)
+class Roles:
+    """Node indexes. `gateway` and `bystander` vote in the metadata group, and so does `third`."""
+
+    gateway: int
+    bystander: int
+    third: int
+    survivor: int
+    lost: tuple[int, int]
+
+
+def documented(ending: str) -> list[str]:
+    """Returns the arguments of the command in the manual that has this ending."""
+    return next(it for it in commands(MANUAL) if it.endswith(ending)).split()[1:]
+
+
+def place(cluster: LargeCluster, shard: int, indexes: set[int]) -> None:
+    def voters() -> set[int]:
+        return {cluster.index_of(node) for node in cluster.placement().shards[shard].voters}
+
+    for old, new in zip(voters() - indexes, indexes - voters(), strict=True):
+        cluster.run("cluster", "move", f"shard-{shard}", f"--from=node{old}", f"--to=node{new}")
+        settled(
+            lambda new=new: (new in voters() and not cluster.rebalancing()["moving"]) or None,
+            "the replica did not move",
+            MOVE_SECONDS,
+        )
+
+
+def arrange(cluster: LargeCluster) -> Roles:
+    meta = {cluster.index_of(node) for node in cluster.wait_until_settled().meta.voters}
+    survivor, first, second = set(cluster.members) - meta
+    roles = Roles(*meta, survivor, (first, second))
+    cluster.run("cluster", "rebalance", "pause")
+    place(cluster, STALE, {*roles.lost, roles.survivor})
+    place(cluster, EXPOSED, {*roles.lost, roles.third})
+    place(cluster, HEALTHY, {roles.gateway, roles.bystander, roles.survivor})
+    return roles
+
+
+def queue_on(cluster: LargeCluster, roles: Roles, shard: int) -> Queue:
+    name = create_queue(cluster, where=lambda shards: shards == [shard])
+    endpoint = cluster.endpoints[roles.gateway]
+    return Queue(client.sqs_of_users(endpoint), f"{endpoint}/{client.ACCOUNT}/{name}")
+
+
+def take(queue: Queue) -> str:
+    message = queue.receive_one(WAIT_SECONDS)
+    queue.delete(message)
+    return message["Body"]
+
+
+def pass_dead_letter(source: Queue, dead: Queue, body: str) -> None:
+    source.send(body)
+    assert source.receive_one(WAIT_SECONDS, VisibilityTimeout=0)["Body"] == body
+    assert source.receive() == []
+    assert take(dead) == body
+
+
+def wait_until_replicated(cluster: LargeCluster, index: int, shard: int) -> None:
+    def applied() -> dict[str, int | None]:
+        groups = cluster.nodes[index].status()["groups"]
+        (group,) = (it for it in groups if it["name"] == f"shard-{shard}")
+        return {it["node"]: it["applied_index"] for it in group["replicas"]}
+
+    newest = max(it or 0 for it in applied().values())
+    settled(lambda: (applied()[cluster.id_of(index)] or 0) >= newest or None, "the replica lags")
+
+
+def refusal(cluster: LargeCluster, *arguments: str) -> str:
+    result = cluster.command(cluster.running[0], "shard", "recover", *arguments)
+    assert result.returncode != 0, result.stdout
+    return result.stderr
+
+
+def recover(cluster: LargeCluster, lost: list[int]) -> dict[str, dict]:
+    """Checks the safeguards, follows the manual, and returns the plan for each shard."""
+    names = [f"--lost=node{index}" for index in lost]
+    running = f"--lost=node{cluster.running[0]}"
+    assert "add --yes to confirm" in refusal(cluster)
+    assert "is still running" in refusal(cluster, "--yes", *names, running)
+    assert "name exactly the others" in refusal(cluster, "--yes", names[0])
+    assert "no member is named" in refusal(cluster, "--yes", "--lost=unknown")
+
+    preview = documented("shard recover --dry-run")
+    assert "MESSAGES KEPT" in cluster.run(*preview)
+    plan = json.loads(cluster.run(*preview, "--output", "json"))
+    assert set(plan["lost"]) == {cluster.id_of(index) for index in lost}
+    assert "Removed node" in cluster.run(*documented("shard recover"), "--yes", *names)
+    cluster.members = [index for index in cluster.members if index not in lost]
+    return {shard["group"]: shard for shard in plan["shards"]}
+
+
+@pytest.mark.documented("squorum shard recover", "squorum cluster rebalance status --wait")
+@pytest.mark.parametrize(
+    "lost_count", [pytest.param(2, marks=pytest.mark.long("starts another six nodes")), 3]
+)
+def test_lost_shards_are_recovered(make_large_cluster, tmp_path, lost_count):
+    cluster = make_large_cluster(6)
+    cluster.start()
+    roles = arrange(cluster)
+    assert "No shard has lost its majority" in cluster.run("shard", "recover")
+    kept, purged, deleted = (queue_on(cluster, roles, STALE) for _ in range(3))
+    exposed = queue_on(cluster, roles, EXPOSED)
+    shards = [(STALE, HEALTHY), (HEALTHY, STALE), (EXPOSED, STALE), (STALE, EXPOSED)]
+    pairs = [(queue_on(cluster, roles, a), queue_on(cluster, roles, b)) for a, b in shards]
+    for source, dead in pairs:
+        send_dead_letters(source, dead)
+    topic = Topic(sns_at(cluster.endpoints[roles.gateway]), "events")
+    subscribers = [queue_on(cluster, roles, shard) for shard in (STALE, EXPOSED, HEALTHY)]
+    for subscriber in subscribers:
+        topic.subscribe(subscriber, **RAW)
+
+    def check_flows(body: str) -> None:
+        for source, dead in pairs:
+            pass_dead_letter(source, dead, body)
+        topic.publish(body)
+        assert [take(subscriber) for subscriber in subscribers] == [body] * 3
+
+    kept.send("held")
+    held = kept.receive_one(WAIT_SECONDS, VisibilityTimeout=3600)
+    for queue in (kept, purged, deleted, exposed):
+        queue.send("old")
+    wait_until_replicated(cluster, roles.survivor, STALE)
+
+    # The survivor misses everything that follows, but the other shards do not.
+    cluster.kill(roles.survivor)
+    assert take(kept) == "old"
+    kept.send("lost")
+    foreign = kept.receive_one(WAIT_SECONDS)
+    purged.purge()
+    deleted.delete_queue()
+    kept.set(DelaySeconds=0, MessageRetentionPeriod=3600)
+    check_flows("before")
+    lost = [*roles.lost, roles.third][:lost_count]
+    if roles.third not in lost:
+        wait_until_replicated(cluster, roles.third, EXPOSED)
+    cluster.kill(*lost)
+    cluster.start_node(roles.survivor)
+
+    plan = recover(cluster, lost)
+    assert f"shard-{HEALTHY}" not in plan
+    stale = plan[f"shard-{STALE}"]
+    assert (stale["node"], stale["messages"]) == (cluster.id_of(roles.survivor), 4)
+    assert plan[f"shard-{EXPOSED}"]["has_survivor"] == (lost_count == 2)
+
+    kept.send("new")
+    messages = kept.receive(wait=WAIT_SECONDS)
+    assert sorted(message["Body"] for message in messages) == ["new", "old"]
+    kept.delete(foreign)
+    assert kept.counters() == (0, 3, 0)
+    kept.delete(held)
+    assert kept.counters() == (0, 2, 0)
+    assert purged.counters() == (0, 0, 0)
+    assert exposed.bodies() == (["old"] if lost_count == 2 else [])
+
+    # A backup is valid although some shards have not exchanged a message since the recovery.
+    cluster.run("cluster", "rebalance", "resume")
+    cluster.wait_until_settled()
+    cluster.run("backup", "create", str(tmp_path / "backup"))
+    cluster.run("backup", "verify", str(tmp_path / "backup"))
+    check_flows("after")
+    source, dead = pairs[0]
+    source.send("again")
+    source.receive_one(WAIT_SECONDS, VisibilityTimeout=0)
+    assert source.receive() == []
+    dead.receive_one(WAIT_SECONDS, VisibilityTimeout=0)
+    move_back(dead)
+    assert take(source) == "again"
+
+    # The recovered shard no longer depends on its survivor, and a lost node cannot return.
+    cluster.kill(roles.survivor)
+    assert kept.counters() == (0, 2, 0)
+    cluster.start_node(roles.survivor)
+    returning = cluster.nodes[lost[0]]
+    returning.spawn()
+    returning.process.wait(EXIT_DEADLINE_SECONDS)
+    assert "removed from the cluster" in returning.log_tail()
+    cluster.run(*documented("rebalance status --wait"))
+    cluster.wait_until_well()
