@@ -242,6 +242,25 @@ groups:
           summary: "{{ $labels.instance }} is not ready to serve requests"
           description: "Run `squorum health` and `squorum status` on the node to see the cause."
 
+      # A node that is cut off considers most shards unavailable, so these rules take the minimum.
+      - alert: SquorumShardUnavailable
+        expr: min by (job) (squorum_shards_unavailable) > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "Shards without a majority: {{ $value }}"
+          description: "The partitions on these shards cannot serve requests. Run `squorum status` to see which nodes must be started."
+
+      - alert: SquorumShardUnderReplicated
+        expr: min by (job) (squorum_shards_under_replicated) > 0
+        for: 30m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Shards that have had too few replicas for 30 minutes: {{ $value }}"
+          description: "The automatic repair has not finished. Run `squorum cluster rebalance status` to see whether it is blocked."
+
       - alert: SquorumTwoMembers
         expr: max(squorum_members) == 2
         for: 15m

@@ -308,6 +308,23 @@ tests:
         exp_samples:
           - {labels: '{alertname="SquorumBackupTooOld"}', value: 1}
 
+  - name: shards that lack replicas
+    interval: 1m
+    input_series:
+      - {series: 'squorum_ready{job="squorum", instance="a"}', values: '1x45'}
+      - {series: 'squorum_shards_under_replicated{job="squorum", instance="a"}', values: '8x45'}
+      - {series: 'squorum_shards_unavailable{job="squorum", instance="a"}', values: '0x35 1x9'}
+      - {series: 'squorum_shards_unavailable{job="squorum", instance="b"}', values: '24x45'}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 29m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 40m
+        exp_samples:
+          - {labels: '{alertname="SquorumShardUnavailable"}', value: 1}
+          - {labels: '{alertname="SquorumShardUnderReplicated"}', value: 1}
+
   - name: no backup at all
     interval: 1m
     input_series:

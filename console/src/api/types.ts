@@ -69,6 +69,8 @@ export interface BackupBegun {
 
 /** The properties of a backup that a cluster checks before it accepts it. */
 export interface BackupDescription {
+  /** Number of shards that the original cluster added later. If this field is present, the cluster gets a replication factor and at least as many shards. */
+  added_shards?: number | null;
   /** The total size of the chunks. */
   bytes: number;
   /** The feature level of the original cluster. */
@@ -81,7 +83,7 @@ export interface BackupDescription {
   master_keys: string[];
   /** The size of the metadata group's chunks. */
   metadata_bytes: number;
-  /** Number of shards of the original cluster. */
+  /** Number of shards that the original cluster was bootstrapped with. */
   shards: number;
   /** Those master keys that a KMS protects. */
   wrapped_keys: WrappedMasterKey[];
@@ -105,6 +107,14 @@ export type BackupStep = {
   /** The value that `begin` returned if the backup was written completely, or null otherwise. */
   taken_at_ms: number | null;
 };
+
+/** A Raft group that cannot get the replicas that it needs. */
+export interface BlockedGroup {
+  /** The name of the Raft group. */
+  group: string;
+  /** `no-majority` if too many of the group's voters are down, or `no-destination` if no running node in a suitable zone has room for a replica. */
+  reason: string;
+}
 
 /** A Raft group's part of a snapshot. */
 export interface CapturedGroup {
@@ -150,6 +160,12 @@ export interface Client {
   principal: string;
 }
 
+/** The body of `POST /cluster`. */
+export interface ClusterChange {
+  /** The number of nodes that store each shard, either 3 or 5. */
+  replication_factor: number;
+}
+
 export type ClusterHealth = "healthy" | "degraded" | "unavailable";
 
 /** A key that the cluster generated for its own use. */
@@ -190,6 +206,8 @@ export interface ClusterStatus {
   last_backup_at_ms: number | null;
   /** The members, sorted by ID. */
   nodes: NodeStatus[];
+  /** A summary of the placement. Null if the cluster has no replication factor. */
+  placement: PlacementStatus | null;
   /** The ID of the responding node. Null while the node is starting. */
   this_node: string | null;
   /** The version of the responding node. */
@@ -376,11 +394,15 @@ export interface GroupProgress {
 }
 
 export interface GroupStatus {
+  /** One of `healthy`, `starting`, `under-replicated` or `unavailable`. Null if the cluster has no replication factor. */
+  condition: string | null;
   /** The node ID of the leader. Null if the group has no leader. */
   leader: string | null;
+  /** The IDs of the voters after the current move. Null if the group is not moving. */
+  moving_to: string[] | null;
   /** The name of the Raft group, such as `meta` or `shard-0`. */
   name: string;
-  /** The group's replicas. */
+  /** The group's replicas. Every member has a replica of the metadata group. */
   replicas: ReplicaStatus[];
   /** The current Raft term. */
   term: number;
@@ -650,10 +672,14 @@ export type NodeChange = {
   /** The ID of the joining node. Required only if several nodes are waiting to join. */
   with: string | null;
 } | {
+  /** Allows the change even if fewer members remain than the replication factor. */
+  allow_fewer_replicas?: boolean;
   change: "drain";
   /** The name or ID of the member. */
   node: string;
 } | {
+  /** Allows the change even if fewer members remain than the replication factor. */
+  allow_fewer_replicas?: boolean;
   change: "remove";
   /** The name or ID of the lost member. */
   node: string;
@@ -665,6 +691,22 @@ export interface NodeChanged {
   node: string;
   /** A warning that is included if too few members remain for the cluster to tolerate a failure. */
   warning?: string | null;
+}
+
+/** The replicas and leaderships of one member. */
+export interface NodeShare {
+  /** The estimated size of the backlog in the shards that the member stores. */
+  bytes: number;
+  /** The ID of the member. */
+  node: string;
+  /** The number of groups that the member is the preferred leader of after rebalancing. */
+  planned_leaders: number;
+  /** The number of shards that the member stores after rebalancing. */
+  planned_replicas: number;
+  /** The number of shards that the member stores. */
+  replicas: number;
+  /** The member's zone. Null if it has none. */
+  zone: string | null;
 }
 
 export interface NodeStatus {
@@ -682,16 +724,20 @@ export interface NodeStatus {
   last_seen_ms: number | null;
   /** The number of Raft groups that the node leads. */
   leader_count: number;
-  /** One of `active`, `joining` or `leaving`. An active member votes in every Raft group. */
+  /** One of `active`, `joining` or `leaving`. Without a replication factor, an active member votes in every Raft group. */
   membership: string;
   /** The name of the node, if it is known. */
   name: string | null;
   /** The ID of the member that the node is replacing, if any. */
   replaces: string | null;
+  /** The number of shards that the node stores or is receiving. */
+  replica_count: number;
   /** Either `alive` or `unreachable`. */
   state: string;
   /** The version that the node is running. */
   version: string | null;
+  /** The zone of the node, if it has one. */
+  zone: string | null;
 }
 
 /** The shard that stores a partition, and the leader of that shard. */
@@ -702,6 +748,21 @@ export interface PartitionLocation {
   partition: number;
   /** The number of the shard that stores the partition. */
   shard: number;
+}
+
+export interface PlacementStatus {
+  /** Whether rebalancing is paused. */
+  is_paused: boolean;
+  /** The number of Raft groups that are moving to other nodes. */
+  moves_in_progress: number;
+  /** The number of nodes that should store each shard. */
+  replication_factor: number;
+  /** The number of shards. */
+  shard_count: number;
+  /** The number of shards that have no running majority. */
+  unavailable_shards: number;
+  /** The number of shards that have a majority, but too few running replicas. */
+  under_replicated_shards: number;
 }
 
 /** Whether data was ever stored in plaintext. */
@@ -751,6 +812,8 @@ export interface QueueList {
   queues: QueueSummary[];
   /** The sums over all matching queues. */
   totals: QueueTotals;
+  /** The shards of which no replica responded. Their messages are missing from the counts. */
+  uncounted_shards: number[];
   /** The IDs of the members that did not respond. Requests that these members handled are not included in the activity counts. */
   unreachable_nodes: string[];
 }
@@ -759,6 +822,8 @@ export interface QueueList {
 export interface QueueLocation {
   /** The ID of the account that owns the queue. */
   account: string;
+  /** The number of partitions that new messages are spread over. These are the first partitions. Null if the cluster has no replication factor, or for a FIFO queue, which uses all of its partitions. */
+  active_partitions: number | null;
   /** The name of the queue. */
   name: string;
   /** The queue's partitions. */
@@ -831,6 +896,61 @@ export interface QueueTotals {
   sent_last_minute: number;
   /** The number of visible messages. */
   visible: number;
+}
+
+/** The state of rebalancing, and the moves that remain. */
+export interface RebalanceStatus {
+  /** The groups that need a repair or a drain that is not possible. */
+  blocked: BlockedGroup[];
+  /** Whether no move, new shard or change of a preferred leader is in progress, planned or blocked, and `waiting_for` is empty. */
+  is_balanced: boolean;
+  /** Whether an operator has paused rebalancing. */
+  is_paused: boolean;
+  /** The moves in progress. */
+  moving: ReplicaMove[];
+  /** The share of each member. */
+  nodes: NodeShare[];
+  /** The number of groups that are not led by their preferred leader, although it is running. */
+  pending_leader_transfers: number;
+  /** The moves that follow, in order, if nothing else changes and rebalancing is not paused. */
+  planned: ReplicaMove[];
+  /** The number of shards after rebalancing. */
+  planned_shard_count: number;
+  /** The number of nodes that store each shard. Null if every node stores every shard. */
+  replication_factor: number | null;
+  /** The current number of shards. */
+  shard_count: number;
+  /** The IDs of the members that are joining, leaving, or down but not yet considered lost. */
+  waiting_for: string[];
+}
+
+/** The body of `POST /rebalance`. */
+export type RebalanceStep = {
+  step: "pause";
+} | {
+  step: "resume";
+} | {
+  /** The name or ID of the member that has the replica. */
+  from: string;
+  /** The name of the Raft group, such as `shard-3` or `meta`. */
+  group: string;
+  step: "move";
+  /** The name or ID of the member that receives the replica. */
+  to: string;
+};
+
+/** A change to the nodes that store a Raft group. */
+export interface ReplicaMove {
+  /** The estimated size of the shard's backlog. */
+  bytes: number;
+  /** The IDs of the nodes that give up their replica. */
+  from: string[];
+  /** The name of the Raft group. */
+  group: string;
+  /** One of `repair`, `zone`, `drain`, `surplus`, `disk`, `data`, `balance` and `cancel`. Null for a move in progress. */
+  reason: string | null;
+  /** The IDs of the nodes that receive a replica. */
+  to: string[];
 }
 
 export interface ReplicaStatus {

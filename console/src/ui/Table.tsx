@@ -28,14 +28,14 @@ function Heading<T>({ column }: { column: Column<T> }) {
   );
 }
 
-interface Props<T> {
+export interface TableProps<T> {
   label: string;
   columns: Column<T>[];
   rows: T[];
   rowKey: (row: T) => string;
 }
 
-export function Table<T>({ label, columns, rows, rowKey }: Props<T>) {
+export function Table<T>({ label, columns, rows, rowKey }: TableProps<T>) {
   return (
     <table aria-label={label}>
       <thead>

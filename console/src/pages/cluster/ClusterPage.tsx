@@ -1,51 +1,16 @@
 import { now } from "../../api/clock";
-import type { ClusterStatus, GroupStatus, ReplicaStatus } from "../../api/types";
-import { capitalize, count, dateTime, NONE } from "../../lib/format";
+import type { ClusterStatus } from "../../api/types";
+import { capitalize, dateTime, NONE } from "../../lib/format";
 import type { Polled } from "../../lib/poll";
 import { Loaded, Panel } from "../../ui/Panel";
 import { Badge, Empty, type Fact, Facts, PageHeader } from "../../ui/parts";
-import { type Column, Table } from "../../ui/Table";
-import { Moment, Text } from "../../ui/Text";
+import { Moment } from "../../ui/Text";
+import { Groups } from "./Groups";
 import { Health } from "./Health";
 import { Nodes } from "./Nodes";
-import { hasWorkingLeader, isUnreachable } from "./status";
+import { Placement } from "./Placement";
 
 const RENEW_SOON_MS = 30 * 86_400_000;
-
-function Groups({ status }: { status: ClusterStatus }) {
-  const nameOf = (id: string) => status.nodes.find((node) => node.id === id)?.name ?? id;
-  const problemOf = ({ node, lag_entries: lag }: ReplicaStatus) => {
-    if (isUnreachable(status, node)) return "unreachable";
-    return lag == null ? "unknown" : `${count(lag)} behind`;
-  };
-  const lags = ({ replicas }: GroupStatus) => {
-    const behind = replicas.filter(
-      (replica) => replica.lag_entries !== 0 || !replica.is_voter || isUnreachable(status, replica.node),
-    );
-    if (behind.length === 0) return <span class="muted">Up to date</span>;
-    const describe = (replica: ReplicaStatus) =>
-      `${nameOf(replica.node)}${replica.is_voter ? "" : " (learner)"}: ${problemOf(replica)}`;
-    return <Text value={behind.map(describe).join(", ")} />;
-  };
-  const leaderOf = (group: GroupStatus) => {
-    const { leader } = group;
-    if (!leader) return <Badge tone="critical">no leader</Badge>;
-    const name = <Text value={nameOf(leader)} />;
-    if (hasWorkingLeader(status, group)) return name;
-    return (
-      <Badge tone="critical">
-        {name}&nbsp;{isUnreachable(status, leader) ? "is unreachable" : "has no quorum"}
-      </Badge>
-    );
-  };
-  const columns: Column<GroupStatus>[] = [
-    { title: "Group", class: "nowrap", cell: (group) => <b>{group.name}</b> },
-    { title: "Leader", cell: leaderOf },
-    { title: "Term", class: "number wide", cell: (group) => count(group.term) },
-    { title: "Replicas", class: "half", cell: lags },
-  ];
-  return <Table label="Raft groups" columns={columns} rows={status.groups} rowKey={(group) => group.name} />;
-}
 
 function Certificates({ status }: { status: ClusterStatus }) {
   const certificates = status.certificates ?? [];
@@ -102,15 +67,16 @@ export function ClusterPage({ status }: { status: Polled<ClusterStatus> }) {
     <>
       <PageHeader title="Cluster" />
       {status.data && <Health status={status} hasNotices />}
+      <Placement source={status} />
       <Panel title="Nodes" source={status}>
         <Loaded source={status}>{(data) => <Nodes status={data} />}</Loaded>
       </Panel>
       {status.data && (
-        <div class="split">
+        <div class={status.data.placement ? "stack" : "split"}>
           <Panel title="Raft groups" source={status}>
             <Groups status={status.data} />
           </Panel>
-          <div class="stack">
+          <div class={status.data.placement ? "split" : "stack"}>
             <Panel title="Details">
               <Details status={status.data} />
             </Panel>

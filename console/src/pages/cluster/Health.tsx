@@ -13,13 +13,18 @@ export const HEALTH_TONES: Record<ClusterHealth, Tone> = {
   unavailable: "critical",
 };
 
+/** After an outage, there can be a finding for every replica. */
+const RELATED_FINDINGS_MAX = 10;
+
 function summary(status: ClusterStatus): string {
   const { nodes, groups } = status;
   if (nodes.length === 0) return "This node has not joined its cluster yet.";
   if (nodes.length === 1 && groups.every((group) => group.leader))
     return "The only node is up, and every shard has a leader.";
   const alive = nodes.filter((node) => node.state === "alive").length;
-  const leaderless = groups.filter((group) => !hasWorkingLeader(status, group)).length;
+  const leaderless = groups.filter(
+    (group) => group.condition !== "starting" && !hasWorkingLeader(status, group),
+  ).length;
   const leaders = leaderless
     ? `${plural(leaderless, "Raft group has", "Raft groups have")} no working leader`
     : "every shard has a leader";
@@ -36,7 +41,7 @@ function Findings({ findings }: { findings: Finding[] }) {
     <li class={`problem ${tone}`}>
       <Icon name={tone} />
       <div>
-        {findings.map(({ what, why }) => (
+        {findings.slice(0, RELATED_FINDINGS_MAX).map(({ what, why }) => (
           <p key={what}>
             <strong>
               <Prose value={sentence(what)} />
@@ -44,6 +49,9 @@ function Findings({ findings }: { findings: Finding[] }) {
             <Prose value={sentence(why)} />
           </p>
         ))}
+        {findings.length > RELATED_FINDINGS_MAX && (
+          <p>And {plural(findings.length - RELATED_FINDINGS_MAX, "more finding")} like these.</p>
+        )}
         {[...steps].map((step) => (
           <p key={step} class="muted">
             <b>Next step:</b> <Prose value={sentence(step)} />

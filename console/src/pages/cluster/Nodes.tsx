@@ -1,9 +1,10 @@
 import type { ClusterStatus, NodeStatus } from "../../api/types";
 import { bytes, capitalize, count, duration, NONE } from "../../lib/format";
 import { Badge, Count } from "../../ui/parts";
-import { type Column, Table } from "../../ui/Table";
+import type { Column } from "../../ui/Table";
 import { Text } from "../../ui/Text";
-import { hasWorkingLeader } from "./status";
+import { PagedTable } from "./PagedTable";
+import { hasWorkingLeader, sortedNodes } from "./status";
 
 function Disk({ node }: { node: NodeStatus }) {
   const { disk_free_bytes: free, disk_total_bytes: total } = node;
@@ -51,6 +52,16 @@ export function Nodes({ status }: { status: ClusterStatus }) {
     return lags.length && node.state === "alive" ? <Count value={Math.max(...lags)} /> : NONE;
   };
   const working = status.groups.filter((group) => hasWorkingLeader(status, group));
+  const zone: Column<NodeStatus> = {
+    title: "Zone",
+    class: "wide",
+    cell: (node) => <Text value={node.zone ?? NONE} />,
+  };
+  const shards: Column<NodeStatus> = {
+    title: "Shards",
+    class: "number wide",
+    cell: (node) => <Count value={node.replica_count} />,
+  };
   const columns: Column<NodeStatus>[] = [
     {
       title: "Node",
@@ -65,6 +76,7 @@ export function Nodes({ status }: { status: ClusterStatus }) {
       ),
     },
     { title: "State", cell: (node) => <State node={node} /> },
+    ...(status.nodes.some((node) => node.zone) ? [zone] : []),
     {
       title: "Address",
       class: "widest",
@@ -75,6 +87,7 @@ export function Nodes({ status }: { status: ClusterStatus }) {
       ),
     },
     { title: "Version", class: "wide", cell: (node) => <Text value={node.version ?? NONE} /> },
+    ...(status.placement ? [shards] : []),
     {
       title: "Leads",
       class: "number wide",
@@ -88,8 +101,5 @@ export function Nodes({ status }: { status: ClusterStatus }) {
     },
     { title: "Disk", cell: (node) => <Disk node={node} /> },
   ];
-  const rows = status.nodes.toSorted((a, b) =>
-    (a.name ?? a.id).localeCompare(b.name ?? b.id, "en", { numeric: true }),
-  );
-  return <Table label="Nodes" columns={columns} rows={rows} rowKey={(node) => node.id} />;
+  return <PagedTable label="Nodes" columns={columns} rows={sortedNodes(status)} rowKey={(node) => node.id} />;
 }

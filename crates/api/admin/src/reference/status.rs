@@ -179,7 +179,8 @@ fn collect_paths(path: &str, value: &Value, paths: &mut Vec<String>) {
     }
     for (name, field) in value.as_object().into_iter().flatten() {
         paths.push(format!("{path}{name}"));
-        collect_paths(&format!("{path}{name}"), field, paths);
+        let separator = if field.is_object() { "." } else { "" };
+        collect_paths(&format!("{path}{name}{separator}"), field, paths);
     }
 }
 

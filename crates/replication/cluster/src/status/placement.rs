@@ -1,4 +1,4 @@
-//! Judges each group of a cluster with a placement by the state of its own replicas.
+//! Evaluates each group of a cluster with a placement by the state of its own replicas.
 
 use serde::{Deserialize, Serialize};
 use squorum_meta::{ClusterMembership, GroupPlacement};
