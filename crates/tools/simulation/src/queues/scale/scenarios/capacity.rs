@@ -10,7 +10,8 @@ use crate::queues::scale::control::{Counted, Order};
 use crate::queues::scale::operator::{Operator, Step, sleep_ms};
 use crate::world::{DiskFaultKind, Fault};
 
-const ROLLING_RESTARTS: usize = 3;
+/// Enough restarts to exceed the earlier session limit even if each opens only one session.
+const ROLLING_RESTARTS: usize = 6;
 /// Free space that lets the log continue, but leaves no room for new messages.
 const FREE_BYTES: u64 = 3 << 20;
 /// Time in which a report of a full disk reaches every node.

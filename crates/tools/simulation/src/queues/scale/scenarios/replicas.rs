@@ -78,7 +78,7 @@ pub(super) async fn moved_founders(operator: &mut Operator) -> Step {
     operator.wait_for_leader(GroupId::META, c).await?;
     operator.cut(a, &[d, e]);
     operator.cut(b, &[d, e]);
-    let founders = [a, b].map(|machine| operator.node_id(machine));
+    let founders = [a, b, c].map(|machine| operator.node_id(machine));
     let shard_count = |operator: &Operator| {
         let membership = operator.control.membership();
         membership
