@@ -172,7 +172,7 @@ class LargeCluster(Cluster):
         return [index for index in self.running if index not in holders]
 
     def wait_until_settled(self, deadline_seconds: float = SETTLE_DEADLINE_SECONDS) -> Placement:
-        """Waits until rebalancing has nothing left to do, and every group has a leader."""
+        """Waits until all shards exist and no replica has to move."""
         deadline = time.monotonic() + deadline_seconds
         while (reason := self._why_not_settled()) is not None:
             if time.monotonic() > deadline:
@@ -181,6 +181,19 @@ class LargeCluster(Cluster):
             time.sleep(SETTLE_POLL_SECONDS)
         return self.placement()
 
+    def wait_until_leaders_are_even(self) -> Placement:
+        """Also waits for the leadership transfers that follow the moves. This is for measurements,
+        because on a busy machine elections keep changing the leaders."""
+
+        def even() -> Placement | None:
+            placement = self.placement()
+            counts = [placement.leader_counts[self.id_of(index)] for index in self.members]
+            is_even = sum(counts) == len(placement.shards) and max(counts) - min(counts) <= 1
+            return placement if is_even else None
+
+        self.wait_until_settled()
+        return settled(even, "the leaders are not spread evenly", SETTLE_DEADLINE_SECONDS)
+
     def _why_not_settled(self) -> str | None:
         if self.replication_factor is not None and not (plan := self.rebalancing())["is_balanced"]:
             return f"rebalancing is not finished: {plan}"
@@ -188,14 +201,10 @@ class LargeCluster(Cluster):
         members = {self.id_of(index) for index in self.members}
         factor = min(self.replication_factor or len(members), len(members))
         for number, shard in enumerate(placement.shards):
-            if len(shard.voters & members) != factor or shard.learners or shard.leader is None:
+            if len(shard.voters & members) != factor or shard.learners:
                 return f"shard {number} is {shard}"
         if set(placement.replica_counts) != members:
             return f"the replicas are on {placement.replica_counts}"
-        leaders = [placement.leader_counts[member] for member in members]
-        # Leadership moves to the preferred leaders a few seconds after the replicas have moved.
-        if max(leaders) - min(leaders) > 1:
-            return f"the leaders are on {placement.leader_counts}"
         return None
 
     def _peer_address(self, index: int) -> str:

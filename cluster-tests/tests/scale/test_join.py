@@ -46,7 +46,7 @@ def test_share_and_latency(make_large_cluster, figures):
     arguments = ("--log-retention-mib", "16", "--checkpoint-mib", "32")
     cluster = make_large_cluster(NODES, arguments=arguments)
     cluster.start()
-    names = fill_every_shard(cluster, len(cluster.wait_until_settled().shards))
+    names = fill_every_shard(cluster, len(cluster.wait_until_leaders_are_even().shards))
     (new,) = cluster.start_joining()
     with contextlib.ExitStack() as stack:
         probes = []
@@ -58,7 +58,7 @@ def test_share_and_latency(make_large_cluster, figures):
         time.sleep(2 * NORMAL_SECONDS)
         added = time.monotonic()
         cluster.add(new)
-        placement = cluster.wait_until_settled()
+        placement = cluster.wait_until_leaders_are_even()
         finished = time.monotonic()
 
     moved = sum(cluster.id_of(new) in shard.voters for shard in placement.shards[: len(names)])

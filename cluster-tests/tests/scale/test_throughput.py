@@ -35,7 +35,7 @@ def with_quotas(cluster: LargeCluster) -> Iterator[None]:
         for node, quota in zip(cluster.nodes, quotas, strict=True):
             node.under = quota.enter
         cluster.start()
-        cluster.wait_until_settled()
+        cluster.wait_until_leaders_are_even()
         for quota in quotas:
             quota.limit(CORES_PER_NODE)
         yield
