@@ -3,13 +3,15 @@
 use super::{Rule, Violation};
 use crate::history::History;
 
-/// Returns the first request that failed outside of the recorded outages.
-pub(crate) fn check(history: &History) -> Option<Violation> {
+/// Fails if a request failed outside of the recorded outages.
+pub(crate) fn check(history: &History) -> Result<(), Violation> {
     let mut failures = history.failures.iter();
-    let (interval, reason) = failures.find(|(interval, _)| !history.overlaps_outage(*interval))?;
+    let Some((interval, reason)) = failures.find(|it| !history.overlaps_outage(it.0)) else {
+        return Ok(());
+    };
     let text = format!(
         "a request that began at {} ms failed at {} ms without any fault: {reason}",
         interval.began_ms, interval.ended_ms
     );
-    Some(Violation::new(Rule::Interrupted, text))
+    Err(Violation::new(Rule::Interrupted, text))
 }

@@ -52,7 +52,6 @@ pub fn run(seed: u64, nodes: Option<usize>, trace: Trace) -> Report {
     let driven = drive(&mut world, &mut replicas, &shared, &control, &mut random);
     let mut violations = Vec::from_iter(driven.err());
     violations.extend(shared.violations());
-    violations.extend(shared.recorder.read(oracle::availability::check));
     replicas.absorb_into(&trace, world.machines());
     let mut stats = shared.stats(&world, &replicas);
     stats.extend(control.stats());
@@ -115,6 +114,9 @@ fn drive(
             drain
                 .get_or_insert(Drain::begin(now_ms))
                 .step(shared, now_ms)?;
+        }
+        if Replicas::is_due(now_ms) {
+            shared.recorder.read(oracle::availability::check)?;
         }
         let is_converged = have_converged(world, replicas, control)?;
         if is_done && is_converged {
