@@ -8,6 +8,7 @@ from squorum_tests.nodes.large_cluster import LargeCluster
 from squorum_tests.programs.background import wait_for
 from squorum_tests.sqs.bulk import entry_of
 from squorum_tests.sqs.placed import HIGH_THROUGHPUT, create_queue, through
+from squorum_tests.sqs.topic import RAW, Topic, sns_at
 
 pytestmark = pytest.mark.timeout(900)
 
@@ -73,12 +74,16 @@ def test_an_existing_cluster_gets_a_replication_factor(make_large_cluster):
     cluster = make_large_cluster(4, replication_factor=None, arguments=("--replace-after", "5"))
     cluster.start()
     old = create_queue(cluster, ".fifo")
-    through(cluster, 0, old).send("before", MessageGroupId="g", MessageDeduplicationId="1")
+    topic = Topic(sns_at(cluster.endpoints[0]), "old.fifo")
+    topic.subscribe(through(cluster, 0, old), **RAW)
+    original = topic.publish("before", group="g", id="1")
     old_standard = create_queue(cluster)
     assert active_partitions(cluster, old_standard) is None
 
     set_the_replication_factor(cluster)
     cluster.wait_until_settled()
+    # The topic still deduplicates on its original shard, although there are more shards now.
+    assert topic.publish("again", group="g", id="1")["MessageId"] == original["MessageId"]
     assert len(cluster.shards_of(create_queue(cluster))) == 3
     assert len(cluster.shards_of(create_queue(cluster, ".fifo", **HIGH_THROUGHPUT))) >= 4
     create_queue(cluster, ".fifo", where=lambda shards: shards[0] >= 8)

@@ -126,7 +126,7 @@ fn ids<'a>(nodes: impl IntoIterator<Item = &'a NodeId>) -> Vec<String> {
 
 fn status(state: &RebalanceForecast, cluster: &ClusterStatus) -> RebalanceStatus {
     let (placement, forecast) = (state.membership.placement.as_ref(), &state.forecast);
-    let founding_count = state.observed.founding_shard_count;
+    let initial_count = state.observed.initial_shard_count;
     let groups = placement.iter().flat_map(|placement| placement.iter());
     let moving = groups.clone().filter(|(_, it)| !it.is_settled());
     let moving = moving.map(|(group, it)| ReplicaMove {
@@ -164,9 +164,9 @@ fn status(state: &RebalanceForecast, cluster: &ClusterStatus) -> RebalanceStatus
         replication_factor: placement.map(|it| it.replication_factor as u32),
         is_paused: placement.is_some_and(|it| it.is_paused),
         is_balanced: state.is_balanced,
-        shard_count: placement.map_or(founding_count, Placement::shard_count),
+        shard_count: placement.map_or(initial_count, Placement::shard_count),
         planned_shard_count: (forecast.placement.as_ref())
-            .map_or(founding_count, Placement::shard_count),
+            .map_or(initial_count, Placement::shard_count),
         pending_leader_transfers: transfers.count() as u32,
         waiting_for: ids(&state.waiting_for),
         moving: moving.collect(),
@@ -189,7 +189,7 @@ fn shares(state: &RebalanceForecast) -> Vec<NodeShare> {
             let shards = placement.iter().skip(1);
             Vec::from_iter(shards.filter_map(|(id, it)| it.replicas.contains(node).then_some(id)))
         }
-        None => Vec::from_iter((1..=state.observed.founding_shard_count.into()).map(GroupId)),
+        None => Vec::from_iter((1..=state.observed.initial_shard_count.into()).map(GroupId)),
     };
     let planned = state.forecast.placement.as_ref();
     let shares = state.membership.members.iter().map(|member| {

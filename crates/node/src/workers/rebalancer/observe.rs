@@ -18,7 +18,7 @@ pub(crate) fn observe(
     options: RebalanceOptions,
 ) -> Observations {
     let mut observed = Observations {
-        founding_shard_count: peers.record.shard_count,
+        initial_shard_count: peers.record.shard_count,
         replicas_per_node: options.replicas_per_node,
         replace_after_ms: milliseconds(options.replace_after),
         ..Observations::default()

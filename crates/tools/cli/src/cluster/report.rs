@@ -127,7 +127,7 @@ fn blocked(status: &RebalanceStatus) -> String {
         ),
         (
             "no-destination",
-            "No running node in a suitable zone has room. Add a node, or remove a lost one.",
+            "No running node in a suitable zone has enough space. Add a node, or remove a lost one.",
         ),
     ];
     let lines = explanations.iter().filter_map(|(reason, explanation)| {

@@ -133,7 +133,7 @@ impl Layout {
         let placed = &self.groups[group];
         placed.is_settled
             && !placed.target.contains(&to)
-            && self.nodes[to].has_room(RECEIVE_PERCENT_MAX, placed.bytes)
+            && self.nodes[to].has_space(RECEIVE_PERCENT_MAX, placed.bytes)
             && self.zones.excess(&self.swapped(group, from, to))
                 <= self.zones.excess(&placed.target)
     }

@@ -27,7 +27,7 @@ pub fn forecast(membership: &ClusterMembership, observed: &Observations) -> Fore
         let plan = rebalance(&membership, &observed);
         let mut has_changed = false;
         for change in plan.changes() {
-            let result = change.change(&mut membership, observed.founding_shard_count);
+            let result = change.change(&mut membership, observed.initial_shard_count);
             has_changed |= result.is_ok();
         }
         let moves = plan.moves.into_iter();

@@ -52,7 +52,7 @@ impl Layout {
         let (generation, count) = (self.generation(self.groups.len()), self.replication_factor);
         let nodes = (0..self.nodes.len()).filter(|node| {
             let node = &self.nodes[*node];
-            node.is_healthy() && node.is_active && node.has_room(RECEIVE_PERCENT_MAX, 0)
+            node.is_healthy() && node.is_active && node.has_space(RECEIVE_PERCENT_MAX, 0)
         });
         let mut nodes: Vec<_> = nodes.collect();
         nodes.sort_by_key(|node| self.nodes[*node].load(generation));

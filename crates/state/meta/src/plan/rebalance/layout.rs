@@ -15,7 +15,7 @@ use crate::{ClusterMembership, GroupPlacement, Member, MemberState, Placement};
 /// The position of the metadata group.
 pub(super) const META: usize = 0;
 
-/// Number of generations of shards. The founding shards are the first generation, and each later
+/// Number of generations of shards. The initial shards are the first generation, and each later
 /// one doubles the number of shards.
 ///
 /// A partition never leaves its shard, so older shards tend to carry more queues. Each generation
@@ -73,7 +73,7 @@ pub(super) struct Layout {
     pub(super) groups: Vec<Group>,
     pub(super) zones: Zones,
     pub(super) replication_factor: usize,
-    pub(super) founding_shard_count: usize,
+    pub(super) initial_shard_count: usize,
     pub(super) replicas_per_node: Option<usize>,
     pub(super) meta_leader: Option<usize>,
 }
@@ -111,7 +111,7 @@ impl Node {
     }
 
     /// Returns `true` if at most `percent` of the disk is in use once `bytes` are added.
-    pub(super) fn has_room(&self, percent: u64, bytes: u64) -> bool {
+    pub(super) fn has_space(&self, percent: u64, bytes: u64) -> bool {
         self.disk.is_none_or(|disk| !disk.exceeds(percent, bytes))
     }
 
@@ -140,7 +140,7 @@ impl Layout {
             groups: Vec::with_capacity(placement.groups.len()),
             replication_factor: placement.replication_factor.get(),
             replicas_per_node: observed.replicas_per_node,
-            founding_shard_count: observed.founding_shard_count.max(1).into(),
+            initial_shard_count: observed.initial_shard_count.max(1).into(),
             meta_leader: None,
         };
         layout.meta_leader = observed.meta_leader.and_then(|it| layout.position(it));
@@ -187,7 +187,7 @@ impl Layout {
     }
 
     pub(super) fn generation(&self, group: usize) -> usize {
-        let multiple = group.saturating_sub(1) / self.founding_shard_count;
+        let multiple = group.saturating_sub(1) / self.initial_shard_count;
         let generation = multiple.checked_ilog2().map_or(0, |log| log as usize + 1);
         generation.min(GENERATIONS - 1)
     }

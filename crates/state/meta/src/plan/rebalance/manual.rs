@@ -23,7 +23,7 @@ pub enum MoveRejection {
     #[error("node {0} is receiving another replica; try again when it has finished")]
     Busy(NodeId),
     #[error("node {0} does not have enough disk space for the replica")]
-    NoRoom(NodeId),
+    NoSpace(NodeId),
     #[error("{0} cannot move because a majority of its voters is down")]
     NoMajority(GroupId),
     #[error("the move would put too many voters of {0} in one zone")]
@@ -56,7 +56,7 @@ pub fn manual_move(
     let destination = position(to)?;
     let target = layout.swapped(group, position(from)?, destination);
     let (node, current) = (&layout.nodes[destination], &layout.groups[group]);
-    let has_room = group == META || node.has_room(REPAIR_PERCENT_MAX, current.bytes);
+    let has_space = group == META || node.has_space(REPAIR_PERCENT_MAX, current.bytes);
     let keeps_zones = layout.zones.excess(&target) <= layout.zones.excess(&current.target);
     let checks = [
         (placed.is_settled(), MoveRejection::IsMoving(id)),
@@ -70,7 +70,7 @@ pub fn manual_move(
         ),
         (node.is_healthy(), MoveRejection::Unhealthy(to)),
         (!layout.is_busy(group, destination), MoveRejection::Busy(to)),
-        (has_room, MoveRejection::NoRoom(to)),
+        (has_space, MoveRejection::NoSpace(to)),
         (
             layout.has_majority(group, &current.target),
             MoveRejection::NoMajority(id),
@@ -87,7 +87,7 @@ pub fn manual_move(
         leader: placed.leader.map(|it| if it == from { to } else { it }),
     }]);
     let mut after = membership.clone();
-    (change.clone()).change(&mut after, observed.founding_shard_count)?;
+    (change.clone()).change(&mut after, observed.initial_shard_count)?;
     if forecast(&after, observed).moves.len() > forecast(membership, observed).moves.len() {
         return Err(MoveRejection::Unbalances);
     }

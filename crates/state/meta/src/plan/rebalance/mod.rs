@@ -16,7 +16,8 @@
 //!
 //! 1. A group makes one move at a time, and a node receives one replica at a time.
 //! 2. A move starts only if a majority of both the old and the new voters is up.
-//! 3. A move never concentrates a group in one zone, unless the members leave no other choice.
+//! 3. A move never concentrates a group in one zone, unless the members leave no other choice
+//!    or it replaces a voter in a zone that has failed.
 //! 4. No rule makes a move that an earlier rule would undo, so the moves come to an end.
 
 mod balance;
@@ -89,7 +90,7 @@ pub struct PlannedMove {
 pub enum Obstacle {
     /// A majority of the group's voters is down, or would be down after the move.
     NoMajority,
-    /// No running node in a suitable zone has room for the replica.
+    /// No running node in a suitable zone has space for the replica.
     NoDestination,
 }
 

@@ -8,7 +8,7 @@ use squorum_types::{NodeId, ShardId};
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Observations {
     /// The number of shards that the cluster was bootstrapped with.
-    pub founding_shard_count: u16,
+    pub initial_shard_count: u16,
     /// Time without a response after which a node's replicas are rebuilt on other nodes.
     pub replace_after_ms: u64,
     /// The number of replicas per node up to which shards are added, if it is not the default.

@@ -148,13 +148,13 @@ impl Layout {
         let nodes = (0..self.nodes.len()).filter(|node| {
             let it = &self.nodes[*node];
             it.is_healthy()
-                && (group == META || it.has_room(REPAIR_PERCENT_MAX, placed.bytes))
+                && (group == META || it.has_space(REPAIR_PERCENT_MAX, placed.bytes))
                 && !placed.target.contains(node)
         });
         let mut nodes: Vec<_> = nodes.collect();
         nodes.sort_by_key(|node| {
             let it = &self.nodes[*node];
-            let is_tight = !it.has_room(RECEIVE_PERCENT_MAX, placed.bytes);
+            let is_tight = !it.has_space(RECEIVE_PERCENT_MAX, placed.bytes);
             (is_tight, it.load(placed.generation), it.is_receiving)
         });
         nodes
@@ -194,13 +194,30 @@ impl Layout {
             targets.extend((target.len() > count).then_some(target));
         }
         let unavoidable = self.zones.unavoidable_excess(wanted);
-        let excess_max = self.zones.excess(&placed.target).max(unavoidable);
+        let must_leave_zone = placed
+            .target
+            .iter()
+            .any(|it| self.is_removed_with_zone(*it));
+        let excess = self.zones.excess(&placed.target) + usize::from(must_leave_zone);
+        let excess_max = excess.max(unavoidable);
         targets.retain(|target| self.zones.excess(target) <= excess_max);
         if targets.is_empty() {
             return Err(Obstacle::NoDestination);
         }
         let safe = targets.into_iter().find(|it| self.has_majority(group, it));
         safe.ok_or(Obstacle::NoMajority)
+    }
+
+    /// Returns `true` if `node` is down and being removed, and the rest of its zone is down too. An
+    /// operator removes the nodes of a failed zone one by one, so the removal must not wait for
+    /// them. The group is no safer with a dead voter than with another voter in a running zone.
+    fn is_removed_with_zone(&self, node: usize) -> bool {
+        let others = self.nodes.iter().enumerate();
+        let mut others = others.filter(|(at, it)| it.is_usable() && self.zones.are_same(node, *at));
+        !self.nodes[node].stays
+            && !self.nodes[node].is_up
+            && others.clone().next().is_some()
+            && others.all(|(_, other)| other.is_stalled)
     }
 
     /// Adds `candidates` to `chosen`, in order, until there are `count` nodes. A candidate in a zone

@@ -53,6 +53,10 @@ impl Zones {
         }
     }
 
+    pub(super) fn are_same(&self, node: usize, other: usize) -> bool {
+        self.of_node[node] == self.of_node[other]
+    }
+
     /// Returns `true` if `node` can join `chosen` in a group that will have `voter_count` voters.
     pub(super) fn admits(&self, chosen: &[usize], node: usize, voter_count: usize) -> bool {
         let zone = self.of_node[node];

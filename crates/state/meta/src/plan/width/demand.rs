@@ -27,7 +27,7 @@ const CALM_PERCENT: u32 = 25;
 const BACKLOG_BYTES_MIN: u64 = 4 << 20;
 /// A partition is large if it takes one part in this number of a disk.
 const DISK_SHARE: u64 = 16;
-/// A disk has little room if more than this percentage of it is in use.
+/// A disk is low on space if more than this percentage of it is in use.
 const TIGHT_PERCENT: u64 = 70;
 
 /// The recent load of a shard, as reported by its leader.
@@ -134,7 +134,7 @@ impl<'a> ClusterLoad<'a> {
 
     /// Returns the needs of `queue`, whose active partitions are on the shards `active`.
     pub(super) fn demand(&self, queue: QueueId, active: &[ShardId]) -> Demand {
-        let (mut busy_count, mut percent, mut bytes, mut lacks_room) = (0, 0, 0_u64, false);
+        let (mut busy_count, mut percent, mut bytes, mut lacks_space) = (0, 0, 0_u64, false);
         for shard in active {
             let load = self.shards.get(shard);
             let Some((load, partition)) =
@@ -146,7 +146,7 @@ impl<'a> ClusterLoad<'a> {
                 usize::from(load.is_saturated() && partition.share_percent >= BUSY_SHARE_PERCENT);
             percent += load.busy_percent.min(100) * partition.share_percent.min(100) / 100;
             bytes = bytes.saturating_add(partition.bytes);
-            lacks_room |= partition.bytes >= BACKLOG_BYTES_MIN
+            lacks_space |= partition.bytes >= BACKLOG_BYTES_MIN
                 && self.disks(*shard).any(|disk| {
                     disk.exceeds(TIGHT_PERCENT, 0)
                         || partition.bytes >= disk.capacity_bytes / DISK_SHARE
@@ -156,7 +156,7 @@ impl<'a> ClusterLoad<'a> {
         let is_outsized = mean_bytes >= BACKLOG_BYTES_MIN && mean_bytes / 2 > self.mean_shard_bytes;
         Demand {
             is_busy: 2 * busy_count >= active.len(),
-            is_large: lacks_room || is_outsized,
+            is_large: lacks_space || is_outsized,
             needed_count: match bytes >= BACKLOG_BYTES_MIN {
                 true => active.len() as u16,
                 false => percent.div_ceil(CALM_PERCENT).max(1) as u16,

@@ -24,7 +24,7 @@ fn cluster(node_count: u64) -> (Placement, Observations) {
         ..ClusterMembership::default()
     };
     let observed = Observations {
-        founding_shard_count: 8,
+        initial_shard_count: 8,
         nodes: nodes.iter().map(|it| (*it, NodeCondition::UP)).collect(),
         ..Observations::default()
     };

@@ -97,7 +97,7 @@ impl WidthTracker {
             let Some(queue) = find(*id).filter(|queue| !queue.attributes.is_fifo()) else {
                 return false;
             };
-            let partitions = queue.partitions(load.observed.founding_shard_count);
+            let partitions = queue.partitions(load.observed.initial_shard_count);
             let shards = Vec::from_iter(partitions.map(|partition| partition.shard));
             let active = usize::from(queue.active_partitions()).min(shards.len());
             let demand = load.demand(*id, &shards[..active]);

@@ -24,7 +24,7 @@ impl Cluster {
         let mut cluster = Cluster {
             membership: ClusterMembership::default(),
             observed: Observations {
-                founding_shard_count: shard_count,
+                initial_shard_count: shard_count,
                 replace_after_ms: REPLACE_AFTER_MS,
                 ..Observations::default()
             },
@@ -36,7 +36,7 @@ impl Cluster {
         cluster
     }
 
-    /// Returns a balanced cluster with three replicas and eight founding shards.
+    /// Returns a balanced cluster with three replicas and eight initial shards.
     pub(super) fn balanced(zones: &str) -> Cluster {
         let mut cluster = Cluster::new(ReplicationFactor::Three, 8, zones);
         cluster.converge();
@@ -118,7 +118,7 @@ impl Cluster {
             assert!(self.is_zone_safe(founders) || !self.can_be_zone_safe(founders.len()));
         }
         for change in plan.changes() {
-            let shard_count = self.observed.founding_shard_count;
+            let shard_count = self.observed.initial_shard_count;
             change.change(&mut self.membership, shard_count).unwrap();
         }
         plan
@@ -156,9 +156,24 @@ impl Cluster {
             assert_eq!(target.difference(&group.replicas).count(), 1);
         }
         let factor = self.placement().replication_factor.get();
-        if self.is_zone_safe(&group.replicas) && self.can_be_zone_safe(factor.max(target.len())) {
+        let leaves_failed_zone = group
+            .replicas
+            .iter()
+            .any(|it| self.is_removed_with_zone(*it));
+        if !leaves_failed_zone
+            && self.is_zone_safe(&group.replicas)
+            && self.can_be_zone_safe(factor.max(target.len()))
+        {
             assert!(self.is_zone_safe(target), "{planned:?}");
         }
+    }
+
+    fn is_removed_with_zone(&self, node: NodeId) -> bool {
+        let member = self.membership.member(node).unwrap();
+        let mut zone = self.membership.members.iter().filter(|it| {
+            it.node == node || (it.zone == member.zone && it.state == MemberState::Active)
+        });
+        member.state == MemberState::Leaving && zone.all(|it| !self.observed.nodes[&it.node].is_up)
     }
 
     fn receiving(&self) -> BTreeSet<NodeId> {

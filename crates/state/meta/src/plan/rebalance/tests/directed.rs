@@ -69,7 +69,7 @@ fn an_existing_backlog_spreads_over_new_nodes() {
 }
 
 #[test]
-fn founding_shards_spread_even_if_their_sizes_are_unknown() {
+fn initial_shards_spread_even_if_their_sizes_are_unknown() {
     let mut cluster = Cluster::balanced("...");
     for _ in 0..6 {
         cluster.join(".");
@@ -105,6 +105,19 @@ fn a_lost_zone_is_rebuilt_in_the_others_and_used_again_when_it_returns() {
     [2, 5].into_iter().for_each(|node| cluster.silence(node, 0));
     cluster.converge();
     assert_eq!([2, 5].map(|node| cluster.shards_of(node).len()), [8, 8]);
+}
+
+#[test]
+fn the_nodes_of_a_failed_zone_can_be_removed_one_by_one() {
+    let mut cluster = Cluster::balanced("abcabcabc");
+    for node in [2, 5, 8] {
+        cluster.silence(node, 10_000);
+    }
+    for node in [2, 5, 8] {
+        cluster.drain(node);
+        cluster.converge();
+        assert!(!cluster.placement().is_holder(NodeId(node)));
+    }
 }
 
 #[test]

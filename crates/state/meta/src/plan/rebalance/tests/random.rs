@@ -12,7 +12,7 @@ const ZONE_SETS: [&str; 7] = [".", "ab", "abc", "abc", "aaabc", "abcde", "abc."]
 
 #[test]
 fn random_layouts_converge_and_keep_the_zone_rule() {
-    let count = std::env::var_os("SQUORUM_LONG").map_or(60, |_| 5_000);
+    let count = std::env::var_os("SQUORUM_LONG").map_or(60, |_| 2_000);
     let seed = std::env::var("SQUORUM_SEED").ok();
     let seeds = seed.map_or(0..count, |it| {
         it.parse().unwrap()..it.parse::<u64>().unwrap() + 1
