@@ -5,6 +5,7 @@ import json
 import pytest
 
 from squorum_tests.nodes.large_cluster import LargeCluster
+from squorum_tests.nodes.released import RELEASES
 from squorum_tests.programs.background import wait_for
 from squorum_tests.sqs.bulk import entry_of
 from squorum_tests.sqs.placed import HIGH_THROUGHPUT, create_queue, through
@@ -97,3 +98,20 @@ def test_an_existing_cluster_gets_a_replication_factor(make_large_cluster):
     wait_for(lambda: all(lost not in voters for voters in cluster.placement().voters))
     assert {len(voters) for voters in cluster.placement().voters} == {3}
     assert through(cluster, 0, old).receive_one()["Body"] == "before"
+
+
+def test_a_replication_factor_needs_a_finished_upgrade(make_large_cluster):
+    cluster = make_large_cluster(1, replication_factor=None)
+    (node,) = cluster.nodes
+    node.program, node.arguments = RELEASES[-1].binary(), ()
+    node.start()
+    set_three = ("set", "--replication-factor", "3")
+    assert "older" in rejection(cluster, *set_three)
+
+    assert node.stop() == 0
+    node.program = None
+    node.start()
+    assert "squorum upgrade finish" in rejection(cluster, *set_three)
+    assert "squorum upgrade finish" in rejection(cluster, *set_three, "--dry-run")
+    cluster.run("upgrade", "finish")
+    assert output(cluster, *set_three)["replication_factor"] == 3
