@@ -24,12 +24,19 @@ def test_a_shard_that_loses_replicas_is_reported_by_every_node(make_large_cluste
     cluster = make_large_cluster(6, zones=ZONES)
     cluster.start()
     placement = cluster.wait_until_settled()
+    cluster.wait_until_well()
     listed = json.loads(cluster.run("node", "list", "-o", "json"))["nodes"]
     assert {it["id"]: it["replica_count"] for it in listed} == placement.replica_counts
     assert {it["zone"] for it in listed} == set(ZONES)
     assert "with replication factor 3: all fully replicated" in cluster.run("status")
 
-    first, second, _ = cluster.with_replica(0)
+    # Stop two replicas of a shard, but leave the metadata group its majority.
+    number = next(
+        number
+        for number, shard in enumerate(placement.shards)
+        if len(shard.voters & placement.meta.voters) <= 1
+    )
+    first, second, _ = cluster.with_replica(number)
     cluster.kill(first)
     for node in cluster.running_nodes:
         wait_for_finding(node, "shard-under-replicated")
@@ -40,7 +47,7 @@ def test_a_shard_that_loses_replicas_is_reported_by_every_node(make_large_cluste
     cluster.kill(second)
     for node in cluster.running_nodes:
         finding = wait_for_finding(node, "shard-unavailable")
-        assert "shard-0" in finding["what"]
+        assert node.status()["groups"][number + 1]["condition"] == "unavailable"
         assert "squorum shard recover" in finding["next_step"]
         assert node.status()["health"] == "degraded"
     rejected = cluster.command(cluster.running[0], "node", "remove", f"node{first}")

@@ -939,6 +939,26 @@ export type RebalanceStep = {
   to: string;
 };
 
+/** The recovery of one shard. */
+export interface RecoveredShard {
+  /** The name of the Raft group, such as `shard-3`. */
+  group: string;
+  /** Whether that node has a replica. If not, the shard restarts empty. */
+  has_survivor: boolean;
+  /** The IDs of the shard's nodes that do not respond. */
+  lost: string[];
+  /** The number of messages in that replica, not counting the end of its log. */
+  messages: number;
+  /** The ID of the node on which the shard restarts. */
+  node: string;
+}
+
+/** The body of `POST /recovery`. */
+export interface RecoveryRequest {
+  /** The names or IDs of the members to remove. They must be exactly those in the plan. */
+  lost: string[];
+}
+
 /** A change to the nodes that store a Raft group. */
 export interface ReplicaMove {
   /** The estimated size of the shard's backlog. */
@@ -1099,6 +1119,14 @@ export interface SessionCaller {
   account: string;
   /** The ARN of the root user, IAM user or role session. */
   arn: string;
+}
+
+/** The shards that have lost their majority, and how each of them is recovered. */
+export interface ShardRecoveryPlan {
+  /** The IDs of the members that the recovery removes permanently. */
+  lost: string[];
+  /** The shards to recover. The list is empty if every shard has a majority. */
+  shards: RecoveredShard[];
 }
 
 /** The settings and delivery status of a subscription. */
