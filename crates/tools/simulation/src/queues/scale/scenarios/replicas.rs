@@ -5,6 +5,7 @@ use std::cell::Cell;
 use squorum_meta::command::PlacementChange;
 use squorum_types::{GroupId, QueueAttributes, ShardId};
 
+use crate::oracle::{Rule, Violation};
 use crate::queues::scale::admin::AdminRequest;
 use crate::queues::scale::operator::{Operator, Step, sleep_ms};
 use crate::queues::scale::outages::RECOVERY_MS;
@@ -70,14 +71,14 @@ pub(super) async fn returning_replica(operator: &mut Operator) -> Step {
         .map(drop)
 }
 
-/// A new shard is moved before its founders could elect a leader. The nodes that it moves to must
-/// wait for the founders instead of initializing the shard again.
+/// A new shard is moved while its founders cannot reach each other. The nodes that it moves to must
+/// wait for the founders instead of initializing the shard again, so it cannot have a leader yet.
 pub(super) async fn moved_founders(operator: &mut Operator) -> Step {
     let [a, b, c, d, e] = operator.choose_machines();
-    operator.move_group(GroupId::META, &[c, d, e]).await?;
-    operator.wait_for_leader(GroupId::META, c).await?;
-    operator.cut(a, &[d, e]);
-    operator.cut(b, &[d, e]);
+    operator.move_group(GroupId::META, &[d, e, c]).await?;
+    operator.wait_for_leader(GroupId::META, d).await?;
+    operator.cut(a, &[b, c]);
+    operator.cut(b, &[c]);
     let founders = [a, b, c].map(|machine| operator.node_id(machine));
     let shard_count = |operator: &Operator| {
         let membership = operator.control.membership();
@@ -89,10 +90,17 @@ pub(super) async fn moved_founders(operator: &mut Operator) -> Step {
     let first = ShardId(shard_count(operator));
     let (group, founders) = (GroupId::for_shard(first), vec![founders.into()]);
     let add = AdminRequest::Change(PlacementChange::AddShards { first, founders });
-    let added = operator.attempt(add).await;
-    if added.is_ok() {
-        operator.start_move(group, &[d, e, c]).await?;
-        sleep_ms(ELECTIONS_MS).await;
+    // The request fails if the planner has just added shards of its own.
+    if operator.attempt(add).await.is_err() {
+        return Ok(());
     }
-    Ok(())
+    operator.start_move(group, &[d, e, c]).await?;
+    sleep_ms(ELECTIONS_MS).await;
+    match operator.control.leader(group) {
+        None => Ok(()),
+        Some(leader) => {
+            let text = format!("{leader} leads {group} without a majority of its founders");
+            Err(Violation::new(Rule::Leaders, text))
+        }
+    }
 }
