@@ -120,12 +120,12 @@ impl<S: Store> DiskAdmission<S> {
         })
     }
 
-    /// Returns `true` if the shard's disks have room for more messages in a queue without a backlog.
+    /// Returns `true` if the shard's disks have space for more messages in a queue without a backlog.
     pub(crate) fn has_room(&self, shard: ShardId) -> bool {
         self.has_room_for(shard, EMPTY_QUEUE)
     }
 
-    /// Returns `true` if the shard's disks have room for more messages in `queue`.
+    /// Returns `true` if the shard's disks have space for more messages in `queue`.
     pub(crate) fn has_room_for(&self, shard: ShardId, queue: QueueId) -> bool {
         let restrictions = self.restrictions();
         restrictions.is_none_or(|it| it.of(shard).iter().all(|disk| disk.has_room_for(queue)))
