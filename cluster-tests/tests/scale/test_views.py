@@ -1,0 +1,115 @@
+"""A node that lacks a queue's shard still monitors it, charges for it and finds its KMS key."""
+
+import json
+
+import pytest
+from botocore.exceptions import ClientError
+
+from squorum_tests.backup.contents import new_queue, queue_of
+from squorum_tests.faults.fake_kms import FakeKms, arn_of
+from squorum_tests.nodes.large_cluster import LargeCluster
+from squorum_tests.nodes.leaders import settled
+from squorum_tests.nodes.node import Node
+from squorum_tests.sqs.client import ACCOUNT
+
+NAME = "orders.fifo"
+BODY = "x" * 200_000
+# One more message of this size exceeds the quota of 1 MiB.
+MESSAGES = 5
+POISON_RECEIVES = 10
+WAIT_SECONDS = 60
+
+
+def get(node: Node, path: str) -> dict:
+    status, text = node.admin_get(path, 20)
+    assert status == 200, f"{path}: {status} {text}"
+    return json.loads(text)
+
+
+def listed(node: Node) -> dict:
+    return next(it for it in get(node, "/queues")["queues"] if it["name"] == NAME)
+
+
+def scan(node: Node) -> tuple[int | None, bool]:
+    """Returns the number of messages that need the queue's key, and whether that is certain."""
+    keys = get(node, "/keys?messages=true")
+    counts = {key["key"]: key["messages"] for key in keys["kms_keys"]}
+    return counts.get(arn_of("orders")), keys["message_scan"]["is_complete"]
+
+
+def eventually(condition, otherwise: str) -> None:
+    settled(lambda: condition() or None, otherwise, WAIT_SECONDS)
+
+
+def check_counts(cluster: LargeCluster, observer: Node) -> None:
+    for node in cluster.running_nodes:
+        eventually(lambda node=node: listed(node)["visible"] == MESSAGES, "messages are missing")
+    shown = get(observer, f"/queues/{ACCOUNT}/{NAME}")
+    assert (shown["visible"], shown["sent"]["messages_last_minute"] > 0) == (MESSAGES, True)
+
+    def exported() -> float:
+        metrics = [node.admin_get("/metrics", 20)[1] for node in cluster.running_nodes]
+        lines = [line for text in metrics for line in text.splitlines()]
+        series = [it for it in lines if it.startswith("squorum_queue_messages{") and NAME in it]
+        return sum(float(line.split()[-1]) for line in series)
+
+    eventually(lambda: exported() == MESSAGES, "the metrics do not add up")
+
+
+def check_quota(observer: Node) -> None:
+    def stored() -> float:
+        return observer.metric("squorum_account_stored_bytes", account=ACCOUNT)
+
+    eventually(lambda: stored() // len(BODY) == MESSAGES, "the usage is not counted once")
+    with pytest.raises(ClientError, match="max-stored-mib-per-account"):
+        new_queue(observer, "other").send(BODY)
+
+
+def check_diagnosis_and_history(holder: Node, observer: Node) -> None:
+    queue = queue_of(holder, NAME)
+    for _ in range(POISON_RECEIVES):
+        [message] = queue.receive(maximum=1, wait=20, VisibilityTimeout=0)
+
+    def stuck() -> list[str]:
+        return [problem["message_id"] for problem in listed(observer)["problems"]]
+
+    eventually(lambda: message["MessageId"] in stuck(), "the stuck message is not diagnosed")
+    for path in ("/history", f"/queues/{ACCOUNT}/{NAME}/history"):
+        eventually(lambda path=path: MESSAGES in get(observer, path)["visible"], f"{path} is empty")
+
+
+def check_lost_shard(cluster: LargeCluster, shard: int, observer: Node) -> None:
+    *majority, last = cluster.with_replica(shard)
+    cluster.kill(*majority)
+    eventually(lambda: scan(observer) == (None, False), "a scan without the leader is trusted")
+    eventually(lambda: listed(observer)["visible"] == MESSAGES, "the last replica is not read")
+    cluster.kill(last)
+    eventually(
+        lambda: shard in get(observer, "/queues")["uncounted_shards"], "the gap is not reported"
+    )
+    assert listed(observer)["visible"] == 0
+
+
+def test_every_view_covers_the_shards_on_other_nodes(make_large_cluster):
+    arguments = ("--shards", "4", "--max-stored-mib-per-account", "1")
+    cluster = make_large_cluster(6, arguments=arguments)
+    with FakeKms() as kms:
+        for node in cluster.nodes:
+            kms.configure(node)
+        cluster.start()
+        voters = cluster.wait_until_settled().meta.voters
+        cluster.run("cluster", "rebalance", "pause")
+        new_queue(cluster.nodes[0], NAME, KmsMasterKeyId="orders")
+        [shard] = cluster.shards_of(NAME)
+        holder = cluster.nodes[cluster.with_replica(shard)[0]]
+        # Prefer a node that does not record the history either.
+        others = sorted(cluster.without_replica(shard), key=lambda it: cluster.id_of(it) in voters)
+        observer = cluster.nodes[others[0]]
+        for number in range(MESSAGES):
+            queue_of(holder, NAME).send(BODY, group="g", id=str(number))
+
+        check_counts(cluster, observer)
+        check_quota(observer)
+        eventually(lambda: scan(observer) == (MESSAGES, True), "the key seems to be unused")
+        check_diagnosis_and_history(holder, observer)
+        check_lost_shard(cluster, shard, observer)
