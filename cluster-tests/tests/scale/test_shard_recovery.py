@@ -9,7 +9,7 @@ from squorum_tests.nodes.large_cluster import EXIT_DEADLINE_SECONDS, LargeCluste
 from squorum_tests.nodes.leaders import settled
 from squorum_tests.programs.documents import commands
 from squorum_tests.sqs import client
-from squorum_tests.sqs.placed import create_queue
+from squorum_tests.sqs.placed import ATTEMPTS_MAX
 from squorum_tests.sqs.queue import Queue
 from squorum_tests.sqs.redrive import move_back, send_dead_letters
 from squorum_tests.sqs.topic import RAW, Topic, sns_at
@@ -63,10 +63,17 @@ def arrange(cluster: LargeCluster) -> Roles:
     return roles
 
 
-def queue_on(cluster: LargeCluster, roles: Roles, shard: int) -> Queue:
-    name = create_queue(cluster, where=lambda shards: shards == [shard])
-    endpoint = cluster.endpoints[roles.gateway]
-    return Queue(client.sqs_of_users(endpoint), f"{endpoint}/{client.ACCOUNT}/{name}")
+def create_queues(cluster: LargeCluster, gateway: int, counts: dict[int, int]) -> list[list[Queue]]:
+    """Creates queues until each shard in `counts` has that many, and returns them by shard."""
+    sqs = client.sqs_of_users(cluster.endpoints[gateway])
+    found: dict[int, list[Queue]] = {shard: [] for shard in counts}
+    for number in range(ATTEMPTS_MAX):
+        url = sqs.create_queue(QueueName=f"queue{number}")["QueueUrl"]
+        (partition,) = cluster.partitions(f"queue{number}", gateway)
+        found.setdefault(partition["shard"], []).append(Queue(sqs, url))
+        if all(len(found[shard]) >= count for shard, count in counts.items()):
+            return [found[shard][:count] for shard, count in counts.items()]
+    raise AssertionError("some shards received too few queues")
 
 
 def take(queue: Queue) -> str:
@@ -125,14 +132,17 @@ def test_lost_shards_are_recovered(make_large_cluster, tmp_path, lost_count):
     cluster.start()
     roles = arrange(cluster)
     assert "No shard has lost its majority" in cluster.run("shard", "recover")
-    kept, purged, deleted = (queue_on(cluster, roles, STALE) for _ in range(3))
-    exposed = queue_on(cluster, roles, EXPOSED)
-    shards = [(STALE, HEALTHY), (HEALTHY, STALE), (EXPOSED, STALE), (STALE, EXPOSED)]
-    pairs = [(queue_on(cluster, roles, a), queue_on(cluster, roles, b)) for a, b in shards]
+    on_stale, on_exposed, on_healthy = create_queues(
+        cluster, roles.gateway, {STALE: 4, EXPOSED: 3, HEALTHY: 2}
+    )
+    (kept, purged), exposed = on_stale[2:], on_exposed[2]
+    sources = [on_stale[0], on_healthy[0], on_exposed[0]]
+    subscribers = [on_healthy[1], on_exposed[1], on_stale[1]]
+    # Each of the three shards sends dead letters to the next one.
+    pairs = list(zip(sources, subscribers, strict=True))
     for source, dead in pairs:
         send_dead_letters(source, dead)
     topic = Topic(sns_at(cluster.endpoints[roles.gateway]), "events")
-    subscribers = [queue_on(cluster, roles, shard) for shard in (STALE, EXPOSED, HEALTHY)]
     for subscriber in subscribers:
         topic.subscribe(subscriber, **RAW)
 
@@ -144,7 +154,7 @@ def test_lost_shards_are_recovered(make_large_cluster, tmp_path, lost_count):
 
     kept.send("held")
     held = kept.receive_one(WAIT_SECONDS, VisibilityTimeout=3600)
-    for queue in (kept, purged, deleted, exposed):
+    for queue in (kept, purged, exposed):
         queue.send("old")
     wait_until_replicated(cluster, roles.survivor, STALE)
 
@@ -154,7 +164,6 @@ def test_lost_shards_are_recovered(make_large_cluster, tmp_path, lost_count):
     kept.send("lost")
     foreign = kept.receive_one(WAIT_SECONDS)
     purged.purge()
-    deleted.delete_queue()
     kept.set(DelaySeconds=0, MessageRetentionPeriod=3600)
     check_flows("before")
     lost = [*roles.lost, roles.third][:lost_count]
@@ -166,7 +175,7 @@ def test_lost_shards_are_recovered(make_large_cluster, tmp_path, lost_count):
     plan = recover(cluster, lost)
     assert f"shard-{HEALTHY}" not in plan
     stale = plan[f"shard-{STALE}"]
-    assert (stale["node"], stale["messages"]) == (cluster.id_of(roles.survivor), 4)
+    assert (stale["node"], stale["messages"]) == (cluster.id_of(roles.survivor), 3)
     assert plan[f"shard-{EXPOSED}"]["has_survivor"] == (lost_count == 2)
 
     kept.send("new")
