@@ -10,7 +10,7 @@ from squorum_tests.nodes.leaders import settled
 from squorum_tests.programs.documents import commands
 from squorum_tests.sqs import client
 from squorum_tests.sqs.placed import ATTEMPTS_MAX
-from squorum_tests.sqs.queue import Queue
+from squorum_tests.sqs.queue import Queue, code_of
 from squorum_tests.sqs.redrive import move_back, send_dead_letters
 from squorum_tests.sqs.topic import RAW, Topic, sns_at
 
@@ -64,16 +64,22 @@ def arrange(cluster: LargeCluster) -> Roles:
 
 
 def create_queues(cluster: LargeCluster, gateway: int, counts: dict[int, int]) -> list[list[Queue]]:
-    """Creates queues until each shard in `counts` has that many, and returns them by shard."""
+    """Creates queues until each shard in `counts` has that many, and returns them by shard. They are
+    FIFO queues, because those have a single partition."""
     sqs = client.sqs_of_users(cluster.endpoints[gateway])
     found: dict[int, list[Queue]] = {shard: [] for shard in counts}
     for number in range(ATTEMPTS_MAX):
-        url = sqs.create_queue(QueueName=f"queue{number}")["QueueUrl"]
-        (partition,) = cluster.partitions(f"queue{number}", gateway)
+        name = f"queue{number}.fifo"
+        url = sqs.create_queue(QueueName=name, Attributes={"FifoQueue": "true"})["QueueUrl"]
+        (partition,) = cluster.partitions(name, gateway)
         found.setdefault(partition["shard"], []).append(Queue(sqs, url))
         if all(len(found[shard]) >= count for shard, count in counts.items()):
             return [found[shard][:count] for shard, count in counts.items()]
     raise AssertionError("some shards received too few queues")
+
+
+def send(queue: Queue, body: str) -> None:
+    queue.send(body, group=body, id=body)
 
 
 def take(queue: Queue) -> str:
@@ -83,7 +89,7 @@ def take(queue: Queue) -> str:
 
 
 def pass_dead_letter(source: Queue, dead: Queue, body: str) -> None:
-    source.send(body)
+    send(source, body)
     assert source.receive_one(WAIT_SECONDS, VisibilityTimeout=0)["Body"] == body
     assert source.receive() == []
     assert take(dead) == body
@@ -128,7 +134,7 @@ def recover(cluster: LargeCluster, lost: list[int]) -> dict[str, dict]:
     "lost_count", [pytest.param(2, marks=pytest.mark.long("starts another six nodes")), 3]
 )
 def test_lost_shards_are_recovered(make_large_cluster, tmp_path, lost_count):
-    cluster = make_large_cluster(6)
+    cluster = make_large_cluster(6, arguments=("--shards", "3"))
     cluster.start()
     roles = arrange(cluster)
     assert "No shard has lost its majority" in cluster.run("shard", "recover")
@@ -142,26 +148,26 @@ def test_lost_shards_are_recovered(make_large_cluster, tmp_path, lost_count):
     pairs = list(zip(sources, subscribers, strict=True))
     for source, dead in pairs:
         send_dead_letters(source, dead)
-    topic = Topic(sns_at(cluster.endpoints[roles.gateway]), "events")
+    topic = Topic(sns_at(cluster.endpoints[roles.gateway]), "events.fifo")
     for subscriber in subscribers:
         topic.subscribe(subscriber, **RAW)
 
     def check_flows(body: str) -> None:
         for source, dead in pairs:
             pass_dead_letter(source, dead, body)
-        topic.publish(body)
+        topic.publish(body, group=body, id=body)
         assert [take(subscriber) for subscriber in subscribers] == [body] * 3
 
-    kept.send("held")
+    send(kept, "held")
     held = kept.receive_one(WAIT_SECONDS, VisibilityTimeout=3600)
     for queue in (kept, purged, exposed):
-        queue.send("old")
+        send(queue, "old")
     wait_until_replicated(cluster, roles.survivor, STALE)
 
     # The survivor misses everything that follows, but the other shards do not.
     cluster.kill(roles.survivor)
     assert take(kept) == "old"
-    kept.send("lost")
+    send(kept, "lost")
     foreign = kept.receive_one(WAIT_SECONDS)
     purged.purge()
     kept.set(DelaySeconds=0, MessageRetentionPeriod=3600)
@@ -178,10 +184,11 @@ def test_lost_shards_are_recovered(make_large_cluster, tmp_path, lost_count):
     assert (stale["node"], stale["messages"]) == (cluster.id_of(roles.survivor), 3)
     assert plan[f"shard-{EXPOSED}"]["has_survivor"] == (lost_count == 2)
 
-    kept.send("new")
+    send(kept, "new")
     messages = kept.receive(wait=WAIT_SECONDS)
     assert sorted(message["Body"] for message in messages) == ["new", "old"]
-    kept.delete(foreign)
+    # The handle may be rejected or ignored, but must not delete the new message.
+    code_of(lambda: kept.delete(foreign))
     assert kept.counters() == (0, 3, 0)
     kept.delete(held)
     assert kept.counters() == (0, 2, 0)
@@ -195,7 +202,7 @@ def test_lost_shards_are_recovered(make_large_cluster, tmp_path, lost_count):
     cluster.run("backup", "verify", str(tmp_path / "backup"))
     check_flows("after")
     source, dead = pairs[0]
-    source.send("again")
+    send(source, "again")
     source.receive_one(WAIT_SECONDS, VisibilityTimeout=0)
     assert source.receive() == []
     dead.receive_one(WAIT_SECONDS, VisibilityTimeout=0)
