@@ -9,21 +9,23 @@ use tracing::level_filters::LevelFilter;
 use super::former_targets::new_names;
 
 /// The directives to use if `SQUORUM_LOG` is unset or invalid.
-pub(super) const DEFAULT: &str = "info,openraft=error,openraft::core::heartbeat=off,openraft::raft::api::management=off,aws_=off";
+pub(super) const DEFAULT: &str = "info,openraft=error,openraft::core::heartbeat=off,openraft::raft::api::management=off,openraft::raft::raft_inner=off,aws_=off";
 
 /// Dependencies that are too noisy even at `info`, and the maximum log level for each.
 ///
 /// openraft logs a warning for every missed heartbeat. We don't need these warnings, because the
 /// gossip layer already logs once when a member becomes unreachable. openraft also logs an error
 /// when a leader change interrupts a membership change, even though the membership change is then
-/// retried.
+/// retried. It does the same when a replica that has moved away stops during a call. If a group
+/// really fails, Squorum logs that itself.
 ///
 /// The AWS SDK logs every credential lookup and every retry. Only the final outcome matters, and
 /// Squorum logs that itself.
-const QUIETER: [(&str, LevelFilter); 4] = [
+const QUIETER: [(&str, LevelFilter); 5] = [
     ("openraft", LevelFilter::ERROR),
     ("openraft::core::heartbeat", LevelFilter::OFF),
     ("openraft::raft::api::management", LevelFilter::OFF),
+    ("openraft::raft::raft_inner", LevelFilter::OFF),
     ("aws_", LevelFilter::OFF),
 ];
 
@@ -94,7 +96,7 @@ mod tests {
 
     #[test]
     fn a_bare_level_applies_only_to_squorum() {
-        let quiet = "openraft=error,openraft::core::heartbeat=off,openraft::raft::api::management=off,aws_=off";
+        let quiet = "openraft=error,openraft::core::heartbeat=off,openraft::raft::api::management=off,openraft::raft::raft_inner=off,aws_=off";
         for (given, expected) in [
             ("", DEFAULT.to_owned()),
             ("debug", format!("info,squorum=debug,{quiet}")),
@@ -118,7 +120,7 @@ mod tests {
             ),
             (
                 "info,openraft::core=info",
-                "info,squorum=info,openraft=error,openraft::raft::api::management=off,aws_=off,openraft::core=info"
+                "info,squorum=info,openraft=error,openraft::raft::api::management=off,openraft::raft::raft_inner=off,aws_=off,openraft::core=info"
                     .to_owned(),
             ),
             // If no default level is given, only the named targets are logged. This matches the
