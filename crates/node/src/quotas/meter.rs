@@ -152,6 +152,8 @@ impl Scan {
 
 #[cfg(test)]
 mod tests {
+    #![allow(clippy::unwrap_used)]
+
     use squorum_store::memory::MemoryStore;
     use squorum_types::{AccountId, PartitionId, QueueId};
 

@@ -3,7 +3,8 @@
 use std::sync::Arc;
 
 use squorum_cluster::{
-    Gossip, Incarnations, Introducer, Introduction, Reporter, Seeds, load_verified_record, stopped,
+    ClusterRecord, Gossip, Incarnations, Introducer, Introduction, Reporter, Seeds,
+    load_verified_record, stopped,
 };
 use squorum_consensus::RaftTransport;
 use squorum_peer::{MESSAGE_BYTES_MAX, Peers, Services};
@@ -30,18 +31,7 @@ impl<S: Store> Starting<S> {
         let record = load_verified_record(&parts.store, node, &parts.log.groups())?;
         let seeds = Seeds::new(&options.seeds);
         let address = Some(options.advertise.clone()).filter(|_| !options.seeds.is_empty());
-        let introducer = Introducer::new(Introduction {
-            node,
-            address: address.clone(),
-            seeds: seeds.clone(),
-            shard_count: options.shard_count,
-            replication_factor: options.replication_factor,
-            zone: options.zone.clone(),
-            feature_level: options.feature_level,
-            record,
-            replaces: options.replaces,
-            root_keys_digest: options.root_keys_digest(),
-        });
+        let introducer = Introducer::new(introduction(&options, address.clone(), record));
 
         let (stop, shutdown) = watch::channel(false);
         let mut tasks = JoinSet::new();
@@ -115,6 +105,25 @@ impl<S: Store> Starting<S> {
             gateway: self.started.clone(),
         };
         self.tasks.spawn(keeper.run(self.shutdown.clone()));
+    }
+}
+
+fn introduction(
+    options: &NodeOptions,
+    address: Option<String>,
+    record: Option<ClusterRecord>,
+) -> Introduction {
+    Introduction {
+        node: options.node,
+        address,
+        seeds: Seeds::new(&options.seeds),
+        shard_count: options.shard_count,
+        replication_factor: options.replication_factor,
+        zone: options.zone.clone(),
+        feature_level: options.feature_level,
+        record,
+        replaces: options.replaces,
+        root_keys_digest: options.root_keys_digest(),
     }
 }
 

@@ -94,7 +94,7 @@ async fn respond<S: Store>(
     state: &AdminState<S>,
     action: impl AsyncFnOnce(Node<S>) -> Result<Assumptions, Failure>,
 ) -> Response {
-    let Some(node) = state.running().map(|running| running.node.clone()) else {
+    let Some(node) = state.running().map(|running| running.node) else {
         return rejection(StatusCode::SERVICE_UNAVAILABLE, &state.startup_status());
     };
     let error = match action(node.clone()).await {

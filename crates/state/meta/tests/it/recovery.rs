@@ -38,19 +38,19 @@ fn plan<const N: usize>(fixture: &Fixture, up: [u64; N], survivors: &[Survivor])
 fn only_a_shard_that_cannot_elect_a_leader_is_recovered() {
     let mut fixture = cluster();
     let old = survivor(3, (2, 9));
-    assert_eq!(plan(&fixture, [1, 2, 3, 5], &[old.clone()]).0, []);
     assert_eq!(
-        plan(&fixture, [1, 2, 3], &[old.clone()]).lost(),
+        plan(&fixture, [1, 2, 3, 5], std::slice::from_ref(&old)).0,
+        []
+    );
+    assert_eq!(
+        plan(&fixture, [1, 2, 3], std::slice::from_ref(&old)).lost(),
         nodes([4, 5])
     );
 
     // The group has finished its move, but its leader has not reported that yet.
     fixture.change(move_to(GROUP, 1, nodes([2, 3, 4]))).unwrap();
     let voters = nodes([2, 3, 4]);
-    let moved = Survivor {
-        voters,
-        ..old.clone()
-    };
+    let moved = Survivor { voters, ..old };
     let serving = Survivor {
         is_serving: true,
         ..moved.clone()

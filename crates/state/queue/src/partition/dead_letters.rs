@@ -151,7 +151,6 @@ mod tests {
             partition_count: 3,
             shard_count: 8,
             shards: shards.to_vec(),
-            ..TransferTarget::default()
         }
     }
 
