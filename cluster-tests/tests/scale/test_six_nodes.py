@@ -223,7 +223,8 @@ def test_a_shard_without_a_majority_affects_only_its_own_partitions(six):
     stuck = create_queue(six, ".fifo", lambda shards: shards[0] in lost)
     spared = create_queue(six, ".fifo", lambda shards: shards[0] not in lost)
     standard = create_queue(six, "", lambda shards: shards[0] in lost and bool({*shards} - lost))
-    for name in (stuck, standard):
+    purged = create_queue(six, ".fifo", lambda shards: shards[0] in lost)
+    for name in (stuck, standard, purged):
         send(through(six, 0, name), "before")
     indexes = [six.index_of(node) for node in dying]
     six.kill(*indexes)
@@ -240,10 +241,14 @@ def test_a_shard_without_a_majority_affects_only_its_own_partitions(six):
             assert sorted(consume(queues, len(bodies))) == bodies
         unavailable = through(six, six.running[0], stuck)
         assert code_of(lambda: send(unavailable, "before")) == "ServiceUnavailable"
+        assert code_of(through(six, six.running[0], purged).purge) == "ServiceUnavailable"
     finally:
         for index in indexes:
             six.nodes[index].spawn()
         six.wait_until_well()
+    # The purge is still pending. It must delete the old message, but not a new one.
+    send(through(six, 0, purged), "after")
+    assert consume(remote_clients(six, purged), 1) == ["after"]
     for name in (stuck, standard):
         queues = remote_clients(six, name)
         assert consume(queues, 1) == ["before"]

@@ -80,6 +80,13 @@ impl<S: Store> Node<S> {
         let members = membership.members.iter().map(|member| member.node);
         let responding = members.map(async |node| view.responds(node).await.then_some(node));
         let up = BTreeSet::from_iter(join_all(responding).await.into_iter().flatten());
+        // A member that others can reach is only cut off from this node.
+        let reports = Vec::from_iter(up.iter().filter_map(|node| view.report(*node)));
+        let mut reached = reports.iter().flat_map(|report| &report.reachable_members);
+        if let Some(node) = reached.find(|it| !up.contains(it) && membership.member(**it).is_some())
+        {
+            return Err(RecoveryError::IsAlive(*node));
+        }
         let Some(placement) = &membership.placement else {
             return Ok((up, RecoveryPlan::default()));
         };

@@ -114,6 +114,11 @@ impl<S: Store> Gateway<S> {
             );
             let partition = self.partition_for_copy(&recipient.queue, publication, topic_shard)?;
             self.admit_to_disks(partition.shard, recipient.queue.id, bytes)?;
+            if partition.shard == topic_shard {
+                (self.groups.work)
+                    .purge_first(recipient.queue.id, topic_shard)
+                    .await?;
+            }
             let key = self.encryptor.message_key(&recipient.queue).await?;
             let recipient = self.address_copy(publication, recipient, partition)?;
             let identity = |key: &Option<_>| key.as_ref().map(Arc::as_ptr);

@@ -75,6 +75,26 @@ impl<S: Store> WorkDriver<S> {
         self.drive_items(queue, kind).await
     }
 
+    /// Applies a pending purge of `queue` to `shard`. Call this before storing new messages there.
+    ///
+    /// A purge can wait for hours for a shard that has no majority, while the rest of the queue keeps
+    /// working. It must not delete the messages that are sent once the shard is back.
+    pub(crate) async fn purge_first(
+        &self,
+        queue: QueueId,
+        shard: ShardId,
+    ) -> Result<(), ServiceError> {
+        if self.shards.membership().placement.is_none() {
+            return Ok(());
+        }
+        match self.meta.work_of(queue, WorkKind::Purge)? {
+            Some(item) if item.pending_shards.contains(&shard) => {
+                Box::pin(self.apply_to_shard(&item, shard)).await
+            }
+            _ => Ok(()),
+        }
+    }
+
     async fn drive_items(&self, queue: QueueId, kind: WorkKind) -> Result<(), ServiceError> {
         while let Some(item) = self.meta.work_of(queue, kind)? {
             // Let every shard finish, so that one without a leader does not hold back the others.

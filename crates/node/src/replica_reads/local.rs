@@ -16,11 +16,13 @@ use crate::operations::Gateway;
 use crate::quotas::AccountQuotas;
 use crate::shards::Replica;
 
-struct Reader<S> {
+struct Reader<S: Store> {
     store: S,
     quotas: Arc<AccountQuotas>,
     now: Timestamp,
     scanner: DataKeyScanner,
+    /// The snapshot that all scans share, so that a message cannot move between them unseen.
+    scanned: Option<S::Snapshot>,
 }
 
 impl<S: Store> Gateway<S> {
@@ -40,6 +42,7 @@ impl<S: Store> Gateway<S> {
             quotas: Arc::clone(&self.quotas),
             now: self.groups.meta.wall(),
             scanner: DataKeyScanner::default(),
+            scanned: None,
         };
         let read = move || {
             let reports = queries
@@ -105,7 +108,8 @@ impl<S: Store> Reader<S> {
                 None => return Ok(None),
             },
             ReplicaTopic::DataKeys => {
-                report.data_keys = Some(self.scanner.scan(&self.store.snapshot(), replica.id)?);
+                let snapshot = self.scanned.get_or_insert_with(|| self.store.snapshot());
+                report.data_keys = Some(self.scanner.scan(snapshot, replica.id)?);
             }
             ReplicaTopic::Usage => {
                 let snapshot = self.store.snapshot();

@@ -102,6 +102,7 @@ impl<S: Store> Workers<'_, S> {
             parts: self.parts.clone(),
             meta: meta.clone(),
             shards: shards.clone(),
+            work: self.gateway.groups.work.clone(),
             disks: Arc::clone(&self.gateway.disks),
             traffic: Arc::clone(&self.gateway.activity.traffic),
             on_fatal: Arc::clone(&self.on_fatal),

@@ -25,7 +25,7 @@ use tokio::time::timeout;
 
 use crate::disk_admission::DiskAdmission;
 use crate::error::{failed_read, unavailable};
-use crate::proposals::{MetaHandle, OperationError, unexpected};
+use crate::proposals::{MetaHandle, OperationError, WorkDriver, unexpected};
 use crate::shards::{Replica, Shards};
 use crate::traffic::Traffic;
 
@@ -45,6 +45,7 @@ pub(crate) struct OutboxRelay<S> {
     pub(crate) store: S,
     pub(crate) shards: Shards,
     pub(crate) meta: MetaHandle<S>,
+    pub(crate) work: WorkDriver<S>,
     pub(crate) disks: Arc<DiskAdmission<S>>,
     pub(crate) traffic: Arc<Traffic>,
 }
@@ -190,11 +191,14 @@ impl<S: Store> OutboxRelay<S> {
             settled_below,
             transfers,
         };
+        let partitions = accept.transfers.iter().flat_map(targets_of);
+        let queues = BTreeSet::from_iter(partitions.map(|partition| QueueId(partition.queue)));
+        for queue in &queues {
+            self.work.purge_first(*queue, target).await?;
+        }
         if let Some(transferred) = self.accept(target, accept.clone()).await? {
             return Ok(transferred);
         }
-        let partitions = accept.transfers.iter().flat_map(targets_of);
-        let queues = BTreeSet::from_iter(partitions.map(|partition| QueueId(partition.queue)));
         for queue in queues {
             self.configure_queue(target, queue).await?;
         }

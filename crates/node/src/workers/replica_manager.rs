@@ -16,7 +16,7 @@ use super::shard_restart::{pending_restart, restart_alone};
 use super::ticker::Ticker;
 use crate::disk_admission::DiskAdmission;
 use crate::error::NodeError;
-use crate::proposals::MetaHandle;
+use crate::proposals::{MetaHandle, WorkDriver};
 use crate::replicas::GroupParts;
 use crate::shards::{Replica, ShardHandle, Shards};
 use crate::traffic::Traffic;
@@ -27,6 +27,7 @@ pub(crate) struct ReplicaManager<S> {
     pub(crate) parts: GroupParts<S>,
     pub(crate) meta: MetaHandle<S>,
     pub(crate) shards: Shards,
+    pub(crate) work: WorkDriver<S>,
     pub(crate) disks: Arc<DiskAdmission<S>>,
     pub(crate) traffic: Arc<Traffic>,
     pub(crate) on_fatal: Arc<dyn Fn(String) + Send + Sync>,
@@ -68,7 +69,7 @@ impl<S: Store> ReplicaManager<S> {
             let is_holder = known.holds(self.parts.node, shard.group_id());
             match shard.replica() {
                 Some(replica) if pending_restart(&known, &replica).is_some() => {
-                    self.restart(shard, replica, shutdown).await?;
+                    self.restart(shard, replica, deletions, shutdown).await?;
                 }
                 Some(replica) => {
                     register(shard, replica, &known);
@@ -116,6 +117,7 @@ impl<S: Store> ReplicaManager<S> {
         &self,
         shard: &ShardHandle,
         replica: Arc<Replica>,
+        deletions: &mut Deletions,
         shutdown: &mut watch::Receiver<bool>,
     ) -> Result<(), NodeError> {
         let is_confirmed = tokio::select! {
@@ -132,8 +134,11 @@ impl<S: Store> ReplicaManager<S> {
         shard.set_replica(None, false);
         replica.stop().await;
         drop(removing);
-        restart_alone(&self.parts, shard.id, restart, wall).await?;
-        self.start(shard).await
+        if restart_alone(&self.parts, shard.id, restart, wall).await? {
+            return self.start(shard).await;
+        }
+        deletions.insert(shard.id, 0);
+        Ok(())
     }
 
     /// Stops a replica that the placement no longer lists. Returns the index for its tombstone if it
@@ -184,6 +189,7 @@ impl<S: Store> ReplicaManager<S> {
             store: self.parts.store.clone(),
             shards: self.shards.clone(),
             meta: self.meta.clone(),
+            work: self.work.clone(),
             disks: Arc::clone(&self.disks),
             traffic: Arc::clone(&self.traffic),
         };

@@ -37,25 +37,27 @@ pub(super) fn pending_restart(
 
 /// Prepares the stopped replica of shard `id` to run alone. The local metadata must be up to date.
 ///
-/// A replica that has missed a restore is deleted instead, and the restart then remains pending.
+/// Returns `false` if the replica has missed a restore. The caller must then delete it, and the
+/// restart remains pending.
 pub(super) async fn restart_alone<S: Store>(
     parts: &GroupParts<S>,
     id: ShardId,
     restart: ForcedRestart,
     wall: Timestamp,
-) -> Result<(), NodeError> {
+) -> Result<bool, NodeError> {
     restart.enter_term(&parts.log).await?;
     let own = parts.clone();
     let is_done = parts
         .apply_on
         .run(move || replay_and_repair(&own, id, restart, wall));
     let group = GroupId::for_shard(id);
-    if is_done.await? {
+    let is_done = is_done.await?;
+    if is_done {
         tracing::warn!(%group, "restarting a shard that lost its majority, with this node as its only voter");
-    } else if let Err(error) = parts.delete_replica(group, 0).await {
-        tracing::warn!(%group, %error, "could not delete a replica that has missed a restore; will retry");
+    } else {
+        tracing::warn!(%group, "discarding the last replica of a shard, because it has missed a restore");
     }
-    Ok(())
+    Ok(is_done)
 }
 
 /// Returns `false` if the replica cannot be used.

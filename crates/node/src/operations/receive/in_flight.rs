@@ -27,7 +27,12 @@ impl<S: Store> Gateway<S> {
         }
         let mut in_flight = 0;
         for partition in routing::partitions(queue) {
-            in_flight += self.shard_of(queue, partition)?.status(partition).in_flight;
+            // The count of a shard that has lost its majority never goes down.
+            let shard = self.shard_of(queue, partition)?;
+            let count = shard.status(partition).in_flight;
+            if count > 0 && shard.is_available() {
+                in_flight += count;
+            }
         }
         let remaining = self.limits.in_flight_max.saturating_sub(in_flight);
         match u32::try_from(remaining).unwrap_or(u32::MAX) {

@@ -1,6 +1,7 @@
 //! Registers a long poll with the readiness indexes of a queue's partitions.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use squorum_meta::QueueKey;
 use squorum_store::Store;
@@ -13,6 +14,9 @@ use crate::operations::Gateway;
 use crate::replicas::{ReadinessIndex, ReceivePermit};
 use crate::routing;
 
+/// Interval at which a poll checks whether an unavailable shard has returned.
+const RECHECK_INTERVAL: Duration = Duration::from_millis(500);
+
 /// Keeps a long poll registered as a waiter on each of its partitions until this value is dropped.
 pub(super) struct Registration<'a> {
     /// The current version of the queue, if it has gained partitions since the poll started.
@@ -20,6 +24,8 @@ pub(super) struct Registration<'a> {
     permits: mpsc::Receiver<ReceivePermit>,
     parked: Vec<(ReadinessIndex, PartitionId)>,
     routing: watch::Receiver<()>,
+    /// Whether any partition was left out because its shard is unavailable.
+    is_partial: bool,
     _counted: GaugeGuard<'a>,
 }
 
@@ -39,9 +45,9 @@ impl<'a> Registration<'a> {
             shards.push((gateway.shard_of(current, partition)?, partition));
         }
         // A replica that has lost its majority may show messages that nobody can receive.
-        if shards.iter().any(|(shard, _)| shard.is_available()) {
-            shards.retain(|(shard, _)| shard.is_available());
-        }
+        let count = shards.len();
+        shards.retain(|(shard, _)| shard.is_available());
+        let is_partial = shards.len() < count;
         let (waiter, permits) = mpsc::channel(1);
         let parked = shards.into_iter().map(|(shard, partition)| {
             let readiness = shard.readiness(partition);
@@ -52,6 +58,7 @@ impl<'a> Registration<'a> {
         Ok(Registration {
             parked: parked.collect(),
             widened,
+            is_partial,
             permits,
             routing: changes,
             _counted: gateway.activity.metrics.polls_waiting.enter(),
@@ -62,7 +69,8 @@ impl<'a> Registration<'a> {
     pub(super) async fn next_permit(&mut self) -> Option<ReceivePermit> {
         tokio::select! {
             biased;
-            permit = self.permits.recv() => permit,
+            permit = self.permits.recv(), if !self.parked.is_empty() => permit,
+            () = tokio::time::sleep(RECHECK_INTERVAL), if self.is_partial => None,
             Ok(()) = self.routing.changed() => None,
         }
     }

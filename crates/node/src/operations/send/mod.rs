@@ -195,6 +195,7 @@ impl<S: Store> Gateway<S> {
         let bytes = prepared.iter().map(|message| message.size_bytes).sum();
         let shard = self.shard_of(queue, partition)?;
         self.admit_to_disks(shard.id, queue.id, bytes)?;
+        self.groups.work.purge_first(queue.id, shard.id).await?;
         let _pending = shard.sends.enter(prepared.len(), bytes);
         let key = self
             .cluster_keys

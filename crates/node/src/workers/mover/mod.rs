@@ -211,7 +211,16 @@ impl<S: Store> TaskStep<'_, S> {
         shard: ShardId,
         command: MoveMessages,
     ) -> Result<(MoveProgress, Option<StoredMessage>), ServiceError> {
-        let session = &self.shards.require(shard)?.session;
+        let shard = self.shards.require(shard)?;
+        if !shard.is_available() {
+            // Let the other partitions continue, but keep the task from finishing without this one.
+            let waiting = MoveProgress {
+                in_transfer: 1,
+                ..MoveProgress::default()
+            };
+            return Ok((waiting, None));
+        }
+        let session = &shard.session;
         let response = session.propose(Operation::MoveMessages(command)).await;
         if let Err(OperationError::Rejected(RejectionReason::VersionUnknown)) = response {
             // Send the queue's settings to the shard so that the next step can succeed.
