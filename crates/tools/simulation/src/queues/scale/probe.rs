@@ -19,7 +19,7 @@ use crate::queues::plan::QueuePlan;
 const CALL_TIMEOUT: Duration = Duration::from_secs(12);
 const RETRY_PAUSE_MS: u64 = 50;
 
-/// A standard queue with one partition.
+/// A FIFO queue, which has only one partition. A standard queue could avoid the shard under test.
 #[derive(Debug)]
 pub(super) struct Probe {
     pub(super) name: QueueName,
@@ -33,7 +33,8 @@ impl Operator {
         attributes: QueueAttributes,
     ) -> Step<Probe> {
         let queue = QueuePlan {
-            name: QueueName::parse(name).expect("the queue name should be valid"),
+            name: QueueName::parse(&format!("{name}.fifo"))
+                .expect("the queue name should be valid"),
             attributes,
             source: None,
         };
@@ -53,9 +54,12 @@ impl Operator {
     }
 
     pub(super) async fn send(&self, machine: usize, probe: &Probe) -> Step {
+        let mut entry = standard_entry(Tag(0));
+        entry.group_id = "probe".to_owned();
+        entry.deduplication_id = format!("{machine}-{}", elapsed_ms());
         let make = |respond| Call::Send {
             queue: probe.name.clone(),
-            entries: vec![standard_entry(Tag(0))],
+            entries: vec![entry.clone()],
             respond,
         };
         let is_sent = |results: &Vec<Result<_, _>>| results.iter().all(Result::is_ok);

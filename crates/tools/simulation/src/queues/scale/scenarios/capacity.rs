@@ -22,7 +22,7 @@ const ZONE_PROBES: usize = 4;
 
 /// Every node restarts several times, and opens new sessions on the same shard each time.
 pub(super) async fn rolling_restarts(operator: &mut Operator) -> Step {
-    let probe = (operator.create_probe("restarts", QueueAttributes::standard())).await?;
+    let probe = (operator.create_probe("restarts", QueueAttributes::fifo())).await?;
     for machine in operator.shared.gateways.all().repeat(ROLLING_RESTARTS) {
         operator.restart(machine);
         sleep_ms(10).await;
@@ -36,8 +36,8 @@ pub(super) async fn rolling_restarts(operator: &mut Operator) -> Step {
 /// The message must wait on its source shard, and arrive when there is room again.
 pub(super) async fn full_dead_letter_disk(operator: &mut Operator) -> Step {
     let [a, b, c, d, e] = operator.choose_machines();
-    let dead = (operator.create_probe("full-dead", QueueAttributes::standard())).await?;
-    let mut attributes = QueueAttributes::standard();
+    let dead = (operator.create_probe("full-dead", QueueAttributes::fifo())).await?;
+    let mut attributes = QueueAttributes::fifo();
     attributes.redrive_policy = Some(RedrivePolicy {
         text: String::new(),
         target: arn_of(&dead.name),
@@ -96,7 +96,7 @@ pub(super) async fn dead_zone(operator: &mut Operator) -> Step {
     }
     for (number, machine) in alive.iter().cycle().take(ZONE_PROBES).enumerate() {
         let name = format!("zone-{number}");
-        let probe = (operator.create_probe(&name, QueueAttributes::standard())).await?;
+        let probe = (operator.create_probe(&name, QueueAttributes::fifo())).await?;
         operator.send(*machine, &probe).await?;
     }
     for machine in dead {

@@ -20,7 +20,7 @@ const REMEMBERED_MS: u64 = 2_500;
 /// not vote for it.
 pub(super) async fn stale_candidate(operator: &mut Operator) -> Step {
     let [a, b, c, d, e] = operator.choose_machines();
-    let probe = (operator.create_probe("stale", QueueAttributes::standard())).await?;
+    let probe = (operator.create_probe("stale", QueueAttributes::fifo())).await?;
     let group = probe.group;
     // Every node must still learn of the moves while the links are cut.
     operator.move_group(GroupId::META, &[e, a, d]).await?;
@@ -41,7 +41,7 @@ pub(super) async fn stale_candidate(operator: &mut Operator) -> Step {
 /// for an outdated copy, and its new replica must not rely on anything that the old one stored.
 pub(super) async fn returning_replica(operator: &mut Operator) -> Step {
     let [a, b, c, d] = operator.choose_machines();
-    let probe = (operator.create_probe("returning", QueueAttributes::standard())).await?;
+    let probe = (operator.create_probe("returning", QueueAttributes::fifo())).await?;
     let group = probe.group;
     operator.move_group(group, &[a, b, c]).await?;
     operator.send(c, &probe).await?;
