@@ -163,6 +163,10 @@ def test_lost_shards_are_recovered(make_large_cluster, tmp_path, lost_count):
     for queue in (kept, purged, exposed):
         send(queue, "old")
     wait_until_replicated(cluster, roles.survivor, STALE)
+    # The plan counts only the writes that the survivor's log marks as committed, and that mark is
+    # stored with the next write.
+    kept.set(DelaySeconds=0)
+    wait_until_replicated(cluster, roles.survivor, STALE)
 
     # The survivor misses everything that follows, but the other shards do not.
     cluster.kill(roles.survivor)

@@ -268,6 +268,10 @@ impl ObservedGroup<'_> {
     /// Returns the group's voters, as reported by its leader. If there is no leader, uses the
     /// report of the replica with the highest applied index.
     pub(super) fn voters(&self) -> BTreeSet<NodeId> {
+        // The reports can still describe the configuration from before the last move.
+        if let Some(placed) = self.placed.filter(|placed| placed.is_settled()) {
+            return placed.replicas.clone();
+        }
         let reports = self.replicas.iter();
         let reports = reports.filter_map(|(member, report)| Some((member.node, (*report)?)));
         let best =
