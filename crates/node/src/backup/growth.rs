@@ -61,10 +61,14 @@ impl<S: Store> Gateway<S> {
             return Ok(());
         }
         let is_alive = |node| self.cluster.view.is_alive(node);
-        let founders = founders(&membership, plan.total_shard_count() - first, is_alive);
+        let initial_voters =
+            initial_voters(&membership, plan.total_shard_count() - first, is_alive);
         let first = ShardId(first);
-        self.change_for_restore(PlacementChange::AddShards { first, founders })
-            .await
+        self.change_for_restore(PlacementChange::AddShards {
+            first,
+            initial_voters,
+        })
+        .await
     }
 
     async fn change_for_restore(&self, change: PlacementChange) -> Result<(), BackupError> {
@@ -99,7 +103,7 @@ pub(super) fn replication_factor(membership: &ClusterMembership) -> ReplicationF
 
 /// Chooses the nodes of `count` new shards: running members in different zones, and among those the
 /// ones with the fewest replicas.
-fn founders(
+fn initial_voters(
     membership: &ClusterMembership,
     count: u16,
     is_alive: impl Fn(NodeId) -> bool,
@@ -158,7 +162,7 @@ mod tests {
     }
 
     fn chosen(zones: &[&str], count: u16, dead: u64) -> Vec<Vec<u64>> {
-        let sets = founders(&cluster(zones), count, |node| node.0 != dead).into_iter();
+        let sets = initial_voters(&cluster(zones), count, |node| node.0 != dead).into_iter();
         sets.map(|set| set.iter().map(|node| node.0).collect())
             .collect()
     }

@@ -26,7 +26,7 @@ use super::{Gateway, WeakGateway};
 use crate::proposals::leader::convert::{self, not_leader_message};
 use crate::proposals::leader::peek;
 use crate::proposals::{MetaHandle, SubmitError};
-use crate::shards::{Replica, report_leader, serve_board};
+use crate::shards::{Replica, report_leader, serve_mirror};
 
 /// Timeout for RPCs that do not specify their own deadline.
 const TIMEOUT: Duration = Duration::from_secs(2);
@@ -100,17 +100,17 @@ impl<S: Store> GatewayRpc for LeaderService<S> {
             .map_err(|error| Status::unavailable(error.to_string()))
     }
 
-    type WatchBoardStream = BoxStream<'static, Result<proto::BoardUpdate, Status>>;
+    type WatchMirrorStream = BoxStream<'static, Result<proto::MirrorUpdate, Status>>;
 
-    async fn watch_board(
+    async fn watch_mirror(
         &self,
-        request: Request<Streaming<proto::BoardRequest>>,
-    ) -> Result<Response<Self::WatchBoardStream>, Status> {
+        request: Request<Streaming<proto::MirrorRequest>>,
+    ) -> Result<Response<Self::WatchMirrorStream>, Status> {
         let mut requests = request.into_inner();
         let first = tokio::time::timeout(TIMEOUT, requests.message()).await;
         let first = first.unwrap_or(Ok(None))?.ok_or(malformed("stream"))?;
         let replica = self.replica(first.shard)?;
-        Ok(Response::new(serve_board(replica, first, requests)))
+        Ok(Response::new(serve_mirror(replica, first, requests)))
     }
 
     async fn count(

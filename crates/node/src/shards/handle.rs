@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use squorum_types::ShardId;
 
-use super::board::watch_board;
 use super::leader_search::search_on_request;
+use super::mirror::watch_mirror;
 use super::{Link, ShardContext};
 use crate::proposals::{GatewaySession, PendingSends, Route, SessionHandle};
 
@@ -38,7 +38,7 @@ impl ShardHandle {
                 biased;
                 () = squorum_cluster::stopped(&mut shutdown) => {}
                 () = search_on_request(&remote) => {}
-                () = watch_board(&remote) => {}
+                () = watch_mirror(&remote) => {}
             }
         });
         ShardHandle {

@@ -10,8 +10,8 @@ use squorum_types::{Feature, GroupId, NodeId, PartitionId, ShardId, Timestamp};
 use tokio::sync::watch;
 use tokio::time::Instant;
 
-use super::board::Board;
 use super::leader_search::{LeaderHint, refresh};
+use super::mirror::Mirror;
 use super::{Replica, ShardContext};
 use crate::replicas::{ReadinessIndex, ReceivePermit};
 
@@ -28,7 +28,7 @@ pub(crate) struct Link {
     // This lock is only held to copy or replace the value.
     local: RwLock<Local>,
     pub(super) hint: LeaderHint,
-    pub(super) board: Board,
+    pub(super) mirror: Mirror,
 }
 
 #[derive(Clone, Default)]
@@ -44,7 +44,7 @@ impl Link {
             context,
             local: RwLock::default(),
             hint: LeaderHint::default(),
-            board: Board::default(),
+            mirror: Mirror::default(),
         }
     }
 
@@ -87,7 +87,7 @@ impl Link {
             if let Some(replica) = before.replica {
                 self.hint.record(replica.group.leadership());
             }
-            self.board.clear();
+            self.mirror.clear();
             self.context.routing.send_replace(());
         }
     }
@@ -184,21 +184,21 @@ impl Link {
     /// Returns the index in which polls of `partition` wait.
     pub(crate) fn readiness(&self, partition: PartitionId) -> ReadinessIndex {
         let local = self.with_current(|replica| replica.readiness.clone());
-        local.unwrap_or_else(|| self.board.index_for(partition).clone())
+        local.unwrap_or_else(|| self.mirror.index_for(partition).clone())
     }
 
     /// Returns the last known status of a partition that clients are polling.
     pub(crate) fn status(&self, partition: PartitionId) -> PartitionStatus {
         let local = self.with_current(|replica| replica.readiness.status(partition));
-        local.unwrap_or_else(|| self.board.index_for(partition).status(partition))
+        local.unwrap_or_else(|| self.mirror.index_for(partition).status(partition))
     }
 
     /// See [`ReadinessIndex::try_acquire`].
     pub(crate) fn try_acquire(&self, partition: PartitionId) -> Option<ReceivePermit> {
         let local = self.with_current(|it| it.readiness.try_acquire(partition, it.log_clock.now()));
-        // A board has no timers, so the time does not matter.
+        // A mirror has no timers, so the time does not matter.
         local.unwrap_or_else(|| {
-            self.board
+            self.mirror
                 .index_for(partition)
                 .try_acquire(partition, Timestamp(0))
         })
@@ -207,14 +207,14 @@ impl Link {
     /// Asks the leader for a message if polls are waiting on `partition` without a local replica.
     pub(crate) fn request_offer(&self, partition: PartitionId) {
         if !self.local.read().is_current {
-            self.board.request_offer(partition);
+            self.mirror.request_offer(partition);
         }
     }
 
-    /// Corrects the board after a receive has returned `count` messages from `partition`.
+    /// Corrects the mirror after a receive has returned `count` messages from `partition`.
     pub(crate) fn record_receive(&self, partition: PartitionId, count: usize) {
         if !self.local.read().is_current {
-            self.board.record_receive(partition, count as u64);
+            self.mirror.record_receive(partition, count as u64);
         }
     }
 }

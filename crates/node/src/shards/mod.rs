@@ -4,22 +4,22 @@
 //!  Shards ──► ShardHandle ──► sessions ──► route ──► the shard's leader
 //!                 │
 //!                 └─► Link ─┬─► Replica: the leader and the readiness index, from the local log
-//!                           └─► otherwise: leader search and board, from other nodes
+//!                           └─► otherwise: leader search and mirror, from other nodes
 //! ```
 //!
 //! A handle and its sessions live as long as the node, while replicas come and go. A request that
 //! is in flight when a replica stops is therefore resubmitted under the same sequence number.
 
-mod board;
 mod handle;
 mod leader_search;
 mod link;
+mod mirror;
 mod replica;
 mod table;
 
-pub(crate) use self::board::serve_board;
 pub(crate) use self::handle::ShardHandle;
 pub(crate) use self::leader_search::report_leader;
 pub(crate) use self::link::Link;
+pub(crate) use self::mirror::serve_mirror;
 pub(crate) use self::replica::Replica;
 pub(crate) use self::table::{ShardContext, Shards};

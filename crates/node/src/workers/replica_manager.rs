@@ -197,7 +197,7 @@ impl<S: Store> ReplicaManager<S> {
     }
 }
 
-/// Starts the local replica of a shard. If this node is a founder of a new shard, it also
+/// Starts the local replica of a shard. If this node is an initial voter of a new shard, it also
 /// initializes the group.
 pub(crate) async fn start_replica<S: Store>(
     parts: &GroupParts<S>,
@@ -211,8 +211,8 @@ pub(crate) async fn start_replica<S: Store>(
         .placement
         .as_ref()
         .and_then(|it| it.shard(shard.id));
-    if let Some(founders) = placed.and_then(|it| founders_to_use(it, parts.node)) {
-        match replica.group.initialize(founders.clone()).await {
+    if let Some(initial_voters) = placed.and_then(|it| voters_to_initialize(it, parts.node)) {
+        match replica.group.initialize(initial_voters.clone()).await {
             // The group has a history already, which this node has or will receive from the leader.
             Ok(()) | Err(InitializeError::AlreadyInitialized) => {}
             Err(error) => return Err(error.into()),
@@ -221,10 +221,11 @@ pub(crate) async fn start_replica<S: Store>(
     Ok(replica)
 }
 
-/// Returns the voters with which `node` should initialize a shard. Every founder must use the same
+/// Returns the voters with which `node` should initialize a shard. Every initial voter must use the same
 /// voters, regardless of where the shard has moved since, because their first entries share an ID.
-fn founders_to_use(placed: &GroupPlacement, node: NodeId) -> Option<&BTreeSet<NodeId>> {
-    Some(&placed.founders).filter(|founders| !placed.is_open && founders.contains(&node))
+fn voters_to_initialize(placed: &GroupPlacement, node: NodeId) -> Option<&BTreeSet<NodeId>> {
+    Some(&placed.initial_voters)
+        .filter(|initial_voters| !placed.is_open && initial_voters.contains(&node))
 }
 
 /// Registers a running replica, and decides whether the gateway may rely on it. A replica that is

@@ -3,7 +3,7 @@
 //! Polling an empty queue does not write to the log. Every replica updates a readiness index as it
 //! applies entries. A long poll can therefore wait on the indexes of its own node, regardless of
 //! which nodes lead the partitions. If the node has no replica of a shard, the shard's leader fills
-//! a board that takes the place of the index.
+//! a mirror that takes the place of the index.
 //!
 //! A follower's index may be out of date, however. If another node leads a partition, the poll
 //! queries that node in three cases: when the local index shows available messages, after a short

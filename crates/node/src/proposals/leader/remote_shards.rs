@@ -2,7 +2,7 @@
 
 use futures::Stream;
 use squorum_proto::gateway::{
-    BoardRequest, BoardUpdate, FindLeaderRequest, InspectSurvivorRequest, ShardLeader,
+    FindLeaderRequest, InspectSurvivorRequest, MirrorRequest, MirrorUpdate, ShardLeader,
     SurvivorState,
 };
 use squorum_types::NodeId;
@@ -33,14 +33,14 @@ impl LeaderClient {
         self.send_rpc(node, deadline, rpc).await
     }
 
-    /// Opens the stream of a board. The deadline applies only to opening it.
-    pub(crate) async fn watch_board(
+    /// Opens the stream of a mirror. The deadline applies only to opening it.
+    pub(crate) async fn watch_mirror(
         &self,
         leader: NodeId,
-        requests: impl Stream<Item = BoardRequest> + Send + 'static,
+        requests: impl Stream<Item = MirrorRequest> + Send + 'static,
         deadline: Instant,
-    ) -> Result<Streaming<BoardUpdate>, SubmitError> {
-        let rpc = |mut client: Client| async move { client.watch_board(requests).await };
+    ) -> Result<Streaming<MirrorUpdate>, SubmitError> {
+        let rpc = |mut client: Client| async move { client.watch_mirror(requests).await };
         self.send_rpc(leader, deadline, rpc).await
     }
 }

@@ -11,7 +11,7 @@
 //!    configuration that does not contain it, or when the group is recovered.
 //! 3. `target` is never empty, and contains only members. Any other holder is a member too, unless a
 //!    recovery has removed it and the group has not settled since.
-//! 4. Groups are only added, and the founders of a group never change.
+//! 4. Groups are only added, and the initial voters of a group never change.
 
 mod codec;
 
@@ -86,7 +86,7 @@ pub struct GroupPlacement {
     /// A committed index of the group's log at which the configuration was exactly `replicas`.
     pub settled_index: u64,
     /// The nodes that initialize a shard that was added after bootstrap. Empty for other groups.
-    pub founders: BTreeSet<NodeId>,
+    pub initial_voters: BTreeSet<NodeId>,
     /// Whether queues and topics may be placed on the shard.
     pub is_open: bool,
     /// Number of times that the shard has been recovered after losing its majority.

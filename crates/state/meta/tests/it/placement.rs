@@ -113,7 +113,7 @@ pub(crate) fn settle(group: GroupId, version: u64, index: u64) -> PlacementChang
 fn add_shards(first: u16, count: u16) -> PlacementChange {
     PlacementChange::AddShards {
         first: ShardId(first),
-        founders: vec![nodes([1, 2, 3]); count.into()],
+        initial_voters: vec![nodes([1, 2, 3]); count.into()],
     }
 }
 

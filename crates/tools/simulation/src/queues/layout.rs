@@ -7,7 +7,7 @@ use crate::world::NODE_NAMES;
 pub(super) struct Layout {
     pub(super) machines: usize,
     /// Number of machines that bootstrap the cluster. The others join it later.
-    pub(super) founders: usize,
+    pub(super) bootstrap_nodes: usize,
     /// The replication factor at bootstrap.
     pub(super) replication_factor: Option<ReplicationFactor>,
     /// Number of zones, to which the machines are assigned in turn. Zero means that there are none.
@@ -23,7 +23,7 @@ impl Layout {
     /// Three nodes that each store every group.
     pub(super) const THREE_NODES: Layout = Layout {
         machines: NODE_NAMES.len(),
-        founders: NODE_NAMES.len(),
+        bootstrap_nodes: NODE_NAMES.len(),
         replication_factor: None,
         zones: 0,
         replicas_per_node: None,

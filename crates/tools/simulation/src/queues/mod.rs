@@ -68,13 +68,15 @@ struct Shared {
 impl Shared {
     fn new(plan: Plan, seed: u64, trace: Trace) -> Shared {
         let Layout {
-            machines, founders, ..
+            machines,
+            bootstrap_nodes,
+            ..
         } = plan.layout;
         Shared {
-            versions: Versions::new(plan.starts_with_old_version, founders, seed),
+            versions: Versions::new(plan.starts_with_old_version, bootstrap_nodes, seed),
             plan: Arc::new(plan),
             endpoints: (0..machines).map(|_| Endpoint::default()).collect(),
-            gateways: Gateways::first(founders),
+            gateways: Gateways::first(bootstrap_nodes),
             recorder: Recorder::default(),
             push: PushRecorder::default(),
             trace,

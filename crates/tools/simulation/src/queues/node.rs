@@ -69,7 +69,7 @@ pub(super) async fn start(
     let process = machine.boot()?;
     let push = shared.plan.push.as_ref().map(PushPlan::settings);
     let layout = shared.plan.layout;
-    let seeds = node_names(layout.founders).iter().copied();
+    let seeds = node_names(layout.bootstrap_nodes).iter().copied();
     let mut options = NodeOptions {
         seeds: seeds.map(address_of).collect(),
         advertise: address_of(machine.name),

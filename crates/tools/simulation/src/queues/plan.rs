@@ -139,7 +139,7 @@ impl Plan {
         let is_known = self.has_copy && !self.starts_with_old_version;
         is_known.then(|| CopyPlan {
             at_ms: begin_ms + random.below(1_000),
-            node: random.below(self.layout.founders as u64) as usize,
+            node: random.below(self.layout.bootstrap_nodes as u64) as usize,
         })
     }
 

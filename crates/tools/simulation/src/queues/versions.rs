@@ -22,7 +22,7 @@ struct Inner {
     /// The feature level of the binary on each machine that has started.
     levels: BTreeMap<usize, u32>,
     /// Number of machines that bootstrap the cluster.
-    founders: usize,
+    bootstrap_nodes: usize,
     /// Whether the cluster is bootstrapped with the previous version.
     starts_with_old_version: bool,
     /// Whether rollbacks have been disabled, so that every process starts with the new version.
@@ -32,11 +32,15 @@ struct Inner {
 }
 
 impl Versions {
-    pub(super) fn new(starts_with_old_version: bool, founders: usize, seed: u64) -> Versions {
+    pub(super) fn new(
+        starts_with_old_version: bool,
+        bootstrap_nodes: usize,
+        seed: u64,
+    ) -> Versions {
         let inner = Inner {
             random: Random::new(seed),
             levels: BTreeMap::new(),
-            founders,
+            bootstrap_nodes,
             starts_with_old_version,
             is_settled: !starts_with_old_version,
             changes: 0,
@@ -75,7 +79,7 @@ impl Versions {
     pub(super) fn settle_if_new(&self) -> bool {
         let mut inner = self.inner.lock();
         let new = inner.levels.values().filter(|it| **it == FEATURE_LEVEL);
-        inner.is_settled |= new.count() == inner.founders;
+        inner.is_settled |= new.count() == inner.bootstrap_nodes;
         inner.is_settled
     }
 

@@ -23,11 +23,14 @@ impl From<&PlacementChange> for proto::ChangePlacement {
                 let names = zones.collect();
                 Change::Zones(proto::NameMembers { names })
             }
-            PlacementChange::AddShards { first, founders } => {
-                let founders = founders.iter().map(encode_nodes);
+            PlacementChange::AddShards {
+                first,
+                initial_voters,
+            } => {
+                let initial_voters = initial_voters.iter().map(encode_nodes);
                 Change::AddShards(proto::AddShards {
                     first: first.0.into(),
-                    founders: founders.map(|nodes| proto::Nodes { nodes }).collect(),
+                    initial_voters: initial_voters.map(|nodes| proto::Nodes { nodes }).collect(),
                 })
             }
             PlacementChange::OpenShard(shard) => Change::OpenShard(shard.0.into()),
@@ -82,7 +85,9 @@ impl PlacementChange {
             }
             Change::AddShards(add) => PlacementChange::AddShards {
                 first: decode_shard(add.first)?,
-                founders: Vec::from_iter(add.founders.iter().map(|it| decode_nodes(&it.nodes))),
+                initial_voters: Vec::from_iter(
+                    add.initial_voters.iter().map(|it| decode_nodes(&it.nodes)),
+                ),
             },
             Change::OpenShard(shard) => PlacementChange::OpenShard(decode_shard(*shard)?),
             Change::Move(moves) => {

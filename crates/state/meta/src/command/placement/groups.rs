@@ -28,8 +28,11 @@ impl PlacementChange {
                     }
                 }
             }
-            PlacementChange::AddShards { first, founders } => {
-                add_shards(membership, first, founders)?;
+            PlacementChange::AddShards {
+                first,
+                initial_voters,
+            } => {
+                add_shards(membership, first, initial_voters)?;
             }
             PlacementChange::OpenShard(shard) => {
                 group_mut(membership, GroupId::for_shard(shard))?.is_open = true;
@@ -73,20 +76,20 @@ fn set_replication_factor(
 fn add_shards(
     membership: &mut ClusterMembership,
     first: ShardId,
-    founders: Vec<BTreeSet<NodeId>>,
+    initial_voters: Vec<BTreeSet<NodeId>>,
 ) -> Changed {
     if placement(membership)?.shard_count() != first.0 {
         return Err(PlacementRejection::Outdated);
     }
-    if usize::from(first.0) + founders.len() > usize::from(SHARDS_MAX) {
+    if usize::from(first.0) + initial_voters.len() > usize::from(SHARDS_MAX) {
         return Err(PlacementRejection::Invalid("number of shards"));
     }
-    for founders in founders {
-        check_nodes(membership, &founders)?;
+    for initial_voters in initial_voters {
+        check_nodes(membership, &initial_voters)?;
         placement(membership)?.groups.push(GroupPlacement {
-            founders: founders.clone(),
+            initial_voters: initial_voters.clone(),
             is_open: false,
-            ..GroupPlacement::on(founders)
+            ..GroupPlacement::on(initial_voters)
         });
     }
     Ok(())

@@ -28,10 +28,10 @@ pub enum PlacementChange {
     SetPaused(bool),
     /// Stores the zones of members. An empty name means that the member has no zone.
     SetZones(BTreeMap<NodeId, String>),
-    /// Adds one shard for each set of founders. `first` is the ID of the first new shard.
+    /// Adds one shard for each set of initial voters. `first` is the ID of the first new shard.
     AddShards {
         first: ShardId,
-        founders: Vec<BTreeSet<NodeId>>,
+        initial_voters: Vec<BTreeSet<NodeId>>,
     },
     /// Allows queues and topics to use a shard that has reached `Feature::Placement`.
     OpenShard(ShardId),

@@ -15,7 +15,7 @@ const REPLICAS_PER_NODE: usize = 8;
 const BATCH_MAX: usize = 32;
 
 impl Layout {
-    /// Returns the founders of the shards to add.
+    /// Returns the initial voters of the shards to add.
     ///
     /// Shards are added only when the existing ones are in place. Otherwise the new shards would
     /// all start on the newest nodes, and most of them would have to move again.
@@ -56,14 +56,14 @@ impl Layout {
         });
         let mut nodes: Vec<_> = nodes.collect();
         nodes.sort_by_key(|node| self.nodes[*node].load(generation));
-        let founders = self.filled(Vec::new(), &nodes, count);
-        if founders.len() < count
-            || self.zones.excess(&founders) > self.zones.unavoidable_excess(count)
+        let initial_voters = self.filled(Vec::new(), &nodes, count);
+        if initial_voters.len() < count
+            || self.zones.excess(&initial_voters) > self.zones.unavoidable_excess(count)
         {
             return None;
         }
-        let founders = self.ids(&founders);
-        self.push(&GroupPlacement::on(founders.clone()), 0, 0);
-        Some(founders)
+        let initial_voters = self.ids(&initial_voters);
+        self.push(&GroupPlacement::on(initial_voters.clone()), 0, 0);
+        Some(initial_voters)
     }
 }

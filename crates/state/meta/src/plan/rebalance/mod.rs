@@ -98,7 +98,7 @@ pub enum Obstacle {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RebalancePlan {
     pub moves: Vec<PlannedMove>,
-    /// The founders of each shard to add.
+    /// The initial voters of each shard to add.
     pub new_shards: Vec<BTreeSet<NodeId>>,
     /// The groups that need a repair or a drain that is not possible at the moment.
     pub blocked: Vec<(GroupId, Obstacle)>,
@@ -112,7 +112,7 @@ impl RebalancePlan {
         let moves = (!moves.is_empty()).then_some(PlacementChange::Move(moves));
         let shards = (!self.new_shards.is_empty()).then(|| PlacementChange::AddShards {
             first: ShardId(self.shard_count),
-            founders: self.new_shards.clone(),
+            initial_voters: self.new_shards.clone(),
         });
         moves.into_iter().chain(shards).collect()
     }

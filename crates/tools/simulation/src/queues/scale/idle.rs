@@ -21,7 +21,7 @@ pub fn run(seed: u64, nodes: usize, trace: Trace) -> Report {
     (workload.starts_with_old_version, workload.push) = (false, None);
     workload.layout = Layout {
         machines: nodes,
-        founders: nodes,
+        bootstrap_nodes: nodes,
         replication_factor: Some(ReplicationFactor::Three),
         zones: 3,
         replicas_per_node: None,

@@ -23,7 +23,8 @@ impl Operator {
         if layout.replication_factor.is_none() {
             self.set_replication_factor().await?;
         }
-        let joins = (layout.founders..layout.machines).map(|machine| self.fork().join(machine));
+        let joins =
+            (layout.bootstrap_nodes..layout.machines).map(|machine| self.fork().join(machine));
         try_join_all(Vec::from_iter(joins)).await?;
         for change in self.plan.changes.clone() {
             self.pause(PAUSE_MS_MAX).await;

@@ -59,7 +59,7 @@ pub fn run(seed: u64, nodes: Option<usize>, trace: Trace) -> Report {
     Report::new(seed, &trace, world.now_ms(), violations, stats)
 }
 
-/// Creates a world in which only the founders are running.
+/// Creates a world in which only the bootstrap nodes are running.
 fn new_world(
     shared: &Shared,
     control: &Control,
@@ -82,7 +82,7 @@ fn new_world(
     let layout = &shared.plan.layout;
     let names = node_names(layout.machines);
     let mut world = World::new(names, random, shared.trace.clone(), software, clients);
-    for spare in layout.founders..layout.machines {
+    for spare in layout.bootstrap_nodes..layout.machines {
         world.reserve(spare);
     }
     control.set_machines(Arc::from(world.machines()));

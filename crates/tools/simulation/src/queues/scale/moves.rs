@@ -40,7 +40,7 @@ impl Operator {
     ) -> Option<(Counted, GroupMove)> {
         let membership = self.control.membership();
         let placement = membership.placement.as_ref()?;
-        // The metadata group and the founding shards have the most traffic.
+        // The metadata group and the initial shards have the most traffic.
         let count = match self.random.once_in(3) {
             true => placement.groups.len(),
             false => usize::from(SHARDS) + 1,

@@ -48,14 +48,14 @@ impl ScalePlan {
             _ => ReplicationFactor::Three,
         };
         let is_set_later = scenario != Some(Scenario::RollingRestarts) && random.once_in(2);
-        let founders = match is_set_later {
+        let bootstrap_nodes = match is_set_later {
             true => 3 + 2 * random.below(2) as usize,
             false if random.once_in(2) => machines,
             false => machines.div_ceil(2).max(3),
         };
         workload.layout = Layout {
             machines,
-            founders,
+            bootstrap_nodes,
             replication_factor: (!is_set_later).then_some(replication_factor),
             zones: match scenario {
                 Some(Scenario::DeadZone) => 3,

@@ -114,8 +114,10 @@ impl Cluster {
                 }
             }
         }
-        for founders in &plan.new_shards {
-            assert!(self.is_zone_safe(founders) || !self.can_be_zone_safe(founders.len()));
+        for initial_voters in &plan.new_shards {
+            assert!(
+                self.is_zone_safe(initial_voters) || !self.can_be_zone_safe(initial_voters.len())
+            );
         }
         for change in plan.changes() {
             let shard_count = self.observed.initial_shard_count;

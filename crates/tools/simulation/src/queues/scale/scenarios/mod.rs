@@ -22,7 +22,7 @@ const UNTIL_HEALED_MS: u64 = 600_000;
 pub(super) enum Scenario {
     StaleCandidate,
     ReturningReplica,
-    MovedFounders,
+    MovedNewShard,
     RollingRestarts,
     FullDeadLetterDisk,
     DeadZone,
@@ -34,7 +34,7 @@ impl Scenario {
         match seed % 10 {
             1 => Some(Scenario::StaleCandidate),
             2 => Some(Scenario::ReturningReplica),
-            3 => Some(Scenario::MovedFounders),
+            3 => Some(Scenario::MovedNewShard),
             4 => Some(Scenario::RollingRestarts),
             5 => Some(Scenario::FullDeadLetterDisk),
             6 => Some(Scenario::DeadZone),
@@ -55,7 +55,7 @@ impl Scenario {
         match self {
             Scenario::StaleCandidate => replicas::stale_candidate(operator).await?,
             Scenario::ReturningReplica => replicas::returning_replica(operator).await?,
-            Scenario::MovedFounders => replicas::moved_founders(operator).await?,
+            Scenario::MovedNewShard => replicas::moved_new_shard(operator).await?,
             Scenario::RollingRestarts => capacity::rolling_restarts(operator).await?,
             Scenario::FullDeadLetterDisk => capacity::full_dead_letter_disk(operator).await?,
             Scenario::DeadZone => capacity::dead_zone(operator).await?,

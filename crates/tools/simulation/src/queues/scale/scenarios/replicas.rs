@@ -71,15 +71,15 @@ pub(super) async fn returning_replica(operator: &mut Operator) -> Step {
         .map(drop)
 }
 
-/// A new shard is moved while its founders cannot reach each other. The nodes that it moves to must
-/// wait for the founders instead of initializing the shard again, so it cannot have a leader yet.
-pub(super) async fn moved_founders(operator: &mut Operator) -> Step {
+/// A new shard is moved while its initial voters cannot reach each other. The nodes that it moves to must
+/// wait for the initial voters instead of initializing the shard again, so it cannot have a leader yet.
+pub(super) async fn moved_new_shard(operator: &mut Operator) -> Step {
     let [a, b, c, d, e] = operator.choose_machines();
     operator.move_group(GroupId::META, &[d, e, c]).await?;
     operator.wait_for_leader(GroupId::META, d).await?;
     operator.cut(a, &[b, c]);
     operator.cut(b, &[c]);
-    let founders = [a, b, c].map(|machine| operator.node_id(machine));
+    let initial_voters = [a, b, c].map(|machine| operator.node_id(machine));
     let shard_count = |operator: &Operator| {
         let membership = operator.control.membership();
         membership
@@ -88,8 +88,11 @@ pub(super) async fn moved_founders(operator: &mut Operator) -> Step {
             .map_or(0, |it| it.shard_count())
     };
     let first = ShardId(shard_count(operator));
-    let (group, founders) = (GroupId::for_shard(first), vec![founders.into()]);
-    let add = AdminRequest::Change(PlacementChange::AddShards { first, founders });
+    let (group, initial_voters) = (GroupId::for_shard(first), vec![initial_voters.into()]);
+    let add = AdminRequest::Change(PlacementChange::AddShards {
+        first,
+        initial_voters,
+    });
     // The request fails if the planner has just added shards of its own.
     if operator.attempt(add).await.is_err() {
         return Ok(());
@@ -99,7 +102,7 @@ pub(super) async fn moved_founders(operator: &mut Operator) -> Step {
     match operator.control.leader(group) {
         None => Ok(()),
         Some(leader) => {
-            let text = format!("{leader} leads {group} without a majority of its founders");
+            let text = format!("{leader} leads {group} without a majority of its initial voters");
             Err(Violation::new(Rule::Leaders, text))
         }
     }

@@ -1,9 +1,9 @@
-//! Keeps a board's stream open to the current leader of the shard.
+//! Keeps a mirror's stream open to the current leader of the shard.
 
 use std::time::Duration;
 
 use futures::channel::mpsc;
-use squorum_proto::gateway::BoardRequest;
+use squorum_proto::gateway::MirrorRequest;
 use squorum_types::NodeId;
 use tokio::time::{Instant, sleep, sleep_until};
 
@@ -20,13 +20,13 @@ const RETRY_PAUSE_MAX: Duration = Duration::from_millis(500);
 
 const EXPIRY_INTERVAL: Duration = Duration::from_secs(10);
 
-/// Fills the board of `link` while clients are polling its partitions. Never returns.
-pub(in crate::shards) async fn watch_board(link: &Link) {
-    let (board, mut leadership) = (&link.board, link.hint.watch());
+/// Fills the mirror of `link` while clients are polling its partitions. Never returns.
+pub(in crate::shards) async fn watch_mirror(link: &Link) {
+    let (mirror, mut leadership) = (&link.mirror, link.hint.watch());
     let mut pause = RETRY_PAUSE_MIN;
     loop {
-        if !board.expire() {
-            board.changed.notified().await;
+        if !mirror.expire() {
+            mirror.changed.notified().await;
             continue;
         }
         let started_at = Instant::now();
@@ -53,18 +53,18 @@ pub(in crate::shards) async fn watch_board(link: &Link) {
 
 /// Runs one stream until it is no longer needed. Returns `None` if it fails first.
 async fn stream_from(link: &Link, leader: NodeId) -> Option<()> {
-    let board = &link.board;
-    board.resend_all();
-    let first = BoardRequest {
+    let mirror = &link.mirror;
+    mirror.resend_all();
+    let first = MirrorRequest {
         shard: link.id.0.into(),
-        ..board.take_request().unwrap_or_default()
+        ..mirror.take_request().unwrap_or_default()
     };
     let (mut requests, outgoing) = mpsc::channel(1);
     requests.try_send(first).ok()?;
     let mut silent_at = Instant::now() + SILENCE_TIMEOUT;
     let leaders = &link.context.leaders;
     let mut updates = leaders
-        .watch_board(leader, outgoing, silent_at)
+        .watch_mirror(leader, outgoing, silent_at)
         .await
         .ok()?;
     let mut expire_at = Instant::now() + EXPIRY_INTERVAL;
@@ -73,22 +73,22 @@ async fn stream_from(link: &Link, leader: NodeId) -> Option<()> {
         tokio::select! {
             biased;
             update = updates.message() => {
-                update.ok()??.statuses.iter().for_each(|status| board.apply(status));
+                update.ok()??.statuses.iter().for_each(|status| mirror.apply(status));
                 silent_at = Instant::now() + SILENCE_TIMEOUT;
             }
-            // Changes accumulate in the board while the stream has no room for them.
+            // Changes accumulate in the mirror while the stream has no room for them.
             room = std::future::poll_fn(|context| requests.poll_ready(context)), if has_changed => {
                 room.ok()?;
                 has_changed = false;
-                if let Some(request) = board.take_request() {
+                if let Some(request) = mirror.take_request() {
                     requests.try_send(request).ok()?;
                 }
             }
-            () = board.changed.notified() => has_changed = true,
+            () = mirror.changed.notified() => has_changed = true,
             () = sleep_until(silent_at) => return None,
         }
         if Instant::now() >= expire_at {
-            if !board.expire() {
+            if !mirror.expire() {
                 return Some(());
             }
             (expire_at, has_changed) = (Instant::now() + EXPIRY_INTERVAL, true);

@@ -1,15 +1,15 @@
-//! Boards, which let long polls wait on a node that has no replica of the shard.
+//! Mirrors, which let long polls wait on a node that has no replica of the shard.
 //!
-//! A board is a readiness index that the shard's leader fills through a stream. The gateway opens
+//! A mirror is a readiness index that the shard's leader fills through a stream. The gateway opens
 //! the stream when a client first polls a partition of the shard, and closes it once nobody has
 //! polled for a minute. The stream carries two kinds of updates:
 //!
 //! - The status of each *watched* partition, a few times per second if it has changed.
-//! - *Offers*. When polls are waiting and the board shows no messages, the gateway requests an
+//! - *Offers*. When polls are waiting and the mirror shows no messages, the gateway requests an
 //!   offer. The leader responds as soon as there is a message, and offers each message to one
 //!   gateway at a time, so that fifty gateways do not all race for it.
 //!
-//! A board is only a hint. A poll still queries the leaders before it returns an empty response.
+//! A mirror is only a hint. A poll still queries the leaders before it returns an empty response.
 
 mod server;
 mod watcher;
@@ -18,14 +18,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use parking_lot::Mutex;
-use squorum_proto::gateway::{BoardRequest, BoardStatus};
+use squorum_proto::gateway::{MirrorRequest, MirrorStatus};
 use squorum_queue::PartitionStatus;
 use squorum_types::PartitionId;
 use tokio::sync::Notify;
 use tokio::time::Instant;
 
-pub(crate) use self::server::serve_board;
-pub(super) use self::watcher::watch_board;
+pub(crate) use self::server::serve_mirror;
+pub(super) use self::watcher::watch_mirror;
 use crate::replicas::ReadinessIndex;
 
 /// Maximum number of partitions that one gateway watches on one shard.
@@ -34,9 +34,9 @@ const WATCHED_MAX: usize = 32 * 1024;
 /// A partition stops being watched once nobody has polled it for this long.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// The gateway's side of a board.
+/// The gateway's side of a mirror.
 #[derive(Default)]
-pub(super) struct Board {
+pub(super) struct Mirror {
     index: ReadinessIndex,
     // Lock this before the index if both are needed.
     interests: Mutex<Interests>,
@@ -56,7 +56,7 @@ struct Interest {
     wants_offer: bool,
 }
 
-impl Board {
+impl Mirror {
     /// Returns the index, and makes sure that the leader keeps `partition` up to date in it.
     pub(super) fn index_for(&self, partition: PartitionId) -> &ReadinessIndex {
         let (mut interests, used_at) = (self.interests.lock(), Instant::now());
@@ -74,7 +74,7 @@ impl Board {
         &self.index
     }
 
-    /// Requests an offer if polls are waiting on `partition` and the board shows no messages.
+    /// Requests an offer if polls are waiting on `partition` and the mirror shows no messages.
     pub(super) fn request_offer(&self, partition: PartitionId) {
         let mut interests = self.interests.lock();
         if let Some(interest) = interests.watched.get_mut(&partition)
@@ -87,7 +87,7 @@ impl Board {
         }
     }
 
-    /// Subtracts received messages from the board. An empty receive shows that none are left.
+    /// Subtracts received messages from the mirror. An empty receive shows that none are left.
     pub(super) fn record_receive(&self, partition: PartitionId, count: u64) {
         self.index.adjust(partition, |status| {
             status.deliverable = match count {
@@ -98,7 +98,7 @@ impl Board {
         self.request_offer(partition);
     }
 
-    fn apply(&self, update: &BoardStatus) {
+    fn apply(&self, update: &MirrorStatus) {
         let Some(Ok(partition)) = update.partition.as_ref().map(PartitionId::try_from) else {
             return;
         };
@@ -120,9 +120,9 @@ impl Board {
     }
 
     /// Returns what the leader has not been told yet, or `None` if it knows everything.
-    fn take_request(&self) -> Option<BoardRequest> {
+    fn take_request(&self) -> Option<MirrorRequest> {
         let mut interests = self.interests.lock();
-        let mut request = BoardRequest::default();
+        let mut request = MirrorRequest::default();
         for partition in std::mem::take(&mut interests.unsent) {
             let list = match interests.watched.get(&partition) {
                 Some(interest) if interest.wants_offer => &mut request.offer,
@@ -131,7 +131,7 @@ impl Board {
             };
             list.push(partition.into());
         }
-        Some(request).filter(|request| *request != BoardRequest::default())
+        Some(request).filter(|request| *request != MirrorRequest::default())
     }
 
     /// Prepares for a new stream, whose leader has been told nothing.

@@ -1,11 +1,11 @@
-//! The leader's side of a board.
+//! The leader's side of a mirror.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
 use futures::stream::{self, BoxStream, StreamExt};
-use squorum_proto::gateway::{BoardRequest, BoardStatus, BoardUpdate};
+use squorum_proto::gateway::{MirrorRequest, MirrorStatus, MirrorUpdate};
 use squorum_types::PartitionId;
 use tokio::sync::mpsc;
 use tokio::time::{Instant, sleep_until};
@@ -24,11 +24,11 @@ pub(super) const KEEPALIVE_INTERVAL: Duration = Duration::from_secs(1);
 const OFFER_PERIOD: Duration = Duration::from_millis(20);
 
 /// Returns the updates for one gateway. The stream ends when this node stops being the leader.
-pub(crate) fn serve_board(
+pub(crate) fn serve_mirror(
     replica: Arc<Replica>,
-    first: BoardRequest,
-    requests: Streaming<BoardRequest>,
-) -> BoxStream<'static, Result<BoardUpdate, Status>> {
+    first: MirrorRequest,
+    requests: Streaming<MirrorRequest>,
+) -> BoxStream<'static, Result<MirrorUpdate, Status>> {
     // A partition waits for at most one offer at a time, so the channel cannot fill up.
     let (offer_sender, offers) = mpsc::channel(WATCHED_MAX);
     let now = Instant::now();
@@ -45,14 +45,14 @@ pub(crate) fn serve_board(
     server.handle(first);
     let updates = stream::unfold(server, async |mut server| {
         let statuses = server.next_update().await?;
-        Some((Ok(BoardUpdate { statuses }), server))
+        Some((Ok(MirrorUpdate { statuses }), server))
     });
     updates.boxed()
 }
 
 struct Server {
     replica: Arc<Replica>,
-    requests: Streaming<BoardRequest>,
+    requests: Streaming<MirrorRequest>,
     watched: BTreeMap<PartitionId, Watched>,
     offer_sender: mpsc::Sender<PartitionId>,
     offers: mpsc::Receiver<PartitionId>,
@@ -65,12 +65,12 @@ struct Server {
 #[derive(Default)]
 struct Watched {
     /// The last status that was sent.
-    sent: Option<BoardStatus>,
+    sent: Option<MirrorStatus>,
     wants_offer: bool,
 }
 
 impl Server {
-    async fn next_update(&mut self) -> Option<Vec<BoardStatus>> {
+    async fn next_update(&mut self) -> Option<Vec<MirrorStatus>> {
         loop {
             let lapses_at = self.open_offers.front().map(|(at, _)| *at);
             let wake_at = lapses_at.map_or(self.refresh_at, |at| at.min(self.refresh_at));
@@ -90,7 +90,7 @@ impl Server {
         }
     }
 
-    fn handle(&mut self, request: BoardRequest) {
+    fn handle(&mut self, request: MirrorRequest) {
         let ids = |list: Vec<_>| list.into_iter().flat_map(|it| PartitionId::try_from(&it));
         let readiness = &self.replica.readiness;
         for partition in ids(request.unwatch) {
@@ -114,7 +114,7 @@ impl Server {
         }
     }
 
-    fn offer(&mut self, partition: PartitionId) -> Option<BoardStatus> {
+    fn offer(&mut self, partition: PartitionId) -> Option<MirrorStatus> {
         let lapses_at = Instant::now() + OFFER_PERIOD;
         self.open_offers.push_back((lapses_at, partition));
         let (watched, status) = (
@@ -122,7 +122,7 @@ impl Server {
             status(&self.replica, partition),
         );
         (watched.sent, watched.wants_offer) = (Some(status), false);
-        Some(BoardStatus {
+        Some(MirrorStatus {
             is_offer: true,
             ..status
         })
@@ -130,7 +130,7 @@ impl Server {
 
     /// Ends the offers that have lapsed, and returns the statuses that are due to be sent. Returns
     /// `None` if the stream should end.
-    fn on_timer(&mut self) -> Option<Vec<BoardStatus>> {
+    fn on_timer(&mut self) -> Option<Vec<MirrorStatus>> {
         let now = Instant::now();
         while let Some((_, partition)) = self.open_offers.pop_front_if(|(at, _)| *at <= now) {
             self.replica.readiness.end_offer(partition);
@@ -150,9 +150,9 @@ impl Server {
     }
 }
 
-fn status(replica: &Replica, partition: PartitionId) -> BoardStatus {
+fn status(replica: &Replica, partition: PartitionId) -> MirrorStatus {
     let status = replica.readiness.status(partition);
-    BoardStatus {
+    MirrorStatus {
         partition: Some(partition.into()),
         deliverable: status.deliverable,
         in_flight: status.in_flight,
