@@ -49,7 +49,7 @@ pub struct Limits {
     /// in bytes. Once an entry reaches the limit, it stops moving messages.
     pub moved_bytes_max: usize,
     /// Maximum number of messages in the outbox. No messages are moved to other queues while the
-    /// outbox is full.
+    /// outbox is full. From feature level 10, the limit applies to each target shard.
     pub outbox_max: u64,
     /// Maximum number of fan-out batches that can wait in the outbox for any one target shard. Once
     /// this many are waiting, attempts to publish to queues on that shard are rejected. Fan-out

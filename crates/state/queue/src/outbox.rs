@@ -77,6 +77,13 @@ impl Outbox {
         heads.map(|head| length(head) - head.fan_out_batches).sum()
     }
 
+    /// Returns the target shards for which at least `count` messages are pending.
+    pub(crate) fn targets_with(&self, count: u64) -> impl Iterator<Item = ShardId> {
+        let heads = self.heads.iter();
+        let heads = heads.filter(move |(_, head)| length(head) - head.fan_out_batches >= count);
+        heads.map(|(shard, _)| *shard)
+    }
+
     pub(crate) fn fan_out_batches_for(&self, shard: ShardId) -> u64 {
         self.heads
             .get(&shard)

@@ -5,7 +5,7 @@
 
 use squorum_proto::queue::{DeadLetters, TransferTarget, TransferredMessage};
 use squorum_store::{StoreError, Txn};
-use squorum_types::{PartitionId, QueueId, ShardId};
+use squorum_types::{Feature, PartitionId, QueueId, ShardId};
 
 use super::{Candidate, Partition};
 use crate::rows::corrupt;
@@ -34,8 +34,27 @@ impl<T> Step<'_, T> {
     pub(crate) fn dead_letters_of(&self, candidate: &Candidate) -> Option<&DeadLetters> {
         let receives = candidate.delivery.as_ref()?.receive_count;
         let dead_letters = self.dead_letters?;
-        let has_capacity = self.outbox.messages() < self.limits.outbox_max;
-        (receives >= dead_letters.receives_max && has_capacity).then_some(dead_letters)
+        let is_due = receives >= dead_letters.receives_max;
+        (is_due && !self.is_outbox_full(&dead_letters.target)).then_some(dead_letters)
+    }
+
+    /// Returns `true` if no more messages may be moved to `targets` for now.
+    ///
+    /// From [`Feature::Placement`] on, the limit applies to each target shard separately, so that
+    /// a shard that is down holds up only the queues that have a partition on it.
+    pub(crate) fn is_outbox_full<'t>(
+        &self,
+        targets: impl IntoIterator<Item = &'t TransferTarget>,
+    ) -> bool {
+        let limit = self.limits.outbox_max;
+        self.outbox.messages() >= limit
+            && (!Feature::Placement.is_enabled_at(self.feature_level)
+                || targets.into_iter().any(|target| {
+                    let mut full = self.outbox.targets_with(limit);
+                    full.any(|shard| {
+                        (0..target.partition_count).any(|it| shard_of(target, it as u16) == shard)
+                    })
+                }))
     }
 }
 
@@ -134,11 +153,15 @@ pub(super) fn choose_target(
     } else {
         PartitionId::for_message_group(queue, count, group_id)
     };
-    let shard = match target.shards.get(usize::from(partition.index)) {
+    (partition, shard_of(target, partition.index))
+}
+
+fn shard_of(target: &TransferTarget, index: u16) -> ShardId {
+    let queue = QueueId(target.queue);
+    match target.shards.get(usize::from(index)) {
         Some(shard) => ShardId(*shard as u16),
-        None => partition.shard(target.shard_count as u16),
-    };
-    (partition, shard)
+        None => PartitionId { queue, index }.shard(target.shard_count as u16),
+    }
 }
 
 #[cfg(test)]

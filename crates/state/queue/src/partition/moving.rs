@@ -44,7 +44,8 @@ impl Partition {
             let Some(mut progress) = progress.filter(|progress| progress.left > 0) else {
                 return Ok(());
             };
-            if step.outbox.messages() >= step.limits.outbox_max || !step.has_move_budget() {
+            let targets = command.routes.iter().flat_map(|route| &route.target);
+            if step.is_outbox_full(targets) || !step.has_move_budget() {
                 return Ok(());
             }
             let Some(candidate) = self.choose_one(step)? else {

@@ -49,7 +49,7 @@ impl Partition {
             _ if is_in_flight && !include_in_flight => return Ok(ActionResult::InFlight),
             (Action::Delete, delivery) => self.remove_selected(step, lane, seq, &head, delivery)?,
             (Action::Redrive(target), delivery) => {
-                if let Some(obstacle) = self.obstacle_to_redrive(step, seq, &head)? {
+                if let Some(obstacle) = self.obstacle_to_redrive(step, seq, &head, target)? {
                     return Ok(obstacle);
                 }
                 let candidate = Candidate {
@@ -70,10 +70,11 @@ impl Partition {
         step: &Step<'_, T>,
         seq: u64,
         head: &MessageHead,
+        target: &TransferTarget,
     ) -> Result<Option<ActionResult>, StoreError> {
         // Check the limits first. If they postponed the head of a group, the messages behind it
         // must be postponed as well, so that the gateway retries all of them.
-        if step.outbox.messages() >= step.limits.outbox_max || !step.has_move_budget() {
+        if step.is_outbox_full([target]) || !step.has_move_budget() {
             return Ok(Some(ActionResult::Postponed));
         }
         let is_behind = step.settings.fifo && self.group(step, &head.group_id)?.head_seq != seq;

@@ -23,7 +23,11 @@ impl Partition {
         }
         for _ in 0..command.count {
             let progress = self.progress.unwrap();
-            let full = context.outbox.len() >= context.rules.outbox_max;
+            let full = context.outbox.is_full(
+                command.routes.iter().flat_map(|it| &it.target),
+                context.feature_level,
+                context.rules.outbox_max,
+            );
             if progress.task != command.task || progress.left == 0 || full {
                 return None;
             }

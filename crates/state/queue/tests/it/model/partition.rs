@@ -393,7 +393,13 @@ impl Partition {
             return false;
         };
         let too_often = message.receive_count >= dead_letters.receives_max;
-        if !too_often || context.outbox.len() >= context.rules.outbox_max {
+        if !too_often
+            || context.outbox.is_full(
+                &dead_letters.target,
+                context.feature_level,
+                context.rules.outbox_max,
+            )
+        {
             return false;
         }
         let to_transfer = self.to_transfer(context, at, dead_letters.source_arn.clone());

@@ -64,7 +64,12 @@ impl Partition {
             MessageAction::Release => return ActionResult::NotInFlight,
             _ if is_in_flight && !command.include_in_flight => return ActionResult::InFlight,
             MessageAction::Delete => self.remove(at),
-            _ if context.outbox.len() >= context.rules.outbox_max => {
+            _ if context.outbox.is_full(
+                &selected.target,
+                context.feature_level,
+                context.rules.outbox_max,
+            ) =>
+            {
                 return ActionResult::Postponed;
             }
             _ if is_behind => return ActionResult::NotFirstInGroup,

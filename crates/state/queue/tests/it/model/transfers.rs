@@ -32,6 +32,25 @@ impl Outbox {
         lengths.map(|waiting| waiting.transfers.len() as u64).sum()
     }
 
+    pub(super) fn is_full<'t>(
+        &self,
+        targets: impl IntoIterator<Item = &'t proto::TransferTarget>,
+        feature_level: u32,
+        limit: u64,
+    ) -> bool {
+        if feature_level < 10 {
+            return self.len() >= limit;
+        }
+        targets.into_iter().any(|target| {
+            (0..target.partition_count as u16).any(|index| {
+                let queue = QueueId(target.queue);
+                let shard = PartitionId { queue, index }.shard(target.shard_count as u16);
+                let waiting = self.waiting.get(&shard.0);
+                waiting.is_some_and(|it| it.transfers.len() as u64 >= limit)
+            })
+        })
+    }
+
     pub(super) fn push(
         &mut self,
         target: &proto::TransferTarget,
