@@ -56,14 +56,16 @@ fn origin(key: &str, matches: &ArgMatches, file: Option<(&PathBuf, &toml::Table)
     }
 }
 
+/// Formats an optional path.
+fn file(path: &Option<PathBuf>) -> String {
+    let path = path.as_ref();
+    path.map_or_else(String::new, |path| path.display().to_string())
+}
+
 impl Configuration {
     /// Returns the key and the formatted value of each setting, except for the client limits.
     fn formatted(&self) -> Vec<(&'static str, String)> {
         let mib = |bytes: u64| (bytes / MIB).to_string();
-        let file = |path: &Option<PathBuf>| {
-            let path = path.as_ref();
-            path.map_or_else(String::new, |path| path.display().to_string())
-        };
         // Print "standard output" instead of `-`, because `squorum config show` already uses a
         // hyphen to mean that a value is not set.
         let audit_log = match file(&self.audit_log) {
