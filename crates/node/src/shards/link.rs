@@ -19,7 +19,7 @@ use crate::replicas::{ReadinessIndex, ReceivePermit};
 /// leader may have been replaced.
 const CHECK_INTERVAL: Duration = Duration::from_millis(100);
 
-/// What this node knows about a shard. The information comes from the local replica while that is
+/// The view that this node has of a shard. It comes from the local replica while that is
 /// [current](Self::current_replica), and from other nodes otherwise. Either way it is only a hint,
 /// because the leader checks every request.
 pub(crate) struct Link {
@@ -93,7 +93,7 @@ impl Link {
     }
 
     /// Returns the last known leader and term. Without a current replica, the leader is unknown
-    /// until somebody calls [`search_leader`](Self::search_leader).
+    /// until [`search_leader`](Self::search_leader) is called.
     pub(crate) fn leadership(&self) -> Leadership {
         let local = self.with_current(|replica| replica.group.leadership());
         local.unwrap_or_else(|| self.hint.get())

@@ -44,7 +44,7 @@ impl<'a> Registration<'a> {
         for partition in partitions.iter().copied().chain(added) {
             shards.push((gateway.shard_of(current, partition)?, partition));
         }
-        // A replica that has lost its majority may show messages that nobody can receive.
+        // A replica that has lost its majority may show messages that no client can receive.
         let count = shards.len();
         shards.retain(|(shard, _)| shard.is_available());
         let is_partial = shards.len() < count;

@@ -1,7 +1,7 @@
 //! Mirrors, which let long polls wait on a node that has no replica of the shard.
 //!
 //! A mirror is a readiness index that the shard's leader fills through a stream. The gateway opens
-//! the stream when a client first polls a partition of the shard, and closes it once nobody has
+//! the stream when a client first polls a partition of the shard, and closes it once no client has
 //! polled for a minute. The stream carries two kinds of updates:
 //!
 //! - The status of each *watched* partition, a few times per second if it has changed.
@@ -31,7 +31,7 @@ use crate::replicas::ReadinessIndex;
 /// Maximum number of partitions that one gateway watches on one shard.
 const WATCHED_MAX: usize = 32 * 1024;
 
-/// A partition stops being watched once nobody has polled it for this long.
+/// A partition stops being watched once no client has polled it for this long.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The gateway's side of a mirror.
@@ -140,7 +140,7 @@ impl Mirror {
         interests.unsent = interests.watched.keys().copied().collect();
     }
 
-    /// Stops watching the partitions that nobody polls. Returns `true` if any others remain.
+    /// Stops watching the partitions that no client polls. Returns `true` if any others remain.
     fn expire(&self) -> bool {
         let Interests { watched, unsent } = &mut *self.interests.lock();
         watched.retain(|partition, interest| {
