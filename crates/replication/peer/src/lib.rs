@@ -29,6 +29,7 @@
 //!    rejected.
 
 mod call;
+mod coalescing;
 mod connection;
 mod dialer;
 mod error;

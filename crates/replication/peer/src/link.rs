@@ -25,6 +25,7 @@ use tokio::sync::Semaphore;
 use tokio::time::Instant;
 use tonic::body::Body;
 
+use crate::coalescing::CoalescingIo;
 use crate::dialer::{self, Dialer};
 use crate::error::ConnectError;
 use crate::peers::Lane;
@@ -326,7 +327,7 @@ async fn connect(
         .keep_alive_interval(PING_INTERVAL)
         .keep_alive_timeout(ping_timeout)
         .keep_alive_while_idle(pings_while_idle)
-        .handshake(TokioIo::new(io))
+        .handshake(TokioIo::new(CoalescingIo::new(io)))
         .await
         .map_err(|error| dial_error(io::Error::other(error)))?;
     // The task exits when the peer closes the connection, a ping times out or all senders are

@@ -27,6 +27,7 @@ use tonic::body::Body;
 use tonic::service::Routes;
 use tower::Service;
 
+use crate::coalescing::CoalescingIo;
 use crate::dialer::BoxedIo;
 use crate::eviction::EvictionQueue;
 use crate::handshake::Handshake;
@@ -131,7 +132,10 @@ async fn serve_connection(
         .max_concurrent_streams(STREAMS_MAX)
         .keep_alive_interval(PING_INTERVAL)
         .keep_alive_timeout(PING_TIMEOUT)
-        .serve_connection(TokioIo::new(io), TowerToHyperService::new(service));
+        .serve_connection(
+            TokioIo::new(CoalescingIo::new(io)),
+            TowerToHyperService::new(service),
+        );
     let mut connection = pin!(connection);
     let shutdown_signal = async {
         let _ = shutdown_watch
