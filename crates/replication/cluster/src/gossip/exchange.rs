@@ -8,7 +8,7 @@ use squorum_proto::cluster as proto;
 use squorum_proto::cluster::members_client::MembersClient;
 use squorum_types::NodeId;
 
-use super::{Gossip, digests};
+use super::{Gossip, digests, member_lists};
 use crate::incarnations::{Admission, Announcement, IdentityConflict};
 use crate::report::NodeReport;
 
@@ -44,6 +44,7 @@ pub(super) struct GossipReply {
     pub(super) stop_reason: Option<String>,
     missing_entry: Option<proto::EntryId>,
     unchanged_digests: Vec<u32>,
+    are_member_lists_unchanged: bool,
 }
 
 /// Requests a report from the member `node` without running the gossip task. This is used by a node
@@ -70,14 +71,18 @@ impl Gossip {
         connection: &Connection,
         report: proto::NodeReport,
     ) -> Result<GossipReply, GossipError> {
-        let known = self.view.report(node).filter(|_| self.view.has_placement());
-        let known = known.as_ref().map_or(&[][..], |report| &report.groups);
+        let previous = self.view.report(node).filter(|_| self.view.has_placement());
+        let known = previous.as_ref().map_or(&[][..], |report| &report.groups);
         let request = proto::GossipRequest {
             known_digests: known.iter().filter_map(digests::newest).collect(),
+            known_member_lists: previous.as_deref().map(member_lists::hash),
             ..self.request(report, Vec::new())
         };
         let mut reply = request_gossip(node, connection, request, TIMEOUT).await?;
         digests::restore(&mut reply.report.groups, known, &reply.unchanged_digests);
+        if let Some(previous) = previous.filter(|_| reply.are_member_lists_unchanged) {
+            member_lists::restore(&mut reply.report, &previous);
+        }
         Ok(reply)
     }
 
@@ -175,5 +180,6 @@ pub(super) async fn request_gossip(
         stop_reason: response.stop_reason,
         missing_entry: response.missing_entry,
         unchanged_digests: response.unchanged_digests,
+        are_member_lists_unchanged: response.are_member_lists_unchanged,
     })
 }

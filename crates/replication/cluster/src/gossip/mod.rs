@@ -7,6 +7,7 @@
 mod digests;
 mod exchange;
 mod histories;
+mod member_lists;
 mod schedule;
 mod search;
 mod service;
@@ -182,7 +183,7 @@ impl Gossip {
         // would grow with the square of the cluster's size.
         let connection = match pace {
             Pace::Distant { .. } => self.peers.connection_at(node, &address),
-            Pace::Constant | Pace::Neighbor(_) => shared,
+            Pace::Constant | Pace::Direct(_) | Pace::Neighbor(_) => shared,
         };
         self.poll_at(node, &address, connection).await.map(drop)
     }

@@ -4,7 +4,7 @@ use squorum_proto::cluster::members_server::Members;
 use squorum_types::NodeId;
 use tonic::{Request, Response, Status};
 
-use super::digests;
+use super::{digests, member_lists};
 use crate::incarnations::{Admission, Announcement, Incarnations};
 use crate::report::Reporter;
 
@@ -54,8 +54,11 @@ impl Members for GossipService {
         let comparison = histories.respond(request.committed).await;
         let mut report = self.reporter.report();
         let unchanged_digests = digests::omit_known(&mut report.groups, &request.known_digests);
+        let are_member_lists_unchanged =
+            member_lists::omit_known(&mut report, request.known_member_lists);
         Ok(Response::new(proto::GossipResponse {
             unchanged_digests,
+            are_member_lists_unchanged,
             comparison,
             stop_reason: histories.stop_reason(),
             report: Some(report.into()),

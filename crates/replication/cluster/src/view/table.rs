@@ -35,12 +35,16 @@ impl MemberTable {
 
     pub(super) fn pace(&self, node: NodeId) -> Pace {
         let other = self.others.get(&node);
-        let is_calm = |_: &Pace| other.is_some_and(|it| !it.needs_attention(Instant::now()));
+        let is_calm = |pace: &Pace| {
+            other.is_some_and(|it| {
+                (it.is_responding || pace.is_relayed()) && !it.needs_attention(Instant::now())
+            })
+        };
         let pace = self.paces.get(&node).copied().filter(is_calm);
         pace.unwrap_or(Pace::Constant)
     }
 
-    /// Takes over the voters' opinion of the members that this node does not poll constantly. This
+    /// Takes over the voters' opinion of the members that this node does not poll directly. This
     /// must be called after `reporter` has sent a report.
     pub(super) fn update_relays(&mut self, reporter: NodeId) {
         if self.paces.is_empty() || !self.voters.contains(&reporter) {
@@ -50,9 +54,10 @@ impl MemberTable {
         let reports = voters.filter_map(|voter| voter.last_seen_at.zip(voter.report.clone()));
         let reports: Vec<_> = reports.collect();
         for (node, other) in &mut self.others {
-            let reaching = reports.iter().filter(|(_, report)| {
-                self.paces.contains_key(node) && report.reachable_members.contains(node)
-            });
+            let is_relayed = self.paces.get(node).is_some_and(|pace| pace.is_relayed());
+            let reaching = reports
+                .iter()
+                .filter(|(_, report)| is_relayed && report.reachable_members.contains(node));
             other.relayed_at = reaching.map(|(at, _)| *at).max();
         }
     }
