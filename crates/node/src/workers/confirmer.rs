@@ -26,7 +26,7 @@ impl<S: Store> Confirmer<S> {
                 ticks.tick().await;
                 // Ignore failures and try again at the next tick. If a request needs up-to-date
                 // metadata in the meantime, that request reports the error.
-                let _ = self.meta.confirm().await;
+                let _ = self.meta.confirm_by_lease().await;
             }
         };
         tokio::select! {

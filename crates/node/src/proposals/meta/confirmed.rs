@@ -41,11 +41,20 @@ impl<S: Store> MetaHandle<S> {
     /// Waits until the local replica has applied every write that was acknowledged before this
     /// call.
     pub(crate) async fn confirm(&self) -> Result<(), ServiceError> {
+        self.confirm_with(ConfirmMetaRequest { by_lease: false })
+            .await
+    }
+
+    /// Like [`confirm`](Self::confirm), but relies on the leader's lease. Every node calls this
+    /// several times per second, so it must not cost the leader a round of heartbeats.
+    pub(crate) async fn confirm_by_lease(&self) -> Result<(), ServiceError> {
+        self.confirm_with(ConfirmMetaRequest { by_lease: true })
+            .await
+    }
+
+    async fn confirm_with(&self, request: ConfirmMetaRequest) -> Result<(), ServiceError> {
         let begun = Instant::now();
-        let (request, deadline) = (
-            ConfirmMetaRequest { by_lease: false },
-            begun + PROPOSAL_TIMEOUT,
-        );
+        let deadline = begun + PROPOSAL_TIMEOUT;
         // Box the future so that this rare path does not increase the size of every request future.
         Box::pin(self.retry_until(deadline, || self.confirm_once(request, deadline))).await?;
         self.confirmed.record(begun);
