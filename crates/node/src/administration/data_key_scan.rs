@@ -3,7 +3,7 @@
 //! An operator relies on the result to destroy a KMS key, so a scan counts as complete only if it
 //! has covered every shard.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 use std::time::Duration;
 
@@ -23,6 +23,8 @@ use crate::replica_reads::Queries;
 const SCAN_TIMEOUT: Duration = Duration::from_secs(6);
 /// Maximum time for all scans of a request together.
 const TOTAL_TIMEOUT: Duration = Duration::from_secs(8);
+/// Maximum number of attempts to scan all shards without missing a transfer between them.
+const ATTEMPTS_MAX: usize = 8;
 const DATA_KEYS_MAX: usize = 4096;
 
 type Scans = BTreeMap<ShardId, DataKeyScan>;
@@ -86,13 +88,17 @@ impl<S: Store> Gateway<S> {
                 .map(|it| (it, self.cluster.view.node()))
                 .collect(),
         };
-        let mut scans = self.scan_shards(nodes.iter(), deadline).await;
-        let overtaken = overtaken(&scans);
-        let again = nodes.iter().filter(|(shard, _)| overtaken.contains(shard));
-        let mut later = self.scan_shards(again, deadline).await;
-        for shard in overtaken {
-            let scan = scans.entry(shard).or_default();
-            merge(scan, later.remove(&shard).unwrap_or_default());
+        let mut scans = self.scan_shards(&nodes, deadline).await;
+        // Scanning only the target again is not enough, because the message may have moved on.
+        for _ in 1..ATTEMPTS_MAX {
+            if !has_missed_transfer(&scans) {
+                break;
+            }
+            let again = self.scan_shards(&nodes, deadline).await;
+            if again.len() < scans.len() {
+                break;
+            }
+            scans = again;
         }
 
         let mut counts = BTreeMap::new();
@@ -101,14 +107,11 @@ impl<S: Store> Gateway<S> {
         }
         let is_scanned = |shard| scans.get(&shard).is_some_and(|scan| scan.is_complete);
         let is_current = is_placed || !self.disks.standby.is_on();
-        (counts, is_current && self.all_shards().all(is_scanned))
+        let is_complete = self.all_shards().all(is_scanned) && !has_missed_transfer(&scans);
+        (counts, is_current && is_complete)
     }
 
-    async fn scan_shards(
-        &self,
-        nodes: impl Iterator<Item = (&ShardId, &NodeId)>,
-        deadline: Instant,
-    ) -> Scans {
+    async fn scan_shards(&self, nodes: &BTreeMap<ShardId, NodeId>, deadline: Instant) -> Scans {
         let mut by_node = BTreeMap::<NodeId, Queries>::new();
         for (shard, node) in nodes {
             by_node.entry(*node).or_default().insert(*shard, Vec::new());
@@ -131,36 +134,18 @@ impl<S: Store> Gateway<S> {
     }
 }
 
-/// Returns the shards that received a message after they were scanned, which its source no longer
-/// had when that was scanned. Neither scan has seen such a message.
-fn overtaken(scans: &Scans) -> BTreeSet<ShardId> {
-    let mut overtaken = BTreeSet::new();
-    for (source, sender) in scans {
-        for (target, receiver) in scans {
-            let number = |marks: &[TransferMark], shard: &ShardId| {
-                let mark = marks.iter().find(|mark| mark.shard == u32::from(shard.0));
-                mark.map_or(1, |mark| mark.number)
-            };
-            if number(&receiver.inboxes, source) < number(&sender.outboxes, target) {
-                overtaken.insert(*target);
-            }
-        }
-    }
-    overtaken
-}
-
-/// Adds a later scan of the same shard. Each key keeps the higher of its two counts.
-fn merge(scan: &mut DataKeyScan, later: DataKeyScan) {
-    let mut counts = BTreeMap::<String, u64>::new();
-    for DataKeyUse { name, messages } in scan.keys.drain(..).chain(later.keys) {
-        let count = counts.entry(name).or_default();
-        *count = messages.max(*count);
-    }
-    let keys = counts.into_iter();
-    scan.keys = keys
-        .map(|(name, messages)| DataKeyUse { name, messages })
-        .collect();
-    scan.is_complete &= later.is_complete;
+/// Returns `true` if a shard received a message after it was scanned, which the source no longer had
+/// when that was scanned. Neither scan has seen such a message.
+fn has_missed_transfer(scans: &Scans) -> bool {
+    let number = |marks: &[TransferMark], shard: &ShardId| {
+        let mark = marks.iter().find(|mark| mark.shard == u32::from(shard.0));
+        mark.map_or(1, |mark| mark.number)
+    };
+    scans.iter().any(|(source, sender)| {
+        scans.iter().any(|(target, receiver)| {
+            number(&receiver.inboxes, source) < number(&sender.outboxes, target)
+        })
+    })
 }
 
 #[cfg(test)]
@@ -168,7 +153,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_shard_is_scanned_again_if_a_transfer_escaped_both_scans() {
+    fn a_transfer_that_escaped_both_scans_is_detected() {
         let scans = |first_pending, expected| {
             let source = DataKeyScan {
                 outboxes: vec![TransferMark {
@@ -186,26 +171,8 @@ mod tests {
             };
             Scans::from([(ShardId(0), source), (ShardId(1), target)])
         };
-        assert_eq!(overtaken(&scans(5, 4)), [ShardId(1)].into());
-        assert_eq!(overtaken(&scans(5, 5)), [].into());
-        assert_eq!(overtaken(&scans(5, 6)), [].into());
-    }
-
-    #[test]
-    fn a_second_scan_adds_keys_and_must_be_complete_too() {
-        let scan = |keys: &[(&str, u64)], is_complete| DataKeyScan {
-            keys: keys
-                .iter()
-                .map(|&(name, messages)| DataKeyUse {
-                    name: name.to_owned(),
-                    messages,
-                })
-                .collect(),
-            is_complete,
-            ..DataKeyScan::default()
-        };
-        let mut first = scan(&[("a", 2), ("b", 5)], true);
-        merge(&mut first, scan(&[("b", 3), ("c", 1)], false));
-        assert_eq!(first, scan(&[("a", 2), ("b", 5), ("c", 1)], false));
+        assert!(has_missed_transfer(&scans(5, 4)));
+        assert!(!has_missed_transfer(&scans(5, 5)));
+        assert!(!has_missed_transfer(&scans(5, 6)));
     }
 }
