@@ -108,6 +108,7 @@ impl<O: Send + 'static> Group<O> {
             fence,
             lease,
             ballots,
+            lease_acks: Arc::clone(&lease_acks),
             learners,
             leader_term: Mutex::new(None),
             incoming: AtomicU64::new(0),

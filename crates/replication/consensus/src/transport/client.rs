@@ -181,19 +181,18 @@ impl RaftNetworkV2<TypeConfig> for PeerClient {
             "entries must be sent through the append stream"
         );
         let sent_at = Instant::now();
+        let interval = self.heartbeat_interval * self.transport.registry.intervals_per_heartbeat();
         let sent = SentHeartbeat::new(&request, sent_at);
-        if self
-            .learners
-            .is_redundant(self.node, sent, self.heartbeat_interval)
-        {
+        if self.learners.is_redundant(self.node, sent, interval) {
             // openraft ignores a failed heartbeat, whereas a success would count as a response.
             return Err(NetworkError::from_string("the learner needs no heartbeat yet").into());
         }
         let message = messages::heartbeat(self.group, &request);
         let transport = Arc::clone(&self.transport);
-        // Use a timeout that is shorter than the heartbeat interval, so that a slow response does
-        // not delay the next heartbeat.
-        let timeout = self.heartbeat_interval * 9 / 10;
+        // Unless heartbeats are halved, the timeout is shorter than their interval, so that a slow
+        // response does not delay the next one.
+        let grace = transport.registry.heartbeat_grace(self.heartbeat_interval);
+        let timeout = self.heartbeat_interval * 9 / 10 + grace;
         let result = heartbeat::send(transport, self.node, message, timeout).await?;
         if result.is_ok() {
             let term = request.vote.leader_id.term;

@@ -104,6 +104,13 @@ impl RaftTransport {
         flag.store(is_paused, Ordering::Relaxed);
     }
 
+    /// Makes leaders skip every second heartbeat, unless they need it to keep their lease. This is for
+    /// nodes whose groups have different followers, so that few heartbeats can share a message.
+    pub fn halve_heartbeats(&self) {
+        let flag = &self.registry.are_heartbeats_halved;
+        flag.store(true, Ordering::Relaxed);
+    }
+
     /// Installs the gate that restricts which nodes the groups follow and vote for. Only the first
     /// call has an effect.
     pub fn set_leader_gate(&self, gate: impl LeaderGate) {

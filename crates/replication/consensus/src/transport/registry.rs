@@ -13,6 +13,7 @@ use super::ballots::Ballots;
 use super::contacts::Contacts;
 use super::leader_gate::LeaderGate;
 use super::learners::Learners;
+use super::lease_acks::LeaseAcks;
 use super::snapshot_metrics::SnapshotMetrics;
 use super::ticker;
 use crate::election_fence::ElectionFence;
@@ -29,6 +30,8 @@ pub(crate) struct Registry {
     pub(super) snapshots: SnapshotMetrics,
     /// See [`RaftTransport::pause_shards`](super::RaftTransport::pause_shards).
     pub(super) are_shards_paused: AtomicBool,
+    /// See [`RaftTransport::halve_heartbeats`](super::RaftTransport::halve_heartbeats).
+    pub(super) are_heartbeats_halved: AtomicBool,
     pub(super) gate: OnceLock<Box<dyn LeaderGate>>,
 }
 
@@ -51,6 +54,7 @@ pub(crate) struct RunningGroup {
     pub(crate) fence: ElectionFence,
     pub(crate) lease: Duration,
     pub(crate) ballots: Arc<Ballots>,
+    pub(crate) lease_acks: Arc<LeaseAcks>,
     pub(crate) learners: Arc<Learners>,
     /// The term in which this node is the leader, and the time at which the heartbeat ticker first
     /// saw the node leading in that term. `None` if this node is not the leader.
@@ -136,6 +140,17 @@ impl Registry {
             )),
             _ => Ok(()),
         }
+    }
+
+    /// Returns the number of heartbeat intervals between two regular heartbeats.
+    pub(super) fn intervals_per_heartbeat(&self) -> u32 {
+        1 + u32::from(self.are_heartbeats_halved.load(Ordering::Relaxed))
+    }
+
+    /// Returns the additional time for which a leader waits for its followers. If heartbeats are
+    /// halved, a single late response would otherwise count as the loss of the quorum.
+    pub(super) fn heartbeat_grace(&self, interval: Duration) -> Duration {
+        2 * interval * (self.intervals_per_heartbeat() - 1)
     }
 
     /// Returns all registered groups for the heartbeat ticker. Returns `None` if there are none, in

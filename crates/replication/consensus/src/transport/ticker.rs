@@ -22,7 +22,7 @@ pub(super) async fn run(registry: Weak<Registry>, period: Duration) {
     let mut ticks = interval(period);
     // After a stall, a single heartbeat is enough. There is no need to catch up on missed ticks.
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
-    loop {
+    for tick in 0_u64.. {
         ticks.tick().await;
         let Some(registry) = registry.upgrade() else {
             return;
@@ -30,14 +30,27 @@ pub(super) async fn run(registry: Weak<Registry>, period: Duration) {
         let Some(groups) = registry.ticker_groups() else {
             return;
         };
+        let is_regular = tick.is_multiple_of(registry.intervals_per_heartbeat().into());
         for group in groups {
-            trigger_heartbeat(&group, &registry.contacts);
+            if is_regular || is_lease_at_risk(&group) {
+                trigger_heartbeat(&group, &registry.contacts, registry.heartbeat_grace(period));
+            }
         }
     }
 }
 
-fn trigger_heartbeat(group: &Arc<RunningGroup>, contacts: &Contacts) {
-    if leads_and_may_send(group, contacts) {
+/// Returns `true` unless this node has a lease of which more than half remains.
+fn is_lease_at_risk(group: &RunningGroup) -> bool {
+    let metrics = group.raft.metrics();
+    let metrics = metrics.borrow_watched();
+    let leader = (NodeId(metrics.id), metrics.current_term);
+    let configs = metrics.membership_config.membership().get_joint_config();
+    let since = group.lease_acks.quorum_ack_time(leader, configs);
+    since.is_none_or(|since| since.elapsed() > group.lease / 2)
+}
+
+fn trigger_heartbeat(group: &Arc<RunningGroup>, contacts: &Contacts, grace: Duration) {
+    if leads_and_may_send(group, contacts, grace) {
         let trigger = group.raft.trigger();
         let heartbeat = tokio::task::unconstrained(trigger.heartbeat());
         // It is safe to ignore a failure here. If the Raft core's queue is full, the core is busy
@@ -47,7 +60,7 @@ fn trigger_heartbeat(group: &Arc<RunningGroup>, contacts: &Contacts) {
     }
 }
 
-fn leads_and_may_send(group: &RunningGroup, contacts: &Contacts) -> bool {
+fn leads_and_may_send(group: &RunningGroup, contacts: &Contacts, grace: Duration) -> bool {
     let metrics = group.raft.metrics();
     let metrics = metrics.borrow_watched();
     let leads = metrics.state == ServerState::Leader;
@@ -63,5 +76,5 @@ fn leads_and_may_send(group: &RunningGroup, contacts: &Contacts) -> bool {
     let others = voters.filter(|voter| *voter != metrics.id).map(NodeId);
     contacts
         .last_quorum_contact(others, since)
-        .is_none_or(|last_quorum_contact| may_send(now - last_quorum_contact, group.lease))
+        .is_none_or(|contact| may_send(now.saturating_duration_since(contact + grace), group.lease))
 }
