@@ -1,6 +1,7 @@
 """`squorum shard recover` brings back shards that have lost their majority."""
 
 import json
+import secrets
 from dataclasses import dataclass
 
 import pytest
@@ -19,6 +20,7 @@ pytestmark = [pytest.mark.xdist_group("scale"), pytest.mark.timeout(900)]
 MANUAL = "docs/operate/disaster-recovery.md"
 WAIT_SECONDS = 20
 MOVE_SECONDS = 120
+LARGE_MESSAGES = 10
 # The shards that the test arranges. The survivor of the first one misses some writes.
 STALE, EXPOSED, HEALTHY = 0, 1, 2
 
@@ -223,3 +225,38 @@ def test_lost_shards_are_recovered(make_large_cluster, tmp_path, lost_count):
     assert "removed from the cluster" in returning.log_tail()
     cluster.run(*documented("rebalance status --wait"))
     cluster.wait_until_well()
+
+
+@pytest.mark.long("starts nine nodes")
+@pytest.mark.parametrize("is_chosen_lost", [False, True])
+def test_the_second_survivor_is_kept_until_the_shard_is_copied(make_large_cluster, is_chosen_lost):
+    # At this rate, copying the shard takes long enough to lose its only voter meanwhile.
+    arguments = ("--shards", "3", "--snapshot-mib-per-second", "1")
+    cluster = make_large_cluster(9, replication_factor=5, arguments=arguments)
+    cluster.start()
+    gateway, voter, *others = map(cluster.index_of, cluster.wait_until_settled().meta.voters)
+    *lost, learner = set(cluster.members) - {gateway, voter, *others}
+    cluster.run("cluster", "rebalance", "pause")
+    place(cluster, 0, {*lost, learner, voter})
+    ((queue,),) = create_queues(cluster, gateway, {0: 1})
+    for number in map(str, range(LARGE_MESSAGES)):
+        queue.send(secrets.token_urlsafe(500_000), group=number, id=number)
+    for survivor in (learner, voter):
+        wait_until_replicated(cluster, survivor, 0)
+
+    def lose(*indexes: int) -> int:
+        """Kills the nodes, recovers their shards, and returns the node that restarts shard 0."""
+        cluster.kill(*indexes)
+        cluster.members = [index for index in cluster.members if index not in indexes]
+        names = [f"--lost=node{index}" for index in indexes]
+        plan = json.loads(cluster.run("shard", "recover", "--yes", *names, "--output", "json"))
+        assert queue.counters() == (LARGE_MESSAGES, 0, 0)
+        return cluster.index_of(plan["shards"][0]["node"])
+
+    chosen = lose(*lost)
+    if is_chosen_lost:
+        assert {chosen, lose(chosen)} == {learner, voter}
+    cluster.run("cluster", "rebalance", "resume")
+    cluster.wait_until_settled()
+    cluster.wait_until_well()
+    assert queue.counters() == (LARGE_MESSAGES, 0, 0)

@@ -10,7 +10,7 @@ use squorum_proto::gateway::{InspectSurvivorRequest, SurvivorState};
 use squorum_queue::read_statuses;
 use squorum_store::Store;
 use squorum_types::service::ServiceError;
-use squorum_types::{NodeId, ShardId};
+use squorum_types::{GroupId, NodeId, ShardId};
 use thiserror::Error;
 use tokio::time::Instant;
 
@@ -93,7 +93,8 @@ impl<S: Store> Node<S> {
         let mut replicas = Vec::new();
         for (shard, placed) in placement.shards() {
             if plan::may_need_recovery(placed, &up) {
-                replicas.extend(placed.holders.intersection(&up).map(|node| (shard, *node)));
+                let keepers = up.iter().filter(|node| !placed.is_surplus(**node));
+                replicas.extend(keepers.map(|node| (shard, *node)));
             }
         }
         let inspected = replicas
@@ -143,10 +144,14 @@ impl<S: Store> Node<S> {
 }
 
 impl<S: Store> Gateway<S> {
-    /// Describes the local replica of `shard`. Fails if it is not running, because a replica that is
-    /// only restarting must not be taken for an empty one.
+    /// Describes the local replica of `shard`. Fails if the node should be running one but is not, because
+    /// a replica that is only restarting must not be taken for an empty one.
     pub(crate) fn inspect_survivor(&self, shard: ShardId) -> Result<SurvivorState, ServiceError> {
         let replica = self.groups.shards.replica(shard);
+        let (node, group) = (self.cluster.view.node(), GroupId::for_shard(shard));
+        if replica.is_none() && !self.cluster.membership.get().holds(node, group) {
+            return Ok(SurvivorState::default());
+        }
         let replica = replica.ok_or(unavailable("the replica is not running"))?;
         let Some(last) = replica.group.last_log_id() else {
             return Ok(SurvivorState::default());

@@ -49,6 +49,9 @@ impl<S: Store> ReplicaManager<S> {
                 return (self.on_fatal)(format!("could not start a replica: {error}"));
             }
             let has_placement = membership.get().placement.is_some();
+            if has_placement {
+                self.parts.transport.halve_heartbeats();
+            }
             tokio::select! {
                 biased;
                 () = stopped(&mut shutdown) => return,
@@ -73,7 +76,7 @@ impl<S: Store> ReplicaManager<S> {
                 }
                 Some(replica) => {
                     register(shard, replica, &known);
-                    surplus.extend((!is_holder).then_some(shard));
+                    surplus.extend(self.tombstone_index(&known, shard.id).map(|_| shard));
                 }
                 None if is_holder && !deletions.contains_key(&shard.id) => {
                     self.start(shard).await?
@@ -178,9 +181,15 @@ impl<S: Store> ReplicaManager<S> {
             () = stopped(shutdown) => return None,
             confirmed = self.meta.confirm() => confirmed.ok()?,
         }
-        let membership = self.parts.membership.watch().get();
+        self.tombstone_index(&self.parts.membership.watch().get(), id)
+    }
+
+    /// Returns the index for the tombstone of the local replica, or `None` if the replica must stay.
+    fn tombstone_index(&self, membership: &ClusterMembership, id: ShardId) -> Option<u64> {
         let placed = membership.placement.as_ref()?.shard(id)?;
-        (!placed.holders.contains(&self.parts.node)).then_some(placed.settled_index)
+        placed
+            .is_surplus(self.parts.node)
+            .then_some(placed.settled_index)
     }
 
     fn spawn_relay(&self, replica: Arc<Replica>) {

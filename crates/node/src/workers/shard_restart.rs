@@ -76,9 +76,6 @@ fn replay_and_repair<S: Store>(
         shard.apply(txn, &entry, false).map(drop)
     })?;
     let restore = RestoreState::read(store)?;
-    if shard.has_missed_restore(restore.last_finished) {
-        return Ok(false);
-    }
     let cluster = read::cluster(store)?;
     let cluster =
         cluster.ok_or_else(|| StoreError::Corruption("the metadata has no cluster".into()))?;
@@ -87,7 +84,11 @@ fn replay_and_repair<S: Store>(
         feature_level: cluster.feature_level.level,
         shard_count: cluster.total_shard_count(),
         last_restore: restore.last_finished,
+        is_restore_cancelled: restore.is_cancelled(),
     };
+    if shard.has_missed_restore(recovery) {
+        return Ok(false);
+    }
     // A restore that is in progress replaces all queues anyway.
     let repairs = match restore.is_in_progress() {
         true => Vec::new(),

@@ -26,6 +26,10 @@ impl RestoreState {
         self.last_finished < self.number
     }
 
+    pub fn is_cancelled(&self) -> bool {
+        self.number > 0 && !self.is_in_progress() && self.backup.is_empty()
+    }
+
     pub fn read<V: View>(view: &V) -> Result<RestoreState, StoreError> {
         let row: Option<proto::RestoreRow> = rows::get(view, &keys::restore())?;
         let row = row.unwrap_or_default();

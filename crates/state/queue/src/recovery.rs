@@ -26,15 +26,18 @@ pub struct Recovery {
     pub shard_count: u16,
     /// The number of the last restore that finished or was cancelled, or 0 if there was none.
     pub last_restore: u32,
+    /// Whether that restore was cancelled, and therefore changed no rows.
+    pub is_restore_cancelled: bool,
 }
 
 impl Shard {
-    /// Returns `true` if the shard has applied entries but has missed the end of the given restore, so that
+    /// Returns `true` if the shard has applied entries but has missed the end of a restore, so that
     /// its rows no longer match the metadata.
-    pub fn has_missed_restore(&self, last_restore: u32) -> bool {
+    pub fn has_missed_restore(&self, recovery: Recovery) -> bool {
+        let cancelled = u32::from(recovery.is_restore_cancelled);
+        let required = recovery.last_restore.saturating_sub(cancelled);
         let number = self.row.progress().number;
-        let is_behind =
-            number < last_restore || (number == last_restore && self.row.is_being_restored());
+        let is_behind = number < required || (number == required && self.row.is_being_restored());
         is_behind && self.row.clock_ms > 0
     }
 
@@ -56,7 +59,9 @@ impl Shard {
             .saturating_add_signed(self.row.wall_ahead_ms);
         let floors = floors_after(self.row.clone(), recovery.wall.0.max(own_wall_ms));
         let mut progress = self.row.progress();
-        if progress.number < recovery.last_restore {
+        let is_still_closed =
+            progress.number == recovery.last_restore && progress.stage() == RestoreStage::Closed;
+        if progress.number < recovery.last_restore || is_still_closed {
             progress = RestoreProgress {
                 number: recovery.last_restore,
                 stage: RestoreStage::Cancelled.into(),

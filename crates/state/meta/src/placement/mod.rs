@@ -113,6 +113,12 @@ impl GroupPlacement {
         self.replicas == self.target && self.holders == self.target
     }
 
+    /// Returns `true` if `node` may delete its replica. After a recovery, the survivors that were not
+    /// chosen keep theirs until the shard has been copied, in case the chosen one is lost too.
+    pub fn is_surplus(&self, node: NodeId) -> bool {
+        !self.holders.contains(&node) && self.restart_node.is_none()
+    }
+
     /// Starts moving the group to `target`, which replaces any earlier target.
     pub fn move_to(&mut self, target: BTreeSet<NodeId>, leader: Option<NodeId>) {
         self.version += u64::from(target != self.target);

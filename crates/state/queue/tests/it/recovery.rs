@@ -19,14 +19,19 @@ fn at_level_10(mut scenario: Scenario) -> Scenario {
     scenario
 }
 
-fn recover(scenario: &mut Scenario) {
-    scenario.now_ms += 1_000;
-    let recovery = Recovery {
+fn recovery(scenario: &Scenario, last_restore: u32, is_restore_cancelled: bool) -> Recovery {
+    Recovery {
         wall: Timestamp(scenario.now_ms),
         feature_level: 10,
         shard_count: OTHER.0 + 1,
-        last_restore: 0,
-    };
+        last_restore,
+        is_restore_cancelled,
+    }
+}
+
+fn recover(scenario: &mut Scenario) {
+    scenario.now_ms += 1_000;
+    let recovery = recovery(scenario, 0, false);
     let mut txn = Overlay::new(&scenario.replica.store);
     scenario.replica.shard.recover(&mut txn, recovery).unwrap();
     txn.commit().unwrap();
@@ -141,4 +146,19 @@ fn a_recovered_target_does_not_wait_for_lost_transfers() {
     dead_letter(&mut source, 2);
     relay(&mut source, &mut survivor);
     assert_eq!(drain(&mut survivor), [2]);
+}
+
+#[test]
+fn a_survivor_that_missed_only_a_cancelled_restore_is_kept() {
+    let mut survivor = source();
+    survivor.send(1, 1);
+    let has_missed = |last_restore, is_cancelled| {
+        let recovery = recovery(&survivor, last_restore, is_cancelled);
+        survivor.replica.shard.has_missed_restore(recovery)
+    };
+    assert!(!has_missed(0, false));
+    assert!(!has_missed(1, true));
+    assert!(has_missed(1, false));
+    // The first of these two restores may have finished.
+    assert!(has_missed(2, true));
 }
