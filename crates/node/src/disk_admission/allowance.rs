@@ -87,7 +87,7 @@ impl Allowance {
     }
 
     /// Returns `true` if `queue` has enough headroom and the allowance is not nearly used up.
-    pub(super) fn has_room_for(&self, queue: QueueId) -> bool {
+    pub(super) fn has_space_for(&self, queue: QueueId) -> bool {
         let wanted_bytes = (self.initial_bytes / 2).clamp(1, MESSAGE_BYTES_MAX as u64);
         self.remaining_bytes.load(Ordering::Relaxed) >= wanted_bytes
             && !self.fullest.lacks_headroom_for(self.held_bytes(queue))
@@ -173,9 +173,9 @@ mod tests {
     #[test]
     fn a_gateway_admits_only_its_share_between_checks() {
         let allowance = allowance(12 * MIB);
-        assert!(allowance.has_room_for(QueueId(4)) && !allowance.has_room_for(QueueId(1)));
+        assert!(allowance.has_space_for(QueueId(4)) && !allowance.has_space_for(QueueId(1)));
         assert_eq!(allowance.admit(QueueId(4), MIB), Ok(()));
-        assert!(!allowance.has_room_for(QueueId(4)));
+        assert!(!allowance.has_space_for(QueueId(4)));
         assert!(allowance.admit(QueueId(4), 1).is_err());
     }
 

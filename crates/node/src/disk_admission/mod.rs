@@ -121,14 +121,14 @@ impl<S: Store> DiskAdmission<S> {
     }
 
     /// Returns `true` if the shard's disks have space for more messages in a queue without a backlog.
-    pub(crate) fn has_room(&self, shard: ShardId) -> bool {
-        self.has_room_for(shard, EMPTY_QUEUE)
+    pub(crate) fn has_space(&self, shard: ShardId) -> bool {
+        self.has_space_for(shard, EMPTY_QUEUE)
     }
 
     /// Returns `true` if the shard's disks have space for more messages in `queue`.
-    pub(crate) fn has_room_for(&self, shard: ShardId, queue: QueueId) -> bool {
+    pub(crate) fn has_space_for(&self, shard: ShardId, queue: QueueId) -> bool {
         let restrictions = self.restrictions();
-        restrictions.is_none_or(|it| it.of(shard).iter().all(|disk| disk.has_room_for(queue)))
+        restrictions.is_none_or(|it| it.of(shard).iter().all(|disk| disk.has_space_for(queue)))
     }
 
     /// Returns the shards whose disks are so full that even an empty queue cannot accept a message,

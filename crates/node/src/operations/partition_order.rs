@@ -73,14 +73,16 @@ fn distance(shard: &ShardHandle) -> Distance {
 impl<S: Store> Gateway<S> {
     /// Chooses the partition of a standard queue that will store a request's messages.
     ///
-    /// Sends are spread over the queue's active partitions. Most queues have only one, so that the
-    /// sends of all gateways are batched into large log entries. If a partition has no leader or no
-    /// disk space, or the gateway already has many sends pending for it, the next one is tried. If
-    /// all partitions are busy, the gateway takes turns among the nearest ones.
+    /// Most queues have one active partition, so that the sends of all gateways are batched into
+    /// large log entries. Among several, the gateway prefers one that it leads, which saves forwarding
+    /// the message. If it leads none, or if that one has a backlog, it spreads its sends over all.
+    ///
+    /// If a partition has no leader or no disk space, or the gateway already has many sends pending
+    /// for it, the next one is tried. If all are busy, the gateway takes turns among the nearest ones.
     pub(super) fn partition_for_send(&self, queue: &QueueInfo) -> PartitionId {
-        let has_room = |partition: &PartitionId| {
+        let has_space = |partition: &PartitionId| {
             let shard = self.shard_of(queue, *partition);
-            shard.is_ok_and(|shard| self.disks.has_room_for(shard.id, queue.id))
+            shard.is_ok_and(|shard| self.disks.has_space_for(shard.id, queue.id))
         };
         let has_capacity = |partition: &PartitionId| {
             let shard = self.shard_of(queue, *partition);
@@ -96,10 +98,12 @@ impl<S: Store> Gateway<S> {
         };
         let all = routing::partitions(queue);
         let from_first = all.clone().take(active).skip(first);
-        let mut preferred = from_first
-            .chain(all.clone().take(first))
-            .chain(all.skip(active));
-        if let Some(partition) = preferred.find(|it| has_capacity(it) && has_room(it)) {
+        let spread = from_first.chain(all.clone().take(first));
+        let local = spread
+            .clone()
+            .filter(|it| active > 1 && self.leads_without_backlog(queue, *it));
+        let mut preferred = local.chain(spread).chain(all.skip(active));
+        if let Some(partition) = preferred.find(|it| has_capacity(it) && has_space(it)) {
             return partition;
         }
         let partitions = self.rotated(queue, next_turn());
@@ -107,11 +111,19 @@ impl<S: Store> Gateway<S> {
             let distance = self.distance(queue, *partition);
             (
                 distance == Distance::Leaderless,
-                !has_room(partition),
+                !has_space(partition),
                 distance,
             )
         });
         nearest.expect("a queue has at least one partition")
+    }
+
+    fn leads_without_backlog(&self, queue: &QueueInfo, partition: PartitionId) -> bool {
+        let replica = self
+            .shard_of(queue, partition)
+            .ok()
+            .and_then(|it| it.current_replica());
+        replica.is_some_and(|it| it.is_leader() && !it.has_backlog(partition))
     }
 
     /// Returns all partitions of a queue in the order in which a poll should try them.

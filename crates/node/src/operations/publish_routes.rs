@@ -72,7 +72,7 @@ impl<S: Store> Gateway<S> {
             let turn = turn_of(std::slice::from_ref(publication));
             queue.partitions(count).min_by_key(|partition| {
                 let is_usable = self.is_shard_available(partition.shard)
-                    && self.disks.has_room_for(partition.shard, queue.id);
+                    && self.disks.has_space_for(partition.shard, queue.id);
                 let rank = copy_rank(queue, *partition, (topic_shard, shards), turn);
                 (!is_usable, rank)
             })

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use squorum_cluster::{LogClock, stopped};
 use squorum_consensus::{Group, StartError};
 use squorum_store::Store;
-use squorum_types::{GroupId, ShardId};
+use squorum_types::{GroupId, PartitionId, ShardId};
 use tokio::sync::watch;
 
 use super::ShardHandle;
@@ -13,6 +13,9 @@ use crate::proposals::{Proposer, ProposerHandle};
 use crate::replicas::{
     Arrivals, Digests, GroupParts, Incidents, LoadMeter, Outcomes, ReadinessIndex, ShardState,
 };
+
+/// A partition has a backlog if its oldest message is this old.
+const BACKLOG_AGE_MS: u64 = 10_000;
 
 /// The local replica of a shard, and the in-memory state that is derived from it.
 #[derive(Debug)]
@@ -114,5 +117,12 @@ impl Replica {
 
     pub(crate) fn is_leader(&self) -> bool {
         self.group.leadership().leader == Some(self.group.node())
+    }
+
+    /// Returns `true` if the consumers of `partition` have fallen behind.
+    pub(crate) fn has_backlog(&self, partition: PartitionId) -> bool {
+        let (status, now) = (self.readiness.status(partition), self.log_clock.now());
+        let is_old = (status.oldest_sent_at).is_none_or(|at| now.ms_since(at) >= BACKLOG_AGE_MS);
+        is_old && status.visible + status.in_flight + status.delayed > 0
     }
 }

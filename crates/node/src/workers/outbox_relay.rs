@@ -114,7 +114,7 @@ impl<S: Store> OutboxRelay<S> {
                 .iter()
                 .all(|transfer| transfer.fan_out_batch.is_some());
             // Published messages were admitted to the target's disks before they were proposed.
-            if !are_fan_out_batches && !self.has_room_at(target) {
+            if !are_fan_out_batches && !self.has_space_at(target) {
                 return Err(unavailable("the target shard is out of disk space"));
             }
             let Transferred { below, gone } = self.deliver(target, first, transfers).await?;
@@ -140,8 +140,8 @@ impl<S: Store> OutboxRelay<S> {
 
     /// Returns `false` if moving messages to `target` would fill a disk. A move between shards on
     /// the same nodes is always allowed, because it frees as much space as it takes.
-    fn has_room_at(&self, target: ShardId) -> bool {
-        self.disks.has_room(target) || {
+    fn has_space_at(&self, target: ShardId) -> bool {
+        self.disks.has_space(target) || {
             let membership = self.shards.membership();
             let voters = |shard| membership.voters(GroupId::for_shard(shard));
             voters(target).is_subset(&voters(self.own.id))

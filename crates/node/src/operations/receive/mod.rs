@@ -182,8 +182,9 @@ impl<S: Store> Gateway<S> {
                 return Ok(delivery);
             }
         }
+        let candidates = self.partitions_to_query(queue, partitions);
         if let Some(delivery) = self
-            .try_partitions(queue, partitions, params, false)
+            .try_partitions(queue, &candidates, params, false)
             .await?
         {
             if query_at.is_some() {
@@ -201,6 +202,33 @@ impl<S: Store> Gateway<S> {
         // missing messages, especially if a shard had no leader when the poll started.
         let last = self.try_partitions(queue, partitions, params, true).await?;
         Ok(last.unwrap_or_else(Delivery::empty))
+    }
+
+    /// Returns the partitions whose leaders a long poll queries before it waits. An inactive partition
+    /// with an empty mirror is left out, because it rarely has messages and its leader will offer them.
+    fn partitions_to_query(
+        &self,
+        queue: &QueueInfo,
+        partitions: &[PartitionId],
+    ) -> Vec<PartitionId> {
+        let is_idle = |partition: &PartitionId| {
+            let shard = self.shard_of(queue, *partition);
+            !queue.attributes.is_fifo()
+                && partition.index >= queue.active_partitions()
+                && shard.is_ok_and(|it| {
+                    it.current_replica().is_none() && it.status(*partition).deliverable == 0
+                })
+        };
+        let has_leader = |partition: &PartitionId| {
+            self.shard_of(queue, *partition)
+                .is_ok_and(|it| it.has_leader())
+        };
+        // While a shard has no leader, sends go to the inactive partitions.
+        let is_stable = partitions.iter().all(has_leader);
+        let partitions = partitions.iter().copied();
+        partitions
+            .filter(|it| !(is_stable && is_idle(it)))
+            .collect()
     }
 
     /// Returns the partitions that have deliverable messages according to the local readiness

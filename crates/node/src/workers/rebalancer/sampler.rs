@@ -21,10 +21,6 @@ const SAMPLES_PER_BACKLOG: u64 = 3;
 const REPORTED_MAX: usize = 4;
 const MEASURED_MAX: usize = 256;
 
-/// A partition has a backlog if its oldest message is this old. The disk space of other partitions
-/// consists mostly of deleted messages, which are no reason to move a replica.
-const BACKLOG_AGE_MS: u64 = 10_000;
-
 /// The range of sizes that a stored message is assumed to have. The state store's estimate omits
 /// recent writes, and includes deleted messages.
 const MESSAGE_BYTES_MIN: u64 = 256;
@@ -67,15 +63,13 @@ impl<S: Store> LoadSampler<S> {
     }
 
     fn backlog_bytes(&self, replica: &Replica) -> u64 {
-        let now = replica.log_clock.now();
         let (mut ranges, mut counts) = (Vec::new(), Vec::new());
         for partition in replica.readiness.largest(MEASURED_MAX) {
-            let status = replica.readiness.status(partition);
-            let is_old =
-                (status.oldest_sent_at).is_none_or(|at| now.ms_since(at) >= BACKLOG_AGE_MS);
-            if is_old && message_count(&status) > 0 {
+            // The disk space of other partitions consists mostly of deleted messages, which are no
+            // reason to move a replica.
+            if replica.has_backlog(partition) {
                 ranges.push(messages_range(replica.id, partition));
-                counts.push(message_count(&status));
+                counts.push(message_count(&replica.readiness.status(partition)));
             }
         }
         if ranges.is_empty() {
