@@ -163,6 +163,11 @@ impl Link {
         }
     }
 
+    /// Closes the connection once its calls have ended. The next call opens a new one.
+    pub(crate) fn retire(&self) {
+        self.state.lock().phase = Phase::Idle;
+    }
+
     /// Closes the connection if it has not been used since the previous call of this method.
     pub(crate) fn close_if_idle(&self) {
         let mut state = self.state.lock();

@@ -217,10 +217,15 @@ impl Peers {
         Ok(Connection::new(link, identity, Some(node)))
     }
 
-    /// Makes new connections send keep-alive pings only while a call is in progress. In a large
+    /// Makes connections send keep-alive pings only while a call is in progress. In a large
     /// cluster, pings on idle connections would outnumber all other messages.
     pub fn stop_pinging_while_idle(&self) {
-        self.inner.pings_while_idle.store(false, Ordering::Relaxed);
+        if self.inner.pings_while_idle.swap(false, Ordering::Relaxed) {
+            // hyper cannot change this setting on an open connection.
+            let address_book = self.inner.address_book.lock();
+            let links = address_book.values().flat_map(|peer| &peer.links);
+            links.for_each(|link| link.retire());
+        }
     }
 
     /// Closes the connections that have not been used since the previous call of this method. They
