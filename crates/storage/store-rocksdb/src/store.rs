@@ -233,7 +233,12 @@ impl Store for RocksStore {
     }
 
     fn reclaim_range(&self, range: Range<Bytes>) {
-        disk::compact(&self.db, &range.start, &range.end);
+        // Compacting any range rewrites all of level 0, which slows down clients. If that would free
+        // less than a flush writes, leave the rows to the automatic compactions.
+        let bytes: u64 = self.disk_bytes(std::slice::from_ref(&range)).iter().sum();
+        if bytes >= self.shared.disk_needs.flush_bytes {
+            disk::compact(&self.db, &range.start, &range.end);
+        }
     }
 
     fn allow_compactions(&self, allowed: bool) -> Result<(), StoreError> {

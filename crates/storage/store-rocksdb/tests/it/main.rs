@@ -8,6 +8,7 @@ mod failure;
 mod kill;
 mod memory;
 mod open;
+mod reclaim;
 
 use squorum_store_rocksdb::Options;
 
