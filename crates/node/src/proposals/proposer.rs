@@ -260,12 +260,7 @@ impl Proposer {
         let fresh_receives = std::mem::take(&mut batch.fresh_receives);
         // We can only rely on the readiness index to show that a partition is empty if this node is
         // the leader and has caught up in its current term.
-        if !fresh_receives.is_empty() && !self.group.can_serve_locally() {
-            let leader = self.group.leadership().leader;
-            let leader = leader.filter(|leader| *leader != self.group.node());
-            let _ = reply.send(Err(SubmitError::NotLeader { leader }));
-            return;
-        }
+        let is_index_current = !fresh_receives.is_empty() && self.group.can_serve_locally();
         let mut responses: Vec<Option<CommandResponse>> = Vec::new();
         responses.resize_with(batch.commands.len(), || None);
         let mut permits = Vec::new();
@@ -278,6 +273,12 @@ impl Proposer {
             };
             match self.readiness.try_acquire(partition, now) {
                 Some(permit) => permits.push(permit),
+                None if !is_index_current => {
+                    let leader = self.group.leadership().leader;
+                    let leader = leader.filter(|leader| *leader != self.group.node());
+                    let _ = reply.send(Err(SubmitError::NotLeader { leader }));
+                    return;
+                }
                 None => {
                     let log_index = self.group.last_log_index().unwrap_or(0);
                     if let Some(response) = responses.get_mut(fresh.position as usize) {

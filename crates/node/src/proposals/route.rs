@@ -15,6 +15,10 @@ use crate::shards::Link;
 /// How long to sleep before submitting a batch again.
 const RETRY_PAUSE: Duration = Duration::from_millis(10);
 
+/// A leader needs its lease to report an empty partition, and an overloaded one may rarely have it.
+/// After this time, receives are proposed regardless, so that they cannot hold up their session.
+const LEASE_WAIT_MAX: Duration = Duration::from_secs(1);
+
 /// Submits batches to the leader of one shard, whether it is local or remote. Cheap to clone.
 #[derive(Clone)]
 pub(crate) struct Route {
@@ -72,7 +76,7 @@ impl Route {
         deadline: Instant,
     ) -> Result<(Vec<CommandResponse>, bool), RouteError> {
         let (metrics, group) = (self.metrics(), self.group_id());
-        let mut may_be_applied = false;
+        let (mut may_be_applied, started_at) = (false, Instant::now());
         loop {
             let error = match self.submit_once(&batch, deadline).await {
                 Ok(responses) => return Ok((responses, !may_be_applied)),
@@ -84,6 +88,9 @@ impl Route {
                 // The receives in this batch may already have been applied. The leader normally
                 // skips a receive if its partition is empty, but it must not skip these, because we
                 // have to propose them again to get their recorded outcomes.
+                batch.fresh_receives.clear();
+            }
+            if started_at.elapsed() >= LEASE_WAIT_MAX {
                 batch.fresh_receives.clear();
             }
             if let Some(error) = self.lack_of_majority() {
