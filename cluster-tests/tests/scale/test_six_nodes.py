@@ -242,6 +242,10 @@ def test_a_shard_without_a_majority_affects_only_its_own_partitions(six):
         unavailable = through(six, six.running[0], stuck)
         assert code_of(lambda: send(unavailable, "before")) == "ServiceUnavailable"
         assert code_of(through(six, six.running[0], purged).purge) == "ServiceUnavailable"
+        for index in six.running:
+            assert [it["leader"] for it in six.partitions(stuck, index)] == [None]
+        blocked = {it["group"] for it in six.rebalancing()["blocked"]}
+        assert blocked >= {f"shard-{number}" for number in lost}
     finally:
         for index in indexes:
             six.nodes[index].spawn()

@@ -1,6 +1,7 @@
 """A node that lacks a queue's shard still monitors it, charges for it and finds its KMS key."""
 
 import json
+import re
 
 import pytest
 from botocore.exceptions import ClientError
@@ -88,6 +89,9 @@ def check_lost_shard(cluster: LargeCluster, shard: int, observer: Node) -> None:
         lambda: shard in get(observer, "/queues")["uncounted_shards"], "the gap is not reported"
     )
     assert listed(observer)["visible"] == 0
+    for command in (["queue", "list"], ["queue", "show", NAME], ["top"]):
+        output = cluster.command(cluster.nodes.index(observer), *command).stdout
+        assert re.search(rf"The counts omit the messages in .*shard-{shard},", output), output
 
 
 def test_every_view_covers_the_shards_on_other_nodes(make_large_cluster):

@@ -878,6 +878,8 @@ export interface QueueSummary {
   sent: Activity;
   /** The number of messages in the queue at up to 60 regular intervals during the last hour, oldest first. An element is null if nothing was recorded. Omitted unless the request sets `trends`. */
   trend?: (number | null)[] | null;
+  /** The queue's shards of which no replica responded. Their messages are missing from the counts. Omitted if there are none, and in lists, which report them once for all queues. */
+  uncounted_shards?: number[] | null;
   /** The number of messages that are available to be received. */
   visible: number;
 }

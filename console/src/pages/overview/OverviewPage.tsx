@@ -13,6 +13,7 @@ import { Problem } from "../problems/Problem";
 import { NoQueues } from "../queues/CreateQueueDialog";
 import { QueueTable } from "../queues/QueueTable";
 import { useSteadyOrder } from "../queues/steadyOrder";
+import { UncountedShards } from "../queues/UncountedShards";
 
 const FEW = 6;
 const MANY = 100;
@@ -95,9 +96,15 @@ export function OverviewPage({ status }: { status: Polled<ClusterStatus> }) {
   const history = usePoll(admin.history, SLOW_MS);
   const [rows, holdOrder] = useSteadyOrder(queues.data?.queues ?? [], "");
   const isEmpty = queues.data?.queue_count === 0;
+  const badges = (
+    <>
+      <UncountedShards shards={queues.data?.uncounted_shards} />
+      <Stale source={queues} />
+    </>
+  );
   return (
     <>
-      <PageHeader title="Overview" badges={<Stale source={queues} />} />
+      <PageHeader title="Overview" badges={badges} />
       <Health status={status} />
       <Totals list={queues.data} />
       {!isEmpty && !history.error?.isDenied && (

@@ -11,6 +11,7 @@ import { Badge, Empty, PageHeader } from "../../ui/parts";
 import { GroupsTab } from "../messages/GroupsTab";
 import { MessagesTab } from "../messages/MessagesTab";
 import { SendDialog } from "../messages/SendDialog";
+import { UncountedShards } from "../queues/UncountedShards";
 import { SettingsTab } from "../settings/SettingsTab";
 import { DeleteQueueDialog, depthOf, PurgeDialog } from "./destructive";
 import { OverviewTab } from "./OverviewTab";
@@ -47,6 +48,7 @@ export function QueuePage({ queue, tab, params }: { queue: Resource; tab: QueueT
     <>
       {isFifo(queue) && <Badge>FIFO</Badge>}
       {summary?.is_dead_letter_queue && <Badge>dead-letter queue</Badge>}
+      <UncountedShards shards={summary?.uncounted_shards} />
       <Stale source={source} />
     </>
   );

@@ -10,6 +10,7 @@ import { Pager } from "../../ui/Table";
 import { CreateQueueButton, NoQueues } from "./CreateQueueDialog";
 import { ORDERS, type Order, QueueTable } from "./QueueTable";
 import { useSteadyOrder } from "./steadyOrder";
+import { UncountedShards } from "./UncountedShards";
 
 const PAGE_SIZE = 50;
 
@@ -63,6 +64,7 @@ export function QueuesPage({ params }: { params: Params }) {
             value={problems ? "true" : ""}
             onChange={(problems) => update({ problems })}
           />
+          <UncountedShards shards={list?.uncounted_shards} />
           {Boolean(list?.unreachable_nodes.length) && (
             <Badge tone="warning">
               Rates omit {plural(list?.unreachable_nodes.length ?? 0, "unreachable node")}

@@ -80,6 +80,10 @@ pub struct QueueSummary {
     pub in_flight: u64,
     /// The number of messages whose delay has not yet elapsed.
     pub delayed: u64,
+    /// The queue's shards of which no replica responded. Their messages are missing from the counts.
+    /// Omitted if there are none, and in lists, which report them once for all queues.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub uncounted_shards: Option<Vec<u16>>,
     /// The age of the oldest message that has not been deleted. Null if the queue is empty.
     pub oldest_age_seconds: Option<u64>,
     /// Recent send activity.
@@ -115,6 +119,7 @@ impl QueueSummary {
             visible: 0,
             in_flight: 0,
             delayed: 0,
+            uncounted_shards: None,
             oldest_age_seconds: None,
             sent: Activity::default(),
             received: Activity::default(),

@@ -1,10 +1,11 @@
 //! Operator commands that set the replication factor and control rebalancing.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
 use squorum_meta::command::{PlacementChange, PlacementRejection};
-use squorum_meta::plan::{self, Forecast, MoveRejection, Observations};
+use squorum_meta::plan::{self, Forecast, MoveRejection, Observations, Obstacle};
 use squorum_meta::{ClusterMembership, Command, MemberState, Outcome, ReplicationFactor};
 use squorum_store::Store;
 use squorum_types::service::ServiceError;
@@ -56,6 +57,8 @@ pub struct Assumptions {
 pub struct RebalanceForecast {
     /// The current membership, without the assumptions.
     pub membership: Arc<ClusterMembership>,
+    /// The zone of each member that has one. The membership stores zones only once it has a placement.
+    pub zones: BTreeMap<NodeId, String>,
     pub observed: Observations,
     pub forecast: Forecast,
     /// The members that rebalancing is waiting for, because they are joining, leaving or down but
@@ -111,7 +114,14 @@ impl<S: Store> Node<S> {
     ) -> Result<RebalanceForecast, PlacementError> {
         let (membership, observed) = (self.inner.members.membership.get(), self.observations());
         let assumed = self.assume(&membership, assumptions)?;
-        let forecast = plan::forecast(&assumed, &observed);
+        let mut forecast = plan::forecast(&assumed, &observed);
+        // The planner waits until a member counts as lost, but a stopped group needs attention now.
+        for (group, _) in membership.placement.iter().flat_map(|it| it.iter()) {
+            let is_listed = forecast.blocked.iter().any(|(it, _)| *it == group);
+            if !is_listed && !self.inner.members.view.is_group_available(group) {
+                forecast.blocked.push((group, Obstacle::NoMajority));
+            }
+        }
         let waiting_for = membership.members.iter().filter(|member| {
             let condition = observed.nodes.get(&member.node);
             let is_known =
@@ -120,7 +130,9 @@ impl<S: Store> Node<S> {
         });
         let waiting_for: Vec<_> = waiting_for.map(|member| member.node).collect();
         let mut groups = assumed.placement.iter().flat_map(|it| &it.groups);
+        let zoned = assumed.members.iter().filter(|it| !it.zone.is_empty());
         Ok(RebalanceForecast {
+            zones: zoned.map(|it| (it.node, it.zone.clone())).collect(),
             is_balanced: groups.all(|group| group.is_settled() && group.is_open)
                 && forecast.placement == assumed.placement
                 && forecast.blocked.is_empty()

@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use squorum_proto::gateway::{Backlog, ReplicaTopic};
 use squorum_store::Store;
-use squorum_types::QueueId;
 use squorum_types::service::QueueInfo;
+use squorum_types::{QueueId, ShardId};
 
 use super::replica_reports::all_backlogs;
 use super::survey::Survey;
@@ -42,17 +42,18 @@ impl QueueMessages {
 }
 
 impl<S: Store> Gateway<S> {
-    /// Returns the current message counts of one queue, and whether all of its shards responded.
-    pub async fn messages_of(&self, queue: &QueueInfo) -> (QueueMessages, bool) {
+    /// Returns the current message counts of one queue, and its shards that did not respond.
+    pub async fn messages_of(&self, queue: &QueueInfo) -> (QueueMessages, Vec<ShardId>) {
         let partitions = queue.partitions(self.cluster.shard_count);
         let queries = Queries::from_iter(partitions.map(|it| (it.shard, vec![queue.id])));
-        let shard_count = queries.len();
+        let mut uncounted = Vec::from_iter(queries.keys().copied());
         let reports = self.read_shards(ReplicaTopic::Backlogs, queries).await;
         let mut messages = QueueMessages::default();
         for backlog in reports.values().flat_map(|report| &report.backlogs) {
             messages.add(backlog);
         }
-        (messages, reports.len() == shard_count)
+        uncounted.retain(|shard| !reports.contains_key(shard));
+        (messages, uncounted)
     }
 
     /// Returns the message counts of all queues.

@@ -42,8 +42,9 @@ impl<S: Store> Gateway<S> {
                 .partitions(self.cluster.shard_count)
                 .map(async |Partition { id, shard }| {
                     let leader = match self.groups.shards.get(shard) {
-                        Some(handle) => handle.find_leader().await,
-                        None => None,
+                        // A leader that has lost its majority still considers itself the leader.
+                        Some(handle) if handle.is_available() => handle.find_leader().await,
+                        _ => None,
                     };
                     PartitionPlacement {
                         partition: id.index,

@@ -123,8 +123,8 @@ async fn is_empty<S: Store>(gateway: &Gateway<S>, queue: QueueId) -> bool {
     let Ok(Some(queue)) = gateway.groups.meta.live_queue(queue) else {
         return true;
     };
-    let (messages, is_complete) = gateway.messages_of(&queue).await;
-    is_complete && messages.total() == 0
+    let (messages, uncounted) = gateway.messages_of(&queue).await;
+    uncounted.is_empty() && messages.total() == 0
 }
 
 /// Builds the record that stores a newly generated master key, wrapped by the KMS.

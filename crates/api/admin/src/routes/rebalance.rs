@@ -197,7 +197,7 @@ fn shares(state: &RebalanceForecast) -> Vec<NodeShare> {
         let groups = planned.iter().flat_map(|placement| &placement.groups);
         NodeShare {
             node: member.node.to_string(),
-            zone: Some(member.zone.clone()).filter(|zone| !zone.is_empty()),
+            zone: state.zones.get(&member.node).cloned(),
             replicas: shards.len() as u32,
             planned_replicas: shards_of(planned, &member.node).len() as u32,
             planned_leaders: groups.filter(|it| it.leader == Some(member.node)).count() as u32,

@@ -11,7 +11,7 @@ use super::build::{
 };
 use super::history_conflict::history_conflict;
 use super::names::{counted, short_list};
-use super::placement::held_shards;
+use super::placement::{held_shards, shards_in};
 use super::upgrade::{UPGRADE_REMAINING_NODES, upgrade};
 use super::{Finding, FindingKind, GroupCondition, Severity, placement_findings, unreachable};
 use crate::view::majority;
@@ -139,6 +139,8 @@ fn waiting(input: &StatusInput<'_>, candidate: &JoiningNode) -> Finding {
         .find(has_same_address)
         .or_else(|| members.find(|member| !member.is_alive));
     let level = input.feature_levels.meta;
+    let stopped_shards = shards_in(input.membership, input.members, GroupCondition::Unavailable);
+    let is_full = input.membership.members.len() >= input.membership.members_max();
     let next_step = match lost.map(|lost| input.names.label(lost.node)) {
         _ if !has_majority(input) => {
             "A new node cannot restore the majority, because a majority is needed to add \
@@ -149,6 +151,14 @@ fn waiting(input: &StatusInput<'_>, candidate: &JoiningNode) -> Finding {
             "Start the node with the same version as the members. The cluster requires \
              feature level {level}, but the node supports only level {}.",
             candidate.feature_level
+        ),
+        _ if !stopped_shards.is_empty() => format!(
+            "A new node cannot restore the majority of a shard. First start the unreachable members, \
+             or run `squorum shard recover` if they are lost. Then run `squorum node add {node}`."
+        ),
+        None if is_full && input.membership.placement.is_none() => format!(
+            "The cluster needs a replication factor to grow further. Set one with `squorum cluster \
+             set --replication-factor`, and then run `squorum node add {node}`."
         ),
         Some(lost) => format!(
             "If node {lost} is permanently lost, run `squorum node replace {lost}`. To \

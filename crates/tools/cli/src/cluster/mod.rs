@@ -134,7 +134,10 @@ impl ClusterArguments {
         let replication_factor = arguments.replication_factor;
         let path = format!("/rebalance?replication-factor={replication_factor}");
         if arguments.dry_run {
-            return self.show(&self.admin.get(&path, TIMEOUT)?, report::dry_run);
+            let format = |it: &RebalanceStatus, names: &NodeNames| {
+                report::dry_run(it, names, Some(replication_factor))
+            };
+            return self.show(&self.admin.get(&path, TIMEOUT)?, format);
         }
         let before: RebalanceStatus = self.admin.get("/rebalance", TIMEOUT)?;
         let members = before.nodes.len() as u32;
@@ -171,7 +174,9 @@ impl ClusterArguments {
                     Vec::from_iter(without.map(|it| format!("without={}", percent_encode(it))));
                 let path = format!("/rebalance?{}", query.join("&"));
                 let status = self.admin.get(path.trim_end_matches('?'), TIMEOUT)?;
-                self.show(&status, report::dry_run)
+                self.show(&status, |it, names| {
+                    report::dry_run(it, names, it.replication_factor)
+                })
             }
             (Some(_), true) => Err(RequestError::other(
                 "--dry-run cannot be combined with a subcommand",
@@ -202,7 +207,7 @@ impl ClusterArguments {
     fn show(
         &self,
         status: &RebalanceStatus,
-        format: fn(&RebalanceStatus, &NodeNames) -> String,
+        format: impl Fn(&RebalanceStatus, &NodeNames) -> String,
     ) -> Result<String, RequestError> {
         let text = || render(status, |it| format(it, &NodeNames::fetch(&self.admin)));
         self.format.output.choose(status, text)
@@ -219,8 +224,12 @@ impl ClusterArguments {
             if !report::needs_operator(&status) {
                 unblocked_at = Instant::now();
             } else if status.is_paused || unblocked_at.elapsed() > BLOCKED_MAX {
+                let advice = match status.is_paused {
+                    true => "`squorum cluster rebalance resume` to continue",
+                    false => "`squorum cluster rebalance` for details",
+                };
                 return Err(RequestError::other(format!(
-                    "rebalancing cannot finish; run `squorum cluster rebalance` for details\n{summary}"
+                    "rebalancing cannot finish; run {advice}\n{summary}"
                 )));
             }
             if summary != printed {

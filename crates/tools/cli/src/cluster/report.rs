@@ -1,6 +1,8 @@
 //! Formats the state of rebalancing as text.
 
-use squorum_admin_api::rebalance::{RebalanceStatus, ReplicaMove};
+use std::collections::BTreeSet;
+
+use squorum_admin_api::rebalance::{NodeShare, RebalanceStatus, ReplicaMove};
 
 use crate::node_names::NodeNames;
 use crate::output::count;
@@ -16,6 +18,9 @@ To set one, run `squorum cluster set --replication-factor 3`.";
 
 /// Maximum number of blocked groups that are named in one line.
 const NAMED_MAX: usize = 8;
+
+/// Number of zones that a cluster needs in order to survive the failure of one.
+const ZONES_MIN: usize = 3;
 
 /// Returns `true` if the cluster cannot become balanced on its own.
 pub(super) fn needs_operator(status: &RebalanceStatus) -> bool {
@@ -64,11 +69,11 @@ pub(super) fn status(status: &RebalanceStatus, names: &NodeNames) -> String {
     join(sections)
 }
 
-pub(super) fn dry_run(status: &RebalanceStatus, names: &NodeNames) -> String {
-    let has_placement = status.nodes.iter().any(|node| node.planned_leaders > 0);
-    if status.replication_factor.is_none() && !has_placement {
+/// Describes the moves that would follow with the replication factor `factor`.
+pub(super) fn dry_run(status: &RebalanceStatus, names: &NodeNames, factor: Option<u32>) -> String {
+    let Some(factor) = factor else {
         return NO_FACTOR.to_owned();
-    }
+    };
     let all = [&status.moving[..], &status.planned].concat();
     let sections = [
         format!(
@@ -80,11 +85,34 @@ pub(super) fn dry_run(status: &RebalanceStatus, names: &NodeNames) -> String {
         moves(&all, names),
         blocked(status),
         nodes(status, names),
+        redundancy_warnings(&status.nodes, factor),
     ];
     join(sections)
 }
 
-fn join(sections: [String; 4]) -> String {
+/// Warns if the planned placement has too few nodes, or loses the zones that it needs.
+fn redundancy_warnings(nodes: &[NodeShare], factor: u32) -> String {
+    let remaining = nodes.iter().filter(|it| it.planned_replicas > 0);
+    let zones_before = BTreeSet::from_iter(nodes.iter().map(|it| &it.zone)).len();
+    let zones_after = BTreeSet::from_iter(remaining.clone().map(|it| &it.zone)).len();
+    let (members, mut text) = (remaining.count(), String::new());
+    if members < factor as usize {
+        text += &format!(
+            "Warning: each shard would have {} instead of {factor}, because there are too few \
+             members. Draining or removing a member then requires --allow-fewer-replicas.\n",
+            count(members, "replica")
+        );
+    }
+    if zones_after < zones_before.min(ZONES_MIN) {
+        text += &format!(
+            "Warning: only {} would remain, so the failure of a zone would stop shards.\n",
+            count(zones_after, "zone")
+        );
+    }
+    text
+}
+
+fn join(sections: impl IntoIterator<Item = String>) -> String {
     Vec::from_iter(sections.into_iter().filter(|it| !it.is_empty())).join("\n")
 }
 
@@ -157,4 +185,29 @@ fn nodes(status: &RebalanceStatus, names: &NodeNames) -> String {
         ]);
     }
     table::text(&table)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Returns the warnings for draining the first of several nodes, whose zones are the letters.
+    fn warnings(zones: &str) -> String {
+        let nodes = zones.chars().zip(0..).map(|(zone, number)| NodeShare {
+            node: format!("node{number}"),
+            zone: Some(zone.to_string()),
+            replicas: 1,
+            planned_replicas: number,
+            planned_leaders: 0,
+            bytes: 0,
+        });
+        redundancy_warnings(&Vec::from_iter(nodes), 3)
+    }
+
+    #[test]
+    fn a_preview_warns_of_lost_redundancy() {
+        assert_eq!(["aabc", "abcd", "aaaa"].map(warnings), [""; 3]);
+        assert!(warnings("aaa").contains("2 replicas instead of 3"));
+        assert!(warnings("abcc").contains("only 2 zones"));
+    }
 }

@@ -93,12 +93,15 @@ pub(super) fn run(
         0 if is_filtered || arguments.problems => "No queues match.\n".to_owned(),
         _ => render(&list, |list| format(list, without_problems)),
     };
-    let gaps = |list: &QueueList| unreachable_nodes(list, &names) + &uncounted_shards(list);
+    let gaps = |list: &QueueList| {
+        unreachable_nodes(list, &names) + &uncounted_shards(&list.uncounted_shards)
+    };
     Ok(text + &others + &render(&list, gaps))
 }
 
-fn uncounted_shards(list: &QueueList) -> String {
-    let names = list.uncounted_shards.iter().map(|it| format!("shard-{it}"));
+/// Returns a line that warns of incomplete counts, or an empty string if `shards` is empty.
+pub(crate) fn uncounted_shards(shards: &[u16]) -> String {
+    let names = shards.iter().map(|it| format!("shard-{it}"));
     match Vec::from_iter(names).join(", ") {
         names if names.is_empty() => names,
         names => {

@@ -26,6 +26,7 @@ use clap::{Args, Subcommand};
 pub(crate) use self::duration::duration;
 pub(crate) use self::filter::{ContentFilter, StateFilter};
 use self::list::ListArguments;
+pub(crate) use self::list::uncounted_shards;
 use self::peek::PeekArguments;
 pub(crate) use self::problem::explain as explain_problem;
 use crate::aws::Connection;

@@ -4,7 +4,7 @@ use squorum_admin_api::functions::TriggerDetails;
 use squorum_admin_api::queues::{Activity, Client, QueueClients, QueueLinks, QueueSummary};
 
 use super::duration::duration;
-use super::{QueueNameArguments, problem};
+use super::{QueueNameArguments, problem, uncounted_shards};
 use crate::client::{AdminClient, RequestError, TIMEOUT};
 use crate::output::{Output, count, json_line, render};
 use crate::quorum;
@@ -40,7 +40,8 @@ pub(super) fn run(
                 .problems
                 .iter()
                 .map(|it| problem::explain(&display_name(queue), it));
-            format(queue) + &connections(clients, links) + &problems.collect::<String>()
+            let gaps = uncounted_shards(queue.uncounted_shards.as_deref().unwrap_or_default());
+            format(queue) + &connections(clients, links) + &gaps + &problems.collect::<String>()
         },
     ))
 }

@@ -11,7 +11,7 @@ use squorum_types::printable;
 
 use super::snapshot::Snapshot;
 use crate::client::RequestError;
-use crate::queue::duration;
+use crate::queue::{duration, uncounted_shards};
 use crate::reference::display_name;
 use crate::transport::Address;
 use crate::{status, table};
@@ -64,6 +64,8 @@ pub(super) fn lines(snapshot: &Snapshot, stale: Option<(&RequestError, Duration)
     }
     if let Some(list) = &snapshot.queues {
         lines.extend(totals(list, snapshot.has_totals));
+        let gaps = uncounted_shards(&list.uncounted_shards);
+        lines.extend(gaps.lines().map(|text| line(Tone::Warning, text)));
         lines.push(line(Tone::Plain, ""));
         lines.extend(queues(list));
     }

@@ -44,14 +44,16 @@ pub(crate) async fn show<S: Store>(
     let overview = overview(&state, Freshness::Current).await?;
     let found = overview.find(&queue).ok_or_else(not_found)?;
     // The overview of a large cluster may be a few seconds old, but one queue is cheap to count.
-    let (messages, _) = running.node.gateway().messages_of(&queue).await;
-    Ok(json(&summary::to_summary(
-        &QueueOverview {
-            messages,
-            ..found.clone()
-        },
-        overview.at,
-    )))
+    let (messages, uncounted) = running.node.gateway().messages_of(&queue).await;
+    let current = QueueOverview {
+        messages,
+        ..found.clone()
+    };
+    let mut summary = summary::to_summary(&current, overview.at);
+    if !uncounted.is_empty() {
+        summary.uncounted_shards = Some(uncounted.iter().map(|shard| shard.0).collect());
+    }
+    Ok(json(&summary))
 }
 
 pub(crate) async fn clients<S: Store>(

@@ -22,6 +22,7 @@ pub(super) fn to_summary(overview: &QueueOverview, now: Timestamp) -> QueueSumma
         visible: messages.visible,
         in_flight: messages.in_flight,
         delayed: messages.delayed,
+        uncounted_shards: None,
         oldest_age_seconds: messages.oldest_age.map(|age| age.as_secs()),
         sent: to_activity(&traffic.sent),
         received: to_activity(&traffic.received),
