@@ -30,7 +30,8 @@ pub(crate) use self::pace::{POLL_INTERVAL, Pace};
 use self::table::MemberTable;
 use super::report::NodeReport;
 
-/// Time without a response after which a member is considered unreachable.
+/// Time without a response after which a member is considered unreachable. A cluster of more than five
+/// members polls less often, and extends this time by the difference.
 pub const LIVENESS_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// This node's view of which members are alive. Cheap to clone.
@@ -190,8 +191,9 @@ impl ClusterView {
     }
 
     pub fn is_alive(&self, node: NodeId) -> bool {
-        self.last_seen(node)
-            .is_some_and(|silence| silence < LIVENESS_TIMEOUT)
+        let members = self.inner.members.lock();
+        let other = members.others.get(&node);
+        node == self.inner.node || other.is_some_and(|it| it.is_alive(Instant::now()))
     }
 
     /// Returns `false` if the cluster has a placement and no majority of the replicas of `group` is
@@ -293,12 +295,11 @@ impl ClusterView {
         let needed = majority(members.voters.len()) - usize::from(is_voter);
         let seen = members.voters.iter();
         let seen = seen.filter_map(|node| members.others.get(node));
-        let mut seen: Vec<_> = seen
-            .map(|other| other.last_seen_at.unwrap_or(self.inner.created_at))
+        let mut deadlines: Vec<_> = seen
+            .map(|other| other.last_seen_at.unwrap_or(self.inner.created_at) + other.timeout)
             .collect();
-        seen.sort_unstable_by(|a, b| b.cmp(a));
-        let last_needed = seen.get(needed.checked_sub(1)?)?;
-        Some(*last_needed + LIVENESS_TIMEOUT)
+        deadlines.sort_unstable_by(|a, b| b.cmp(a));
+        deadlines.get(needed.checked_sub(1)?).copied()
     }
 
     /// Returns the members that are alive, including this node.

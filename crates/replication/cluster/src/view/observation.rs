@@ -1,6 +1,7 @@
 //! The information that this node has about one other member.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use squorum_types::NodeId;
 use tokio::time::Instant;
@@ -17,6 +18,8 @@ pub(super) struct Observation {
     /// The time at which the member was added to the view. Until the member first responds, its
     /// timeout is measured from this point.
     known_since: Instant,
+    /// The silence after which the member is unreachable.
+    pub(super) timeout: Duration,
     /// The time of the last request to which the member responded.
     pub(super) last_seen_at: Option<Instant>,
     /// Whether the member responded to the most recent request.
@@ -32,6 +35,7 @@ impl Observation {
     pub(super) fn new() -> Observation {
         Observation {
             known_since: Instant::now(),
+            timeout: LIVENESS_TIMEOUT,
             last_seen_at: None,
             is_responding: false,
             relayed_at: None,
@@ -58,18 +62,18 @@ impl Observation {
     }
 
     pub(super) fn unreachable_at(&self) -> Instant {
-        self.silent_since() + LIVENESS_TIMEOUT
+        self.silent_since() + self.timeout
     }
 
     pub(super) fn is_alive(&self, now: Instant) -> bool {
-        is_recent(self.seen_at(), now)
+        self.is_recent(self.seen_at(), now)
     }
 
     /// Returns `true` if the member must be polled constantly, even if it is distant.
     pub(super) fn needs_attention(&self, now: Instant) -> bool {
         if !self.is_responding {
             // The member is running, so this node should be able to reach it again soon.
-            return is_recent(self.relayed_at, now);
+            return self.is_recent(self.relayed_at, now);
         }
         self.report.as_ref().is_some_and(|report| {
             // A node lists no reachable members until it has finished starting.
@@ -93,8 +97,8 @@ impl Observation {
             clock_offset: self.clock_offset,
         }
     }
-}
 
-fn is_recent(at: Option<Instant>, now: Instant) -> bool {
-    at.is_some_and(|at| now.saturating_duration_since(at) < LIVENESS_TIMEOUT)
+    fn is_recent(&self, at: Option<Instant>, now: Instant) -> bool {
+        at.is_some_and(|at| now.saturating_duration_since(at) < self.timeout)
+    }
 }

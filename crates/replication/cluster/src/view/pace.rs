@@ -18,7 +18,7 @@ use squorum_types::{GroupId, NodeId};
 /// The shortest regular time between two polls of a member.
 pub(crate) const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
-const ROUND: Duration = POLL_INTERVAL.saturating_mul(2);
+pub(super) const ROUND: Duration = POLL_INTERVAL.saturating_mul(2);
 
 /// Maximum size of a cluster in which every member is polled constantly.
 const SMALL_CLUSTER_MAX: usize = 5;

@@ -7,8 +7,9 @@ use squorum_meta::ClusterMembership;
 use squorum_types::{GroupId, NodeId};
 use tokio::time::Instant;
 
+use super::LIVENESS_TIMEOUT;
 use super::observation::Observation;
-use super::pace::{Pace, paces};
+use super::pace::{POLL_INTERVAL, Pace, ROUND, paces};
 
 #[derive(Debug, Default)]
 pub(super) struct MemberTable {
@@ -30,6 +31,14 @@ impl MemberTable {
         }
         self.voters = membership.voters(GroupId::META);
         self.paces = paces(own, membership);
+        // Polling less often must not shorten the stall that a member can survive.
+        let timeout = match self.paces.is_empty() {
+            true => LIVENESS_TIMEOUT,
+            false => LIVENESS_TIMEOUT + (ROUND - POLL_INTERVAL),
+        };
+        self.others
+            .values_mut()
+            .for_each(|other| other.timeout = timeout);
         self.membership = Arc::new(membership.clone());
     }
 

@@ -194,7 +194,9 @@ async fn a_distant_member_is_alive_while_a_voter_reaches_it() {
     respond_reaching(&view, 1, &[]);
     assert!(!view.is_alive(distant));
     respond_reaching(&view, 1, &[5]);
-    advance(1_000).await;
+    advance(1_199).await;
+    assert!(view.is_alive(distant));
+    advance(1).await;
     assert!(!view.is_alive(distant), "the voter has stopped responding");
 }
 
@@ -216,7 +218,7 @@ async fn a_failed_poll_overrides_the_voters_and_is_repeated_soon() {
 async fn a_group_is_available_while_a_majority_of_its_replicas_is_alive() {
     let (view, shard) = (placed_view(), GroupId(1));
     assert!(view.is_group_available(shard), "the node has just started");
-    advance(1_000).await;
+    advance(1_200).await;
     for node in [1, 2, 3] {
         respond(&view, node);
     }
