@@ -24,6 +24,7 @@ class Capacity:
     # The CPU usage of the average node during the measurement, and that of all load generators.
     node_cores: float
     client_cores: float
+    failed_requests: int
 
 
 def measure(nodes: list[Node], queues: list[str], warm_up_seconds: int, seconds: int) -> Capacity:
@@ -51,7 +52,7 @@ def measure(nodes: list[Node], queues: list[str], warm_up_seconds: int, seconds:
         after = usage(nodes)
     reports = [it.result() for it in runs]
     for report in reports:
-        assert report["violations"] + report["errors"] == 0, report
+        assert report["violations"] == 0, report
     cpu, disk, network = ((new - old) / seconds for old, new in zip(before, after, strict=True))
     rate = sum(report["messages_per_second"] for report in reports)
     client_us = sum(
@@ -65,6 +66,7 @@ def measure(nodes: list[Node], queues: list[str], warm_up_seconds: int, seconds:
         network_bytes_per_message=round(network / rate),
         node_cores=round(cpu / len(nodes), 3),
         client_cores=round(client_us / 1e6, 3),
+        failed_requests=sum(report["errors"] for report in reports),
     )
 
 

@@ -59,7 +59,7 @@ def test_nine_nodes_against_three(make_large_cluster, figures, is_one_queue, spe
         pytest.skip(reason)
     if len(os.sched_getaffinity(0)) < 2:
         pytest.skip("nine nodes and their load need two cores")
-    rates = {}
+    rates, failed_requests = {}, 0
     for count in SIZES:
         cluster = make_large_cluster(count, machines=count)
         with with_quotas(cluster):
@@ -67,6 +67,8 @@ def test_nine_nodes_against_three(make_large_cluster, figures, is_one_queue, spe
         for field in dataclasses.fields(Capacity):
             figures.note(**{f"{field.name}_{count}": [getattr(it, field.name) for it in rounds]})
         rates[count] = statistics.median(it.messages_per_second for it in rounds)
+        failed_requests += sum(it.failed_requests for it in rounds)
     speedup = rates[SIZES[-1]] / rates[SIZES[0]]
     figures.note(speedup=round(speedup, 2))
     assert speedup >= speedup_min
+    assert failed_requests == 0
