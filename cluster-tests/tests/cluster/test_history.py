@@ -47,6 +47,8 @@ def test_history_counts_all_nodes_and_survives_their_failures(make_cluster):
     cluster.start_node(2)
     wait_for(lambda: sent(third) == 6)
     wait_for(lambda: get(third, JOBS)["problems"][0]["since_ms"] in starts)
+    # The history is copied from a peer, so it does not show that the local replicas have caught up.
+    wait_for(lambda: get(third, "/queues", trends="true")["totals"]["visible"] == 6)
 
     cluster.kill(0, 1)
     wait_for(lambda: not third.is_ready())
