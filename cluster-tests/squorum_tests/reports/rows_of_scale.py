@@ -79,7 +79,8 @@ SECTIONS_OF_SCALE = (
 
         Nine nodes must carry at least 2.4 times as many messages as three, or twice as many with a
         single queue. The table shows the medians of three rounds of 10 seconds. The costs per message
-        are sums over all nine nodes.""",
+        are sums over all nine nodes. A single queue can gain more than three times, because only the
+        larger clusters widen it, which saves forwarding its messages.""",
         (
             *(median(f"Messages/s, {n} nodes", f"messages_per_second_{n}") for n in (3, 6, 9)),
             highest("9 nodes relative to 3", "speedup", "{:.2f}×"),
