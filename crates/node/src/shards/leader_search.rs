@@ -18,7 +18,7 @@ use tokio::time::{Instant, sleep, timeout, timeout_at};
 
 use super::{Link, Replica};
 
-/// How long a search continues after it was requested. An overloaded leader causes one search after
+/// Duration of a search after it was requested. An overloaded leader causes one search after
 /// another, and long rounds keep those from adding to its load.
 const ROUND: Duration = Duration::from_secs(8);
 

@@ -76,7 +76,7 @@ async fn stream_from(link: &Link, leader: NodeId) -> Option<()> {
                 update.ok()??.statuses.iter().for_each(|status| mirror.apply(status));
                 silent_at = Instant::now() + SILENCE_TIMEOUT;
             }
-            // Changes accumulate in the mirror while the stream has no room for them.
+            // Changes accumulate in the mirror while the stream has no capacity for them.
             room = std::future::poll_fn(|context| requests.poll_ready(context)), if has_changed => {
                 room.ok()?;
                 has_changed = false;
