@@ -92,7 +92,9 @@ pub fn leader_transfers(node: NodeId, members: &[NodeId], led: &[LedGroup]) -> V
 
 /// Like [`leader_transfers`], but for a cluster whose placement names the preferred leaders.
 ///
-/// Leadership goes only to nodes that vote both before and after the group's current move.
+/// Leadership goes only to nodes that vote both before and after the group's current move. A leader
+/// that is copying the group to a new replica keeps it, because its successor would have to start
+/// the copy again.
 pub fn placed_transfers(
     node: NodeId,
     members: &[NodeId],
@@ -101,6 +103,10 @@ pub fn placed_transfers(
 ) -> Vec<Transfer> {
     let transfers = led.iter().filter_map(|led| {
         let (group, placed) = (led.group, placement.group(led.group)?);
+        let is_copying = !placed.target.is_subset(&placed.replicas);
+        if is_copying && members.contains(&node) {
+            return None;
+        }
         let voters = placed.target.intersection(&placed.replicas).copied();
         let steady = voters.filter(|it| *it != node && members.contains(it) && led.is_steady(*it));
         let steady: Vec<_> = steady.collect();
@@ -217,22 +223,24 @@ mod tests {
     #[test]
     fn a_placed_group_goes_only_to_voters_in_its_target() {
         let members = [10, 20, 30, 40].map(NodeId);
+        let (all, others) = (&members[..], &members[1..]);
         let led = [LedGroup {
             group: GroupId(1),
             steady_ms: steady([20, 30, 40].map(|node| (node, STEADY_MS_MIN))),
         }];
-        let plan = |target: [u64; 3], leader| {
+        let plan = |members, target: [u64; 3], leader| {
             let factor = crate::ReplicationFactor::Three;
             let mut placement = Placement::everywhere(factor, &MEMBERS.into(), 1);
             placement.groups[1].move_to(target.map(NodeId).into(), Some(NodeId(leader)));
-            let transfers = placed_transfers(NodeId(10), &members, &placement, &led);
+            let transfers = placed_transfers(NodeId(10), members, &placement, &led);
             transfers.first().map(|transfer| transfer.to.0)
         };
-        assert_eq!(plan([10, 20, 30], 10), None);
-        assert_eq!(plan([10, 20, 30], 20), Some(20));
-        // Node 40 is still a learner.
-        assert_eq!(plan([10, 20, 40], 40), None);
-        assert_eq!(plan([20, 30, 40], 40), Some(30));
+        assert_eq!(plan(all, [10, 20, 30], 10), None);
+        assert_eq!(plan(all, [10, 20, 30], 20), Some(20));
+        // Node 40 is receiving its copy, which only a node that must not lead interrupts.
+        assert_eq!(plan(all, [10, 20, 40], 20), None);
+        assert_eq!(plan(all, [20, 30, 40], 40), None);
+        assert_eq!(plan(others, [20, 30, 40], 40), Some(30));
     }
 
     #[test]
