@@ -12,7 +12,7 @@ use super::batch::{Batch, CommandResponse, SubmitError, SubmittedBatch};
 use crate::metrics::NodeMetrics;
 use crate::shards::Link;
 
-/// How long to sleep before submitting a batch again.
+/// How long to wait before submitting a batch again, unless a new leader appears sooner.
 const RETRY_PAUSE: Duration = Duration::from_millis(10);
 
 /// A leader needs its lease to report an empty partition, and an overloaded one may rarely have it.
@@ -78,6 +78,7 @@ impl Route {
         let (metrics, group) = (self.metrics(), self.group_id());
         let (mut may_be_applied, started_at) = (false, Instant::now());
         loop {
+            let tried = self.link.leadership();
             let error = match self.submit_once(&batch, deadline).await {
                 Ok(responses) => return Ok((responses, !may_be_applied)),
                 Err(SubmitError::Stopped) => return Err(RouteError::Stopped),
@@ -109,7 +110,8 @@ impl Route {
             };
             resubmitted.increment();
             self.link.search_leader();
-            tokio::time::sleep(RETRY_PAUSE).await;
+            let watch = self.link.watch_leadership();
+            let _ = tokio::time::timeout(RETRY_PAUSE, new_leader(watch, tried)).await;
         }
     }
 
@@ -171,5 +173,41 @@ async fn deposed(watch: &mut watch::Receiver<Leadership>, term: u64) {
     {
         // The replica has stopped, so its term will never change.
         std::future::pending().await
+    }
+}
+
+/// Waits until the group has a leader other than the one that was `tried`, or one of another term.
+async fn new_leader(mut watch: watch::Receiver<Leadership>, tried: Leadership) {
+    let is_new = |now: &Leadership| {
+        now.leader.is_some() && (now.leader, now.term) != (tried.leader, tried.term)
+    };
+    if watch.wait_for(is_new).await.is_err() {
+        std::future::pending().await
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use futures::FutureExt;
+
+    use super::*;
+
+    #[test]
+    fn only_a_new_leader_ends_the_pause_before_a_retry() {
+        let leadership = |(leader, term): (Option<u64>, u64)| Leadership {
+            leader: leader.map(NodeId),
+            term,
+            ready_to_serve: false,
+        };
+        let ends_pause = |tried, now| {
+            let (_sender, watch) = watch::channel(leadership(now));
+            new_leader(watch, leadership(tried))
+                .now_or_never()
+                .is_some()
+        };
+        assert!(!ends_pause((Some(1), 4), (Some(1), 4)));
+        assert!(!ends_pause((Some(1), 4), (None, 5)));
+        assert!(ends_pause((Some(1), 4), (Some(2), 5)));
+        assert!(ends_pause((None, 5), (Some(2), 5)));
     }
 }
