@@ -1,5 +1,7 @@
 //! The handler for `POST /nodes`, which adds, replaces, decommissions and removes members.
 
+use std::collections::BTreeSet;
+
 use axum::extract::State;
 use axum::http::StatusCode;
 use axum::response::Response;
@@ -17,6 +19,9 @@ use crate::state::AdminState;
 
 const NO_MAJORITY: &str = "cannot change the membership because this node cannot reach a majority of the cluster; \
      restart the unreachable members with their data directories intact";
+
+/// Number of zones that a cluster needs in order to survive the failure of one.
+const ZONES_MIN: usize = 3;
 
 pub(crate) async fn change<S: Store>(
     State(state): State<AdminState<S>>,
@@ -67,9 +72,21 @@ fn redundancy_warning(members: &[NodeStatus], leaving: &str) -> Option<String> {
              cluster cannot tolerate a failure"
         }
         2 => "only two members remain, so the cluster becomes unavailable if either one fails",
+        _ if loses_needed_zone(members, leaving) => {
+            "only two zones remain, so the failure of a zone can stop the cluster"
+        }
         _ => return None,
     };
     Some(format!("{warning}; add members with `squorum node add`"))
+}
+
+fn loses_needed_zone(members: &[NodeStatus], leaving: &str) -> bool {
+    let before = members
+        .iter()
+        .filter(|it| it.id == leaving || it.membership != MembershipStatus::Leaving);
+    let after = before.clone().filter(|it| it.id != leaving);
+    BTreeSet::from_iter(before.map(|it| &it.zone)).len() >= ZONES_MIN
+        && BTreeSet::from_iter(after.map(|it| &it.zone)).len() < ZONES_MIN
 }
 
 /// Returns the number of members that the cluster has once all membership changes are complete.
@@ -209,6 +226,23 @@ mod tests {
         assert_eq!(warning(4), None);
         assert!(warning(3).unwrap().starts_with("only two members remain"));
         assert!(warning(2).unwrap().starts_with("only one member remains"));
+    }
+
+    #[test]
+    fn leaving_fewer_than_three_zones_produces_a_warning() {
+        let warning = |zones: &str| {
+            let members = zones.chars().zip(1..).map(|(zone, id)| NodeStatus {
+                zone: Some(zone.to_string()),
+                ..named(id, "node")
+            });
+            redundancy_warning(&Vec::from_iter(members), &NodeId(1).to_string())
+        };
+        assert_eq!(["aabc", "abcd", "aaaa"].map(warning), [None, None, None]);
+        assert!(
+            warning("abcc")
+                .unwrap()
+                .starts_with("only two zones remain")
+        );
     }
 
     #[test]

@@ -27,11 +27,18 @@ pub(super) fn summary(status: &ClusterStatus) -> String {
     ];
     let counts = counts.iter().filter(|(count, _)| *count > 0);
     let states = Vec::from_iter(counts.map(|(count, state)| format!("{count} {state}")));
+    let members = status.nodes.len();
     format!(
         "{} with replication factor {}: {}.\n",
         count(placement.shard_count as usize, "shard"),
         placement.replication_factor,
         match states.is_empty() {
+            true if members < placement.replication_factor as usize => {
+                format!(
+                    "each has only {}, one on every member",
+                    count(members, "replica")
+                )
+            }
             true => "all fully replicated".to_owned(),
             false => states.join(", "),
         }
@@ -168,6 +175,20 @@ mod tests {
             },
         });
         serde_json::from_value(status).unwrap()
+    }
+
+    #[test]
+    fn shards_are_not_fully_replicated_on_too_few_members() {
+        let mut status = large();
+        let placement = status.placement.as_mut().unwrap();
+        (
+            placement.under_replicated_shards,
+            placement.moves_in_progress,
+        ) = (0, 0);
+        status.nodes.truncate(3);
+        assert!(summary(&status).contains("all fully replicated"));
+        status.nodes.truncate(2);
+        assert!(summary(&status).contains("each has only 2 replicas"));
     }
 
     #[test]

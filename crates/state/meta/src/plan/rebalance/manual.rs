@@ -18,8 +18,12 @@ pub enum MoveRejection {
     NotAVoter(GroupId, NodeId),
     #[error("node {1} is already a voter of {0}")]
     AlreadyAVoter(GroupId, NodeId),
-    #[error("node {0} cannot receive a replica because it is down, leaving or in standby")]
-    Unhealthy(NodeId),
+    #[error("node {0} cannot receive a replica because it is leaving the cluster")]
+    Leaving(NodeId),
+    #[error("node {0} cannot receive a replica because it is down")]
+    Down(NodeId),
+    #[error("node {0} cannot receive a replica because it is in standby")]
+    Standby(NodeId),
     #[error("node {0} is receiving another replica; try again when it has finished")]
     Busy(NodeId),
     #[error("node {0} does not have enough disk space for the replica")]
@@ -68,7 +72,9 @@ pub fn manual_move(
             !placed.target.contains(&to),
             MoveRejection::AlreadyAVoter(id, to),
         ),
-        (node.is_healthy(), MoveRejection::Unhealthy(to)),
+        (node.stays, MoveRejection::Leaving(to)),
+        (node.is_up, MoveRejection::Down(to)),
+        (!node.is_standby, MoveRejection::Standby(to)),
         (!layout.is_busy(group, destination), MoveRejection::Busy(to)),
         (has_space, MoveRejection::NoSpace(to)),
         (
