@@ -12,7 +12,8 @@ use crate::queues::layout::Layout;
 use crate::report::Report;
 use crate::world::traffic;
 
-const MEASURED_SECONDS: u64 = 5;
+/// The time in which each of 50 nodes polls every other member at least once.
+const POLL_CYCLE_SECONDS: u64 = 10;
 
 /// Bootstraps a cluster of `nodes` nodes in three zones, and reports its idle traffic.
 pub fn run(seed: u64, nodes: usize, trace: Trace) -> Report {
@@ -32,8 +33,10 @@ pub fn run(seed: u64, nodes: usize, trace: Trace) -> Report {
     let control = operator.control.clone();
     let measure = async move {
         operator.wait_until_balanced().await?;
+        // The first cycle still distributes the changes that the bootstrap has made.
+        sleep_ms(POLL_CYCLE_SECONDS * 1_000).await;
         traffic::reset();
-        sleep_ms(MEASURED_SECONDS * 1_000).await;
+        sleep_ms(POLL_CYCLE_SECONDS * 1_000).await;
         Ok(())
     };
     let mut world = new_world(&shared, &control, &mut random, measure);
@@ -51,8 +54,8 @@ pub fn run(seed: u64, nodes: usize, trace: Trace) -> Report {
         .map(|it| it.shard_count());
     let stats = vec![
         ("shards", shards.unwrap_or(0).into()),
-        ("messages per second", messages / MEASURED_SECONDS),
-        ("bytes per second", bytes / MEASURED_SECONDS),
+        ("messages per second", messages / POLL_CYCLE_SECONDS),
+        ("bytes per second", bytes / POLL_CYCLE_SECONDS),
     ];
     Report::new(seed, &trace, world.now_ms(), violations, stats)
 }
