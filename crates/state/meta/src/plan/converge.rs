@@ -1,8 +1,8 @@
 //! Plans the steps that bring a Raft group to the target of its placement.
 //!
-//! 1. The voters change only when every new voter is alive and has nearly caught up. All of them
-//!    are then promoted in the same change that removes the old ones, so the number of voters in a
-//!    zone never exceeds that of the old or the new placement.
+//! 1. The voters change only when every node that the move adds is alive and has nearly caught up.
+//!    All of them are then promoted in the same change that removes the old ones, so the number of
+//!    voters in a zone never exceeds that of the old or the new placement.
 //! 2. The voters change only if a majority of the new voters is alive.
 //! 3. A leader is never removed. It transfers its leadership first.
 
@@ -85,7 +85,16 @@ fn change_voters(
         let has_settled = group.matched_indexes.get(node) >= Some(&placed.settled_index);
         ready.contains(node) && is_caught_up(group, *node) && has_settled
     };
-    let can_promote = (target - voters).iter().all(is_healthy);
+    // A canceled move may have removed a voter that the placement still lists. If that node is down,
+    // the next move must not wait for it, because the planner replaces it only after that move.
+    let is_absent_replica = |node: &NodeId| {
+        *target != placed.replicas
+            && placed.replicas.contains(node)
+            && group.membership.learners.contains(node)
+            && !ready.contains(node)
+    };
+    let mut promoted = target.difference(voters);
+    let can_promote = promoted.all(|node| is_healthy(node) || is_absent_replica(node));
     let mut wanted = if can_promote {
         target.clone()
     } else if *is_joint {

@@ -130,6 +130,18 @@ fn move_to_a_dead_node_changes_no_voter_and_can_be_cancelled() {
 }
 
 #[test]
+fn move_does_not_wait_for_a_dead_replica_that_a_cancelled_move_removed() {
+    let mut scene = Scene::moving_to(nodes([1, 2, 4]));
+    scene.group.membership.voters = nodes([1, 2, 4]);
+    scene.ready.remove(&NodeId(3));
+    scene.placed().move_to(nodes([1, 2, 3]), None);
+    assert_eq!(scene.run(), [add([3])]);
+    scene.placed().move_to(nodes([1, 3, 5]), None);
+    let settle = Step::Settle { version: 3 };
+    assert_eq!(scene.run(), [add([5]), vote([1, 3, 5]), settle]);
+}
+
+#[test]
 fn learner_is_not_promoted_before_it_has_passed_the_last_move() {
     let mut scene = Scene::moving_to(nodes([1, 2, 4]));
     scene.placed().settled_index = 4_990;
