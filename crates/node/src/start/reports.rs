@@ -72,6 +72,11 @@ impl<S: Store> ReportSource for Reports<S> {
         gateway.map_or(0, |gateway| gateway.groups.meta.stored_level.get())
     }
 
+    fn members_low_on_space(&self) -> Vec<NodeId> {
+        let gateway = self.started.get();
+        gateway.map_or_else(Vec::new, |it| it.cluster.view.members_low_on_space())
+    }
+
     fn reachable_members(&self) -> BTreeSet<NodeId> {
         let gateway = self.started.get();
         gateway

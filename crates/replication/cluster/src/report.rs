@@ -43,6 +43,8 @@ pub struct NodeReport {
     /// The members that have recently responded to the node, including the node itself. Empty if
     /// unknown.
     pub reachable_members: BTreeSet<NodeId>,
+    /// See [`ClusterView::members_low_on_space`](crate::ClusterView::members_low_on_space).
+    pub members_low_on_space: Vec<NodeId>,
     /// The error that prevents the node from writing to its state store, if any.
     pub state_failure: Option<String>,
     /// The processes that the node has rejected for falsely claiming to be a member.
@@ -118,6 +120,11 @@ pub trait ReportSource: Send + Sync + 'static {
     /// unknown.
     fn reachable_members(&self) -> BTreeSet<NodeId>;
 
+    /// Returns the members whose lack of disk space this node passes on to the others.
+    fn members_low_on_space(&self) -> Vec<NodeId> {
+        Vec::new()
+    }
+
     /// Returns the error that prevents the node from writing to its state store, if any.
     fn state_failure(&self) -> Option<String>;
 
@@ -182,6 +189,7 @@ impl Reporter {
             feature_level: self.feature_level,
             stored_feature_level: self.source.stored_feature_level(),
             reachable_members: self.source.reachable_members(),
+            members_low_on_space: self.source.members_low_on_space(),
             state_failure: self.source.state_failure(),
             rejected: self.source.rejected(),
             master_keys: self.source.master_keys(),
@@ -224,6 +232,7 @@ impl From<NodeReport> for proto::NodeReport {
                 .into_iter()
                 .map(|node| node.0)
                 .collect(),
+            members_low_on_space: report.members_low_on_space.iter().map(|it| it.0).collect(),
             state_failure: report.state_failure.unwrap_or_default(),
             rejected: report.rejected.into_iter().map(Into::into).collect(),
             master_keys: report.master_keys,
@@ -259,6 +268,11 @@ impl From<proto::NodeReport> for NodeReport {
             feature_level: report.feature_level.max(1),
             stored_feature_level: report.stored_feature_level,
             reachable_members: report.reachable_members.into_iter().map(NodeId).collect(),
+            members_low_on_space: report
+                .members_low_on_space
+                .into_iter()
+                .map(NodeId)
+                .collect(),
             state_failure: Some(report.state_failure).filter(|reason| !reason.is_empty()),
             rejected: report.rejected.into_iter().map(Into::into).collect(),
             master_keys: report.master_keys,

@@ -135,6 +135,7 @@ async fn advance_with_reports(view: &ClusterView, nodes: &[(u64, u64)], millisec
                 feature_level: 2,
                 stored_feature_level: 2,
                 reachable_members: [NodeId(*node)].into(),
+                members_low_on_space: Vec::new(),
                 usable_bytes: None,
                 state_failure: None,
                 rejected: Vec::new(),

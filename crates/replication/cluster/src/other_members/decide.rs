@@ -210,6 +210,7 @@ mod tests {
             feature_level: 2,
             stored_feature_level: 2,
             reachable_members: reachable.into_iter().collect(),
+            members_low_on_space: Vec::new(),
             usable_bytes: None,
             state_failure: None,
             rejected: Vec::new(),

@@ -155,6 +155,7 @@ pub(super) fn report(node: u64) -> NodeReport {
         feature_level: 2,
         stored_feature_level: 2,
         reachable_members: [NodeId(node)].into(),
+        members_low_on_space: Vec::new(),
         usable_bytes: None,
         state_failure: None,
         rejected: Vec::new(),

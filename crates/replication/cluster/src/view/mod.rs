@@ -215,6 +215,12 @@ impl ClusterView {
         group.replicas.iter().filter(may_be_alive).count() >= majority(group.replicas.len())
     }
 
+    /// Returns the members whose disks are nearly full, if this node is a metadata voter in a large
+    /// cluster. Nodes that rarely poll those members learn from this list that they must do so now.
+    pub fn members_low_on_space(&self) -> Vec<NodeId> {
+        self.inner.members.lock().low_on_space(self.inner.node)
+    }
+
     /// Waits until `node` has not responded for [`LIVENESS_TIMEOUT`]. For a member that has never
     /// responded, the time is measured from when it was added to the view.
     ///

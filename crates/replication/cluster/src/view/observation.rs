@@ -27,6 +27,8 @@ pub(super) struct Observation {
     /// The time of the newest report in which a metadata voter currently lists the member as
     /// reachable.
     pub(super) relayed_at: Option<Instant>,
+    /// Whether a metadata voter reports that the member is low on disk space.
+    pub(super) is_reported_low_on_space: bool,
     pub(super) report: Option<Arc<NodeReport>>,
     clock_offset: Option<ClockOffset>,
 }
@@ -39,6 +41,7 @@ impl Observation {
             last_seen_at: None,
             is_responding: false,
             relayed_at: None,
+            is_reported_low_on_space: false,
             report: None,
             clock_offset: None,
         }
@@ -78,8 +81,13 @@ impl Observation {
         self.report.as_ref().is_some_and(|report| {
             // A node lists no reachable members until it has finished starting.
             let is_starting = !report.has_started || report.reachable_members.is_empty();
-            is_starting
-                || report.usable_bytes.is_some_and(|it| it < LOW_DISK_BYTES)
+            is_starting || self.is_reported_low_on_space || self.is_low_on_space()
+        })
+    }
+
+    pub(super) fn is_low_on_space(&self) -> bool {
+        self.report.as_ref().is_some_and(|report| {
+            report.usable_bytes.is_some_and(|it| it < LOW_DISK_BYTES)
                 || report
                     .space
                     .is_some_and(|it| it.is_at_risk || it.is_standby)

@@ -53,6 +53,14 @@ impl MemberTable {
         pace.unwrap_or(Pace::Constant)
     }
 
+    pub(super) fn low_on_space(&self, own: NodeId) -> Vec<NodeId> {
+        if self.paces.is_empty() || !self.voters.contains(&own) {
+            return Vec::new();
+        }
+        let low = self.others.iter().filter(|(_, it)| it.is_low_on_space());
+        low.map(|(node, _)| *node).collect()
+    }
+
     /// Takes over the voters' opinion of the members that this node does not poll directly. This
     /// must be called after `reporter` has sent a report.
     pub(super) fn update_relays(&mut self, reporter: NodeId) {
@@ -67,7 +75,10 @@ impl MemberTable {
             let reaching = reports
                 .iter()
                 .filter(|(_, report)| is_relayed && report.reachable_members.contains(node));
-            other.relayed_at = reaching.map(|(at, _)| *at).max();
+            other.relayed_at = reaching.clone().map(|(at, _)| *at).max();
+            let mut recent = reaching.filter(|(at, _)| at.elapsed() < other.timeout);
+            other.is_reported_low_on_space =
+                recent.any(|(_, it)| it.members_low_on_space.contains(node));
         }
     }
 }

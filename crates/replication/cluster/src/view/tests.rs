@@ -23,6 +23,7 @@ fn report(node: u64) -> NodeReport {
         feature_level: 2,
         stored_feature_level: 2,
         reachable_members: BTreeSet::new(),
+        members_low_on_space: Vec::new(),
         usable_bytes: None,
         state_failure: None,
         rejected: Vec::new(),
@@ -235,4 +236,25 @@ async fn a_group_is_available_while_a_majority_of_its_replicas_is_alive() {
     assert!(!view.is_group_available(shard));
     respond(&view, 6);
     assert!(view.is_group_available(shard));
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_voter_makes_the_others_poll_a_distant_member_whose_disk_has_filled() {
+    let (view, distant) = (placed_view(), NodeId(5));
+    respond_reaching(&view, 5, &[5]);
+    let voter = ClusterView::new(NodeId(1), &placed(6, &[&[1, 2, 3], &[1, 5, 6]]));
+    for (usable_bytes, is_polled_constantly) in [(1 << 40, false), (0, true), (1 << 40, false)] {
+        let disk = NodeReport {
+            usable_bytes: Some(usable_bytes),
+            ..report(5)
+        };
+        voter.record_response(distant, Instant::now(), disk, OFFSET);
+        let relayed = NodeReport {
+            reachable_members: [distant].into(),
+            members_low_on_space: voter.members_low_on_space(),
+            ..report(1)
+        };
+        view.record_response(NodeId(1), Instant::now(), relayed, OFFSET);
+        assert_eq!(view.pace(distant) == Pace::Constant, is_polled_constantly);
+    }
 }
