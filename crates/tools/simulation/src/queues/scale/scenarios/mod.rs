@@ -95,7 +95,12 @@ impl Operator {
     async fn move_group(&mut self, group: GroupId, machines: &[usize]) -> Step {
         self.start_move(group, machines).await?;
         let target = BTreeSet::from_iter(machines.iter().map(|it| self.node_id(*it)));
-        let settled = || (self.group(group)).filter(|it| it.is_settled() && it.target == target);
+        let has_arrived = |placed: &GroupPlacement| match group {
+            // With seven members or more, even a paused planner restores five voters right away.
+            GroupId::META => placed.target.is_superset(&target),
+            _ => placed.target == target,
+        };
+        let settled = || (self.group(group)).filter(|it| it.is_settled() && has_arrived(it));
         let what = format!("{group} is on machines {machines:?}");
         self.wait(what, settled).await.map(drop)
     }
