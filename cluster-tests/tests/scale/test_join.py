@@ -19,6 +19,8 @@ MESSAGE_BYTES = 16 << 10
 # The default of `snapshot-mib-per-second`.
 COPY_BYTES_PER_SECOND = 16 << 20
 SEND_PERIOD_SECONDS = 0.05
+# The end of the backlog is flushed and compacted at the next checkpoint, up to a minute later.
+SETTLING_SECONDS = 65
 NORMAL_SECONDS = 20
 JOIN_SECONDS_MAX = 60
 P99_FACTOR_MAX = 3
@@ -54,8 +56,7 @@ def test_share_and_latency(make_large_cluster, figures):
             place, url = cluster.places[number % NODES], through(cluster, number % NODES, name).url
             probe = SendProbe(place, url, period_seconds=SEND_PERIOD_SECONDS)
             probes.append(stack.enter_context(probe))
-        # The first half lets the compactions after the backlog finish.
-        time.sleep(2 * NORMAL_SECONDS)
+        time.sleep(SETTLING_SECONDS + NORMAL_SECONDS)
         added = time.monotonic()
         cluster.add(new)
         placement = cluster.wait_until_leaders_are_even()

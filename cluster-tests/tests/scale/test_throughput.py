@@ -52,18 +52,23 @@ def measure_rounds(cluster: LargeCluster, is_one_queue: bool) -> list[Capacity]:
 
 
 @pytest.mark.parametrize(
-    ("is_one_queue", "speedup_min"), [(False, 2.4), (True, 2.0)], ids=["many-queues", "one-queue"]
+    ("is_one_queue", "turns", "speedup_min"),
+    [(False, 3, 2.4), (True, 1, 2.0)],
+    ids=["many-queues", "one-queue"],
 )
-def test_nine_nodes_against_three(make_large_cluster, figures, is_one_queue, speedup_min):
+def test_nine_nodes_against_three(make_large_cluster, figures, is_one_queue, turns, speedup_min):
+    """The sizes take turns, because the speed of a virtual machine changes within minutes."""
     if reason := cpu_quota.why_not_available():
         pytest.skip(reason)
     if len(os.sched_getaffinity(0)) < 2:
         pytest.skip("nine nodes and their load need two cores")
-    rates, failed_requests = {}, 0
-    for count in SIZES:
+    measured = {count: [] for count in SIZES}
+    for count in SIZES * turns:
         cluster = make_large_cluster(count, machines=count)
         with with_quotas(cluster):
-            rounds = measure_rounds(cluster, is_one_queue)
+            measured[count] += measure_rounds(cluster, is_one_queue)
+    rates, failed_requests = {}, 0
+    for count, rounds in measured.items():
         for field in dataclasses.fields(Capacity):
             figures.note(**{f"{field.name}_{count}": [getattr(it, field.name) for it in rounds]})
         rates[count] = statistics.median(it.messages_per_second for it in rounds)
