@@ -6,6 +6,7 @@ from dataclasses import dataclass
 
 import pytest
 
+from squorum_tests.faults.fake_kms import FakeKms
 from squorum_tests.nodes.large_cluster import EXIT_DEADLINE_SECONDS, LargeCluster
 from squorum_tests.nodes.leaders import settled
 from squorum_tests.programs.documents import commands
@@ -34,6 +35,12 @@ class Roles:
     third: int
     survivor: int
     lost: tuple[int, int]
+
+
+@pytest.fixture
+def kms():
+    with FakeKms() as fake:
+        yield fake
 
 
 def documented(ending: str) -> list[str]:
@@ -107,6 +114,11 @@ def wait_until_replicated(cluster: LargeCluster, index: int, shard: int) -> None
     settled(lambda: (applied()[cluster.id_of(index)] or 0) >= newest or None, "the replica lags")
 
 
+def is_key_scan_complete(cluster: LargeCluster) -> bool:
+    _, text = cluster.running_nodes[0].admin_get("/keys?messages=true", WAIT_SECONDS)
+    return json.loads(text)["message_scan"]["is_complete"]
+
+
 def refusal(cluster: LargeCluster, *arguments: str) -> str:
     result = cluster.command(cluster.running[0], "shard", "recover", *arguments)
     assert result.returncode != 0, result.stdout
@@ -135,8 +147,10 @@ def recover(cluster: LargeCluster, lost: list[int]) -> dict[str, dict]:
 @pytest.mark.parametrize(
     "lost_count", [pytest.param(2, marks=pytest.mark.long("starts another six nodes")), 3]
 )
-def test_lost_shards_are_recovered(make_large_cluster, tmp_path, lost_count):
+def test_lost_shards_are_recovered(kms, make_large_cluster, tmp_path, lost_count):
     cluster = make_large_cluster(6, arguments=("--shards", "3"))
+    for node in cluster.nodes:
+        kms.configure(node)
     cluster.start()
     roles = arrange(cluster)
     assert "No shard has lost its majority" in cluster.run("shard", "recover")
@@ -201,11 +215,12 @@ def test_lost_shards_are_recovered(make_large_cluster, tmp_path, lost_count):
     assert purged.counters() == (0, 0, 0)
     assert exposed.bodies() == (["old"] if lost_count == 2 else [])
 
-    # A backup is valid although some shards have not exchanged a message since the recovery.
+    # Backups and key scans work although some shards have exchanged no message since the recovery.
     cluster.run("cluster", "rebalance", "resume")
     cluster.wait_until_settled()
     cluster.run("backup", "create", str(tmp_path / "backup"))
     cluster.run("backup", "verify", str(tmp_path / "backup"))
+    settled(lambda: is_key_scan_complete(cluster) or None, "the key scan stays incomplete")
     check_flows("after")
     source, dead = pairs[0]
     send(source, "again")

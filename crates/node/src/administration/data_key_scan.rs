@@ -89,16 +89,21 @@ impl<S: Store> Gateway<S> {
                 .collect(),
         };
         let mut scans = self.scan_shards(&nodes, deadline).await;
+        let mut earlier = Scans::new();
         // Scanning only the target again is not enough, because the message may have moved on.
         for _ in 1..ATTEMPTS_MAX {
-            if !has_missed_transfer(&scans) {
+            if !has_missed_transfer(&scans, &earlier) {
                 break;
             }
             let again = self.scan_shards(&nodes, deadline).await;
             if again.len() < scans.len() {
                 break;
             }
-            scans = again;
+            let previous = std::mem::replace(&mut scans, again);
+            // Only a leader is certain to have applied the transfers that finished before its scan.
+            if is_placed {
+                earlier = previous;
+            }
         }
 
         let mut counts = BTreeMap::new();
@@ -107,7 +112,8 @@ impl<S: Store> Gateway<S> {
         }
         let is_scanned = |shard| scans.get(&shard).is_some_and(|scan| scan.is_complete);
         let is_current = is_placed || !self.disks.standby.is_on();
-        let is_complete = self.all_shards().all(is_scanned) && !has_missed_transfer(&scans);
+        let is_complete =
+            self.all_shards().all(is_scanned) && !has_missed_transfer(&scans, &earlier);
         (counts, is_current && is_complete)
     }
 
@@ -136,14 +142,19 @@ impl<S: Store> Gateway<S> {
 
 /// Returns `true` if a shard received a message after it was scanned, which the source no longer had
 /// when that was scanned. Neither scan has seen such a message.
-fn has_missed_transfer(scans: &Scans) -> bool {
+///
+/// The recovery of a shard also leaves gaps in the transfer numbers. A gap hides no message if
+/// nothing has left the outbox since the `earlier` scans, which must have ended before `scans` began.
+fn has_missed_transfer(scans: &Scans, earlier: &Scans) -> bool {
     let number = |marks: &[TransferMark], shard: &ShardId| {
         let mark = marks.iter().find(|mark| mark.shard == u32::from(shard.0));
         mark.map_or(1, |mark| mark.number)
     };
     scans.iter().any(|(source, sender)| {
         scans.iter().any(|(target, receiver)| {
-            number(&receiver.inboxes, source) < number(&sender.outboxes, target)
+            let first_pending = number(&sender.outboxes, target);
+            let before = earlier.get(source).map(|it| number(&it.outboxes, target));
+            number(&receiver.inboxes, source) < first_pending && before != Some(first_pending)
         })
     })
 }
@@ -171,8 +182,12 @@ mod tests {
             };
             Scans::from([(ShardId(0), source), (ShardId(1), target)])
         };
-        assert!(has_missed_transfer(&scans(5, 4)));
-        assert!(!has_missed_transfer(&scans(5, 5)));
-        assert!(!has_missed_transfer(&scans(5, 6)));
+        assert!(has_missed_transfer(&scans(5, 4), &Scans::new()));
+        assert!(!has_missed_transfer(&scans(5, 5), &Scans::new()));
+        assert!(!has_missed_transfer(&scans(5, 6), &Scans::new()));
+
+        let recovered = scans(1 << 40, 4);
+        assert!(!has_missed_transfer(&recovered, &recovered));
+        assert!(has_missed_transfer(&scans((1 << 40) + 1, 4), &recovered));
     }
 }

@@ -3,8 +3,8 @@
 //!
 //! The work has two parts:
 //!
-//! - In `groups`, each leader compares its group with the membership and the placement stored in the metadata group
-//!   and makes one change at a time.
+//! - In `groups`, each leader compares its group with the membership and the placement stored in the
+//!   metadata group, and makes one change at a time.
 //! - In `steps`, the leader of the metadata group watches the groups' configurations through gossip
 //!   and records when a member has finished joining or leaving.
 //!
@@ -61,9 +61,9 @@ impl<S: Store> MembershipWorker<S> {
         join(self.change_group(&self.meta.group), join_all(shards)).await;
     }
 
-    /// Returns this node and those of `others` that are running and have finished starting. A node that is still starting
-    /// is excluded, because it is not yet guaranteed to remember its Raft votes and
-    /// acknowledgements after a crash.
+    /// Returns this node and those of `others` that are running and have finished starting. A node
+    /// that is still starting is excluded, because it is not yet guaranteed to remember its Raft
+    /// votes and acknowledgements after a crash.
     fn ready(&self, others: impl Iterator<Item = NodeId>) -> BTreeSet<NodeId> {
         let own = self.introducer.has_started().then_some(self.view.node());
         let others = others.filter(|node| {
