@@ -61,7 +61,10 @@ SECTIONS_OF_SCALE = (
         """A sixth node joins a cluster in which every shard has a backlog and receives 20 sends per
         second. The node must have its share of the replicas within one minute plus the copy time,
         which is the size of the copied messages divided by the default snapshot rate. Meanwhile, the
-        99th percentile of the send latency may be at most three times its earlier value.""",
+        99th percentile of the send latency may be at most three times its earlier value.
+
+        All six nodes share one disk, so the compactions that follow a move delay the log writes of
+        every node. The latency has not been measured with a separate disk for each node.""",
         (
             DURATION,
             total("Copied", "copied_mib", "{:,.0f} MiB"),
@@ -78,9 +81,13 @@ SECTIONS_OF_SCALE = (
         connections per node. They use either eight queues per node or a single standard queue.
 
         Nine nodes must carry at least 2.4 times as many messages as three, or twice as many with a
-        single queue. The table shows the medians of three rounds of 10 seconds. The costs per message
-        are sums over all nine nodes. A single queue can gain more than three times, because only the
-        larger clusters widen it, which saves forwarding its messages.""",
+        single queue. The table shows medians over rounds of 10 seconds. With many queues, the sizes
+        take three turns of three rounds each. With a single queue, they take one turn. The costs per
+        message are sums over all nine nodes.
+
+        The ratio varies between runs, from 1.7 to 2.6 with many queues and from 2.8 to 4.7 with one.
+        A single queue gains more, because only the larger clusters widen it, which saves forwarding
+        its messages.""",
         (
             *(median(f"Messages/s, {n} nodes", f"messages_per_second_{n}") for n in (3, 6, 9)),
             highest("9 nodes relative to 3", "speedup", "{:.2f}×"),
