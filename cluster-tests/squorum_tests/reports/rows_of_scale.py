@@ -81,9 +81,9 @@ SECTIONS_OF_SCALE = (
         connections per node. They use either eight queues per node or a single standard queue.
 
         Nine nodes must carry at least 2.4 times as many messages as three, or twice as many with a
-        single queue. The table shows medians over rounds of 10 seconds. With many queues, the sizes
-        take three turns of three rounds each. With a single queue, they take one turn. The costs per
-        message are sums over all nine nodes.
+        single queue. Each cluster size is measured for three rounds of 10 seconds, and with many
+        queues the whole sequence runs three times. The table shows the medians of all rounds. The
+        costs per message are sums over all nine nodes.
 
         The ratio varies between runs, from 1.7 to 2.6 with many queues and from 2.8 to 4.7 with one.
         A single queue gains more, because only the larger clusters widen it, which saves forwarding

@@ -100,7 +100,8 @@ impl<S: Store> Gateway<S> {
                 break;
             }
             let previous = std::mem::replace(&mut scans, again);
-            // Only a leader is certain to have applied the transfers that finished before its scan.
+            // Without a placement, we scan local replicas instead of leaders. A gap that persists
+            // may then mean that the target's replica is lagging, so it must not be accepted.
             if is_placed {
                 earlier = previous;
             }
