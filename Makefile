@@ -156,6 +156,7 @@ lint: ## check formatting, Python lints and types, the web console, CI workflows
 	cd cluster-tests && $(SQUORUM_VENV)/bin/mypy
 	$(SQUORUM_VENV)/bin/mypy --strict scripts/tiers
 	$(SQUORUM_VENV)/bin/mypy --strict scripts/planted_bugs
+	$(SQUORUM_VENV)/bin/mypy --strict scripts/bench-peers/comparison
 	scripts/console check
 
 .PHONY: clippy

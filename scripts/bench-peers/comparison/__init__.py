@@ -1,1 +1,1 @@
-"""Measures Squorum and its peers in turn and compares the figures. Needs nothing but Python."""
+"""Benchmarks Squorum against NATS JetStream and RabbitMQ. Uses only the standard library."""

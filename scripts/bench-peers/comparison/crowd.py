@@ -1,8 +1,9 @@
-"""Fills the nodes of `scripts/with-nodes` with queues, messages and groups, then runs a command:
+"""Fills a cluster with queues, messages and FIFO groups, and then runs a command.
 
-scripts/with-nodes 3 python3 -m comparison.crowd COMMAND…
+    scripts/with-nodes 3 python3 -m comparison.crowd PERCENT COMMAND...
 
-The command finds the nodes in CROWDED_ENDPOINTS and CROWDED_PIDS.
+PERCENT scales the amount of data. The command receives the nodes in CROWDED_ENDPOINTS and
+CROWDED_PIDS, and their memory usage after each step in CROWDED_RESIDENT_MIB.
 """
 
 import json
@@ -10,58 +11,72 @@ import os
 import subprocess
 import sys
 import urllib.request
+from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
-from pathlib import Path
 
+from comparison import machine
 from comparison.systems import BENCH
 
 QUEUES = 10_000
 MESSAGES = 5_000_000
+MESSAGE_STEPS = 5
 GROUPS = 1_000_000
-# What a backlog costs others depends on its rows; with 1 KiB it would need 18 GB of disk.
+# The effect on other queues depends on the number of rows. Bodies of 1 KiB would need 18 GB of disk.
 BODY_BYTES = 100
 TIMEOUT_S = 3600
 
 
-def main() -> int:
-    endpoints, pids = os.environ["AWS_ENDPOINT_URL_SQS"], os.environ["SQUORUM_SERVER_PIDS"]
-    with ThreadPoolExecutor(32) as pool:
-        list(pool.map(make_queue, [endpoints.split(",")[0]] * QUEUES, range(QUEUES)))
-    tell_memory(f"{QUEUES:,} queues", pids)
-    step = MESSAGES // 5
-    for sent in range(step, MESSAGES + 1, step):
+def main() -> None:
+    percent, *command = sys.argv[1:]
+    resident_mib = {}
+    for step in fill(int(percent)):
+        resident_mib[step] = max(server.resident_mib for server in machine.server_usage())
+        print(f"added {step}: the largest node uses {resident_mib[step]:.0f} MiB", file=sys.stderr)
+    crowded = {
+        "CROWDED_ENDPOINTS": os.environ["AWS_ENDPOINT_URL_SQS"],
+        "CROWDED_PIDS": os.environ["SQUORUM_SERVER_PIDS"],
+        "CROWDED_RESIDENT_MIB": json.dumps(resident_mib),
+    }
+    os.execvpe(command[0], command, os.environ | crowded)
+
+
+def fill(percent: int) -> Iterator[str]:
+    """Fills the cluster in steps, and yields a description after each one."""
+    queues, messages, groups = (count * percent // 100 for count in (QUEUES, MESSAGES, GROUPS))
+    create_queues(queues)
+    yield f"{queues:,} queues"
+    step = messages // MESSAGE_STEPS
+    for sent in range(step, messages + 1, step):
         send("backlog", step)
-        tell_memory(f"{sent:,} messages", pids)
-    send("groups.fifo", GROUPS, "--groups", str(GROUPS))
-    tell_memory(f"{GROUPS:,} groups", pids)
-    crowded = {"CROWDED_ENDPOINTS": endpoints, "CROWDED_PIDS": pids}
-    return subprocess.call(sys.argv[1:], env=os.environ | crowded)
+        yield f"{sent:,} messages"
+    send("groups.fifo", groups, "--groups", str(groups))
+    yield f"{groups:,} groups"
 
 
-def make_queue(endpoint: str, number: int) -> None:
-    """With a message, so that a shard has to look after it."""
-    made = call(endpoint, "CreateQueue", QueueName=f"queue-{number}")
-    call(endpoint, "SendMessage", QueueUrl=made["QueueUrl"], MessageBody="waits")
+def create_queues(count: int) -> None:
+    with ThreadPoolExecutor(32) as pool:
+        list(pool.map(create_queue, range(count)))
 
 
-def call(endpoint: str, action: str, **parameters: str) -> dict[str, str]:
+def create_queue(number: int) -> None:
+    """Creates a queue with one message, so that a shard holds state for it."""
+    created = call("CreateQueue", QueueName=f"queue-{number}")
+    call("SendMessage", QueueUrl=created["QueueUrl"], MessageBody="waiting")
+
+
+def call(action: str, **parameters: str) -> dict[str, str]:
+    endpoint = os.environ["AWS_ENDPOINT_URL_SQS"].split(",")[0]
     headers = {"Content-Type": "application/x-amz-json-1.0", "X-Amz-Target": f"AmazonSQS.{action}"}
     request = urllib.request.Request(endpoint, json.dumps(parameters).encode(), headers)
     with urllib.request.urlopen(request, timeout=TIMEOUT_S) as response:
-        return json.load(response)
+        return dict(json.load(response))
 
 
 def send(queue: str, messages: int, *arguments: str) -> None:
-    command = (*BENCH, "send", "--json", "--batch", "10", "--connections", "256", "--queue", queue)
-    command += ("--messages", str(messages), "--size", str(BODY_BYTES), *arguments)
+    command = [*BENCH, "send", "--json", "--batch", "10", "--connections", "256", "--queue", queue]
+    command += ["--messages", str(messages), "--size", str(BODY_BYTES), *arguments]
     subprocess.run(command, check=True, stdout=subprocess.DEVNULL, timeout=TIMEOUT_S)
 
 
-def tell_memory(added: str, pids: str) -> None:
-    pages = [int(Path(f"/proc/{pid}/statm").read_text().split()[1]) for pid in pids.split(",")]
-    mebibytes = max(pages) * os.sysconf("SC_PAGE_SIZE") >> 20
-    print(f"with {added}: the largest node has {mebibytes} MiB resident", flush=True)
-
-
 if __name__ == "__main__":
-    sys.exit(main())
+    main()

@@ -1,97 +1,60 @@
-"""One measurement: fresh nodes, one load, its report, and what the machine did meanwhile."""
+"""Starts a cluster, runs the driver against it and collects the measurements."""
 
+import contextlib
 import json
 import os
 import signal
 import subprocess
 import sys
-import tempfile
-from dataclasses import asdict, dataclass
-from pathlib import Path
+import threading
+from collections.abc import Callable
+from dataclasses import asdict
 
-from comparison.systems import System, Workload
+from comparison.results import Measurement
+from comparison.systems import SYSTEMS
+from comparison.workloads import BACKLOG, Timing
 
-# For nodes to start and end, and for what is missing to count as lost.
-PATIENCE_S = 180
+# Time allowed for starting and stopping the nodes, and for waiting for missing messages.
+TIMEOUT_MARGIN_S = 300
 
 
 class MeasurementError(Exception):
-    """There is no report."""
-
-
-@dataclass(frozen=True)
-class Measurement:
-    round: int
-    workload: Workload
-    system: System
-    # As `squorum bench --json` prints it.
-    report: dict
-    busy_cores: float
-    flushes_per_second: float | None
-
-    @property
-    def is_clean(self) -> bool:
-        return self.wrong == 0
-
-    @property
-    def wrong(self) -> int:
-        """Messages lost, doubled or damaged, and calls that failed."""
-        return self.report["violations"] + self.report["errors"]
-
-    @property
-    def other_cores(self) -> float:
-        """Cores that neither the servers nor the load used: other programs, and the kernel's own."""
-        report = self.report
-        client = report["client_cpu_us_per_message"] or 0.0
-        client_cores = client * report["messages_per_second"] / 1e6
-        return max(0.0, self.busy_cores - (report["server_cores"] or 0.0) - client_cores)
-
-    def record(self) -> dict:
-        names = {"workload": self.workload.name, "system": self.system.name}
-        return asdict(self) | names | {"other_cores": self.other_cores}
+    """The cluster or the load generator failed. The details are on standard error."""
 
 
 def measure(
-    round_number: int, workload: Workload, system: System, duration: int, warm_up: int
-) -> Measurement:
-    times = ("--duration", f"{duration}s", "--warm-up", f"{warm_up}s")
-    with tempfile.TemporaryDirectory() as directory:
-        watched = Path(directory, "watched.json")
-        watch = (
-            sys.executable,
-            "-m",
-            "comparison.watch",
-            str(watched),
-            str(warm_up),
-            str(duration),
-        )
-        command = (*system.beside, *watch, *system.load, *workload.arguments, *times, "--json")
-        report = run(command, timeout_s=duration + warm_up + PATIENCE_S)
-        return Measurement(
-            round_number, workload, system, report, **json.loads(watched.read_text())
-        )
-
-
-def run(command: tuple[str, ...], timeout_s: int) -> dict:
-    """The last line that the load printed. Its exit code says only what its report says too."""
-    output, errors = communicate(command, timeout_s)
-    try:
-        return json.loads(output.splitlines()[-1])
-    except (IndexError, json.JSONDecodeError) as error:
-        raise MeasurementError(f"{' '.join(command)}: no report\n{errors}") from error
-
-
-def communicate(command: tuple[str, ...], timeout_s: int) -> tuple[str, str]:
-    """Whatever ends it early, servers and load end with it: they are one process group."""
-    pipe = subprocess.PIPE
-    with subprocess.Popen(
-        command, stdout=pipe, stderr=pipe, text=True, start_new_session=True
-    ) as process:
+    round_number: int,
+    workload: str,
+    system: str,
+    timing: Timing,
+    record: Callable[[Measurement], None],
+) -> None:
+    """Runs a workload, and calls `record` as soon as each of its phases has finished."""
+    command = [*SYSTEMS[system].launcher, sys.executable, "-m", "comparison.driver"]
+    command += [str(round_number), workload, system, json.dumps(asdict(timing))]
+    backlog_s = timing.backlog_duration_s + timing.drain_limit_s
+    load_s = backlog_s if workload == BACKLOG.name else timing.duration_s
+    timeout_s = timing.warm_up_s + load_s + TIMEOUT_MARGIN_S
+    with subprocess.Popen(command, stdout=subprocess.PIPE, start_new_session=True) as process:
+        assert process.stdout is not None
+        watchdog = threading.Timer(timeout_s, terminate_group, [process.pid])
+        watchdog.start()
         try:
-            return process.communicate(timeout=timeout_s)
-        except BaseException as error:
-            os.killpg(process.pid, signal.SIGTERM)
-            if isinstance(error, subprocess.TimeoutExpired):
-                text = f"{' '.join(command)}: no report in {timeout_s} s"
-                raise MeasurementError(text) from error
+            for line in process.stdout:
+                record(Measurement(**json.loads(line)))
+        except BaseException:
+            terminate_group(process.pid)
+            process.wait()
             raise
+        finally:
+            watchdog.cancel()
+    if process.returncode == -signal.SIGTERM:
+        raise MeasurementError(f"timed out after {timeout_s} s")
+    if process.returncode != 0:
+        raise MeasurementError(f"failed with exit code {process.returncode}")
+
+
+def terminate_group(launcher_pid: int) -> None:
+    """Stops the launcher, the servers and the load generator, which share a process group."""
+    with contextlib.suppress(ProcessLookupError):
+        os.killpg(launcher_pid, signal.SIGTERM)

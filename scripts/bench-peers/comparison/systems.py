@@ -1,131 +1,87 @@
-"""What is measured, and on what."""
+"""The systems under test, and the commands that start them and generate their load."""
 
 import os
 import sys
 from dataclasses import dataclass
 
+from comparison.workloads import WORKLOADS
 
-@dataclass(frozen=True)
-class Workload:
-    name: str
-    title: str
-    # Arguments that `squorum bench` and `peer-load` both understand.
-    arguments: tuple[str, ...]
-    has_rate: bool = False
+REPLICAS = 3
+BENCH = (os.environ.get("SQUORUM_BINARY", "squorum"), "bench")
+BASELINE = os.environ.get("BASELINE_BINARY", "")
+PEER_LOAD = os.environ.get("PEER_LOAD", "peer-load")
+
+WITH_NODES = ("scripts/with-nodes", str(REPLICAS))
+WITH_NATS = ("scripts/bench-peers/with-nats", str(REPLICAS))
+WITH_RABBITMQ = ("scripts/bench-peers/with-rabbitmq", str(REPLICAS))
+WITH_CROWD = (*WITH_NODES, sys.executable, "-m", "comparison.crowd")
+TARGET_CROWD = (
+    "env",
+    f"AWS_ENDPOINT_URL_SQS={os.environ.get('CROWDED_ENDPOINTS', '')}",
+    f"SQUORUM_SERVER_PIDS={os.environ.get('CROWDED_PIDS', '')}",
+)
+
+PIPELINES = frozenset(("pipeline-1", "pipeline-10"))
+# The peers have no message groups, and the idle workload creates its queues through the SQS API.
+PEER_WORKLOADS = frozenset(name for name in WORKLOADS if not name.startswith(("fifo", "idle")))
 
 
 @dataclass(frozen=True)
 class System:
     name: str
     title: str
-    # Starts three fresh nodes and runs the command that follows beside them.
-    beside: tuple[str, ...]
-    load: tuple[str, ...]
-    workloads: frozenset[str]
+    # A command prefix that starts a cluster, runs the rest of the command and stops the cluster.
+    launcher: tuple[str, ...]
+    load_generator: tuple[str, ...] = BENCH
+    workloads: frozenset[str] = frozenset(WORKLOADS)
 
-
-WORKLOADS = {
-    workload.name: workload
-    for workload in (
-        Workload("send-1", "send, batch 1", ("send", "--batch", "1")),
-        Workload("send-10", "send, batch 10", ("send", "--batch", "10")),
-        Workload("pipeline-1", "pipeline, batch 1", ("pipeline", "--batch", "1")),
-        Workload("pipeline-10", "pipeline, batch 10", ("pipeline", "--batch", "10")),
-        Workload(
-            "rate-500",
-            "500/s, 16 + 16 connections",
-            ("pipeline", "--batch", "1", "--rate", "500", "--connections", "32"),
-            has_rate=True,
-        ),
-        # What waits is bounded by bytes here: about 64 MB.
-        Workload("64-kib", "pipeline, 64 KiB", ("--size", "65536", "--backlog-max", "1000")),
-        Workload("1-mb", "pipeline, 1 MB", ("--size", "1000000", "--backlog-max", "64")),
-        *(
-            Workload(
-                f"{name}-{batch}", f"{title}, batch {batch}", ("fifo", "--batch", batch, *more)
-            )
-            for batch in ("1", "10")
-            for name, title, more in (
-                ("fifo", "FIFO", ()),
-                ("fifo-high", "FIFO with high throughput", ("--high-throughput",)),
-            )
-        ),
-    )
-}
-# The peers have no message groups.
-OF_PEERS = frozenset(name for name in WORKLOADS if not name.startswith("fifo"))
-
-BENCH = (os.environ.get("SQUORUM_BINARY", "squorum"), "bench")
-BASELINE = os.environ.get("BASELINE_BINARY", "")
-OPTIONAL_SYSTEMS = ("squorum-placed", "squorum-baseline", "squorum-crowded")
-WITH_NATS = ("scripts/bench-peers/with-nats", "3")
-WITH_RABBITMQ = ("scripts/bench-peers/with-rabbitmq", "3")
-WITH_CROWD = ("scripts/with-nodes", "3", sys.executable, "-m", "comparison.crowd")
-AT_CROWD = (
-    *("--endpoint", os.environ.get("CROWDED_ENDPOINTS", "")),
-    *("--server-pids", os.environ.get("CROWDED_PIDS", "")),
-)
-PEER_LOAD = os.environ.get("PEER_LOAD", "peer-load")
 
 SYSTEMS = {
     system.name: system
     for system in (
+        System("squorum", "Squorum", WITH_NODES),
         System(
-            "squorum",
-            "Squorum x3",
-            ("scripts/with-nodes", "3"),
-            BENCH,
-            frozenset(WORKLOADS),
+            "squorum-closed",
+            "Squorum, authenticated",
+            ("scripts/with-nodes", "--closed", str(REPLICAS)),
+            workloads=PIPELINES,
         ),
-        *(
-            System(
-                f"squorum-{protection}",
-                f"Squorum x3, {protection}",
-                ("scripts/with-nodes", f"--{protection}", "3"),
-                BENCH,
-                frozenset(("pipeline-1", "pipeline-10")),
-            )
-            for protection in ("closed", "encrypted")
+        System(
+            "squorum-encrypted",
+            "Squorum, encrypted",
+            ("scripts/with-nodes", "--encrypted", str(REPLICAS)),
+            workloads=PIPELINES,
         ),
         System(
             "squorum-placed",
-            "Squorum x3, replication factor 3",
-            ("env", "SQUORUM_REPLICATION_FACTOR=3", "scripts/with-nodes", "3"),
-            BENCH,
-            frozenset(WORKLOADS),
+            "Squorum, replication factor 3",
+            ("env", "SQUORUM_REPLICATION_FACTOR=3", *WITH_NODES),
         ),
         System(
             "squorum-baseline",
-            "Squorum x3, baseline build",
-            ("env", f"SQUORUM_BINARY={BASELINE}", "scripts/with-nodes", "3"),
-            BENCH,
-            frozenset(WORKLOADS),
+            "Squorum, baseline",
+            ("env", f"SQUORUM_BINARY={BASELINE}", *WITH_NODES),
         ),
-        # It is filled once. Fresh nodes idle beside it, as it idles beside them.
+        # The crowded cluster is filled once and keeps running while fresh nodes are measured. For
+        # symmetry, an idle fresh cluster runs while the crowded one is measured.
         System(
             "squorum-crowded",
-            "Squorum x3, crowded",
-            ("scripts/with-nodes", "3"),
-            (*BENCH, *AT_CROWD),
-            frozenset(("pipeline-1", "pipeline-10", "fifo-10")),
+            "Squorum, crowded",
+            (*WITH_NODES, *TARGET_CROWD),
+            workloads=PIPELINES | {"fifo-10"},
         ),
-        System(
-            "nats",
-            "NATS R3 always, work queue",
-            WITH_NATS,
-            (PEER_LOAD, "nats"),
-            OF_PEERS,
-        ),
-        # Keeps what was acknowledged: less work than a queue has, and NATS at its quickest. Without
-        # consumers there is no difference.
+        System("nats", "NATS", WITH_NATS, (PEER_LOAD, "nats"), PEER_WORKLOADS),
+        # This variant retains acknowledged messages, so it does less work than a queue. It differs
+        # from the work queue only if there are consumers.
         System(
             "nats-limits",
-            "NATS R3 always, keeps all",
+            "NATS, retaining all",
             WITH_NATS,
             (PEER_LOAD, "nats-limits"),
-            frozenset(name for name in OF_PEERS if not name.startswith("send")),
+            PEER_WORKLOADS - {"send-1", "send-10"},
         ),
-        # It takes longer to start than to measure, so the whole comparison runs beside one cluster.
-        System("rabbitmq", "RabbitMQ quorum queue x3", (), (PEER_LOAD, "rabbitmq"), OF_PEERS),
+        System("rabbitmq", "RabbitMQ", WITH_RABBITMQ, (PEER_LOAD, "rabbitmq"), PEER_WORKLOADS),
     )
 }
+PEERS = ("nats", "rabbitmq")
+DEFAULT_SYSTEMS = ["squorum", *PEERS]

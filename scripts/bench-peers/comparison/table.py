@@ -1,141 +1,143 @@
-"""The figures of all rounds as a table in Markdown, aligned so that it reads well without it."""
+"""Formats results as Markdown tables, aligned so that they are also readable in a terminal."""
 
+from collections.abc import Collection, Iterable, Iterator
+from dataclasses import dataclass
+from itertools import product
 from statistics import median
 
-from comparison.measurement import Measurement
-from comparison.systems import SYSTEMS, WORKLOADS
-
-# Latency at saturation is only backlog divided by throughput; it is quoted at a fixed rate alone.
-COLUMNS = (
-    "workload",
-    "system",
-    "msgs/s min",
-    "median",
-    "max",
-    "send p50 ms",
-    "p99",
-    "end to end p50",
-    "p99",
-    "servers us/msg",
-    "client us/msg",
-    "server cores",
-    "flushes/s",
-    "other cores",
-    "wrong",
-)
-TEXT_COLUMNS = 2
+from comparison import ratios
+from comparison.metrics import RATE, SERVER_CPU
+from comparison.results import Measurement, Results
+from comparison.systems import SYSTEMS
+from comparison.workloads import WORKLOADS
 
 
-def progress(one: Measurement) -> str:
-    report = one.report
-    text = (
-        f"round {one.round + 1}: {one.workload.title}, {one.system.title}: "
-        f"{report['messages_per_second']:,.0f} msgs/s, "
-        f"{report['server_cpu_us_per_message'] or 0:.1f} us, others {one.other_cores:.2f} cores"
-    )
-    return text if one.is_clean else f"{text}, {one.wrong} WRONG: {report['last_error']}"
+@dataclass(frozen=True)
+class Column:
+    metric: str
+    title: str
+    digits: int
+    shows_range: bool = False
+
+    def format(self, values: Collection[float]) -> str:
+        if not values:
+            return "-"
+        return median_and_range(values if self.shows_range else [median(values)], self.digits)
 
 
-def summary(measurements: list[Measurement]) -> list[dict]:
-    """One row for each workload and system that was measured."""
+THROUGHPUT = Column(RATE, "messages/s", 0, shows_range=True)
+CPU = Column(SERVER_CPU, "server µs/message", 1)
+DISK = Column("write_amplification", "disk bytes/byte", 2)
+OTHER_CORES = Column("other_cores", "other cores", 2, shows_range=True)
+MEMORY = Column("peak_resident_mib", "peak MiB/node", 0)
+IDLE_CPU = Column("busiest_node_cpu_percent", "% of a core, busiest node", 2, shows_range=True)
+
+# Each table has a row for every workload and system that has a value in its first column.
+TABLES = {
+    "Throughput": [
+        THROUGHPUT,
+        CPU,
+        Column("client_cpu_us_per_message", "client µs/message", 1),
+        Column("server_cores", "server cores", 2),
+        OTHER_CORES,
+    ],
+    "Memory and disk": [
+        Column("page_faults_per_message", "page faults/message", 2),
+        MEMORY,
+        DISK,
+        Column("flushes_per_message", "flushes/message", 3),
+    ],
+    "Growing backlog": [
+        Column("slowest_second_to_median", "slowest second / median", 2, shows_range=True),
+        Column("tail_write_amplification", "disk bytes/byte, last third", 2, shows_range=True),
+    ],
+    "Latency in milliseconds": [
+        Column("end_to_end_ms_p50", "end-to-end p50", 2),
+        Column("end_to_end_ms_p99", "end-to-end p99", 2),
+        Column("send_ms_p50", "send p50", 2),
+        Column("send_ms_p99", "send p99", 2),
+    ],
+    "Idle cluster": [IDLE_CPU, Column("mean_node_cpu_percent", "mean of all nodes", 2), MEMORY],
+}
+
+
+def render(results: Results) -> str:
+    sections = {title: metric_table(results, columns) for title, columns in TABLES.items()}
+    memory = [[step, f"{mib:,.0f}"] for step, mib in results.crowded_resident_mib.items()]
+    sections["Filling the crowded cluster"] = markdown(["added"], ["MiB, largest node"], memory)
+    sections["Ratios within each round"] = ratio_table(results)
+    notes = [f"{label(m)}: {warning}" for m in results.measurements for warning in warnings(m)]
+    sections["Warnings"] = "\n".join(f"- {note}" for note in [*results.failures, *notes])
+    return "\n\n".join(f"### {title}\n\n{text}" for title, text in sections.items() if text)
+
+
+def progress(measurement: Measurement) -> str:
+    values = [
+        f"{column.format([measurement.metrics[column.metric]])} {column.title}"
+        for column in (THROUGHPUT, CPU, DISK, IDLE_CPU, OTHER_CORES)
+        if column.metric in measurement.metrics
+    ]
+    return f"{label(measurement)}: {'; '.join([*values, *warnings(measurement)])}"
+
+
+def label(measurement: Measurement) -> str:
+    return f"round {measurement.round}, {measurement.workload}, {measurement.system}"
+
+
+def warnings(measurement: Measurement) -> Iterator[str]:
+    report = measurement.report
+    if report.get("violations"):
+        yield f"{report['violations']:,} messages were lost, duplicated, corrupted or reordered"
+    if report.get("errors"):
+        yield f"{report['errors']:,} requests failed ({report['last_error']})"
+    if report.get("interrupted"):
+        yield f"stopped at the time limit after {report['messages']:,} messages"
+
+
+def metric_table(results: Results, columns: list[Column]) -> str:
     rows = []
-    for workload in WORKLOADS:
-        for system in SYSTEMS:
-            ones = [
-                one for one in measurements
-                if (one.workload.name, one.system.name) == (workload, system)
-            ]  # fmt: skip
-            if ones:
-                rows.append(summarize(ones))
-    return rows
+    for workload, system in product(WORKLOADS, SYSTEMS):
+        if results.by_round(workload, system, columns[0].metric):
+            cells = [
+                c.format(results.by_round(workload, system, c.metric).values()) for c in columns
+            ]
+            rows.append([WORKLOADS[workload].title, SYSTEMS[system].title, *cells])
+    return markdown(["workload", "system"], [column.title for column in columns], rows)
 
 
-def summarize(ones: list[Measurement]) -> dict:
-    rates = [one.report["messages_per_second"] for one in ones]
-    row = {
-        "workload": ones[0].workload.name,
-        "system": ones[0].system.name,
-        "rounds": len(ones),
-        "messages_per_second_min": min(rates),
-        "messages_per_second": median(rates),
-        "messages_per_second_max": max(rates),
-        "other_cores_max": max(one.other_cores for one in ones),
-        "wrong": sum(one.wrong for one in ones),
-        "flushes_per_second": median_of(one.flushes_per_second for one in ones),
-    }
-    for name in ("server_cpu_us_per_message", "client_cpu_us_per_message", "server_cores"):
-        row[name] = median_of(one.report[name] for one in ones)
-    for kind in ("send_ms", "end_to_end_ms"):
-        for quantile in ("p50", "p99"):
-            latencies = [one.report[kind] for one in ones]
-            row[f"{kind}_{quantile}"] = median_of(one and one[quantile] for one in latencies)
-    return row
-
-
-def median_of(values) -> float | None:
-    known = [value for value in values if value is not None]
-    return median(known) if known else None
-
-
-def render(measurements: list[Measurement]) -> str:
-    rows = [list(COLUMNS), *(cells(row) for row in summary(measurements))]
-    widths = [max(len(row[column]) for row in rows) for column in range(len(COLUMNS))]
-    rule = [
-        "-" * width if column < TEXT_COLUMNS else "-" * (width - 1) + ":"
-        for column, width in enumerate(widths)
+def ratio_table(results: Results) -> str:
+    rows = [
+        [
+            ratio.workload.title,
+            ratios.METRIC_TITLES[ratio.metric],
+            ratio.title,
+            median_and_range(ratio.values, 2),
+            str(len(ratio.values)),
+        ]
+        for compare in (ratios.to_better_peer, ratios.fifo_to_standard, ratios.between_variants)
+        for ratio in compare(results)
     ]
-    rows.insert(1, rule)
-    return "\n".join([*(line(row, widths) for row in rows), "", *ratio_lines(measurements)])
+    return markdown(["workload", "metric", "ratio"], ["median (range)", "rounds"], rows)
 
 
-def cells(row: dict) -> list[str]:
-    workload = WORKLOADS[row["workload"]]
-    end_to_end = ("end_to_end_ms_p50", "end_to_end_ms_p99")
-    return [
-        workload.title,
-        SYSTEMS[row["system"]].title,
-        *(f"{row[f'messages_per_second{end}']:,.0f}" for end in ("_min", "", "_max")),
-        *(number(row[name], 2) for name in ("send_ms_p50", "send_ms_p99")),
-        *(number(row[name] if workload.has_rate else None, 2) for name in end_to_end),
-        number(row["server_cpu_us_per_message"], 1),
-        number(row["client_cpu_us_per_message"], 1),
-        number(row["server_cores"], 2),
-        number(row["flushes_per_second"], 0),
-        number(row["other_cores_max"], 2),
-        str(row["wrong"]),
-    ]
+def median_and_range(values: Collection[float], digits: int) -> str:
+    middle, low, high = (f"{v:,.{digits}f}" for v in (median(values), min(values), max(values)))
+    return middle if len(values) == 1 else f"{middle} ({low} to {high})"
 
 
-def number(value: float | None, digits: int) -> str:
-    return "-" if value is None else f"{value:,.{digits}f}"
+def markdown(text_titles: list[str], number_titles: list[str], rows: list[list[str]]) -> str:
+    """Returns a table with right-aligned numbers, or an empty string if there are no rows."""
+    if not rows:
+        return ""
+    titles = text_titles + number_titles
+    widths = [max(map(len, column)) for column in zip(titles, *rows, strict=True)]
 
+    def line(cells: Iterable[str], fill: str = " ") -> str:
+        padded = [
+            cell.ljust(widths[i], fill) if i < len(text_titles) else cell.rjust(widths[i], fill)
+            for i, cell in enumerate(cells)
+        ]
+        return f"| {' | '.join(padded)} |"
 
-def line(texts: list[str], widths: list[int]) -> str:
-    padded = [
-        text.ljust(width) if column < TEXT_COLUMNS else text.rjust(width)
-        for column, (text, width) in enumerate(zip(texts, widths, strict=True))
-    ]
-    return f"| {' | '.join(padded)} |"
-
-
-def ratios(measurements: list[Measurement]) -> dict[tuple[str, str], list[float]]:
-    """Squorum's rate divided by a peer's in the same round: noise that both saw cancels out."""
-    rates = {
-        (one.workload.name, one.round, one.system.name): one.report["messages_per_second"]
-        for one in measurements
-        if not one.workload.has_rate
-    }
-    found: dict[tuple[str, str], list[float]] = {}
-    for (workload, number, peer), rate in rates.items():
-        own = rates.get((workload, number, "squorum"))
-        if peer != "squorum" and own is not None and rate > 0:
-            found.setdefault((workload, peer), []).append(own / rate)
-    return found
-
-
-def ratio_lines(measurements: list[Measurement]) -> list[str]:
-    return [
-        f"- {WORKLOADS[workload].title}: Squorum / {SYSTEMS[peer].title} = {median(found):.2f} "
-        f"({min(found):.2f} to {max(found):.2f})"
-        for (workload, peer), found in ratios(measurements).items()
-    ]
+    rule = line("-" * len(text_titles) + ":" * len(number_titles), fill="-")
+    return "\n".join([line(titles), rule, *map(line, rows)])

@@ -39,17 +39,12 @@ impl<const RETAINS_ALL: bool> Backend for Nats<RETAINS_ALL> {
             "num_replicas": servers.count(),
         });
         call(&client, format!("$JS.API.STREAM.CREATE.{stream}"), settings).await?;
-        // A new subject propagates to the servers gradually, and a server rejects publishes until
-        // it knows the subject. Probe each server first.
-        for number in 0..servers.count() {
-            call(
-                &connect(&servers, number).await?,
-                stream.to_owned(),
-                "probe",
-            )
-            .await?;
+        let info = call(&client, format!("$JS.API.STREAM.INFO.{stream}"), "").await?;
+        // Purging the probes would also delete a backlog that an earlier run left for this one.
+        if info["state"]["messages"] == 0 {
+            probe(&servers, stream).await?;
+            call(&client, format!("$JS.API.STREAM.PURGE.{stream}"), "").await?;
         }
-        call(&client, format!("$JS.API.STREAM.PURGE.{stream}"), "").await?;
         if workload.consumers > 0 {
             let subject = format!("$JS.API.CONSUMER.DURABLE.CREATE.{stream}.{CONSUMER}");
             call(&client, subject, consumer_settings(workload, stream)).await?;
@@ -80,7 +75,18 @@ impl<const RETAINS_ALL: bool> Backend for Nats<RETAINS_ALL> {
             "",
         )
         .await
+        .map(drop)
     }
+}
+
+/// Publishes one message through each server. A new subject propagates to the servers gradually,
+/// and a server rejects publishes until it knows the subject.
+async fn probe(servers: &Servers, subject: &str) -> Result<(), Error> {
+    for number in 0..servers.count() {
+        let client = connect(servers, number).await?;
+        call(&client, subject.to_owned(), "probe").await?;
+    }
+    Ok(())
 }
 
 fn consumer_settings(workload: &Workload, stream: &str) -> Value {
@@ -108,7 +114,7 @@ async fn connect(servers: &Servers, number: u64) -> Result<Client, Error> {
 }
 
 /// Sends a request and retries on failure, because a new cluster may still be electing its leaders.
-async fn call(client: &Client, subject: String, body: impl ToString) -> Result<(), Error> {
+async fn call(client: &Client, subject: String, body: impl ToString) -> Result<Value, Error> {
     let began = Instant::now();
     loop {
         let response = client
@@ -116,7 +122,7 @@ async fn call(client: &Client, subject: String, body: impl ToString) -> Result<(
             .await;
         let reason =
             match response.map(|response| serde_json::from_slice::<Value>(&response.payload)) {
-                Ok(Ok(response)) if response["error"].is_null() => return Ok(()),
+                Ok(Ok(response)) if response["error"].is_null() => return Ok(response),
                 failure => format!("{subject}: {failure:?}"),
             };
         if began.elapsed() > TIMEOUT {

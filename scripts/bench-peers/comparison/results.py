@@ -1,0 +1,59 @@
+"""The results of a run, and the JSON file that stores them."""
+
+import json
+from dataclasses import asdict, dataclass, field
+from pathlib import Path
+from typing import Any, Self
+
+from comparison.workloads import Timing
+
+# The output of `squorum bench --json`.
+Report = dict[str, Any]
+# Values by name. A value that could not be measured is absent.
+Metrics = dict[str, float]
+
+
+@dataclass(frozen=True)
+class Measurement:
+    round: int
+    workload: str
+    system: str
+    metrics: Metrics
+    # Empty for the idle workload, which generates no load.
+    report: Report = field(default_factory=dict)
+
+    @property
+    def errors(self) -> int:
+        """The number of failed requests and of lost, duplicated or corrupted messages."""
+        return int(self.report.get("violations", 0) + self.report.get("errors", 0))
+
+
+@dataclass(frozen=True)
+class Results:
+    machine: dict[str, object]
+    timing: Timing
+    # The resident memory of the largest crowded node after each step of filling the cluster.
+    crowded_resident_mib: dict[str, float] = field(default_factory=dict)
+    measurements: list[Measurement] = field(default_factory=list)
+    # A description of each measurement that produced no result.
+    failures: list[str] = field(default_factory=list)
+
+    def select(self, workload: str, system: str) -> list[Measurement]:
+        return [m for m in self.measurements if (m.workload, m.system) == (workload, system)]
+
+    def by_round(self, workload: str, system: str, metric: str) -> dict[int, float]:
+        selected = self.select(workload, system)
+        return {m.round: m.metrics[metric] for m in selected if metric in m.metrics}
+
+    def save(self, path: Path) -> None:
+        """Replaces the file atomically, so that an interruption cannot truncate it."""
+        temporary = path.with_name(f"{path.name}.tmp")
+        temporary.write_text(json.dumps(asdict(self), indent=1) + "\n")
+        temporary.replace(path)
+
+    @classmethod
+    def load(cls, path: Path) -> Self:
+        fields = json.loads(path.read_text())
+        fields["timing"] = Timing(**fields["timing"])
+        fields["measurements"] = [Measurement(**entry) for entry in fields["measurements"]]
+        return cls(**fields)

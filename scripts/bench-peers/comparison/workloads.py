@@ -1,0 +1,57 @@
+"""The workloads and their timing."""
+
+from dataclasses import dataclass
+
+IDLE_QUEUES = 2_000
+
+
+@dataclass(frozen=True)
+class Timing:
+    duration_s: int
+    warm_up_s: int
+    backlog_duration_s: int
+    drain_limit_s: int
+
+
+@dataclass(frozen=True)
+class Workload:
+    name: str
+    title: str
+    # Arguments for `squorum bench` or `peer-load`, separated by spaces.
+    arguments: str = ""
+
+
+BACKLOG = Workload("backlog", "growing backlog, batch 10", "send --batch 10 --queue backlog")
+DRAIN = Workload("drain", "backlog drain, batch 10", "drain --batch 10 --queue backlog")
+FIXED_RATE = Workload("rate-500", "500 messages/s", "pipeline --rate 500 --connections 32")
+IDLE = Workload("idle", f"idle, {IDLE_QUEUES:,} queues")
+LARGE_PIPELINE = "pipeline --connections 32 --max-backlog 400"
+
+WORKLOADS = {
+    workload.name: workload
+    for workload in (
+        BACKLOG,
+        DRAIN,
+        Workload("send-1", "send, batch 1", "send --batch 1"),
+        Workload("send-10", "send, batch 10", "send --batch 10"),
+        Workload("pipeline-1", "pipeline, batch 1", "pipeline --batch 1"),
+        Workload("pipeline-10", "pipeline, batch 10", "pipeline --batch 10"),
+        # This is compared with pipeline-10, so the two run consecutively.
+        Workload("fifo-10", "FIFO, batch 10", "fifo --batch 10"),
+        Workload("fifo-1", "FIFO, batch 1", "fifo --batch 1"),
+        Workload(
+            "fifo-high-10", "high-throughput FIFO, batch 10", "fifo --batch 10 --high-throughput"
+        ),
+        Workload(
+            "fifo-high-1", "high-throughput FIFO, batch 1", "fifo --batch 1 --high-throughput"
+        ),
+        Workload("64-kib", "pipeline, 64 KiB", f"{LARGE_PIPELINE} --size 65536"),
+        Workload("1-mb", "pipeline, 1 MB", f"{LARGE_PIPELINE} --size 1000000"),
+        FIXED_RATE,
+        IDLE,
+    )
+}
+# The drain is the second phase of the backlog workload and cannot run on its own.
+SELECTABLE_WORKLOADS = [name for name in WORKLOADS if name != DRAIN.name]
+OPTIONAL_WORKLOADS = ("send-10", "fifo-1", "fifo-high-10", "fifo-high-1")
+DEFAULT_WORKLOADS = [name for name in SELECTABLE_WORKLOADS if name not in OPTIONAL_WORKLOADS]
