@@ -15,9 +15,11 @@ GIVEN_BACK_DEADLINE_SECONDS = 180.0
 
 
 def state_bytes(cluster: Cluster) -> list[int]:
-    """Of each node: the files of its state. Its log is kept for a while in any case."""
+    """Returns the size of each node's table files and body files."""
+    patterns = ("state/*.sst", "state/bodies/*.body")
     return [
-        sum(size_of(file) for file in node.data_dir.glob("state/*.sst")) for node in cluster.nodes
+        sum(size_of(file) for pattern in patterns for file in node.data_dir.glob(pattern))
+        for node in cluster.nodes
     ]
 
 

@@ -5,7 +5,7 @@
 //! reaches that level. See `FeatureLevel` in `squorum-meta` for how the cluster's level is raised.
 
 /// The highest feature level that this build supports. Level 1 is the first release.
-pub const FEATURE_LEVEL: u32 = 10;
+pub const FEATURE_LEVEL: u32 = 11;
 
 /// A behaviour that the cluster enables when it reaches a feature level.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -64,6 +64,10 @@ pub enum Feature {
     /// The metadata group stores which nodes hold each shard, and which shard holds each partition.
     /// This allows a cluster to have more nodes than replicas.
     Placement,
+    /// The state store keeps message bodies in files of their own.
+    BodyFiles,
+    /// FIFO queues store deduplication records in buckets that expire as a whole.
+    DeduplicationBuckets,
 }
 
 impl Feature {
@@ -92,6 +96,7 @@ impl Feature {
             Feature::Restore => 8,
             Feature::MessageActions => 9,
             Feature::Placement => 10,
+            Feature::BodyFiles | Feature::DeduplicationBuckets => 11,
         }
     }
 

@@ -131,9 +131,11 @@ fn copy_or_link(from: &Path, to: &Path) -> io::Result<()> {
         let (original, copy) = (entry.path(), to.join(entry.file_name()));
         if original
             .extension()
-            .is_some_and(|extension| extension == "sst")
+            .is_some_and(|extension| extension == "sst" || extension == "body")
         {
             symlink(&original, &copy)?;
+        } else if entry.file_name() == "bodies" {
+            copy_or_link(&original, &copy)?;
         } else if original.is_file() {
             // `fs::copy` would keep the permissions of a read-only original.
             io::copy(&mut File::open(&original)?, &mut File::create(&copy)?)?;

@@ -98,7 +98,7 @@ pub(crate) fn keys_of<V: View>(
     end: &[u8],
     count: usize,
 ) -> Result<Vec<Key>, StoreError> {
-    let mut cursor = view.scan(start..end)?;
+    let mut cursor = view.scan_keys(start..end)?;
     let mut keys = Vec::new();
     while keys.len() < count {
         let Some((key, _)) = cursor.next()? else {

@@ -17,7 +17,7 @@
 use std::ops::Range;
 
 use bytes::Bytes;
-use squorum_store::Key;
+use squorum_store::{BODY_TABLE, Key};
 use squorum_types::{GroupId, PartitionId, QueueId, ShardId};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -36,7 +36,7 @@ pub(crate) enum Table {
     Partition = 11,
     /// Messages, keyed by partition, generation, priority (1 byte), lane (4 bytes) and sequence
     /// number.
-    Message = 12,
+    Message = BODY_TABLE,
     /// The delivery state of received messages, keyed by partition, generation and sequence number.
     Delivery = 13,
     /// In-flight messages, keyed by partition, generation, visibility deadline and sequence number.
@@ -50,7 +50,7 @@ pub(crate) enum Table {
     /// Deduplication records, keyed by partition, generation and a 16-byte hash.
     Deduplication = 17,
     /// Expiry index for deduplication records, keyed by partition, generation, expiry time and
-    /// hash.
+    /// hash. The value lists further hashes that expire at the same time.
     DeduplicationExpiry = 18,
     /// FIFO message groups, keyed by partition, generation and group ID.
     Group = 19,

@@ -1,9 +1,11 @@
 use std::fmt;
 use std::ops::Range;
 
+use bytes::Bytes;
 use rocksdb::{DBRawIterator, ReadOptions};
 use squorum_store::{Cursor, Row, StoreError};
 
+use crate::bodies::{BodyReader, Pin, Reference, is_ledger_key};
 use crate::database::Database;
 use crate::options::scan_options;
 
@@ -14,6 +16,11 @@ pub struct RocksCursor<'a> {
     /// The underlying iterator, or `None` if the range is empty.
     iterator: Option<DBRawIterator<'a>>,
     position: Position,
+    /// The reader for bodies, or `None` if the caller only needs keys.
+    reader: Option<BodyReader<'a>>,
+    /// The value of the current row, if it came from a body file.
+    body: Option<Bytes>,
+    _pin: Pin,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq)]
@@ -31,15 +38,27 @@ impl<'a> RocksCursor<'a> {
         range: Range<&[u8]>,
         open: impl FnOnce(ReadOptions) -> DBRawIterator<'a>,
     ) -> Self {
-        let iterator = (range.start < range.end).then(|| {
-            let mut iterator = open(scan_options(range.end));
-            iterator.seek(range.start);
-            iterator
+        let (pin, iterator) = database.bodies.pin(|| {
+            (range.start < range.end).then(|| {
+                let mut iterator = open(scan_options(range.end));
+                iterator.seek(range.start);
+                iterator
+            })
         });
         Self {
             database,
             iterator,
             position: Position::Start,
+            reader: Some(database.bodies.reader()),
+            body: None,
+            _pin: pin,
+        }
+    }
+
+    pub(crate) fn keys_only(self) -> Self {
+        Self {
+            reader: None,
+            ..self
         }
     }
 
@@ -70,13 +89,21 @@ impl Cursor for RocksCursor<'_> {
             Position::Row => iterator.next(),
             Position::End => return Ok(false),
         }
-        if iterator.valid() {
+        (self.position, self.body) = (Position::End, None);
+        while iterator.key().is_some_and(is_ledger_key) {
+            iterator.next();
+        }
+        if let Some((key, value)) = iterator.item() {
+            if let Some(reader) = &mut self.reader {
+                let reference = Reference::decode(key, value);
+                let body = reference.and_then(|it| it.map(|it| reader.read(&it)).transpose());
+                self.body = body.map_err(|error| self.database.damage.note(error))?;
+            }
             self.position = Position::Row;
             return Ok(true);
         }
         // RocksDB also invalidates an iterator on error, so check the status to distinguish an
         // error from the end of the range.
-        self.position = Position::End;
         let status = iterator.status();
         status.map_err(|error| self.database.damage.record(error))?;
         Ok(false)
@@ -84,8 +111,16 @@ impl Cursor for RocksCursor<'_> {
 
     fn row(&self) -> Option<Row<'_>> {
         match (self.position, &self.iterator) {
-            (Position::Row, Some(iterator)) => iterator.item(),
+            (Position::Row, Some(iterator)) => {
+                let (key, value) = iterator.item()?;
+                Some((key, self.body.as_deref().unwrap_or(value)))
+            }
             _ => None,
         }
+    }
+
+    fn value_bytes(&self) -> Option<Bytes> {
+        let copy = || Some(Bytes::copy_from_slice(self.row()?.1));
+        self.body.clone().or_else(copy)
     }
 }

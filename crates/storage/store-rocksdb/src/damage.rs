@@ -20,7 +20,11 @@ impl Damage {
     /// Converts a RocksDB error to a [`StoreError`], and records it if it indicates corruption or a
     /// device failure.
     pub(crate) fn record(&self, error: rocksdb::Error) -> StoreError {
-        let error = store_error(error);
+        self.note(store_error(error))
+    }
+
+    /// Like [`record`](Self::record), but for an error that has already been converted.
+    pub(crate) fn note(&self, error: StoreError) -> StoreError {
         if matches!(error, StoreError::Corruption(_) | StoreError::Device(_)) {
             self.first.get_or_init(|| error.to_string());
         }

@@ -8,10 +8,13 @@
 use std::ops::Deref;
 use std::time::{Duration, Instant};
 
+use bytes::Bytes;
 use parking_lot::{Condvar, Mutex};
-use rocksdb::DB;
+use rocksdb::{DB, DBPinnableSlice};
+use squorum_store::StoreError;
 
 use crate::Damage;
+use crate::bodies::{Bodies, Reference};
 
 static OPEN: Mutex<usize> = Mutex::new(0);
 static CLOSED: Condvar = Condvar::new();
@@ -20,6 +23,7 @@ static CLOSED: Condvar = Condvar::new();
 /// count is incremented before the database is opened, and decremented after it has fully closed.
 pub(crate) struct Database {
     db: DB,
+    pub(crate) bodies: Bodies,
     pub(crate) damage: Damage,
     /// This field must come last, so that the count is only decremented after `db` has been
     /// dropped.
@@ -30,15 +34,33 @@ struct Counted;
 
 impl Database {
     pub(crate) fn open(
-        open: impl FnOnce() -> Result<DB, rocksdb::Error>,
-    ) -> Result<Self, rocksdb::Error> {
+        open: impl FnOnce() -> Result<(DB, Bodies), StoreError>,
+    ) -> Result<Self, StoreError> {
         *OPEN.lock() += 1;
         let counted = Counted;
+        let (db, bodies) = open()?;
         Ok(Self {
-            db: open()?,
+            db,
+            bodies,
             damage: Damage::default(),
             _counted: counted,
         })
+    }
+
+    /// Converts the result of a lookup, reading the body from its file if the row refers to one.
+    pub(crate) fn resolve(
+        &self,
+        key: &[u8],
+        found: Result<Option<DBPinnableSlice<'_>>, rocksdb::Error>,
+    ) -> Result<Option<Bytes>, StoreError> {
+        let Some(value) = found.map_err(|error| self.damage.record(error))? else {
+            return Ok(None);
+        };
+        let value = Reference::decode(key, &value).and_then(|reference| match reference {
+            Some(reference) => self.bodies.reader().read(&reference),
+            None => Ok(Bytes::copy_from_slice(&value)),
+        });
+        value.map(Some).map_err(|error| self.damage.note(error))
     }
 }
 

@@ -8,6 +8,7 @@ use rocksdb::{CompactOptions, DB};
 use squorum_store::{DiskNeeds, StoreError};
 
 use crate::Options;
+use crate::database::Database;
 use crate::error::store_error;
 use crate::reclaim::{Table, choose};
 
@@ -22,7 +23,7 @@ pub(crate) fn max_needs(options: &Options) -> DiskNeeds {
 
 /// Estimates how much free disk space the database needs right now, by adjusting the worst-case
 /// estimate for its current state.
-pub(crate) fn needs(db: &DB, max_needs: DiskNeeds) -> DiskNeeds {
+pub(crate) fn needs(db: &Database, max_needs: DiskNeeds) -> DiskNeeds {
     let number = |name: &str| db.property_int_value(name).ok().flatten().unwrap_or(0);
     let live_bytes = number("rocksdb.live-sst-files-size");
     // A running compaction has already allocated part of the space that it needs, so do not count
@@ -33,7 +34,7 @@ pub(crate) fn needs(db: &DB, max_needs: DiskNeeds) -> DiskNeeds {
     };
     let rewrite_bytes = max_needs
         .compaction_bytes
-        .min(live_bytes + max_needs.flush_bytes);
+        .min(live_bytes + db.bodies.stored_bytes() + max_needs.flush_bytes);
     // The next flush may be larger than the configuration suggests. A large batch can push a
     // memtable past its size limit, and the retry of a failed flush writes all memtables at once.
     let memtable_bytes = number("rocksdb.cur-size-all-mem-tables");

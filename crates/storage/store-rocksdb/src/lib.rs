@@ -26,6 +26,9 @@
 //!    process instead. An idle store has no commit that could return the error, so the node also
 //!    polls [`Store::failure`](squorum_store::Store).
 //!
+//! Message bodies are kept in separate files. The `bodies` module explains why the same guarantees
+//! hold for them.
+//!
 //! # Blocking and memory use
 //!
 //! Every operation in this crate may block. In particular, a commit may wait for memtables to be
@@ -34,7 +37,7 @@
 //! An iterator or snapshot pins the memtables and SST files that it can see. While one is alive,
 //! memory use can exceed the budget by the size of the memtables flushed since it was created.
 
-mod checkpoint;
+mod bodies;
 mod cursor;
 mod damage;
 mod database;
@@ -48,7 +51,6 @@ mod snapshot;
 mod store;
 mod write_stall;
 
-pub use checkpoint::CheckpointView;
 pub use cursor::RocksCursor;
 pub use damage::Damage;
 pub use database::wait_until_closed;

@@ -38,7 +38,7 @@ pub struct Options {
     pub memtable_bytes: usize,
     /// Size of the block cache in bytes, including index and filter blocks.
     pub block_cache_bytes: usize,
-    /// Maximum number of SST files to keep open.
+    /// Maximum number of SST files and body files to keep open.
     pub open_files_max: u16,
     /// Number of background threads for flushes and compactions. At least two are always used.
     pub background_jobs: u8,
@@ -72,6 +72,10 @@ impl Options {
         files * file_bytes as u64
     }
 
+    pub(crate) fn open_body_files(&self) -> u16 {
+        self.open_files_max / 8
+    }
+
     pub(crate) fn block_cache(&self) -> Cache {
         // Passing zero as the estimated entry size tells the cache to size its hash table
         // automatically.
@@ -99,7 +103,7 @@ impl Options {
         options.set_allow_concurrent_memtable_write(true);
 
         options.set_max_background_jobs(i32::from(self.background_jobs.max(2)));
-        options.set_max_open_files(i32::from(self.open_files_max));
+        options.set_max_open_files(i32::from(self.open_files_max - self.open_body_files()));
         options.set_level_compaction_dynamic_level_bytes(true);
         options.set_target_file_size_base(file_bytes as u64);
         options.set_max_bytes_for_level_base(4 * file_bytes as u64);

@@ -112,8 +112,8 @@ impl Tables {
         path
     }
 
-    /// Atomically ingests the files into `db`.
-    pub(crate) fn ingest(&self, db: &DB) -> Result<(), StoreError> {
+    /// Atomically ingests the files into `db`, together with the `additional` ones.
+    pub(crate) fn ingest(&self, db: &DB, additional: Option<&Tables>) -> Result<(), StoreError> {
         let mut options = IngestExternalFileOptions::default();
         options.set_move_files(true);
         options.set_snapshot_consistency(true);
@@ -122,7 +122,8 @@ impl Tables {
         // since then. Allow RocksDB to flush again if it needs to, instead of failing the
         // ingestion.
         options.set_allow_blocking_flush(true);
-        let files = self.files.iter().collect();
+        let additional = additional.iter().flat_map(|tables| &tables.files);
+        let files = self.files.iter().chain(additional).collect();
         db.ingest_external_file_opts(&options, files)
             .map_err(store_error)
     }
@@ -173,7 +174,7 @@ mod tests {
         let scratch = directory.path().join("scratch");
         let tables = build_parts(&database, key(8)..key(92), &mut rows, &scratch, 1).unwrap();
         assert_eq!(tables.files.len(), 16);
-        tables.ingest(store.db()).unwrap();
+        tables.ingest(store.db(), None).unwrap();
         drop(tables);
         assert_eq!(
             std::fs::read_dir(&scratch).unwrap().count(),

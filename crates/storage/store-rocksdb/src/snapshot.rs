@@ -8,6 +8,7 @@ use self_cell::self_cell;
 use squorum_store::{StoreError, View};
 
 use crate::RocksCursor;
+use crate::bodies::Pin;
 use crate::database::Database;
 
 self_cell!(
@@ -26,13 +27,15 @@ self_cell!(
 /// should not be held for long. Scans of a snapshot do not populate the block cache.
 pub struct RocksSnapshot {
     held: Held,
+    _pin: Pin,
 }
 
 impl RocksSnapshot {
-    pub(crate) fn new(db: Arc<Database>) -> Self {
-        Self {
-            held: Held::new(db, |db| db.snapshot()),
-        }
+    pub(crate) fn new(db: &Arc<Database>) -> Self {
+        let (pin, held) = db
+            .bodies
+            .pin(|| Held::new(Arc::clone(db), |db| db.snapshot()));
+        Self { held, _pin: pin }
     }
 }
 
@@ -52,11 +55,8 @@ impl View for RocksSnapshot {
     type Cursor<'a> = RocksCursor<'a>;
 
     fn get(&self, key: &[u8]) -> Result<Option<Bytes>, StoreError> {
-        self.held.with_dependent(|db, snapshot| {
-            let value = snapshot.get_pinned(key);
-            let value = value.map_err(|error| db.damage.record(error))?;
-            Ok(value.map(|value| Bytes::copy_from_slice(&value)))
-        })
+        self.held
+            .with_dependent(|db, snapshot| db.resolve(key, snapshot.get_pinned(key)))
     }
 
     fn scan(&self, range: Range<&[u8]>) -> Result<RocksCursor<'_>, StoreError> {

@@ -1,27 +1,21 @@
-use std::fmt;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::{fmt, iter};
 
 use bytes::Bytes;
-use rocksdb::checkpoint::Checkpoint;
-use rocksdb::{Cache, DB, FlushOptions};
+use rocksdb::{Cache, DB, DEFAULT_COLUMN_FAMILY_NAME, FlushOptions};
 use squorum_store::{
-    DiskNeeds, Replacement, Store, StoreError, View, Write, WriteBatch, wait_for_space,
+    Cursor, DiskNeeds, Replacement, Store, StoreError, View, WriteBatch, body_owner, wait_for_space,
 };
 
+use crate::bodies::{self, Bodies, Urgency};
 use crate::database::Database;
 use crate::disk;
 use crate::error::{file_error, open_error, store_error};
 use crate::failure::failure;
-use crate::options::{check_options, write_options};
-use crate::write_stall::wait_until_writable;
+use crate::options::check_options;
 use crate::{Damage, Options, RocksCursor, RocksSnapshot, replace};
-
-/// Maximum overhead per write in RocksDB's batch encoding. Each batch also has a header of
-/// `BATCH_HEADER_BYTES`.
-const WRITE_OVERHEAD_BYTES: usize = 11;
-const BATCH_HEADER_BYTES: usize = 12;
 
 /// The state store of a node, backed by RocksDB.
 ///
@@ -52,8 +46,13 @@ impl RocksStore {
         let cache = options.block_cache();
         let mut database = options.database(&cache);
         database.create_if_missing(is_new(path)?);
-        let db = Database::open(|| DB::open(&database, path));
-        let db = db.map_err(|error| open_error(path, error))?;
+        let db = Database::open(|| {
+            let families = [(DEFAULT_COLUMN_FAMILY_NAME, database.clone())];
+            let db = DB::open_cf_with_opts(&database, path, families);
+            let db = db.map_err(|error| open_error(path, error))?;
+            let bodies = Bodies::open(&db, path, options.open_body_files().into())?;
+            Ok((db, bodies))
+        })?;
         let shared = Shared {
             path: path.into(),
             cache,
@@ -66,32 +65,29 @@ impl RocksStore {
         })
     }
 
-    /// Creates a RocksDB checkpoint in `directory` that contains everything committed before the
-    /// call. The directory must not exist, but its parent must.
-    ///
-    /// Files are hard-linked where possible, so `directory` should be on the same file system as
-    /// the store. The checkpoint keeps using the disk space of files that the store later deletes.
-    ///
-    /// The checkpoint is complete when this method returns. If the process crashes before then,
-    /// delete the directory.
-    pub fn checkpoint(&self, directory: &Path) -> Result<(), StoreError> {
-        let checkpoint = Checkpoint::new(&self.db).map_err(store_error)?;
-        checkpoint.create_checkpoint(directory).map_err(store_error)
-    }
-
     pub fn damage(&self) -> Damage {
         self.db.damage.clone()
     }
 
     /// Reads every row, in order to detect corruption in data that has not been accessed yet.
     pub fn check(&self) -> Result<(), StoreError> {
-        let mut iterator = self.db.raw_iterator_opt(check_options());
-        iterator.seek_to_first();
-        while iterator.valid() {
-            iterator.next();
+        // The range only sets the start, because the options that carry its end are replaced.
+        let open = |_| self.db.raw_iterator_opt(check_options());
+        let mut cursor = RocksCursor::new(&self.db, &[]..&[u8::MAX], open);
+        while cursor.advance()? {}
+        let checked = self.db.bodies.check_keys();
+        checked.map_err(|error| self.db.damage.note(error))
+    }
+
+    /// Frees the space of deleted bodies. Returns `true` if any bodies had to be relocated.
+    fn reclaim_bodies(&self, urgency: Urgency, bytes_max: u64) -> Result<bool, StoreError> {
+        self.db.bodies.delete_unused();
+        let relocated = self.db.bodies.relocate(&self.db, urgency, bytes_max);
+        // Some files may have been emptied before an error occurred.
+        if relocated != Ok(false) {
+            self.flush()?;
         }
-        let status = iterator.status();
-        status.map_err(|error| self.db.damage.record(error))
+        relocated.map_err(|error| self.db.damage.note(error))
     }
 
     /// Returns an integer RocksDB property such as `rocksdb.num-running-compactions`, or zero if
@@ -127,6 +123,7 @@ fn is_new(path: &Path) -> Result<bool, StoreError> {
         if name == "CURRENT" {
             return Ok(false);
         }
+        has_tables |= name == bodies::DIRECTORY;
         has_tables |= Path::new(&name)
             .extension()
             .is_some_and(|extension| extension == "sst");
@@ -153,13 +150,19 @@ impl View for RocksStore {
     type Cursor<'a> = RocksCursor<'a>;
 
     fn get(&self, key: &[u8]) -> Result<Option<Bytes>, StoreError> {
-        let value = self.db.get_pinned(key);
-        let value = value.map_err(|error| self.db.damage.record(error))?;
-        Ok(value.map(|value| Bytes::copy_from_slice(&value)))
+        let get = || self.db.resolve(key, self.db.get_pinned(key));
+        match body_owner(key) {
+            Some(_) => self.db.bodies.pin(get).1,
+            None => get(),
+        }
     }
 
     fn scan(&self, range: Range<&[u8]>) -> Result<RocksCursor<'_>, StoreError> {
         Ok(RocksCursor::for_database(&self.db, range))
+    }
+
+    fn scan_keys(&self, range: Range<&[u8]>) -> Result<RocksCursor<'_>, StoreError> {
+        Ok(self.scan(range)?.keys_only())
     }
 }
 
@@ -167,28 +170,21 @@ impl Store for RocksStore {
     type Snapshot = RocksSnapshot;
 
     fn commit(&self, batch: WriteBatch) -> Result<(), StoreError> {
-        let bytes = BATCH_HEADER_BYTES + batch.bytes() + WRITE_OVERHEAD_BYTES * batch.len();
-        let mut encoded = rocksdb::WriteBatch::with_capacity_bytes(bytes);
-        for Write { key, change } in batch.writes() {
-            match change.value() {
-                Some(value) => encoded.put(&key[..], value),
-                None => encoded.delete(&key[..]),
-            }
-        }
-        wait_until_writable(&self.db)
-            .and_then(|()| self.db.write_opt(encoded, &write_options()))
-            .map_err(|error| self.db.damage.record(error))
+        let committed = self.db.bodies.commit(&self.db, &batch);
+        committed.map_err(|error| self.db.damage.note(error))
     }
 
     fn flush(&self) -> Result<(), StoreError> {
         let mut options = FlushOptions::default();
         options.set_wait(true);
-        let flushed = self.db.flush_opt(&options);
-        flushed.map_err(|error| self.db.damage.record(error))
+        self.db.bodies.flush(|| {
+            let flushed = self.db.flush_opt(&options);
+            flushed.map_err(|error| self.db.damage.record(error))
+        })
     }
 
     fn snapshot(&self) -> RocksSnapshot {
-        RocksSnapshot::new(Arc::clone(&self.db))
+        RocksSnapshot::new(&self.db)
     }
 
     fn prepare_range(
@@ -197,14 +193,22 @@ impl Store for RocksStore {
         rows: &mut dyn Iterator<Item = Result<(Bytes, Bytes), StoreError>>,
         scratch: &Path,
     ) -> Result<Replacement, StoreError> {
-        let tables = replace::build(&self.shared.options, range, rows, scratch)?;
-        let store = self.clone();
+        let tables = replace::build(&self.shared.options, range.clone(), rows, scratch)?;
+        let (store, scratch) = (self.clone(), scratch.to_owned());
         Ok(Replacement::new(move || {
+            let empty =
+                |range| replace::build(&store.shared.options, range, &mut iter::empty(), &scratch);
             wait_for_space(|| {
                 store.flush()?;
-                tables.ingest(&store.db)
+                store.db.bodies.replace(&range, |ledger_rows| {
+                    tables.ingest(&store.db, ledger_rows.map(empty).transpose()?.as_ref())
+                })
             })
         }))
+    }
+
+    fn enable_body_files(&self) {
+        self.db.bodies.enable();
     }
 
     fn failure(&self) -> Option<StoreError> {
@@ -221,18 +225,28 @@ impl Store for RocksStore {
             "rocksdb.cur-size-all-mem-tables",
         ];
         let sizes = properties.iter();
-        sizes.map(|name| self.property(name).unwrap_or(0)).sum()
+        let sizes = sizes.map(|name| self.property(name).unwrap_or(0));
+        sizes.sum::<u64>() + self.db.bodies.stored_bytes()
     }
 
     fn disk_bytes(&self, ranges: &[Range<Bytes>]) -> Vec<u64> {
-        disk::range_bytes(&self.db, ranges)
+        let sizes = disk::range_bytes(&self.db, ranges).into_iter().zip(ranges);
+        sizes
+            .map(|(bytes, range)| bytes + self.db.bodies.bytes_in(range))
+            .collect()
     }
 
     fn reclaim(&self, bytes_max: u64) -> Result<bool, StoreError> {
-        disk::reclaim(&self.db, bytes_max)
+        Ok(self.reclaim_bodies(Urgency::LowOnSpace, bytes_max)?
+            || disk::reclaim(&self.db, bytes_max)?)
+    }
+
+    fn collect_garbage(&self) -> Result<bool, StoreError> {
+        self.reclaim_bodies(Urgency::Routine, u64::MAX)
     }
 
     fn reclaim_range(&self, range: Range<Bytes>) {
+        self.db.bodies.delete_unused();
         // Compacting any range rewrites all of level 0, which slows down clients. If that would free
         // less than a flush writes, leave the rows to the automatic compactions.
         let bytes: u64 = self.disk_bytes(std::slice::from_ref(&range)).iter().sum();

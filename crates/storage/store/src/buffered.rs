@@ -208,6 +208,12 @@ impl<S: Store> View for Buffered<S> {
         let (parts, base) = self.0.open(parts_of(&range), scan);
         Ok(cursor(base?, &parts, &range))
     }
+
+    fn scan_keys(&self, range: Range<&[u8]>) -> Result<Self::Cursor<'_>, StoreError> {
+        let scan = || self.base().scan_keys(range.clone());
+        let (parts, base) = self.0.open(parts_of(&range), scan);
+        Ok(cursor(base?, &parts, &range))
+    }
 }
 
 impl<S: Store> Store for Buffered<S> {
@@ -281,6 +287,14 @@ impl<S: Store> Store for Buffered<S> {
 
     fn reclaim(&self, bytes_max: u64) -> Result<bool, StoreError> {
         self.base().reclaim(bytes_max)
+    }
+
+    fn collect_garbage(&self) -> Result<bool, StoreError> {
+        self.base().collect_garbage()
+    }
+
+    fn enable_body_files(&self) {
+        self.base().enable_body_files();
     }
 
     fn reclaim_range(&self, range: Range<Bytes>) {

@@ -15,6 +15,7 @@
 //! suite. [`Buffered`] can wrap either one to keep short-lived rows from reaching it.
 
 mod batch;
+mod body_rows;
 mod buffered;
 pub mod conformance;
 mod digest;
@@ -30,6 +31,7 @@ pub mod typed;
 mod view;
 
 pub use batch::{Change, Write, WriteBatch};
+pub use body_rows::{BODY_TABLE, BodyOwner, body_owner};
 pub use buffered::{Buffered, BufferedSnapshot, SpillOn};
 pub use digest::{chain_digest, digest_range};
 pub use disk_needs::DiskNeeds;
@@ -127,6 +129,16 @@ pub trait Store: View + Clone + Send + Sync + 'static {
     fn reclaim(&self, _bytes_max: u64) -> Result<bool, StoreError> {
         Ok(false)
     }
+
+    /// Frees the disk space that is worth freeing even if plenty is available. This method blocks,
+    /// and returns `true` if it should be called again soon.
+    fn collect_garbage(&self) -> Result<bool, StoreError> {
+        Ok(false)
+    }
+
+    /// Allows the store to keep the values of [`BODY_TABLE`] in separate files, which older versions
+    /// cannot read. This has no effect on the results of reads.
+    fn enable_body_files(&self) {}
 
     /// Frees the disk space of the rows that [`replace_range`](Self::replace_range) has removed
     /// from `range`. This method blocks.

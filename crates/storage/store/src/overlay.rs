@@ -116,6 +116,12 @@ impl<V: View> View for Overlay<'_, V> {
         let rows = base.scan(range.clone())?;
         Ok(LayerCursor::new(rows, vec![&self.pending], &range))
     }
+
+    fn scan_keys(&self, range: Range<&[u8]>) -> Result<Self::Cursor<'_>, StoreError> {
+        let base: &V = self.base;
+        let rows = base.scan_keys(range.clone())?;
+        Ok(LayerCursor::new(rows, vec![&self.pending], &range))
+    }
 }
 
 impl<V: View> Txn for Overlay<'_, V> {

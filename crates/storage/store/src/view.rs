@@ -24,6 +24,12 @@ pub trait View {
     /// skip deleted rows one at a time.
     fn scan(&self, range: Range<&[u8]>) -> Result<Self::Cursor<'_>, StoreError>;
 
+    /// Like [`scan`](Self::scan), but the values of the rows are unspecified. This avoids reading
+    /// message bodies from disk.
+    fn scan_keys(&self, range: Range<&[u8]>) -> Result<Self::Cursor<'_>, StoreError> {
+        self.scan(range)
+    }
+
     /// Looks up a row in the in-memory write buffers only. Returns `Some(None)` if the row is known
     /// not to exist, and `None` if a full [`get`](Self::get) is required.
     fn get_buffered(&self, _key: &[u8]) -> Option<Option<Bytes>> {

@@ -46,6 +46,8 @@ use crate::shards::Shards;
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
 /// Interval between checkpoints while disk space is low.
 const EARLY_INTERVAL: Duration = Duration::from_secs(1);
+/// Interval between searches for files that consist mostly of deleted messages.
+const GARBAGE_INTERVAL: Duration = Duration::from_secs(5);
 /// A follower that has not responded for this long is considered unreachable.
 const UNREACHABLE_AFTER: Duration = Duration::from_secs(1);
 
@@ -65,6 +67,7 @@ impl<S: Store> Checkpointer<S> {
         tokio::select! {
             () = self.checkpoint_repeatedly() => {}
             () = self.reclaim_space_repeatedly() => {}
+            () = self.collect_garbage_repeatedly() => {}
             () = stopped(&mut shutdown) => {}
         }
     }
@@ -175,6 +178,25 @@ impl<S: Store> Checkpointer<S> {
                 tracing::warn!(%error, "could not reclaim the disk space of deleted messages");
             }
         }
+    }
+
+    async fn collect_garbage_repeatedly(&self) {
+        loop {
+            tokio::time::sleep(GARBAGE_INTERVAL).await;
+            while self.level() == SpaceLevel::Plenty && self.collect_garbage().await {
+                tokio::time::sleep(POLL_INTERVAL).await;
+            }
+        }
+    }
+
+    /// Returns `true` if there may be more to collect.
+    async fn collect_garbage(&self) -> bool {
+        let store = self.store.clone();
+        let collected = self.apply_on.run(move || store.collect_garbage()).await;
+        collected.unwrap_or_else(|error| {
+            tracing::warn!(%error, "could not reclaim the disk space of deleted messages");
+            false
+        })
     }
 
     fn budget(&self) -> Option<Budget> {

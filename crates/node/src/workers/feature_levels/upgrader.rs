@@ -59,6 +59,9 @@ impl<S: Store> LevelUpgrader<S> {
         }
         let stored = &self.meta.stored_level;
         stored.store(level, &self.store, self.apply_on).await;
+        if Feature::BodyFiles.is_enabled_at(stored.get()) {
+            self.store.enable_body_files();
+        }
         let (node, membership) = (self.members.node_id(), self.members.membership.get());
         let is_lagging = |shard: &&ShardHandle| match shard.replica() {
             Some(replica) => *replica.feature_level.borrow() < level,

@@ -92,7 +92,7 @@ fn send_one<T: Txn>(
         head.encode(&message.envelope),
     );
     if let Some(hash) = hash {
-        partition.record_deduplication(step, hash, record, seq, message.id.clone());
+        partition.record_deduplication(step, hash, record, seq, message.id.clone())?;
         partition.join_group(step, &head.group_id, seq)?;
     } else if is_delayed {
         let due_ms = due.0;

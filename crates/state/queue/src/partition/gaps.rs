@@ -45,7 +45,7 @@ impl Partition {
         let mut next = self.row.next_seq;
         for lane in [ORDINARY_LANE, INDEXED_LANE] {
             let range = self.keys.messages_in(lane, seq..next);
-            if let Some((key, _)) = step.txn.scan(&range.start..&range.end)?.next()? {
+            if let Some((key, _)) = step.txn.scan_keys(&range.start..&range.end)?.next()? {
                 next = trailing_seq(key).ok_or_else(|| corrupt("malformed message key"))?;
             }
         }

@@ -47,6 +47,7 @@ use squorum_proto::queue::{DeliveryReference, DeliveryRow, PartitionRow};
 use squorum_store::{StoreError, Txn, View};
 use squorum_types::{PartitionId, Timestamp};
 
+use self::deduplication::{BUCKET_RECORDS_MAX, Bucket};
 use self::missing::MissingRows;
 use self::successors::Successors;
 use self::tenants::Tenants;
@@ -81,6 +82,8 @@ pub(crate) struct Partition {
     scheduled_messages: Index<(u64, u64)>,
     available: Index<(u64, u64)>,
     deduplication_expiries: Index<(u64, [u8; 16])>,
+    /// The deduplication records of the current entry that are not in the expiry index yet.
+    open_bucket: Option<Bucket<Vec<u8>>>,
     attempt_expiries: Index<(u64, [u8; 16])>,
     /// Messages that were transferred from other queues, ordered by send time. A transferred
     /// message may expire earlier than the messages that were stored before it, so we need a
@@ -122,7 +125,11 @@ impl Partition {
             delays: Index::within(Table::Delay, 0..SCHEDULED, window),
             scheduled_messages: Index::within(Table::Delay, SCHEDULED..u64::MAX, window),
             available: Index::new(Table::Available, window),
-            deduplication_expiries: Index::new(Table::DeduplicationExpiry, window),
+            deduplication_expiries: Index::new(
+                Table::DeduplicationExpiry,
+                (window / BUCKET_RECORDS_MAX).max(2),
+            ),
+            open_bucket: None,
             attempt_expiries: Index::new(Table::AttemptExpiry, window),
             expiries: Index::new(Table::Expiry, window),
             tenant_heads: Index::new(Table::TenantHead, window),
@@ -136,6 +143,7 @@ impl Partition {
 
     /// Writes any modified rows to the transaction.
     pub(crate) fn save<T: Txn>(&mut self, txn: &mut T, shard: ShardKeys) {
+        self.close_bucket(txn);
         self.tenants.save(txn, self.keys);
         if self.saved != Some(self.row) {
             rows::put(txn, shard.partition(self.id), &self.row);

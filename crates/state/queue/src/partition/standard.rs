@@ -143,7 +143,10 @@ impl Partition {
             return Ok(fresh);
         }
         let range = self.keys.messages_from(seq);
-        let mut cursor = step.txn.scan(&range.start..&range.end)?;
+        let mut cursor = match step.wants_bodies {
+            true => step.txn.scan(&range.start..&range.end)?,
+            false => step.txn.scan_keys(&range.start..&range.end)?,
+        };
         while fresh.len() < count && cursor.advance()? {
             let (key, _) = cursor
                 .row()

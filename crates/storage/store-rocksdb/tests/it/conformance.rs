@@ -5,7 +5,7 @@ use squorum_store::conformance::{self, Subject};
 use squorum_store_rocksdb::{Options, RocksStore};
 use tempfile::TempDir;
 
-struct Real {
+pub(crate) struct Real {
     directory: TempDir,
     options: Options,
     crashes: usize,
@@ -14,7 +14,7 @@ struct Real {
 }
 
 impl Real {
-    fn new(options: Options) -> Self {
+    pub(crate) fn new(options: Options) -> Self {
         let directory = tempfile::tempdir().unwrap();
         let store = RocksStore::open(&directory.path().join("0"), &options).unwrap();
         Self {
@@ -25,7 +25,7 @@ impl Real {
         }
     }
 
-    fn path(&self) -> PathBuf {
+    pub(crate) fn path(&self) -> PathBuf {
         self.directory.path().join(self.crashes.to_string())
     }
 }
@@ -47,14 +47,23 @@ impl Subject for Real {
     fn crash(&mut self, _seed: u64) {
         wait_for_background_work(self.store());
         let (old, _) = (self.path(), self.crashes += 1);
-        std::fs::create_dir(self.path()).unwrap();
-        for entry in std::fs::read_dir(&old).unwrap() {
-            let name = entry.unwrap().file_name();
-            std::fs::copy(old.join(&name), self.path().join(&name)).unwrap();
-        }
+        copy_directory(&old, &self.path());
         self.store = None;
         std::fs::remove_dir_all(old).unwrap();
         self.store = Some(RocksStore::open(&self.path(), &self.options).unwrap());
+    }
+}
+
+fn copy_directory(from: &Path, to: &Path) {
+    std::fs::create_dir(to).unwrap();
+    for entry in std::fs::read_dir(from).unwrap() {
+        let name = entry.unwrap().file_name();
+        let (from, to) = (from.join(&name), to.join(&name));
+        if from.is_dir() {
+            copy_directory(&from, &to);
+        } else {
+            std::fs::copy(from, to).unwrap();
+        }
     }
 }
 

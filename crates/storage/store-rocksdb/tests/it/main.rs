@@ -1,8 +1,8 @@
 //! Integration tests for the RocksDB store. They cover the conformance suite, errors on opening,
-//! checkpoints and crash recovery.
+//! body files and crash recovery.
 #![allow(clippy::unwrap_used)]
 
-mod checkpoint;
+mod bodies;
 mod conformance;
 mod failure;
 mod kill;

@@ -1,0 +1,99 @@
+//! Copies the remaining bodies out of files whose other messages have been deleted.
+
+use std::time::Duration;
+
+use rocksdb::DB;
+use squorum_store::{StoreError, WriteBatch};
+
+use super::Bodies;
+use super::commit::find_references;
+use super::format::FileId;
+use super::ledger::Usage;
+
+/// A file that lost a body more recently than this is probably still being consumed.
+const SETTLE_TIME: Duration = Duration::from_secs(10);
+/// Limits on the work of one call. The old files are only deleted after it.
+const FILES_MAX: usize = 64;
+const BYTES_MAX: u64 = 32 << 20;
+
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Urgency {
+    /// Relocate only if that frees at least as much as it writes.
+    Routine,
+    /// Relocate if that frees at least an eighth of the file.
+    LowOnSpace,
+}
+
+impl Urgency {
+    fn accepts(self, usage: &Usage) -> bool {
+        let dead_bytes = usage.total_bytes - usage.live_bytes;
+        match self {
+            _ if usage.is_damaged => false,
+            Urgency::Routine => {
+                dead_bytes >= usage.live_bytes && usage.changed_at.elapsed() >= SETTLE_TIME
+            }
+            Urgency::LowOnSpace => dead_bytes * 8 >= usage.total_bytes,
+        }
+    }
+}
+
+impl Bodies {
+    /// Empties the sparsest files, writing at most `bytes_max` bytes. Returns `true` if the next flush
+    /// will free space as a result.
+    pub(crate) fn relocate(
+        &self,
+        db: &DB,
+        urgency: Urgency,
+        bytes_max: u64,
+    ) -> Result<bool, StoreError> {
+        let files = self.choose(urgency, bytes_max.min(BYTES_MAX));
+        for file in &files {
+            let relocated = self.relocate_file(db, *file);
+            if let Err(StoreError::Corruption(_)) = relocated {
+                self.ledger.lock().mark_damaged(*file);
+            }
+            relocated?;
+        }
+        Ok(!files.is_empty())
+    }
+
+    /// Reads the list of keys in every file, in order to detect corruption.
+    pub(crate) fn check_keys(&self) -> Result<(), StoreError> {
+        let (_pin, files) = self.pin(|| self.ledger.lock().usages().clone());
+        let mut files = files.into_iter();
+        files.try_for_each(|(file, usage)| self.files.keys(file, usage.total_bytes).map(drop))
+    }
+
+    fn choose(&self, urgency: Urgency, mut bytes_left: u64) -> Vec<FileId> {
+        let ledger = self.ledger.lock();
+        let mut files = Vec::from_iter(ledger.usages().iter().filter(|it| urgency.accepts(it.1)));
+        files.sort_by_key(|(_, usage)| usage.live_bytes * 1024 / usage.total_bytes);
+        let affordable = files.into_iter().filter_map(|(file, usage)| {
+            bytes_left = bytes_left.checked_sub(usage.live_bytes)?;
+            Some(*file)
+        });
+        affordable.take(FILES_MAX).collect()
+    }
+
+    fn relocate_file(&self, db: &DB, file: FileId) -> Result<(), StoreError> {
+        // The lock keeps a concurrent commit from deleting a row that we are about to write again.
+        let _writer = self.writer.lock();
+        let Some(usage) = self.ledger.lock().usages().get(&file).copied() else {
+            return Ok(());
+        };
+        let keys = self.files.keys(file, usage.total_bytes)?;
+        let (mut batch, mut reader, mut live_bytes) = (WriteBatch::new(), self.reader(), 0);
+        for (key, reference) in find_references(db, &keys)? {
+            if reference.file == file {
+                batch.put(&key[..], reader.read(&reference)?);
+                live_bytes += u64::from(reference.length);
+            }
+        }
+        if live_bytes != usage.live_bytes {
+            return Err(self
+                .files
+                .corruption(file, "does not match its recorded size"));
+        }
+        self.commit_locked(db, &batch)
+    }
+}
