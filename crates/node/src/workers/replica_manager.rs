@@ -40,6 +40,7 @@ type Deletions = BTreeMap<ShardId, u64>;
 impl<S: Store> ReplicaManager<S> {
     /// Runs until shutdown. A replica is never left half started or half stopped.
     pub(crate) async fn run(self, mut shutdown: watch::Receiver<bool>) {
+        self.parts.transport.halve_heartbeats();
         for replica in self.shards.replicas() {
             self.spawn_relay(replica);
         }
@@ -49,9 +50,6 @@ impl<S: Store> ReplicaManager<S> {
                 return (self.on_fatal)(format!("could not start a replica: {error}"));
             }
             let has_placement = membership.get().placement.is_some();
-            if has_placement {
-                self.parts.transport.halve_heartbeats();
-            }
             tokio::select! {
                 biased;
                 () = stopped(&mut shutdown) => return,

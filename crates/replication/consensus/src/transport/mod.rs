@@ -104,8 +104,8 @@ impl RaftTransport {
         flag.store(is_paused, Ordering::Relaxed);
     }
 
-    /// Makes leaders skip every second heartbeat, unless they need it to keep their lease. This is for
-    /// nodes whose groups have different followers, so that few heartbeats can share a message.
+    /// Makes leaders skip every second heartbeat, unless they need it to keep their lease. Heartbeats
+    /// account for most of the CPU time of an idle node.
     pub fn halve_heartbeats(&self) {
         let flag = &self.registry.are_heartbeats_halved;
         flag.store(true, Ordering::Relaxed);
