@@ -40,9 +40,15 @@ impl<S: Store> Gateway<S> {
         if partition.index >= queue.partition_count {
             queue = Box::pin(self.load_new_partitions(queue)).await?;
         }
-        let session = &self.shard_of(&queue, partition)?.session;
+        let shard = self.shard_of(&queue, partition)?;
+        let session = &shard.session;
         for _ in 0..ATTEMPTS_MAX {
-            let rejection = match session.propose_with(build(&queue), terms.clone()).await {
+            let operation = build(&queue);
+            let sharing = self.plan_sharing(&queue, shard, partition, &operation);
+            let rejection = match session
+                .propose_with(operation, terms.clone(), sharing)
+                .await
+            {
                 Err(OperationError::Rejected(rejection)) => rejection,
                 result => return Ok((result?, queue)),
             };

@@ -16,6 +16,7 @@ mod change_visibility;
 mod delegation;
 mod delete;
 mod denials;
+mod entry_sharing;
 mod execute;
 mod gateway;
 mod groups;

@@ -21,7 +21,7 @@ use super::send::reported_id;
 use crate::encryption::MessageKey;
 use crate::error::unavailable;
 use crate::operations::Gateway;
-use crate::proposals::{RequestOptions, unexpected};
+use crate::proposals::{RequestOptions, Sharing, unexpected};
 use crate::quotas::Reservation;
 use crate::routing;
 
@@ -67,7 +67,7 @@ impl<S: Store> Gateway<S> {
         let topic_shard = self.groups.shards.require(topic_shard)?;
         let applied = topic_shard
             .publish_session
-            .propose_with(Operation::Publish(command), terms)
+            .propose_with(Operation::Publish(command), terms, Sharing::None)
             .await?;
         let Kind::Published(published) = applied.kind else {
             return Err(unexpected(&applied.kind));

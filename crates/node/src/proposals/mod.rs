@@ -32,9 +32,9 @@ pub(crate) use self::outcome::{CommandResult, OperationError, unexpected};
 pub(crate) use self::pause::{Pause, ProposalGate};
 pub(crate) use self::pending_sends::PendingSends;
 pub(crate) use self::proposer::{Proposer, ProposerHandle};
-pub(crate) use self::request::{Admission, RequestOptions};
+pub(crate) use self::request::{Admission, Reply, RequestOptions};
 pub(crate) use self::route::{Route, RouteError};
-pub(crate) use self::session::{GatewaySession, SessionHandle};
+pub(crate) use self::session::{GatewaySession, SessionHandle, Sharing};
 pub(crate) use self::work::WorkDriver;
 
 /// Maximum time that an operation is retried while no leader is available.

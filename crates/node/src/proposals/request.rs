@@ -21,6 +21,24 @@ pub(crate) struct Request {
     pub(crate) restore_number: u32,
     pub(crate) reply: oneshot::Sender<Reply>,
     pub(crate) terms: RequestOptions,
+    /// Requests that follow this one in the same batch.
+    pub(crate) companions: Vec<Request>,
+}
+
+impl Request {
+    pub(super) fn new(
+        operation: Operation,
+        restore_number: u32,
+        reply: oneshot::Sender<Reply>,
+    ) -> Request {
+        Request {
+            operation,
+            restore_number,
+            reply,
+            terms: RequestOptions::default(),
+            companions: Vec::new(),
+        }
+    }
 }
 
 /// Data that accompanies an operation but is not written to the log.

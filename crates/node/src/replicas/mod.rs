@@ -33,7 +33,7 @@ pub(crate) use self::incidents::{Incidents, SUSPECT_RECEIVES};
 pub(crate) use self::load::{LoadMeter, LoadSample};
 pub(crate) use self::meta_state::{AppliedCommand, MetaState, TaskNotifiers};
 pub(crate) use self::parts::GroupParts;
-pub(crate) use self::readiness::{ReadinessIndex, ReadinessTotals, ReceivePermit};
+pub(crate) use self::readiness::{ReadinessIndex, ReadinessTotals, ReceivePermit, Waiter, Wakeup};
 pub(crate) use self::recent_outcomes::RecentOutcomes;
 pub(crate) use self::restore_fence::RestoreFence;
 pub(crate) use self::shard_state::{Outcomes, ShardState};

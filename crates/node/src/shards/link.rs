@@ -193,6 +193,12 @@ impl Link {
         local.unwrap_or_else(|| self.mirror.index_for(partition).status(partition))
     }
 
+    /// Returns `true` if long polls on this node are waiting on `partition`.
+    pub(crate) fn has_waiters(&self, partition: PartitionId) -> bool {
+        let local = self.with_current(|replica| replica.readiness.has_waiters(partition));
+        local.unwrap_or_else(|| self.mirror.has_waiters(partition))
+    }
+
     /// See [`ReadinessIndex::try_acquire`].
     pub(crate) fn try_acquire(&self, partition: PartitionId) -> Option<ReceivePermit> {
         let local = self.with_current(|it| it.readiness.try_acquire(partition, it.log_clock.now()));

@@ -13,6 +13,20 @@ use crate::operations::Gateway;
 use crate::routing;
 
 impl<S: Store> Gateway<S> {
+    /// Returns how many more messages the queue may have in flight.
+    pub(crate) fn in_flight_capacity(&self, queue: &QueueInfo) -> Result<u64, ServiceError> {
+        let mut in_flight = 0;
+        for partition in routing::partitions(queue) {
+            // The count of a shard that has lost its majority never goes down.
+            let shard = self.shard_of(queue, partition)?;
+            let count = shard.status(partition).in_flight;
+            if count > 0 && shard.is_available() {
+                in_flight += count;
+            }
+        }
+        Ok(self.limits.in_flight_max.saturating_sub(in_flight))
+    }
+
     /// Returns a copy of `params` with the message count reduced to fit within the in-flight limit.
     ///
     /// If the limit has already been reached, this returns [`ServiceError::OverLimit`] for a short
@@ -25,16 +39,7 @@ impl<S: Store> Gateway<S> {
         if queue.partition_count <= 1 {
             return Ok(Some(params.clone()));
         }
-        let mut in_flight = 0;
-        for partition in routing::partitions(queue) {
-            // The count of a shard that has lost its majority never goes down.
-            let shard = self.shard_of(queue, partition)?;
-            let count = shard.status(partition).in_flight;
-            if count > 0 && shard.is_available() {
-                in_flight += count;
-            }
-        }
-        let remaining = self.limits.in_flight_max.saturating_sub(in_flight);
+        let remaining = self.in_flight_capacity(queue)?;
         match u32::try_from(remaining).unwrap_or(u32::MAX) {
             0 if params.is_short_poll && !queue.attributes.is_fifo() => {
                 Err(ServiceError::OverLimit)

@@ -23,6 +23,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
+use squorum_proto::queue::Receive;
 use squorum_store::Store;
 use squorum_types::service::{Delivery, QueueInfo, ReceiveRequest, ServiceError};
 use squorum_types::{DeduplicationHash, PartitionId};
@@ -47,6 +48,18 @@ struct ReceiveParams {
 }
 
 impl ReceiveParams {
+    /// Returns the command for this receive, without a partition.
+    fn command(&self, queue: &QueueInfo) -> Receive {
+        Receive {
+            partition: None,
+            version: queue.version,
+            messages_max: self.messages_max,
+            visibility_timeout_ms: u64::from(self.visibility_seconds(queue)) * 1000,
+            attempt_hash: self.attempt_hash.clone(),
+            replay_only: false,
+        }
+    }
+
     fn visibility_seconds(&self, queue: &QueueInfo) -> u32 {
         self.visibility_timeout_seconds
             .unwrap_or(queue.attributes.visibility_timeout_seconds)

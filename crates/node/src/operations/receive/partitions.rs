@@ -175,7 +175,7 @@ impl<S: Store> Gateway<S> {
 
     /// Builds a delivery from the shard's result for a receive. If the receive moved messages to a
     /// dead-letter queue, this waits briefly for them to arrive.
-    async fn finish_receive(
+    pub(super) async fn finish_receive(
         &self,
         queue: &Arc<QueueInfo>,
         partition: PartitionId,
@@ -234,14 +234,10 @@ fn operation(
     params: &ReceiveParams,
     replay_only: bool,
 ) -> Operation {
-    let visibility_seconds = params.visibility_seconds(queue);
     Operation::Receive(proto::Receive {
         partition: Some(partition.into()),
-        version: queue.version,
-        messages_max: params.messages_max,
-        visibility_timeout_ms: u64::from(visibility_seconds) * 1000,
-        attempt_hash: params.attempt_hash.clone(),
         replay_only,
+        ..params.command(queue)
     })
 }
 

@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use squorum_meta::QueueKey;
+use squorum_proto::queue::Receive;
 use squorum_store::Store;
 use squorum_types::PartitionId;
 use squorum_types::measure::GaugeGuard;
@@ -11,7 +12,7 @@ use squorum_types::service::{QueueInfo, ServiceError};
 use tokio::sync::{mpsc, watch};
 
 use crate::operations::Gateway;
-use crate::replicas::{ReadinessIndex, ReceivePermit};
+use crate::replicas::{ReadinessIndex, Waiter, Wakeup};
 use crate::routing;
 
 /// Interval at which a poll checks whether an unavailable shard has returned.
@@ -21,7 +22,7 @@ const RECHECK_INTERVAL: Duration = Duration::from_millis(500);
 pub(super) struct Registration<'a> {
     /// The current version of the queue, if it has gained partitions since the poll started.
     pub(super) widened: Option<Arc<QueueInfo>>,
-    permits: mpsc::Receiver<ReceivePermit>,
+    wakeups: mpsc::Receiver<Wakeup>,
     parked: Vec<(ReadinessIndex, PartitionId)>,
     routing: watch::Receiver<()>,
     /// Whether any partition was left out because its shard is unavailable.
@@ -34,6 +35,7 @@ impl<'a> Registration<'a> {
         gateway: &'a Gateway<S>,
         queue: &QueueInfo,
         partitions: &[PartitionId],
+        receive: Option<Receive>,
     ) -> Result<Registration<'a>, ServiceError> {
         // Subscribe first, so that we cannot miss a change to what we read next.
         let changes = gateway.groups.shards.watch_routing();
@@ -48,7 +50,11 @@ impl<'a> Registration<'a> {
         let count = shards.len();
         shards.retain(|(shard, _)| shard.is_available());
         let is_partial = shards.len() < count;
-        let (waiter, permits) = mpsc::channel(1);
+        let (sender, wakeups) = mpsc::channel(1);
+        let waiter = Waiter {
+            wakeups: sender,
+            receive: receive.map(Arc::new),
+        };
         let parked = shards.into_iter().map(|(shard, partition)| {
             let readiness = shard.readiness(partition);
             readiness.wait(partition, waiter.clone());
@@ -59,17 +65,17 @@ impl<'a> Registration<'a> {
             parked: parked.collect(),
             widened,
             is_partial,
-            permits,
+            wakeups,
             routing: changes,
             _counted: gateway.activity.metrics.polls_waiting.enter(),
         })
     }
 
-    /// Waits for a permit. Returns `None` if the poll has to register again.
-    pub(super) async fn next_permit(&mut self) -> Option<ReceivePermit> {
+    /// Waits to be woken. Returns `None` if the poll has to register again.
+    pub(super) async fn next_wakeup(&mut self) -> Option<Wakeup> {
         tokio::select! {
             biased;
-            permit = self.permits.recv(), if !self.parked.is_empty() => permit,
+            wakeup = self.wakeups.recv(), if !self.parked.is_empty() => wakeup,
             () = tokio::time::sleep(RECHECK_INTERVAL), if self.is_partial => None,
             Ok(()) = self.routing.changed() => None,
         }
@@ -92,10 +98,10 @@ fn widened<S: Store>(
 
 impl Drop for Registration<'_> {
     fn drop(&mut self) {
-        self.permits.close();
-        // Drop any permit that arrived too late to be used, so that another waiting poll is woken.
-        while let Ok(permit) = self.permits.try_recv() {
-            drop(permit);
+        self.wakeups.close();
+        // Drop any wakeup that arrived too late to be used, so that another waiting poll is woken.
+        while let Ok(wakeup) = self.wakeups.try_recv() {
+            drop(wakeup);
         }
         for (readiness, partition) in &self.parked {
             readiness.remove_closed_waiters(*partition);

@@ -7,12 +7,15 @@ use squorum_cluster::stopped;
 use squorum_store::Store;
 use squorum_types::PartitionId;
 use squorum_types::service::{Delivery, QueueInfo, ServiceError};
+use tokio::sync::oneshot;
 use tokio::time::Instant;
 
 use super::ReceiveParams;
 use super::registration::Registration;
 use crate::error::unavailable;
 use crate::operations::Gateway;
+use crate::proposals::{OperationError, Reply};
+use crate::replicas::Wakeup;
 use crate::routing;
 
 /// Initial delay before a long poll tries again after it was woken but found no messages. The delay
@@ -40,16 +43,31 @@ impl<S: Store> Gateway<S> {
         let mut draining = self.dispatch.draining.subscribe();
         let mut pause = BACKOFF_MIN;
         while Instant::now() < deadline {
-            let mut waiting = Registration::new(self, queue, partitions)?;
+            // A receive that accompanies a send may find nothing, which must not use up its attempt ID.
+            let receive = params
+                .attempt_hash
+                .is_empty()
+                .then(|| params.command(queue));
+            let mut waiting = Registration::new(self, queue, partitions, receive)?;
             let queue = &waiting.widened.take().unwrap_or_else(|| Arc::clone(queue));
-            let permit = tokio::select! {
-                permit = tokio::time::timeout_at(deadline, waiting.next_permit()) => permit,
+            let wakeup = tokio::select! {
+                wakeup = tokio::time::timeout_at(deadline, waiting.next_wakeup()) => wakeup,
                 () = self.cluster.view.cut_off() => return Err(unavailable(NO_MAJORITY)),
                 () = stopped(&mut draining) => break,
             };
-            let Ok(permit) = permit else { break };
+            let Ok(wakeup) = wakeup else { break };
             drop(waiting);
-            let Some(permit) = permit else { continue };
+            let permit = match wakeup {
+                Some(Wakeup::Permit(permit)) => permit,
+                Some(Wakeup::HandOff(partition, reply)) => match self
+                    .accept_hand_off(queue, partition, params, reply)
+                    .await?
+                {
+                    None => continue,
+                    delivery => return Ok(delivery),
+                },
+                None => continue,
+            };
             if let Some(delivery) = self.receive_with_permit(queue, permit, params).await? {
                 return Ok(Some(delivery));
             }
@@ -66,6 +84,22 @@ impl<S: Store> Gateway<S> {
         self.check_majority().map(|()| None)
     }
 
+    /// Waits for the result of a receive that a send has proposed on behalf of this poll.
+    async fn accept_hand_off(
+        &self,
+        queue: &Arc<QueueInfo>,
+        partition: PartitionId,
+        params: &ReceiveParams,
+        reply: oneshot::Receiver<Reply>,
+    ) -> Result<Option<Delivery>, ServiceError> {
+        match reply.await {
+            Ok(Ok(applied)) => self.finish_receive(queue, partition, params, applied).await,
+            Ok(Err(OperationError::Failed(error))) => Err(error),
+            // The receive was rejected or was never proposed, so the poll keeps waiting.
+            Ok(Err(_)) | Err(_) => Ok(None),
+        }
+    }
+
     /// Waits until a local readiness index shows available messages in the queue, without receiving
     /// them. It may also return early, when the cluster's layout changes.
     pub(crate) async fn wait_until_deliverable(
@@ -74,8 +108,8 @@ impl<S: Store> Gateway<S> {
     ) -> Result<(), ServiceError> {
         let partitions = Vec::from_iter(routing::partitions(queue));
         if self.partitions_with_messages(queue, &partitions).is_empty() {
-            Registration::new(self, queue, &partitions)?
-                .next_permit()
+            Registration::new(self, queue, &partitions, None)?
+                .next_wakeup()
                 .await;
         }
         Ok(())

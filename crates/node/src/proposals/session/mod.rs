@@ -6,24 +6,26 @@
 //! sequence numbers until it times out. The shard detects duplicates, so an operation is never
 //! executed twice, even across leader changes.
 
+mod handle;
+mod held;
 mod notifier;
 mod numbering;
 mod request_queues;
 mod responses;
 
 use std::sync::Arc;
-use std::time::Duration;
 
 use futures::StreamExt;
 use futures::stream::FuturesUnordered;
 use parking_lot::Mutex;
 use squorum_cluster::stopped;
 use squorum_proto::gateway::FreshReceive;
-use squorum_proto::queue::command::Operation;
 use squorum_types::Entropy;
-use tokio::sync::{mpsc, oneshot, watch};
+use tokio::sync::{mpsc, watch};
 use tokio::time::Instant;
 
+pub(crate) use self::handle::{SessionHandle, Sharing};
+use self::held::HeldRequests;
 use self::notifier::QueueNotifier;
 use self::numbering::{NumberedBatch, session_id};
 use self::request_queues::{PerClass, RequestClass, request_queues};
@@ -31,9 +33,8 @@ use self::responses::SubmittedBatch;
 use super::batch::Batch;
 use super::linger::Linger;
 use super::numbers::SequenceNumbers;
-use super::request::{PendingRelease, Reply, Request, RequestOptions};
+use super::request::{PendingRelease, Request};
 use super::route::Route;
-use crate::error::unavailable;
 use crate::replicas::RestoreFence;
 
 /// Maximum number of batches of large messages that may be in flight. Two are enough to keep both
@@ -43,51 +44,6 @@ use crate::replicas::RestoreFence;
 /// one, so it is more efficient to collect requests until the previous batch has completed.
 const BULK_IN_FLIGHT_MAX: usize = 2;
 const ORDINARY_IN_FLIGHT_MAX: usize = 1;
-/// Delay before an operation fails during a restore. It keeps workers from retrying in a busy loop.
-const RESTORING_PAUSE: Duration = Duration::from_millis(200);
-
-/// A handle for submitting operations to one shard. Cheap to clone.
-#[derive(Clone, Debug)]
-pub(crate) struct SessionHandle {
-    requests: PerClass<mpsc::Sender<Request>>,
-    notifier: Arc<QueueNotifier>,
-    fence: RestoreFence,
-}
-
-impl SessionHandle {
-    /// Proposes an operation and returns its outcome once it has been applied.
-    ///
-    /// Dropping the future does not cancel the operation. If the operation is a receive, it is
-    /// undone afterwards.
-    pub(crate) async fn propose(&self, operation: Operation) -> Reply {
-        self.propose_with(operation, RequestOptions::default())
-            .await
-    }
-
-    pub(crate) async fn propose_with(&self, operation: Operation, terms: RequestOptions) -> Reply {
-        let restore_number = match (self.fence.number(), &operation) {
-            (Ok(number), _) => number,
-            (Err(_), Operation::Restore(_) | Operation::RaiseFeatureLevel(_)) => 0,
-            (Err(error), _) => {
-                Box::pin(tokio::time::sleep(RESTORING_PAUSE)).await;
-                return Err(error.into());
-            }
-        };
-        let (reply, response) = oneshot::channel();
-        let queue = self.requests.for_operation(&operation);
-        let request = Request {
-            operation,
-            restore_number,
-            reply,
-            terms,
-        };
-        let stopped = || unavailable("node is stopping");
-        queue.send(request).await.map_err(|_| stopped())?;
-        self.notifier
-            .notify_if_reached(queue.max_capacity() - queue.capacity());
-        response.await.map_err(|_| stopped())?
-    }
-}
 
 /// The task that runs this node's session with one shard. It runs until shutdown or until all of
 /// its handles are dropped.
@@ -136,6 +92,7 @@ impl GatewaySession {
             SessionHandle {
                 requests,
                 notifier,
+                held: Arc::new(Mutex::new(HeldRequests::new(Instant::now()))),
                 fence,
             },
         )
@@ -196,8 +153,9 @@ impl GatewaySession {
         *self.pending.get_mut(*class) -= 1;
         if *class == RequestClass::Ordinary {
             let waiting = self.requests.ordinary.len();
+            let requests = commands.iter().filter(|it| !it.is_companion).count();
             self.linger
-                .record_round(commands.len(), waiting, submitted.submitted_at);
+                .record_round(requests, waiting, submitted.submitted_at);
         }
     }
 

@@ -24,6 +24,8 @@ pub(super) struct NumberedCommand {
     /// The encoded command. This is the gateway's only copy of the message bodies.
     pub(super) command: Bytes,
     pub(super) is_receive: bool,
+    /// Whether the command came with another request instead of being queued itself.
+    pub(super) is_companion: bool,
     pub(super) reply: Option<oneshot::Sender<Reply>>,
     pub(super) terms: RequestOptions,
     /// If this command undoes a receive, this field keeps the receive's sequence number open until
@@ -61,7 +63,7 @@ impl GatewaySession {
         request: Request,
     ) -> NumberedBatch {
         let mut commands = self.opening_commands();
-        commands.push(self.number(request));
+        self.add_request(request, &mut commands);
         self.build_batch(class, commands)
     }
 
@@ -71,23 +73,19 @@ impl GatewaySession {
         class: RequestClass,
         mut commands: Vec<NumberedCommand>,
     ) -> NumberedBatch {
-        let bytes = commands.iter().map(|command| command.command.len());
-        let mut bytes: usize = bytes.sum();
+        let mut bytes = encoded_bytes(&commands);
         while commands.len() < ENTRY_COMMANDS_MAX && bytes < ENTRY_BYTES_MAX {
-            let next = if class == RequestClass::Ordinary
+            let count = commands.len();
+            if class == RequestClass::Ordinary
                 && let Ok(release) = self.releases.try_recv()
             {
-                match self.number_release(release) {
-                    Some(command) => command,
-                    None => continue,
-                }
+                commands.extend(self.number_release(release));
             } else if let Ok(request) = self.requests.get_mut(class).try_recv() {
-                self.number(request)
+                self.add_request(request, &mut commands);
             } else {
                 break;
-            };
-            bytes += next.command.len();
-            commands.push(next);
+            }
+            bytes += encoded_bytes(&commands[count..]);
         }
         NumberedBatch {
             class,
@@ -117,13 +115,23 @@ impl GatewaySession {
             number,
             command: command.encode_to_vec().into(),
             is_receive,
+            is_companion: false,
             reply: None,
             terms: RequestOptions::default(),
             _released: None,
         }
     }
 
-    pub(super) fn number(&self, request: Request) -> NumberedCommand {
+    fn add_request(&self, mut request: Request, commands: &mut Vec<NumberedCommand>) {
+        let companions = std::mem::take(&mut request.companions);
+        commands.push(self.number(request));
+        commands.extend(companions.into_iter().map(|companion| NumberedCommand {
+            is_companion: true,
+            ..self.number(companion)
+        }));
+    }
+
+    fn number(&self, request: Request) -> NumberedCommand {
         NumberedCommand {
             reply: Some(request.reply),
             terms: request.terms,
@@ -168,6 +176,10 @@ impl GatewaySession {
             may_be_renumbered: false,
         }
     }
+}
+
+fn encoded_bytes(commands: &[NumberedCommand]) -> usize {
+    commands.iter().map(|command| command.command.len()).sum()
 }
 
 /// Returns the operation and the restore number of an encoded command.

@@ -3,8 +3,8 @@
 //!
 //! The index maintains these invariants:
 //!
-//! 1. A waiter is woken with a [`ReceivePermit`]. A partition never has more permits than
-//!    deliverable messages (or message groups).
+//! 1. A waiter is woken with a [`ReceivePermit`], unless a send claims it. A partition never has more
+//!    permits than deliverable messages (or message groups).
 //! 2. Dropping a permit, whether or not it was used, wakes the next waiter. A wakeup is therefore
 //!    never lost when a waiter is cancelled.
 //! 3. The waiters on a partition are woken in FIFO order.
@@ -12,6 +12,7 @@
 mod offers;
 #[cfg(test)]
 mod tests;
+mod waiter;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::ops::Bound;
@@ -20,9 +21,10 @@ use std::sync::Arc;
 use parking_lot::Mutex;
 use squorum_queue::PartitionStatus;
 use squorum_types::{PartitionId, QueueId, Timestamp};
-use tokio::sync::{Notify, mpsc};
+use tokio::sync::Notify;
 
 use self::offers::Offers;
+pub(crate) use self::waiter::{Waiter, Wakeup};
 
 /// The readiness index of one shard. Cheap to clone.
 #[derive(Clone, Debug, Default)]
@@ -80,7 +82,7 @@ const WALK_STEP: usize = 1024;
 #[derive(Debug, Default)]
 struct Slot {
     status: PartitionStatus,
-    waiters: VecDeque<mpsc::Sender<ReceivePermit>>,
+    waiters: VecDeque<Waiter>,
     permits: u64,
     offers: Offers,
 }
@@ -197,7 +199,7 @@ impl ReadinessIndex {
     }
 
     /// Registers `waiter` to receive a permit when the partition has a message for it.
-    pub(crate) fn wait(&self, partition: PartitionId, waiter: mpsc::Sender<ReceivePermit>) {
+    pub(crate) fn wait(&self, partition: PartitionId, waiter: Waiter) {
         let mut inner = self.shared.inner.lock();
         inner
             .partitions
@@ -213,7 +215,7 @@ impl ReadinessIndex {
     pub(crate) fn remove_closed_waiters(&self, partition: PartitionId) {
         let mut inner = self.shared.inner.lock();
         if let Some(slot) = inner.partitions.get_mut(&partition) {
-            slot.waiters.retain(|waiter| !waiter.is_closed());
+            slot.waiters.retain(|waiter| !waiter.wakeups.is_closed());
         }
         inner.remove_if_idle(partition);
     }
@@ -240,12 +242,12 @@ impl ReadinessIndex {
                 readiness: Some(self.clone()),
                 partition,
             };
-            if let Err(rejected) = waiter.try_send(permit) {
+            if let Err(rejected) = waiter.wakeups.try_send(Wakeup::Permit(permit))
+                && let Wakeup::Permit(mut permit) = rejected.into_inner()
+            {
                 // The waiter was cancelled or already holds a permit for another partition, so take
                 // the permit back. We cannot leave this to the permit's destructor, because it
                 // would try to acquire the index lock, which we already hold.
-                let (mpsc::error::TrySendError::Full(mut permit)
-                | mpsc::error::TrySendError::Closed(mut permit)) = rejected;
                 permit.readiness = None;
                 slot.permits -= 1;
             }

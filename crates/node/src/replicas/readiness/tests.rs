@@ -1,5 +1,7 @@
 #![allow(clippy::unwrap_used)]
 use futures::FutureExt;
+use squorum_proto::queue::Receive;
+use tokio::sync::mpsc;
 
 use super::*;
 
@@ -17,10 +19,32 @@ fn visible(readiness: &ReadinessIndex, deliverable: u64) {
     readiness.update(vec![(PARTITION, Some(status))], false);
 }
 
-fn waiter(readiness: &ReadinessIndex) -> mpsc::Receiver<ReceivePermit> {
-    let (sender, receiver) = mpsc::channel(1);
-    readiness.wait(PARTITION, sender);
+fn waiter(readiness: &ReadinessIndex) -> mpsc::Receiver<Wakeup> {
+    let (wakeups, receiver) = mpsc::channel(1);
+    let receive = Some(Arc::new(Receive {
+        version: 1,
+        messages_max: 2,
+        ..Receive::default()
+    }));
+    readiness.wait(PARTITION, Waiter { wakeups, receive });
     receiver
+}
+
+#[test]
+fn a_send_claims_the_oldest_waiters_that_can_take_its_messages() {
+    let readiness = ReadinessIndex::default();
+    drop(waiter(&readiness));
+    let mut waiters = [(); 3].map(|()| waiter(&readiness));
+    assert!(readiness.claim_waiters(PARTITION, 2, 3).is_empty());
+    let claimed = readiness.claim_waiters(PARTITION, 1, 3);
+    assert_eq!(claimed.len(), 2);
+    assert_eq!(claimed[0].0.partition, Some(PARTITION.into()));
+    let woken = waiters
+        .each_mut()
+        .map(|it| matches!(it.try_recv(), Ok(Wakeup::HandOff(..))));
+    assert_eq!(woken, [true, true, false]);
+    visible(&readiness, 1);
+    assert!(matches!(waiters[2].try_recv(), Ok(Wakeup::Permit(_))));
 }
 
 #[test]

@@ -57,6 +57,10 @@ struct Interest {
 }
 
 impl Mirror {
+    pub(super) fn has_waiters(&self, partition: PartitionId) -> bool {
+        self.index.has_waiters(partition)
+    }
+
     /// Returns the index, and makes sure that the leader keeps `partition` up to date in it.
     pub(super) fn index_for(&self, partition: PartitionId) -> &ReadinessIndex {
         let (mut interests, used_at) = (self.interests.lock(), Instant::now());
