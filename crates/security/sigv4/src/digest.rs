@@ -1,8 +1,18 @@
+use aws_lc_rs::digest::{SHA256, digest};
 use sha2::{Digest, Sha256};
+
+/// Inputs of at least this size are hashed with AWS-LC. Unlike `sha2`, it has vectorized code for
+/// processors without SHA instructions.
+const LARGE_BYTES: usize = 4 << 10;
 
 /// Returns the SHA-256 digest of `bytes` in lowercase hexadecimal.
 pub fn sha256_hex(bytes: &[u8]) -> [u8; 64] {
-    hex(&Sha256::digest(bytes).into())
+    if bytes.len() < LARGE_BYTES {
+        return hex(&Sha256::digest(bytes).into());
+    }
+    let mut hash = [0; 32];
+    hash.copy_from_slice(digest(&SHA256, bytes).as_ref());
+    hex(&hash)
 }
 
 pub(crate) fn hex(bytes: &[u8; 32]) -> [u8; 64] {
@@ -28,4 +38,15 @@ pub(crate) fn from_hex(text: &str) -> Option<[u8; 32]> {
         *byte = digit(pair[0])? << 4 | digit(pair[1])?;
     }
     Some(bytes)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn both_implementations_agree() {
+        let bytes = [7; LARGE_BYTES + 1];
+        assert_eq!(sha256_hex(&bytes), hex(&Sha256::digest(bytes).into()));
+    }
 }
