@@ -25,8 +25,8 @@ pub(crate) enum Sharing {
     None,
     /// These receives are executed after the operation.
     WithReceives(Vec<(Receive, oneshot::Sender<Reply>)>),
-    /// The operation waits for the next send if one is due soon. It may be discarded if the caller
-    /// stops waiting before then.
+    /// The operation waits for the next send if one is due soon. If the caller stops waiting, the
+    /// operation has no time limit for this.
     WithNextSend,
 }
 
@@ -93,10 +93,10 @@ impl SessionHandle {
         let Ok(slot) = queue.reserve().await else {
             return;
         };
-        if let Operation::Send(_) = request.operation {
-            let mut held = self.held.lock().take_for_send(Instant::now());
-            // A request whose caller is gone may have been here for a long time.
-            held.retain(|it| !it.reply.is_closed());
+        if let Operation::Send(_) = request.operation
+            && queue.same_channel(&self.requests.ordinary)
+        {
+            let held = self.held.lock().take_for_send(Instant::now());
             request.companions.splice(..0, held);
         }
         slot.send(request);

@@ -123,7 +123,10 @@ impl GatewaySession {
     }
 
     fn add_request(&self, mut request: Request, commands: &mut Vec<NumberedCommand>) {
-        let companions = std::mem::take(&mut request.companions);
+        let mut companions = std::mem::take(&mut request.companions);
+        // A poll may have ended since it was claimed, and its receive would have to be undone.
+        companions
+            .retain(|it| !(matches!(it.operation, Operation::Receive(_)) && it.reply.is_closed()));
         commands.push(self.number(request));
         commands.extend(companions.into_iter().map(|companion| NumberedCommand {
             is_companion: true,
