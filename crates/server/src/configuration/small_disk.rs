@@ -41,7 +41,7 @@ fn disk_bytes(data_dir: &Path) -> Option<u64> {
     let mut existing = data_dir.ancestors().filter(|path| path.exists());
     let path = existing.next().unwrap_or(Path::new(".")).to_owned();
     let space = FileSystemDisk { path }.space()?;
-    let parts = ["log", "state"].map(|part| data_dir.join(part));
+    let parts = ["log", "state", "state/bodies"].map(|part| data_dir.join(part));
     let files = parts.iter().filter_map(|part| fs::read_dir(part).ok());
     // Skip any files that we can't read. The total is only used to choose buffer sizes, so it
     // doesn't need to be exact.
@@ -82,13 +82,15 @@ mod tests {
 
     #[test]
     fn existing_data_counts_as_available_space() {
-        let directory = tempfile::tempdir().unwrap();
-        fs::create_dir(directory.path().join("log")).unwrap();
-        let file = fs::File::create(directory.path().join("log/file")).unwrap();
-        // Create a sparse file, which takes up no space. Make it so large that the check passes
-        // even if other processes write to the disk during the test.
-        file.set_len(1 << 43).unwrap();
-        assert!(disk_bytes(directory.path()).unwrap() >= 1 << 43);
-        assert!(disk_bytes(&directory.path().join("not/there")).is_some());
+        for part in ["log", "state", "state/bodies"] {
+            let directory = tempfile::tempdir().unwrap();
+            fs::create_dir_all(directory.path().join(part)).unwrap();
+            let file = fs::File::create(directory.path().join(part).join("file")).unwrap();
+            // Create a sparse file, which takes up no space. Make it so large that the check passes
+            // even if other processes write to the disk during the test.
+            file.set_len(1 << 43).unwrap();
+            assert!(disk_bytes(directory.path()).unwrap() >= 1 << 43);
+            assert!(disk_bytes(&directory.path().join("not/there")).is_some());
+        }
     }
 }

@@ -39,9 +39,7 @@ impl From<LiveFile> for Table {
 /// The best range is the one that frees the most space per byte read. Ranges that would require
 /// reading more than `bytes_max` bytes are not considered.
 pub(crate) fn choose(tables: &[Table], bytes_max: u64) -> Option<(Vec<u8>, Vec<u8>)> {
-    let rows: u64 = tables.iter().map(|table| table.rows).sum();
-    let bytes: u64 = tables.iter().map(|table| table.bytes).sum();
-    let row_bytes = bytes / rows.max(1);
+    let overall_row_bytes = average_row_bytes(tables.iter());
     // Skip files in the bottommost level. Their tombstones have no older rows left to delete, and
     // RocksDB removes such tombstones automatically.
     let deepest = tables.iter().map(|table| table.level).max()?;
@@ -52,6 +50,12 @@ pub(crate) fn choose(tables: &[Table], bytes_max: u64) -> Option<(Vec<u8>, Vec<u
         }
         let inputs = inputs(tables, table);
         let read_bytes: u64 = inputs.iter().map(|input| input.bytes).sum();
+        // These files may hold whole messages, although most rows elsewhere are short references.
+        let below = inputs
+            .iter()
+            .copied()
+            .filter(|input| input.level > table.level);
+        let row_bytes = average_row_bytes(below).max(overall_row_bytes);
         let dead_bytes = inputs.iter().filter(|input| input.level == table.level);
         let dead_bytes: u64 = dead_bytes.map(|input| input.tombstones * row_bytes).sum();
         let gain_bytes = dead_bytes.min(read_bytes);
@@ -75,6 +79,11 @@ pub(crate) fn choose(tables: &[Table], bytes_max: u64) -> Option<(Vec<u8>, Vec<u
         &table.end
     };
     Some((table.start.clone(), end.clone()))
+}
+
+fn average_row_bytes<'a>(tables: impl Iterator<Item = &'a Table> + Clone) -> u64 {
+    let rows: u64 = tables.clone().map(|table| table.rows).sum();
+    tables.map(|table| table.bytes).sum::<u64>() / rows.max(1)
 }
 
 /// Returns the files that RocksDB would read in order to compact `table`.
@@ -125,6 +134,16 @@ mod tests {
         assert_eq!(choose(&tables, 2_000), Some((vec![20], vec![29])));
         // With a lower size limit, none of the candidate compactions is small enough.
         assert_eq!(choose(&tables, 1_000), None);
+    }
+
+    #[test]
+    fn large_rows_are_reclaimed_among_many_small_ones() {
+        let tables = [
+            table(5, 10, 0, 10, [10, 19]),
+            table(6, 1_000, 10, 0, [10, 19]),
+            table(6, 1_000, 1_000, 0, [20, 29]),
+        ];
+        assert_eq!(choose(&tables, 2_000), Some((vec![10], vec![19])));
     }
 
     #[test]

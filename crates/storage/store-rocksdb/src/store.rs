@@ -83,8 +83,9 @@ impl RocksStore {
     fn reclaim_bodies(&self, urgency: Urgency, bytes_max: u64) -> Result<bool, StoreError> {
         self.db.bodies.delete_unused();
         let relocated = self.db.bodies.relocate(&self.db, urgency, bytes_max);
-        // Some files may have been emptied before an error occurred.
-        if relocated != Ok(false) {
+        // On a full disk we cannot wait for a checkpoint, which may itself need the space.
+        let is_due = urgency == Urgency::LowOnSpace || relocated != Ok(false);
+        if is_due && self.db.bodies.awaits_flush() {
             self.flush()?;
         }
         relocated.map_err(|error| self.db.damage.note(error))
@@ -237,8 +238,9 @@ impl Store for RocksStore {
     }
 
     fn reclaim(&self, bytes_max: u64) -> Result<bool, StoreError> {
-        Ok(self.reclaim_bodies(Urgency::LowOnSpace, bytes_max)?
-            || disk::reclaim(&self.db, bytes_max)?)
+        let relocated = self.reclaim_bodies(Urgency::LowOnSpace, bytes_max);
+        let compacted = disk::reclaim(&self.db, bytes_max)?;
+        Ok(relocated? || compacted)
     }
 
     fn collect_garbage(&self) -> Result<bool, StoreError> {

@@ -37,8 +37,8 @@ pub(super) struct Usage {
     /// The size of the bodies that are still referenced.
     pub(super) live_bytes: u64,
     pub(super) changed_at: Instant,
-    /// Whether an attempt to relocate the bodies has found the file to be corrupt.
-    pub(super) is_damaged: bool,
+    /// The time of the last failed attempt to relocate the bodies.
+    pub(super) failed_at: Option<Instant>,
 }
 
 impl Usage {
@@ -47,7 +47,7 @@ impl Usage {
             total_bytes,
             live_bytes,
             changed_at: Instant::now(),
-            is_damaged: false,
+            failed_at: None,
         }
     }
 }
@@ -151,10 +151,15 @@ impl Ledger {
         for (file, change) in changes.files {
             let before = self.files.get(&file);
             let live_bytes = add(before.map_or(0, |it| it.live_bytes), change)?;
+            let failed_at = before.and_then(|it| it.failed_at);
             let total_bytes = before.map_or(live_bytes, |it| it.total_bytes);
-            update
-                .files
-                .push((file, Usage::new(total_bytes, live_bytes)));
+            update.files.push((
+                file,
+                Usage {
+                    failed_at,
+                    ..Usage::new(total_bytes, live_bytes)
+                },
+            ));
         }
         for (owner, change) in changes.owners {
             update
@@ -222,8 +227,10 @@ impl Ledger {
         })
     }
 
-    pub(super) fn mark_damaged(&mut self, file: FileId) {
-        self.files.entry(file).and_modify(|it| it.is_damaged = true);
+    pub(super) fn record_failure(&mut self, file: FileId) {
+        self.files
+            .entry(file)
+            .and_modify(|it| it.failed_at = Some(Instant::now()));
     }
 
     pub(super) fn usages(&self) -> &BTreeMap<FileId, Usage> {

@@ -88,6 +88,11 @@ impl Bodies {
         Ok(())
     }
 
+    /// Returns `true` if a flush would allow a file to be deleted.
+    pub(crate) fn awaits_flush(&self) -> bool {
+        self.retention.awaits_flush()
+    }
+
     pub(crate) fn delete_unused(&self) {
         for file in self.retention.take_unused() {
             self.files.remove(file);

@@ -12,11 +12,13 @@ use super::ledger::Usage;
 
 /// A file that lost a body more recently than this is probably still being consumed.
 const SETTLE_TIME: Duration = Duration::from_secs(10);
+/// Time for which a file is skipped after an error, so that it does not hold up the others.
+const RETRY_DELAY: Duration = Duration::from_secs(300);
 /// Limits on the work of one call. The old files are only deleted after it.
 const FILES_MAX: usize = 64;
 const BYTES_MAX: u64 = 32 << 20;
 
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Urgency {
     /// Relocate only if that frees at least as much as it writes.
     Routine,
@@ -28,7 +30,7 @@ impl Urgency {
     fn accepts(self, usage: &Usage) -> bool {
         let dead_bytes = usage.total_bytes - usage.live_bytes;
         match self {
-            _ if usage.is_damaged => false,
+            _ if usage.failed_at.is_some_and(|at| at.elapsed() < RETRY_DELAY) => false,
             Urgency::Routine => {
                 dead_bytes >= usage.live_bytes && usage.changed_at.elapsed() >= SETTLE_TIME
             }
@@ -46,11 +48,15 @@ impl Bodies {
         urgency: Urgency,
         bytes_max: u64,
     ) -> Result<bool, StoreError> {
+        // While a backup or a snapshot transfer keeps the old files, copies would only use up space.
+        if self.retention.awaits_reader() {
+            return Ok(false);
+        }
         let files = self.choose(urgency, bytes_max.min(BYTES_MAX));
         for file in &files {
             let relocated = self.relocate_file(db, *file);
-            if let Err(StoreError::Corruption(_)) = relocated {
-                self.ledger.lock().mark_damaged(*file);
+            if relocated.as_ref().is_err_and(|error| !error.is_no_space()) {
+                self.ledger.lock().record_failure(*file);
             }
             relocated?;
         }

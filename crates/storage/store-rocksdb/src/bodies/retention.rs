@@ -81,6 +81,16 @@ impl Retention {
         }
     }
 
+    /// Returns `true` if a file is being kept until the next flush.
+    pub(super) fn awaits_flush(&self) -> bool {
+        self.0.lock().retired.iter().any(|it| !it.is_flushed)
+    }
+
+    /// Returns `true` if a file is being kept only for a reader.
+    pub(super) fn awaits_reader(&self) -> bool {
+        self.0.lock().retired.iter().any(|it| it.is_flushed)
+    }
+
     /// Removes and returns the files that can be deleted now.
     pub(super) fn take_unused(&self) -> Vec<FileId> {
         let State {

@@ -114,6 +114,24 @@ fn relocation_respects_its_space_limit() {
 }
 
 #[test]
+fn relocation_pauses_while_a_snapshot_keeps_the_old_files() {
+    let directory = tempfile::tempdir().unwrap();
+    let store = open(directory.path());
+    send(&store, 0..10);
+    send(&store, 10..20);
+    let snapshot = store.snapshot();
+    delete(&store, 5..15);
+    for _ in 0..3 {
+        store.reclaim(5 * BODY_BYTES).unwrap();
+    }
+    assert_eq!(files(directory.path()).len(), 3);
+    drop(snapshot);
+    delete(&store, 0..20);
+    store.reclaim(0).unwrap();
+    assert!(files(directory.path()).is_empty());
+}
+
+#[test]
 fn damaged_and_missing_files_are_reported_as_corruption() {
     let directory = tempfile::tempdir().unwrap();
     let store = open(directory.path());
