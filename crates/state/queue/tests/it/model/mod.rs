@@ -218,6 +218,7 @@ impl Model {
             session_idle_ms,
             ..
         } = self.rules;
+        let sessions_max = sessions_max * if self.feature_level >= 10 { 8 } else { 1 };
         if self.sessions.len() == sessions_max {
             let mut by_age: Vec<_> = self.sessions.iter().collect();
             by_age.sort_by_key(|(id, session)| (session.last_seen_ms, **id));
