@@ -1,6 +1,6 @@
 //! Creates, reads and deletes body files.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File};
 use std::io::{self, ErrorKind, IoSlice, Write};
 use std::path::{Path, PathBuf};
@@ -13,6 +13,7 @@ use rustix::io::{pread, retry_on_intr};
 use squorum_store::StoreError;
 
 use super::format::{FileId, decode_keys};
+use super::ledger::Usage;
 use crate::error::file_error;
 
 /// The subdirectory of the store that contains the body files.
@@ -28,10 +29,10 @@ pub(super) struct Files {
 }
 
 impl Files {
-    /// Checks that the `expected` files exist, and deletes all other body files.
+    /// Checks that the `expected` files exist and are not truncated, and deletes all other body files.
     pub(super) fn open(
         store: &Path,
-        expected: BTreeSet<FileId>,
+        expected: &BTreeMap<FileId, Usage>,
         open_files_max: usize,
     ) -> Result<Files, StoreError> {
         let directory = store.join(DIRECTORY);
@@ -44,10 +45,14 @@ impl Files {
                 .map(|_| Slot::default())
                 .collect(),
         };
-        if let Some(missing) = expected.difference(&found).next() {
-            return Err(files.corruption(*missing, "is missing"));
+        for (id, usage) in expected {
+            let metadata =
+                fs::metadata(files.path(*id)).map_err(|error| files.read_error(*id, &error))?;
+            if metadata.len() <= usage.total_bytes {
+                return Err(files.corruption(*id, "is truncated"));
+            }
         }
-        for file in found.difference(&expected) {
+        for file in found.iter().filter(|file| !expected.contains_key(file)) {
             files.remove(*file);
         }
         Ok(files)

@@ -237,10 +237,6 @@ impl Ledger {
         &self.files
     }
 
-    pub(super) fn files(&self) -> BTreeSet<FileId> {
-        self.files.keys().copied().collect()
-    }
-
     pub(super) fn stored_bytes(&self) -> u64 {
         self.stored_bytes
     }

@@ -51,11 +51,12 @@ impl Bodies {
     pub(crate) fn open(db: &DB, path: &Path, open_files_max: usize) -> Result<Bodies, StoreError> {
         let ledger = Ledger::load(db)?;
         Ok(Bodies {
-            files: Files::open(path, ledger.files(), open_files_max)?,
+            files: Files::open(path, ledger.usages(), open_files_max)?,
             writer: Mutex::default(),
             ledger: Mutex::new(ledger),
             retention: Retention::default(),
-            is_enabled: AtomicBool::new(false),
+            // The directory shows that files were enabled before, so log replay can already use them.
+            is_enabled: AtomicBool::new(path.join(DIRECTORY).is_dir()),
         })
     }
 

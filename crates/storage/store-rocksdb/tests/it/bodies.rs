@@ -77,6 +77,10 @@ fn files_are_written_only_when_enabled_and_worthwhile() {
     delete(&store, 0..63);
     let partitions = [owner(1, 0)..owner(1, 1), owner(1, 1)..owner(1, 2)];
     assert_eq!(store.disk_bytes(&partitions), [150 * BODY_BYTES, 0]);
+    drop(store);
+    let store = RocksStore::open(directory.path(), &Options::default()).unwrap();
+    send(&store, 0..10);
+    assert_eq!(files(directory.path()).len(), 3);
 }
 
 #[test]
@@ -149,6 +153,9 @@ fn damaged_and_missing_files_are_reported_as_corruption() {
     assert!(store.get(&key(1, 0, 1)).is_ok());
     assert!(store.damage().first().is_some());
     drop(store);
+    std::fs::write(&file, &intact[..99]).unwrap();
+    let reopened = RocksStore::open(directory.path(), &Options::default());
+    assert!(reopened.unwrap_err().to_string().ends_with("is truncated"));
     std::fs::remove_file(file).unwrap();
     let reopened = RocksStore::open(directory.path(), &Options::default());
     assert!(matches!(reopened, Err(StoreError::Corruption(_))));
