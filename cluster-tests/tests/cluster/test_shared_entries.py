@@ -12,7 +12,7 @@ ATTEMPTS = 10
 
 def entries_for_a_delivery(cluster, node, queue, **parameters):
     def entries():
-        return sum(one.metric("squorum_entries_proposed_total") for one in cluster.nodes)
+        return sum(one.metric("squorum_entries_proposed") for one in cluster.nodes)
 
     with ThreadPoolExecutor(1) as pool:
         poll = pool.submit(queue.receive, wait=20, AttributeNames=["ApproximateReceiveCount"])
