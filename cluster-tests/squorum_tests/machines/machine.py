@@ -36,13 +36,28 @@ def scheduled_seconds(pid: int) -> float:
     return nanoseconds / 1e9
 
 
-def start_bar(seconds: float, directory: Path, pid: int) -> float:
-    """Returns the limit for the start of a process that has just become ready.
+class DiskWaits:
+    """Estimates how long a process has waited for a disk, by sampling the state of its threads."""
 
-    At full size this is the promised time. The short form also runs on slow and busy machines, so it
-    adds the time that depends on the machine: a few syncs in `directory`, and the CPU.
-    """
-    return seconds if LONG else seconds + scheduled_seconds(pid) + synced_writes_seconds(directory)
+    INTERVAL_SECONDS = 0.05
+
+    def __init__(self, pid: int) -> None:
+        self.seconds = 0.0
+        self._pid = pid
+        self._sampled = time.monotonic()
+
+    def sample(self) -> None:
+        elapsed = time.monotonic() - self._sampled
+        if elapsed >= self.INTERVAL_SECONDS:
+            self._sampled += elapsed
+            if self._is_waiting():
+                self.seconds += elapsed
+
+    def _is_waiting(self) -> bool:
+        with contextlib.suppress(OSError):
+            threads = Path(f"/proc/{self._pid}/task").glob("*/stat")
+            return any(stat.read_text().rpartition(") ")[2].startswith("D") for stat in threads)
+        return False
 
 
 class Stalls:

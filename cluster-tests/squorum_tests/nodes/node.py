@@ -15,6 +15,8 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from pathlib import Path
 
+from squorum_tests.machines.machine import DiskWaits, scheduled_seconds, synced_writes_seconds
+from squorum_tests.size import LONG
 from squorum_tests.sqs import access_keys, encryption
 
 READY_POLL_SECONDS = 0.005
@@ -121,6 +123,7 @@ class Node:
         self.ready_seconds: list[float] = []
         self._log_offset = 0
         self._spawned = 0.0
+        self._disk_waits = DiskWaits(0)
 
     def found_closed(self) -> None:
         """A cluster that this node founds takes no requests but those of the root keys."""
@@ -168,6 +171,7 @@ class Node:
                 env={**without_settings(os.environ), **FIXED_ENVIRONMENT, **self.environment},
                 cwd=self.directory,
             )
+        self._disk_waits = DiskWaits(self.process.pid)
 
     def start(self, deadline_seconds: float = START_DEADLINE_SECONDS) -> float:
         """Starts the process and waits until it is ready; returns the seconds that took."""
@@ -191,8 +195,21 @@ class Node:
                 return self.ready_seconds[-1]
             if not self.is_running():
                 raise NodeFailed(f"exited with {self.process.returncode}:\n{self.log_tail()}")
+            self._disk_waits.sample()
             time.sleep(READY_POLL_SECONDS)
         raise NodeFailed(f"not ready after {deadline_seconds} s:\n{self.log_tail()}")
+
+    def start_bar(self, seconds: float, directory: Path | None = None) -> float:
+        """Returns the time limit for the start that has just finished.
+
+        At full size this is the promised time. The short form also runs on slow and busy machines,
+        so it adds the time that depends on the CPU and the disk. Short disk waits are estimated from
+        a few syncs in `directory`. A stall may be over by then, so stalls are sampled during the start.
+        """
+        if LONG:
+            return seconds
+        disk = max(self._disk_waits.seconds, synced_writes_seconds(directory or self.directory))
+        return seconds + scheduled_seconds(self.pid) + disk
 
     def is_running(self) -> bool:
         return self.process is not None and self.process.poll() is None

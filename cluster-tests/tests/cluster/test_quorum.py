@@ -4,7 +4,6 @@ import time
 
 import pytest
 
-from squorum_tests.machines.machine import start_bar
 from squorum_tests.nodes.cluster import verdict_of
 from squorum_tests.size import size
 from squorum_tests.sqs import client
@@ -63,9 +62,9 @@ def test_last_node_alive_refuses_at_once(cluster, url):
 
     with SendProbe(last.place, url, timeout_seconds=0.5) as probe:
         started = time.monotonic()
-        cluster.nodes[1].spawn()
+        cluster.nodes[1].start()
         back = probe.wait_for_success(started)
-    bar = start_bar(BACK_SECONDS_MAX, last.directory, cluster.nodes[1].pid)
+    bar = cluster.nodes[1].start_bar(BACK_SECONDS_MAX)
     print(f"back {back:.2f} s after the second node was started")
     assert back <= bar
 

@@ -6,7 +6,6 @@ import time
 
 import pytest
 
-from squorum_tests.machines.machine import start_bar
 from squorum_tests.size import seed, size
 from squorum_tests.workloads.profile import Profile
 from squorum_tests.workloads.workload import judge, running
@@ -27,7 +26,7 @@ def test_kill_under_load(own_node):
             time.sleep(randomness.uniform(0.5, 2.5))
             own_node.kill()
             ready_seconds = own_node.start()
-            assert ready_seconds <= start_bar(READY_SECONDS_MAX, own_node.directory, own_node.pid)
+            assert ready_seconds <= own_node.start_bar(READY_SECONDS_MAX)
         time.sleep(1)
         print(f"ready after {[round(seconds, 3) for seconds in own_node.ready_seconds]} s")
         judge(workloads, acked_min=10 * KILLS)

@@ -7,7 +7,6 @@ through an empty queue. The short form compares no rates, because other tests ru
 
 import pytest
 
-from squorum_tests.machines.machine import start_bar
 from squorum_tests.nodes.load import load
 from squorum_tests.size import LONG, size
 from squorum_tests.sqs import client
@@ -80,7 +79,7 @@ def test_backlog_costs_no_memory(make_node, groups):
 
     own_node.kill()
     ready_seconds = own_node.start()
-    bar = start_bar(READY_SECONDS_MAX, own_node.directory, own_node.pid)
+    bar = own_node.start_bar(READY_SECONDS_MAX)
     print(f"ready after {ready_seconds:.3f} s")
     assert ready_seconds <= bar
 

@@ -8,7 +8,6 @@ import time
 import pytest
 
 from squorum_tests.faults import ext4_image
-from squorum_tests.machines.machine import start_bar
 from squorum_tests.size import seed, size
 from squorum_tests.workloads.profile import Profile
 from squorum_tests.workloads.workload import judge, running
@@ -57,7 +56,7 @@ def test_power_cut_under_load(disk, node_on_disk):
             node_on_disk.kill()
             disk.reboot()
             ready_seconds = node_on_disk.start()
-            assert ready_seconds <= start_bar(READY_SECONDS_MAX, disk.mount_point, node_on_disk.pid)
+            assert ready_seconds <= node_on_disk.start_bar(READY_SECONDS_MAX, disk.mount_point)
         time.sleep(1)
         print(f"ready after {[round(seconds, 3) for seconds in node_on_disk.ready_seconds]} s")
         judge(workloads, acked_min=10 * CUTS)

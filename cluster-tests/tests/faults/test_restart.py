@@ -5,7 +5,6 @@ import time
 
 import pytest
 
-from squorum_tests.machines.machine import start_bar
 from squorum_tests.nodes.node import free_port
 from squorum_tests.sqs import client
 from squorum_tests.workloads.promptness import assert_prompt, best_of_three
@@ -30,7 +29,7 @@ def restart(request, own_node):
         else:
             assert own_node.stop() == 0
         time.sleep(down_seconds)
-        assert own_node.start() <= start_bar(2.0, own_node.directory, own_node.pid)
+        assert own_node.start() <= own_node.start_bar(2.0)
         return sqs_of(own_node)
 
     return again
@@ -121,7 +120,7 @@ def test_deduplication_and_order_survive(own_node, restart):
 @best_of_three
 def test_restart_is_quick_when_idle(own_node):
     assert own_node.stop() == 0
-    assert_prompt(own_node.start(), start_bar(1.0, own_node.directory, own_node.pid))
+    assert_prompt(own_node.start(), own_node.start_bar(1.0))
 
 
 def test_second_process_on_the_data_directory_is_refused(own_node):
