@@ -90,13 +90,13 @@ impl Header {
         }
     }
 
-    /// Appends the encoded record to `buffer` and returns its checksum. The caller must set
-    /// `previous` and `sequence` first.
+    /// Appends the header for `payload` to `buffer` and returns the record's checksum. The caller
+    /// must set `previous` and `sequence` first, and must write the payload after the header.
     pub(crate) fn encode(&self, payload: &[u8], buffer: &mut Vec<u8>) -> u32 {
         let start = buffer.len();
         let length =
             u32::try_from(payload.len()).expect("payloads are smaller than SEGMENT_BYTES_MAX");
-        buffer.reserve(HEADER_BYTES + payload.len());
+        buffer.reserve(HEADER_BYTES);
         buffer.put_u32_le(0);
         buffer.put_u32_le(self.previous);
         buffer.put_u32_le(length);
@@ -106,8 +106,7 @@ impl Header {
         buffer.put_u32_le(0);
         buffer.put_u64_le(self.id.term);
         buffer.put_u64_le(self.id.index);
-        buffer.put_slice(payload);
-        let checksum = crc32c::crc32c(&buffer[start + 4..]);
+        let checksum = crc32c::crc32c_append(crc32c::crc32c(&buffer[start + 4..]), payload);
         buffer[start..start + 4].copy_from_slice(&checksum.to_le_bytes());
         checksum
     }
@@ -167,6 +166,7 @@ mod tests {
         header.sequence = 0x1122;
         let mut bytes = Vec::new();
         header.checksum = header.encode(b"hello", &mut bytes);
+        bytes.put_slice(b"hello");
         header.length = 5;
         assert_eq!(
             hex(&bytes),

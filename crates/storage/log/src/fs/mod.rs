@@ -12,7 +12,7 @@
 //! 4. Writes to a single 512-byte sector are atomic.
 
 use std::fmt::Debug;
-use std::io;
+use std::io::{self, IoSlice};
 use std::path::Path;
 use std::sync::Arc;
 
@@ -43,6 +43,12 @@ pub trait File: Debug + Send + Sync {
 
     /// Writes all of `bytes` at `offset`.
     fn write_all_at(&self, bytes: &[u8], offset: u64) -> io::Result<()>;
+
+    /// Writes the concatenation of `slices` at `offset`.
+    fn write_all_vectored_at(&self, slices: &mut [IoSlice<'_>], offset: u64) -> io::Result<()> {
+        let slices: Vec<&[u8]> = slices.iter().map(|slice| &**slice).collect();
+        self.write_all_at(&slices.concat(), offset)
+    }
 
     /// Extends the file with zeros to at least `length_bytes` and syncs it. Later writes within
     /// that length can then be synced without updating any file system metadata.

@@ -1,7 +1,7 @@
 //! The [`FileSystem`] implementation for the operating system's file system.
 
 use std::fs;
-use std::io;
+use std::io::{self, IoSlice};
 use std::os::unix::fs::FileExt;
 use std::path::Path;
 use std::sync::Arc;
@@ -10,7 +10,7 @@ use rustix::fs::{
     FallocateFlags, FlockOperation, IFlags, fallocate, flock, ioctl_getflags, ioctl_setflags,
     statvfs,
 };
-use rustix::io::{Errno, retry_on_intr};
+use rustix::io::{Errno, pwritev, retry_on_intr};
 
 use super::{DirectoryLock, File, FileSystem, Space};
 
@@ -46,6 +46,25 @@ impl File for RealFile {
 
     fn write_all_at(&self, bytes: &[u8], offset: u64) -> io::Result<()> {
         self.0.write_all_at(bytes, offset)
+    }
+
+    fn write_all_vectored_at(
+        &self,
+        mut slices: &mut [IoSlice<'_>],
+        mut offset: u64,
+    ) -> io::Result<()> {
+        if let [bytes] = slices {
+            return self.write_all_at(bytes, offset);
+        }
+        while slices.iter().any(|slice| !slice.is_empty()) {
+            let written = retry_on_intr(|| pwritev(&self.0, slices, offset))?;
+            if written == 0 {
+                return Err(io::ErrorKind::WriteZero.into());
+            }
+            IoSlice::advance_slices(&mut slices, written);
+            offset += written as u64;
+        }
+        Ok(())
     }
 
     fn preallocate(&self, length_bytes: u64) -> io::Result<()> {

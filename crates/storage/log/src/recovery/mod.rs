@@ -36,7 +36,7 @@ use crate::group::GroupRecord;
 use crate::index::Positions;
 use crate::marker::{MarkerFile, TEMPORARY_NAME};
 use crate::options::Options;
-use crate::writer::{Blocked, Event, NextFile, Spare, Writer};
+use crate::writer::{Blocked, Buffer, Event, NextFile, Spare, Writer};
 
 mod apply;
 mod find;
@@ -137,7 +137,7 @@ fn start(
         checksum: replay.checksum,
         position: replay.end_offset,
         end: options.segment_bytes,
-        buffer: Vec::new(),
+        buffer: Buffer::default(),
         sampler: replay.sampler,
         events: Vec::new(),
         flushes: 0,

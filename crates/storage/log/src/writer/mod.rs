@@ -17,6 +17,7 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
+use bytes::Bytes;
 use squorum_types::GroupId;
 
 use crate::directory::{Directory, IoFailure, segment_name};
@@ -34,10 +35,12 @@ use crate::queue::Batch;
 use crate::segment::Segment;
 use crate::tombstone::Tombstone;
 
+mod buffer;
 mod next_file;
 mod segments;
 mod space;
 
+pub(crate) use buffer::Buffer;
 pub(crate) use next_file::NextFile;
 pub(crate) use segments::Spare;
 
@@ -103,7 +106,7 @@ pub(crate) struct Writer {
     pub(super) position: u64,
     /// The usable size of the active segment, in bytes.
     pub(super) end: u64,
-    pub(super) buffer: Vec<u8>,
+    pub(super) buffer: Buffer,
     pub(super) sampler: Sampler,
     pub(super) events: Vec<Event>,
     pub(super) flushes: u64,
@@ -192,12 +195,13 @@ impl Writer {
                 self.group(*group).vote = Some(vote.clone());
             }
             Operation::Committed { group, committed } => {
-                self.put(Header::new(Kind::Committed, group.0, *committed), &[])?;
+                let header = Header::new(Kind::Committed, group.0, *committed);
+                self.put(header, &Bytes::new())?;
                 self.group(*group).committed = Some(*committed);
             }
             Operation::TruncateAfter { group, kept } => self.truncate_after(*group, *kept)?,
             Operation::Purge { group, upto } => {
-                self.put(Header::new(Kind::Purge, group.0, *upto), &[])?;
+                self.put(Header::new(Kind::Purge, group.0, *upto), &Bytes::new())?;
                 self.group(*group).purge(*upto);
             }
             Operation::Forget { group, tombstone } => self.forget(*group, *tombstone)?,
@@ -205,7 +209,7 @@ impl Writer {
         Ok(())
     }
 
-    fn append(&mut self, group: GroupId, id: LogId, payload: &[u8]) -> Result<(), Blocked> {
+    fn append(&mut self, group: GroupId, id: LogId, payload: &Bytes) -> Result<(), Blocked> {
         let offset = self.put(Header::new(Kind::Append, group.0, id), payload)?;
         self.group(group).append(id);
         let segment = self
@@ -229,7 +233,7 @@ impl Writer {
         if kept.is_none() {
             header.flags = record::FLAG_NOTHING_KEPT;
         }
-        self.put(header, &[])?;
+        self.put(header, &Bytes::new())?;
         self.group(group).truncate_after(kept);
         self.unindex_after(group, kept.map(|kept| kept.index));
         Ok(())
@@ -240,7 +244,7 @@ impl Writer {
         tombstone::put(&mut payload, tombstone);
         self.put(
             Header::new(Kind::Forget, group.0, LogId::default()),
-            &payload,
+            &payload.into(),
         )?;
         self.group(group).forget(tombstone);
         self.unindex_after(group, None);
@@ -262,7 +266,7 @@ impl Writer {
 
     /// Adds a record to the buffer and returns its offset in the segment. Starts a new segment
     /// first if the record does not fit.
-    pub(super) fn put(&mut self, mut header: Header, payload: &[u8]) -> Result<u64, Blocked> {
+    pub(super) fn put(&mut self, mut header: Header, payload: &Bytes) -> Result<u64, Blocked> {
         let bytes = (record::HEADER_BYTES + payload.len()) as u64;
         if self.position + self.buffer.len() as u64 + bytes > self.end {
             self.rotate(bytes)?;
@@ -271,7 +275,8 @@ impl Writer {
         self.sequence += 1;
         header.sequence = self.sequence;
         header.previous = self.checksum;
-        self.checksum = header.encode(payload, &mut self.buffer);
+        self.checksum = header.encode(payload, self.buffer.headers());
+        self.buffer.push_payload(payload);
         self.records += 1;
         Ok(offset)
     }
@@ -295,7 +300,7 @@ impl Writer {
         let segment = self.segments.back().expect("a segment is always active");
         segment
             .file
-            .write_all_at(&self.buffer, self.position)
+            .write_all_vectored_at(&mut self.buffer.slices(), self.position)
             .map_err(
                 self.directory
                     .failure("write", &segment_name(segment.number)),
@@ -304,9 +309,8 @@ impl Writer {
         self.position += self.buffer.len() as u64;
         self.advance_preallocation(from);
         self.written_bytes += self.buffer.len() as u64;
-        self.buffer.clear();
         // Release the excess memory after an unusually large batch.
-        self.buffer.shrink_to(2 * self.options.batch_bytes);
+        self.buffer.clear(2 * self.options.batch_bytes);
         Ok(())
     }
 }

@@ -57,7 +57,7 @@ impl Writer {
             previous_sequence,
             previous_checksum,
         };
-        self.checksum = header.encode(&mut self.buffer);
+        self.checksum = header.encode(self.buffer.headers());
         self.position = 0;
         self.end = file_bytes.min(self.options.segment_bytes);
         self.segments
@@ -66,7 +66,7 @@ impl Writer {
             segment: number,
             file,
         });
-        self.put(Header::new(Kind::Head, 0, LogId::default()), &head)?;
+        self.put(Header::new(Kind::Head, 0, LogId::default()), &head.into())?;
         Ok(())
     }
 
