@@ -7,7 +7,8 @@ use parking_lot::Mutex;
 use squorum_proto::queue::Receive;
 use squorum_proto::queue::command::Operation;
 use tokio::sync::{mpsc, oneshot};
-use tokio::time::{Instant, timeout_at};
+use tokio::task::JoinHandle;
+use tokio::time::{Instant, sleep_until};
 
 use super::held::HeldRequests;
 use super::notifier::QueueNotifier;
@@ -25,8 +26,7 @@ pub(crate) enum Sharing {
     None,
     /// These receives are executed after the operation.
     WithReceives(Vec<(Receive, oneshot::Sender<Reply>)>),
-    /// The operation waits for the next send if one is due soon. If the caller stops waiting, the
-    /// operation has no time limit for this.
+    /// The operation waits for the next send if one is due soon.
     WithNextSend,
 }
 
@@ -63,11 +63,12 @@ impl SessionHandle {
                 return Err(error.into());
             }
         };
-        let (reply, mut response) = oneshot::channel();
+        let (reply, response) = oneshot::channel();
         let mut request = Request {
             terms,
             ..Request::new(operation, restore_number, reply)
         };
+        let mut timer = None;
         match sharing {
             Sharing::None => self.enqueue(request).await,
             Sharing::WithReceives(receives) => {
@@ -78,13 +79,13 @@ impl SessionHandle {
                     }));
                 self.enqueue(request).await;
             }
-            Sharing::WithNextSend => {
-                if let Some(reply) = Box::pin(self.hold(request, &mut response)).await {
-                    return reply;
-                }
-            }
+            Sharing::WithNextSend => timer = Box::pin(self.hold(request)).await,
         }
-        response.await.unwrap_or_else(|_| stopping())
+        let reply = response.await.unwrap_or_else(|_| stopping());
+        if let Some(timer) = timer {
+            timer.abort();
+        }
+        reply
     }
 
     /// Queues a request. If the session has stopped, the request is dropped without a reply.
@@ -104,28 +105,68 @@ impl SessionHandle {
             .notify_if_reached(queue.max_capacity() - queue.capacity());
     }
 
-    /// Offers `request` to the next send, and queues it if none arrives in time. Returns the reply if
-    /// it has arrived by then.
-    async fn hold(
-        &self,
-        request: Request,
-        response: &mut oneshot::Receiver<Reply>,
-    ) -> Option<Reply> {
+    /// Offers `request` to the next send, or queues it if no send is due.
+    ///
+    /// Returns the task that queues the request if the send is late. This is a separate task because
+    /// it must also run if the caller stops waiting.
+    async fn hold(&self, request: Request) -> Option<JoinHandle<()>> {
         let held = self.held.lock().hold(request, Instant::now());
-        let overdue = match held {
-            Ok(deadline) => match timeout_at(deadline, response).await {
-                Ok(reply) => return Some(reply.unwrap_or_else(|_| stopping())),
-                Err(_) => self.held.lock().take_overdue(deadline),
-            },
-            Err(request) => vec![request],
-        };
-        for request in overdue {
-            self.enqueue(request).await;
+        match held {
+            Ok(deadline) => Some(tokio::spawn(self.clone().enqueue_overdue(deadline))),
+            Err(request) => {
+                self.enqueue(request).await;
+                None
+            }
         }
-        None
+    }
+
+    async fn enqueue_overdue(self, deadline: Instant) {
+        sleep_until(deadline).await;
+        let mut overdue = self.held.lock().take_overdue(deadline).into_iter();
+        // Queue all requests in one step, because the reply to one of them aborts this task.
+        if let Some(mut first) = overdue.next() {
+            first.companions.extend(overdue);
+            self.enqueue(first).await;
+        }
     }
 }
 
 fn stopping() -> Reply {
     Err(unavailable("node is stopping").into())
+}
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used)]
+    use futures::FutureExt;
+    use squorum_proto::queue::Delete;
+
+    use super::*;
+    use crate::proposals::session::request_queues::request_queues;
+
+    #[tokio::test(start_paused = true)]
+    async fn held_deletes_are_queued_after_their_clients_disconnect() {
+        let mut held = HeldRequests::new(Instant::now());
+        for _ in 0..100 {
+            held.take_for_send(Instant::now());
+        }
+        let (requests, mut queues) = request_queues();
+        let handle = SessionHandle {
+            requests,
+            notifier: Arc::default(),
+            held: Arc::new(Mutex::new(held)),
+            fence: RestoreFence::default(),
+        };
+        for _ in 0..3 {
+            let delete = Operation::Delete(Delete::default());
+            let reply =
+                handle.propose_with(delete, RequestOptions::default(), Sharing::WithNextSend);
+            assert!(reply.now_or_never().is_none());
+        }
+        assert!(queues.ordinary.is_empty());
+
+        tokio::time::sleep(Duration::from_millis(25)).await;
+        assert_eq!(queues.ordinary.try_recv().unwrap().companions.len(), 2);
+        assert!(queues.ordinary.is_empty());
+    }
 }
