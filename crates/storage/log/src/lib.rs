@@ -34,6 +34,7 @@
 //! See the `format` module for the on-disk formats, `recovery` for the recovery rules, `fs` for the
 //! file system contract, and [`sim`] for the simulated file system.
 
+mod closer;
 mod directory;
 mod entry;
 mod error;

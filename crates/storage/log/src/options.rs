@@ -17,8 +17,8 @@ pub struct Options {
     /// Maximum number of freed segments to keep for reuse. Syncing a recycled segment takes about
     /// half as long as syncing a new one.
     pub spare_segments: usize,
-    /// Whether to preallocate the next segment file on a background thread. Simulations must leave
-    /// this disabled.
+    /// Whether to preallocate the next segment file, and to close deleted ones, on background
+    /// threads. Simulations must leave this disabled.
     pub preallocate_in_background: bool,
     /// Size of the in-memory cache of recent entries, in bytes, shared by all groups. Unsynced
     /// entries stay in memory even if they exceed this limit.

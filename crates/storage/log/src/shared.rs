@@ -8,6 +8,7 @@ use squorum_types::measure::DurationHistogram;
 
 use crate::directory::{Directory, IoFailure};
 use crate::error::LogError;
+use crate::fs::File;
 use crate::operation::Completion;
 use crate::options::Options;
 use crate::queue::Batch;
@@ -92,16 +93,24 @@ impl Shared {
     }
 
     /// Updates the shared state after `batch` has become durable.
-    pub(crate) fn finish(&self, batch: &Batch, events: Vec<Event>, metrics: WriterMetrics) {
+    ///
+    /// Returns the files of the freed segments. Closing them is slow, so it must not happen while
+    /// the state is locked.
+    pub(crate) fn finish(
+        &self,
+        batch: &Batch,
+        events: Vec<Event>,
+        metrics: WriterMetrics,
+    ) -> Vec<Arc<dyn File>> {
         let mut state = self.state.lock();
-        for event in events {
-            state.apply_event(event);
-        }
+        let events = events.into_iter();
+        let freed = events.filter_map(|it| state.apply_event(it)).collect();
         state.synced = state.synced.max(batch.ticket);
         state.durable += batch.done.len() as u64;
         let synced = state.synced;
         state.tails.evict(synced);
         state.metrics = metrics;
+        freed
     }
 
     /// Poisons the log and returns the completions of all queued operations.

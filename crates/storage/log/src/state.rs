@@ -129,7 +129,8 @@ impl State {
         }
     }
 
-    pub(crate) fn apply_event(&mut self, event: Event) {
+    /// Applies an event. If it frees a segment, returns that segment's file.
+    pub(crate) fn apply_event(&mut self, event: Event) -> Option<Arc<dyn File>> {
         match event {
             Event::Opened { segment, file } => {
                 self.files.insert(segment, file);
@@ -149,12 +150,13 @@ impl State {
                     .truncate_after(kept);
             }
             Event::Freed { segment } => {
-                self.files.remove(&segment);
                 for group in self.groups.values_mut() {
                     group.positions.forget_segment(segment);
                 }
+                return self.files.remove(&segment);
             }
         }
+        None
     }
 }
 

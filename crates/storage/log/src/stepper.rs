@@ -3,6 +3,7 @@
 
 use std::sync::Arc;
 
+use crate::closer::Closer;
 use crate::directory::IoFailure;
 use crate::error::LogError;
 use crate::operation::Completion;
@@ -17,6 +18,7 @@ use crate::writer::{Blocked, Writer};
 pub struct Stepper {
     shared: Arc<Shared>,
     writer: Writer,
+    closer: Closer,
     /// A partially written batch that is waiting for free disk space.
     waiting: Option<Batch>,
 }
@@ -26,6 +28,7 @@ impl Stepper {
         Stepper {
             shared,
             writer,
+            closer: Closer::default(),
             waiting: None,
         }
     }
@@ -43,9 +46,12 @@ impl Stepper {
             Ok(events) => {
                 self.shared.clear_out_of_space();
                 self.shared.sync_times.record(took);
-                self.shared.finish(&batch, events, self.writer.metrics());
+                let freed = self.shared.finish(&batch, events, self.writer.metrics());
                 for done in batch.done {
                     done(Ok(()));
+                }
+                if !freed.is_empty() && self.writer.may_close_in_background() {
+                    self.closer.close(freed);
                 }
             }
             Err(Blocked::NoSpace(failure)) => {
@@ -107,5 +113,84 @@ pub(crate) fn fail(shared: &Shared, reason: &str, mut done: Vec<Completion>) {
     }
     for done in done {
         done(Err(error.clone()));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used)]
+    use std::sync::mpsc::{self, Sender};
+    use std::time::Duration;
+    use std::{io, thread};
+
+    use super::*;
+    use crate::{Entry, File, GroupId, Log, LogId, Options, RealFileSystem};
+
+    /// When this file is closed, it reports the thread, and whether the log's state could be locked.
+    #[derive(Debug)]
+    struct Probe(Arc<Shared>, Sender<(thread::ThreadId, bool)>);
+
+    impl Drop for Probe {
+        fn drop(&mut self) {
+            let is_unlocked = self.0.state.try_lock().is_some();
+            let _ = self.1.send((thread::current().id(), is_unlocked));
+        }
+    }
+
+    impl File for Probe {
+        fn len(&self) -> io::Result<u64> {
+            unreachable!()
+        }
+        fn read_exact_at(&self, _: &mut [u8], _: u64) -> io::Result<()> {
+            unreachable!()
+        }
+        fn write_all_at(&self, _: &[u8], _: u64) -> io::Result<()> {
+            unreachable!()
+        }
+        fn preallocate(&self, _: u64) -> io::Result<()> {
+            unreachable!()
+        }
+        fn reserve(&self, _: u64) -> io::Result<()> {
+            unreachable!()
+        }
+        fn set_len(&self, _: u64) -> io::Result<()> {
+            unreachable!()
+        }
+        fn sync_data(&self) -> io::Result<()> {
+            unreachable!()
+        }
+    }
+
+    #[test]
+    fn closing_a_deleted_segment_does_not_block_the_log() {
+        for in_background in [false, true] {
+            let directory = tempfile::tempdir().unwrap();
+            let options = Options {
+                segment_bytes: Options::SEGMENT_BYTES_MIN,
+                spare_segments: 0,
+                preallocate_in_background: in_background,
+                ..Options::default()
+            };
+            let opened = Log::open_stepped(Arc::new(RealFileSystem), directory.path(), options);
+            let ((log, mut stepper), group) = (opened.unwrap(), GroupId(1));
+            let entries = (0..10).map(|index| Entry {
+                id: LogId::new(1, index),
+                payload: vec![0; 3000].into(),
+            });
+            log.append(group, entries.collect(), Box::new(Result::unwrap))
+                .unwrap();
+            assert!(stepper.step());
+            let (sender, closed) = mpsc::channel();
+            let probe = Arc::new(Probe(Arc::clone(&stepper.shared), sender));
+            stepper.shared.state.lock().files.insert(1, probe).unwrap();
+
+            log.purge(group, LogId::new(1, 9), Box::new(Result::unwrap))
+                .unwrap();
+            assert!(stepper.step());
+
+            let (closer, is_unlocked) = closed.recv_timeout(Duration::from_secs(60)).unwrap();
+            assert!(is_unlocked);
+            assert_eq!(closer != thread::current().id(), in_background);
+        }
     }
 }

@@ -85,6 +85,12 @@ impl Writer {
             .take_if(|reserve| reserve.file_bytes >= needed_bytes)
     }
 
+    /// Returns `false` if deleted segments must be closed before the next batch, because that batch
+    /// may need their space or because background threads are disabled.
+    pub(crate) fn may_close_in_background(&self) -> bool {
+        self.options.preallocate_in_background && self.has_space_to_preallocate()
+    }
+
     /// Removes spare and preallocated files that are too large for the remaining free space.
     pub(super) fn trim_spares(&mut self) -> Result<(), IoFailure> {
         if self.next_file.is_some() && !self.has_space_to_preallocate() {
