@@ -108,6 +108,21 @@ def test_saved_results_produce_tables_warnings_and_a_chart(tmp_path):
     assert {"NATS", "1.75×"} <= set(ElementTree.parse(tmp_path / "chart.svg").getroot().itertext())
 
 
+def test_runs_are_combined_only_if_their_workloads_differ(tmp_path):
+    first, second = tmp_path / "first.json", tmp_path / "second.json"
+    results_of(*rounds("send-1", RATE, {"squorum": [30], "nats": [20]})).save(first)
+    results_of(*rounds("1-mb", RATE, {"squorum": [5], "nats": [20]})).save(second)
+    combined = run_report(first, second).stdout
+    assert "1.50" in combined
+    assert "0.25" in combined
+    assert "more than one run contains send-1" in run_report(first, first).stderr
+
+
+def test_runs_from_different_machines_are_not_combined():
+    with pytest.raises(ValueError, match="different machines"):
+        results_of().combine(Results({"processors": 8}, Timing(40, 1, 60, 300)))
+
+
 def test_a_file_without_results_is_rejected(tmp_path):
     (tmp_path / "other.json").write_text("{}")
     report = run_report(tmp_path / "other.json")

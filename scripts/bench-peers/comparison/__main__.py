@@ -45,7 +45,7 @@ def parse_arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(
         prog="scripts/bench-peers/run",
         description=__doc__,
-        epilog="To print or draw saved results, use `%(prog)s report FILE [--svg FILE]`.",
+        epilog="To print or draw saved results, use `%(prog)s report FILE... [--svg FILE]`.",
     )
     for option, default, text in (
         ("--rounds", os.environ.get("ROUNDS", "3"), "number of rounds"),

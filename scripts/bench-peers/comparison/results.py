@@ -1,7 +1,7 @@
 """The results of a run, and the JSON file that stores them."""
 
 import json
-from dataclasses import asdict, dataclass, field
+from dataclasses import asdict, dataclass, field, replace
 from pathlib import Path
 from typing import Any, Self
 
@@ -44,6 +44,24 @@ class Results:
     def by_round(self, workload: str, system: str, metric: str) -> dict[int, float]:
         selected = self.select(workload, system)
         return {m.round: m.metrics[metric] for m in selected if metric in m.metrics}
+
+    def combine(self, other: Self) -> Self:
+        """Adds a run of other workloads for reporting. The result keeps this run's timing.
+
+        Raises `ValueError` if the machines differ or both runs contain a workload, because a ratio
+        between systems is only meaningful if they took turns.
+        """
+        if self.machine != other.machine:
+            raise ValueError("the runs were measured on different machines")
+        workloads = {m.workload for m in self.measurements}
+        if repeated := workloads & {m.workload for m in other.measurements}:
+            raise ValueError(f"more than one run contains {', '.join(sorted(repeated))}")
+        return replace(
+            self,
+            crowded_resident_mib=self.crowded_resident_mib or other.crowded_resident_mib,
+            measurements=self.measurements + other.measurements,
+            failures=self.failures + other.failures,
+        )
 
     def save(self, path: Path) -> None:
         """Replaces the file atomically, so that an interruption cannot truncate it."""
