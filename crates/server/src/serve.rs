@@ -140,7 +140,7 @@ async fn serve(
         started = &mut start => started??,
         () = stopped(stop.clone()) => {
             start.abort();
-            tracing::info!("stopped before the node had joined a cluster");
+            tracing::info!("stopped before the node had finished starting");
             return Ok(());
         }
     };
