@@ -1,5 +1,6 @@
 """The calculations and reports of `scripts/bench-peers`."""
 
+import os
 import subprocess
 import sys
 from xml.etree import ElementTree
@@ -128,3 +129,23 @@ def test_a_file_without_results_is_rejected(tmp_path):
     report = run_report(tmp_path / "other.json")
     assert report.returncode == 2
     assert "does not contain results" in report.stderr
+
+
+def rejection(*arguments, **variables):
+    executables = dict.fromkeys(("SQUORUM_BINARY", "PEER_LOAD", "NATS_SERVER"), "false")
+    command = [ROOT / "scripts/bench-peers/run", "--systems", "squorum", *arguments]
+    environment = os.environ | executables | variables
+    run = subprocess.run(command, env=environment, capture_output=True, text=True, timeout=60)
+    assert run.returncode == 2
+    return run.stderr
+
+
+def test_existing_results_are_not_overwritten(tmp_path):
+    (tmp_path / "results.json").write_text("earlier results")
+    assert "already exists" in rejection("--json", tmp_path / "results.json")
+    assert (tmp_path / "results.json").read_text() == "earlier results"
+
+
+@pytest.mark.parametrize("name", ["SQUORUM_BINARY", "PEER_LOAD", "SQUORUM_BENCH_DIR"])
+def test_a_missing_path_is_reported_with_its_variable(tmp_path, name):
+    assert f"{name} is set to" in rejection(**{name: str(tmp_path / "missing")})

@@ -3,6 +3,7 @@
 import argparse
 import json
 import os
+import shutil
 import signal
 import sys
 from collections.abc import Iterator
@@ -94,7 +95,14 @@ def validate(parser: argparse.ArgumentParser, arguments: argparse.Namespace) -> 
     if not any(schedule(1, arguments.workloads, arguments.systems)):
         parser.error("none of the selected systems supports the selected workloads")
     if arguments.json and not os.access(arguments.json.parent, os.W_OK):
-        parser.error(f"cannot write to the directory {arguments.json.parent}")
+        parser.error(f"cannot write to the directory {arguments.json.parent.resolve()}")
+    if arguments.json and arguments.json.exists():
+        parser.error(f"{arguments.json.resolve()} already exists; delete it or choose another name")
+    for name in ("SQUORUM_BINARY", "BASELINE_BINARY", "PEER_LOAD", "NATS_SERVER"):
+        if (path := os.environ.get(name)) and not shutil.which(path):
+            parser.error(f"{name} is set to {path}, which is not an executable")
+    if (path := os.environ.get("SQUORUM_BENCH_DIR")) and not os.access(path, os.W_OK):
+        parser.error(f"SQUORUM_BENCH_DIR is set to {path}, which is not a writable directory")
 
 
 def schedule(

@@ -29,7 +29,7 @@ def load(parser: argparse.ArgumentParser, path: Path) -> Results:
     try:
         return Results.load(path)
     except OSError as error:
-        parser.error(f"cannot read {path}: {error.strerror}")
+        parser.error(f"cannot read {path.resolve()}: {error.strerror}")
     except (ValueError, KeyError, TypeError):
         parser.error(f"{path} does not contain results of this benchmark")
 
