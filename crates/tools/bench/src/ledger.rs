@@ -17,7 +17,8 @@ use std::time::{Duration, Instant};
 
 use crate::in_flight::InFlight;
 use crate::message_window::{Mark, MessageWindow};
-use crate::tag::{GROUPS_MAX, TAG_BYTES, Tag, is_filler};
+use crate::padding;
+use crate::tag::{GROUPS_MAX, TAG_BYTES, Tag};
 
 /// Maximum number of earlier benchmark runs whose messages we track when draining a queue. If the
 /// queue holds messages from more runs than this, the extra messages are treated as if another
@@ -119,7 +120,7 @@ impl Ledger {
         };
         let is_fifo = self.options.is_fifo;
         let size = own_run.map_or(body.len(), |_| self.options.size);
-        let is_intact = body.len() == size && is_filler(&body[TAG_BYTES..]);
+        let is_intact = body.len() == size && padding::is_intact(&body[TAG_BYTES..]);
         let Some(run_state) = self.run_state(tag.run) else {
             self.foreign += 1;
             return None;

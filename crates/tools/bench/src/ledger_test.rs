@@ -1,7 +1,6 @@
 #![allow(clippy::unwrap_used)]
 
 use super::*;
-use crate::tag::FILLER;
 
 const SIZE: usize = 64;
 const VISIBILITY: Duration = Duration::from_secs(30);
@@ -26,9 +25,7 @@ fn tag(run: u32, number: u64) -> Tag {
 }
 
 fn body(tag: Tag) -> Vec<u8> {
-    let mut body = vec![FILLER; SIZE];
-    tag.write(&mut body);
-    body
+    tag.body(SIZE)
 }
 
 /// Receives a message and deletes it immediately.

@@ -25,6 +25,7 @@ mod ledger;
 mod measurement;
 mod message_window;
 mod pacer;
+mod padding;
 mod producer;
 mod progress;
 mod report;

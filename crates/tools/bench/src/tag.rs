@@ -1,13 +1,13 @@
 use std::str;
 
+use crate::padding;
+
 /// Length of an encoded tag. Every field has a fixed width so that a tag can be overwritten in
 /// place.
 pub(crate) const TAG_BYTES: usize = 8 + 1 + 8 + 1 + 16 + 1 + 16 + 1;
 /// Maximum number of message groups. The limit exists because a group number must fit in eight
 /// digits, and because we keep some state in memory for every group.
 pub(crate) const GROUPS_MAX: u64 = 1_000_000;
-/// The byte that pads a message body after the tag.
-pub(crate) const FILLER: u8 = b'x';
 
 /// The header that identifies a benchmark message.
 ///
@@ -29,7 +29,8 @@ pub struct Tag {
 impl Tag {
     /// Returns a message body of `size` bytes that starts with this tag.
     pub fn body(&self, size: usize) -> Vec<u8> {
-        let mut body = vec![FILLER; size];
+        let mut body = Vec::with_capacity(size);
+        append_untagged_body(&mut body, size);
         self.write(&mut body);
         body
     }
@@ -58,10 +59,10 @@ impl Tag {
     }
 }
 
-/// Returns `true` if every byte is [`FILLER`]. The loop has no early exit so that the compiler can
-/// vectorize it.
-pub(crate) fn is_filler(bytes: &[u8]) -> bool {
-    bytes.iter().fold(0, |wrong, byte| wrong | (byte ^ FILLER)) == 0
+/// Appends a message body of `size` bytes, which starts with room for a tag.
+pub(crate) fn append_untagged_body(target: &mut Vec<u8>, size: usize) {
+    target.extend_from_slice(&[b' '; TAG_BYTES]);
+    padding::append(target, size.saturating_sub(TAG_BYTES));
 }
 
 /// Writes `value` in decimal, padded with leading zeros to fill `target`.
@@ -91,8 +92,7 @@ mod tests {
             number: 12_345_678_901,
             due_us: 3_600_000_001,
         };
-        let mut body = vec![FILLER; TAG_BYTES + 5];
-        tag.write(&mut body);
+        let body = tag.body(TAG_BYTES + 5);
         assert_eq!(Tag::parse(&body), Some(tag));
     }
 

@@ -3,7 +3,7 @@ use std::io::Write as _;
 use serde_json::json;
 use squorum_load::Action;
 
-use crate::tag::{FILLER, TAG_BYTES, Tag, write_decimal, write_hex};
+use crate::tag::{TAG_BYTES, Tag, append_untagged_body, write_decimal, write_hex};
 
 const GROUP_ID_BYTES: usize = 8;
 const DEDUPLICATION_ID_BYTES: usize = 8 + 16;
@@ -98,7 +98,7 @@ impl SendRequest {
         let body = &mut self.body;
         body.extend_from_slice(b",\"MessageBody\":\"");
         let tag = body.len();
-        body.resize(tag + self.size, FILLER);
+        append_untagged_body(body, self.size);
         body.push(b'"');
         let fifo = self.is_fifo.then(|| {
             body.extend_from_slice(b",\"MessageGroupId\":\"");

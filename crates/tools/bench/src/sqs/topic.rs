@@ -10,7 +10,7 @@ use super::queue::{self, call, failed};
 use super::receiver::SqsReceiver;
 use crate::backend::{Backend, Outcome, Sender};
 use crate::error::Error;
-use crate::tag::{FILLER, TAG_BYTES, Tag};
+use crate::tag::{TAG_BYTES, Tag, append_untagged_body};
 use crate::workload::Workload;
 
 pub(crate) struct Topic {
@@ -66,7 +66,7 @@ impl Backend for Topic {
     async fn sender(&self, workload: &Workload, number: u64) -> Result<Publisher, Error> {
         let mut body = form("Publish", &format!("TopicArn={}&Message=", self.arn)).into_bytes();
         let tag_at = body.len();
-        body.resize(tag_at + workload.size, FILLER);
+        append_untagged_body(&mut body, workload.size);
         Ok(Publisher {
             connection: Connection::new(self.client.clone(), number),
             body,
