@@ -103,3 +103,29 @@ impl Bodies {
         self.commit_locked(db, &batch)
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use std::time::Instant;
+
+    use super::*;
+
+    #[test]
+    fn routine_relocation_waits_until_a_file_is_half_empty_and_unchanged() {
+        let accepted = |live_bytes, age: Duration, failed_at| {
+            let usage = Usage {
+                total_bytes: 800,
+                live_bytes,
+                changed_at: Instant::now() - age,
+                failed_at,
+            };
+            [Urgency::Routine, Urgency::LowOnSpace].map(|urgency| urgency.accepts(&usage))
+        };
+        assert_eq!(accepted(400, SETTLE_TIME, None), [true, true]);
+        assert_eq!(accepted(401, SETTLE_TIME, None), [false, true]);
+        assert_eq!(accepted(400, Duration::ZERO, None), [false, true]);
+        assert_eq!(accepted(700, SETTLE_TIME, None), [false, true]);
+        assert_eq!(accepted(701, SETTLE_TIME, None), [false, false]);
+        assert_eq!(accepted(1, SETTLE_TIME, Some(Instant::now())), [false; 2]);
+    }
+}

@@ -136,6 +136,27 @@ fn relocation_pauses_while_a_snapshot_keeps_the_old_files() {
 }
 
 #[test]
+fn a_commit_that_cannot_write_its_second_file_has_no_effect() {
+    let directory = tempfile::tempdir().unwrap();
+    let store = open(directory.path());
+    send(&store, 0..10);
+    let before = rows(&store);
+    let obstacle = directory.path().join("bodies/1-00000003.body");
+    std::fs::create_dir(&obstacle).unwrap();
+    let mut batch = WriteBatch::new();
+    (0..200).for_each(|seq| batch.put(key(1, 0, seq), vec![!seq; BODY_BYTES as usize]));
+    assert!(matches!(store.commit(batch), Err(StoreError::Io(_))));
+    assert!(rows(&store) == before);
+
+    std::fs::remove_dir(obstacle).unwrap();
+    store.flush().unwrap();
+    assert_eq!(files(directory.path()).len(), 2);
+    drop(store);
+    assert!(rows(&open(directory.path())) == before);
+    assert_eq!(files(directory.path()).len(), 1);
+}
+
+#[test]
 fn damaged_and_missing_files_are_reported_as_corruption() {
     let directory = tempfile::tempdir().unwrap();
     let store = open(directory.path());
