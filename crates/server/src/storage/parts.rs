@@ -94,7 +94,7 @@ fn log_and_store(
         + 1;
     let options = squorum_log::Options {
         spare_segments: freed.max(defaults.spare_segments),
-        preallocate_in_background: true,
+        use_background_threads: true,
         tail_bytes: configuration.log_tail_bytes,
         accept_loss: configuration.accept_loss,
         on_fatal: Some(Arc::new(|error| fatal(&error.to_string()))),

@@ -19,7 +19,7 @@ pub struct Options {
     pub spare_segments: usize,
     /// Whether to preallocate the next segment file, and to close deleted ones, on background
     /// threads. Simulations must leave this disabled.
-    pub preallocate_in_background: bool,
+    pub use_background_threads: bool,
     /// Size of the in-memory cache of recent entries, in bytes, shared by all groups. Unsynced
     /// entries stay in memory even if they exceed this limit.
     pub tail_bytes: usize,
@@ -53,7 +53,7 @@ impl Default for Options {
         Options {
             segment_bytes: 64 << 20,
             spare_segments: 4,
-            preallocate_in_background: false,
+            use_background_threads: false,
             tail_bytes: 64 << 20,
             queue_bytes: 64 << 20,
             batch_bytes: 8 << 20,
@@ -70,7 +70,7 @@ impl fmt::Debug for Options {
         f.debug_struct("Options")
             .field("segment_bytes", &self.segment_bytes)
             .field("spare_segments", &self.spare_segments)
-            .field("preallocate_in_background", &self.preallocate_in_background)
+            .field("use_background_threads", &self.use_background_threads)
             .field("tail_bytes", &self.tail_bytes)
             .field("queue_bytes", &self.queue_bytes)
             .field("batch_bytes", &self.batch_bytes)

@@ -168,7 +168,7 @@ mod tests {
             let options = Options {
                 segment_bytes: Options::SEGMENT_BYTES_MIN,
                 spare_segments: 0,
-                preallocate_in_background: in_background,
+                use_background_threads: in_background,
                 ..Options::default()
             };
             let opened = Log::open_stepped(Arc::new(RealFileSystem), directory.path(), options);

@@ -120,7 +120,7 @@ impl Writer {
         let eighth = self.end.div_ceil(8);
         let is_time = (from..self.position).contains(&eighth);
         let is_needed = self.spares.is_empty() && self.next_file.is_none();
-        if self.options.preallocate_in_background
+        if self.options.use_background_threads
             && is_time
             && is_needed
             && self.has_space_to_preallocate()

@@ -88,7 +88,7 @@ impl Writer {
     /// Returns `false` if deleted segments must be closed before the next batch, because that batch
     /// may need their space or because background threads are disabled.
     pub(crate) fn may_close_in_background(&self) -> bool {
-        self.options.preallocate_in_background && self.has_space_to_preallocate()
+        self.options.use_background_threads && self.has_space_to_preallocate()
     }
 
     /// Removes spare and preallocated files that are too large for the remaining free space.

@@ -261,7 +261,7 @@ fn append_large(log: &Log, indexes: std::ops::Range<u64>) {
 
 fn filling_ahead() -> Options {
     Options {
-        preallocate_in_background: true,
+        use_background_threads: true,
         ..small()
     }
 }
