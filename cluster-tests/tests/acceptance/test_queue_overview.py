@@ -57,7 +57,7 @@ def test_the_one_queue_of_many_without_a_consumer_comes_first(sqs_of_own, squoru
     while "no consumer" not in (listed := squorum("list", "--limit", "5")):
         assert time.monotonic() - sent < 3 * WAIT_MAX_SECONDS, listed
         time.sleep(2)
-    # The problem is based on the age of the first message, and the last send is more recent.
+    # "no consumer" appears when the first message is a minute old. Wait until the last one is too.
     time.sleep(max(0, sent + WAIT_MAX_SECONDS + 1 - time.monotonic()))
     listed = squorum("list", "--limit", "5")
 
