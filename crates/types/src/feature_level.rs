@@ -5,7 +5,7 @@
 //! reaches that level. See `FeatureLevel` in `squorum-meta` for how the cluster's level is raised.
 
 /// The highest feature level that this build supports. Level 1 is the first release.
-pub const FEATURE_LEVEL: u32 = 11;
+pub const FEATURE_LEVEL: u32 = 12;
 
 /// A behaviour that the cluster enables when it reaches a feature level.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -68,6 +68,9 @@ pub enum Feature {
     BodyFiles,
     /// FIFO queues store deduplication records in buckets that expire as a whole.
     DeduplicationBuckets,
+    /// An event source mapping stores the identity and the queue for which it was authorized. This
+    /// needs a feature level because an older node would erase them when it rewrote the mapping.
+    MappingGrants,
 }
 
 impl Feature {
@@ -97,6 +100,7 @@ impl Feature {
             Feature::MessageActions => 9,
             Feature::Placement => 10,
             Feature::BodyFiles | Feature::DeduplicationBuckets => 11,
+            Feature::MappingGrants => 12,
         }
     }
 
