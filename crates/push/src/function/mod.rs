@@ -6,7 +6,7 @@ mod response;
 use std::time::Duration;
 
 use bytes::Bytes;
-use http::HeaderMap;
+use http::{HeaderMap, StatusCode};
 use squorum_functions::CallResult;
 
 pub(crate) use self::remote::RemoteFunction;
@@ -48,6 +48,8 @@ pub enum Outcome {
     Unavailable {
         reason: String,
         retry_after: Option<Duration>,
+        /// The HTTP status, if there was a response.
+        status: Option<StatusCode>,
     },
 }
 
@@ -65,6 +67,7 @@ impl Outcome {
         Outcome::Unavailable {
             reason,
             retry_after: None,
+            status: None,
         }
     }
 

@@ -57,6 +57,7 @@ pub(super) fn interpret(format: Format, response: Response<Bytes>) -> Outcome {
             Outcome::Unavailable {
                 reason,
                 retry_after: seconds.map(Duration::from_secs),
+                status: Some(head.status),
             }
         }
         _ => Outcome::Failed(reason),

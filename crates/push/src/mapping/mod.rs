@@ -110,6 +110,7 @@ impl<F: Function> MappingConsumer<F> {
             Outcome::Unavailable {
                 reason,
                 retry_after,
+                ..
             } => {
                 recorder.call(CallResult::Throttle(&reason), started_at);
                 turn.report(Feedback::Unavailable { retry_after });

@@ -132,6 +132,7 @@ impl Function for Pool {
         result.await.unwrap_or_else(|_| Outcome::Unavailable {
             reason: "the runtime process has stopped".to_owned(),
             retry_after: None,
+            status: None,
         })
     }
 }
