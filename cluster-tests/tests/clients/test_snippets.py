@@ -20,7 +20,7 @@ import pytest
 from squorum_tests.machines import network
 from squorum_tests.nodes.node import binary
 from squorum_tests.programs import clients
-from squorum_tests.programs.documents import blocks, fenced
+from squorum_tests.programs.documents import blocks, fenced, shown
 from squorum_tests.repository import ROOT
 
 pytestmark = pytest.mark.skipif(
@@ -115,10 +115,19 @@ class Reader:
                 time.sleep(0.1)
             yield
 
-    def follow(self, page: str, heading: str) -> None:
-        section = sections(page)[heading]
-        for name, text in FILE.findall(section):
+    def run(self, script: str) -> str:
+        log = self._directory / "output.log"
+        with self.running(script, log) as process:
+            assert process.wait(SECONDS_MAX) == 0, log.read_text()
+        return log.read_text()
+
+    def save_files(self, page: str, heading: str) -> None:
+        for name, text in FILE.findall(sections(page)[heading]):
             (self._directory / name).write_text(text)
+
+    def follow(self, page: str, heading: str) -> None:
+        self.save_files(page, heading)
+        section = sections(page)[heading]
         script = "".join(block.text for block in fenced(section) if block.language == "sh")
         (expected,) = [block.text.strip() for block in fenced(section) if block.language == "text"]
         log = self._directory / "output.log"
@@ -155,6 +164,15 @@ def test_snippet_prints_what_the_page_shows(reader, page, heading, client):
 
 def test_the_ci_script_runs_the_tests(reader):
     reader.follow(*CI)
+
+
+def test_the_ci_script_creates_the_declared_resources(reader):
+    reader.save_files(*CI)
+    reader.save_files("ci", "Declaring queues and topics")
+    command = shown("docs/develop/ci.md", "SQUORUM_RESOURCES=")
+    assert "Showing 1 of 1 queue" in reader.run(command)
+    publish = command.replace("queue list", "topic publish events hello")
+    assert "matches 1 of 1 subscription" in reader.run(publish)
 
 
 @pytest.mark.long("the provider waits half a minute for a new queue")

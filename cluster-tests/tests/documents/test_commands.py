@@ -57,6 +57,10 @@ NOT_RUN = {
 }
 READY_SECONDS_MAX = 60.0
 END_OF_BLOCK = "-- end of block --"
+ANY_CREDENTIALS = (
+    "export AWS_ACCESS_KEY_ID=any AWS_SECRET_ACCESS_KEY=any AWS_DEFAULT_REGION=us-east-1"
+)
+TO_JOBS_DEAD = {"deadLetterTargetArn": "arn:aws:sqs:us-east-1:000000000000:jobs-dead"}
 
 pytestmark = [
     pytest.mark.timeout(300),
@@ -255,9 +259,34 @@ def test_three_processes_on_one_machine(tmp_path, environment):
     assert list(machine.directory.iterdir()) == []
 
 
-@pytest.mark.documented("squorum serve", "until squorum health", "aws ")
+def attributes_of_jobs(machine: Machine, serve: str) -> dict[str, str]:
+    """Starts a node in the machine's directory, and reads the queue as soon as the node is ready."""
+    with machine.running(f"cd {machine.directory}; {serve}"):
+        machine.wait_until_ready()
+        printed = machine.run(
+            ANY_CREDENTIALS,
+            "aws --endpoint-url http://localhost:9324 sqs get-queue-attributes --attribute-names All"
+            " --queue-url http://localhost:9324/queue/jobs --query Attributes --output json",
+        )
+    return json.loads(printed)
+
+
+def test_resources_file_of_the_readme(tmp_path, environment):
+    (serve,) = re.findall(r"`(squorum serve --resources .*?)`", (ROOT / "README.md").read_text())
+    (resources,) = blocks("README.md", "toml")
+    with network.Network(1) as machines:
+        machine = Machine(machines.enter(0), tmp_path / "machine", environment)
+        (machine.directory / "resources.toml").write_text(resources)
+        attributes = attributes_of_jobs(machine, serve)
+    assert json.loads(attributes["RedrivePolicy"]) == {**TO_JOBS_DEAD, "maxReceiveCount": 5}
+
+
+@pytest.mark.documented("squorum serve")
 def test_migration_from_emulators(tmp_path, environment):
-    (like_elasticmq, _), create, (like_localstack, _) = steps_of("docs/start/migrating.md")
+    page = "docs/start/migrating.md"
+    like_elasticmq, with_queues, like_localstack = commands(page)
+    assert set(like_elasticmq.split()) < set(with_queues.split())
+    (resources,) = blocks(page, "toml")
     send = "aws --endpoint-url http://localhost:4566 sqs send-message --message-body x --queue-url"
     urls = (
         "http://localhost:9324/queue/jobs",
@@ -266,13 +295,15 @@ def test_migration_from_emulators(tmp_path, environment):
     )
     with network.Network(1) as machines:
         machine = Machine(machines.enter(0), tmp_path / "machine", environment)
-        with machine.running(like_elasticmq):
-            first, repeated = machine.follow([create, create])
+        (machine.directory / "resources.toml").write_text(resources)
+        attributes = attributes_of_jobs(machine, with_queues)
         with machine.running(like_localstack):
             machine.wait_until_ready()
-            export = shown("docs/start/migrating.md", "export AWS_")
-            sent = machine.run(export, *(f"{send} {url}" for url in urls))
-    assert first.count("QueueUrl") == repeated.count("QueueUrl") == 2
+            sent = machine.run(ANY_CREDENTIALS, *(f"{send} {url}" for url in urls))
+    # These are the values in the page's ElasticMQ configuration.
+    names = ("VisibilityTimeout", "DelaySeconds", "ReceiveMessageWaitTimeSeconds")
+    assert [attributes[name] for name in names] == ["60", "5", "20"]
+    assert json.loads(attributes["RedrivePolicy"]) == {**TO_JOBS_DEAD, "maxReceiveCount": 3}
     assert sent.count("MessageId") == len(urls)
 
 
