@@ -85,7 +85,7 @@ fn members(encoder: &mut MetricsEncoder<'_>, node: &Observation) -> fmt::Result 
     )?;
     encoder.gauge(
         "squorum_cut_off",
-        "1 if this node cannot reach a majority of the members, otherwise 0",
+        "1 if this node cannot reach a majority of the metadata group's voters, otherwise 0",
         u64::from(node.members.cut_off),
     )
 }

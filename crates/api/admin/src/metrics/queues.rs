@@ -12,8 +12,8 @@ pub(super) fn write(encoder: &mut MetricsEncoder<'_>, node: &Observation) -> fmt
     let discards = &node.discards;
     encoder.counters(
         "squorum_messages_discarded",
-        "Number of messages that were discarded without being deleted by a consumer. Each \
-         node counts only the shards that it leads",
+        "Number of messages that were discarded without being deleted by a consumer or an \
+         operator. Each node counts only the shards that it leads",
         [
             ([("reason", "retention")], discards.retention),
             ([("reason", "purge")], discards.purge),

@@ -95,10 +95,12 @@ fn monitoring() -> Vec<RouteDoc> {
                  is starting. The liveness and readiness checks accept plain HTTP even if the \
                  node requires TLS for other requests."),
         route("GET /health/ready", "Checks that the node can serve requests.")
-            .details("If every Raft group is available, the node has the cluster's master key, and \
-                 the node's disk is working, the response has status 200 and the body `ready`. \
-                 Otherwise, the status is 503 and the body is `not ready:` followed by the \
-                 reason."),
+            .details("If the node can serve requests, the response has status 200 and the body \
+                 `ready`. Otherwise, the status is 503 and the body is `not ready:` followed by \
+                 the reason. A ready node has a working disk, the cluster's master key, and a \
+                 leader for the metadata group. Without a replication factor, every shard must \
+                 also have a leader. With one, the node stays ready while a shard is unavailable. \
+                 See [Health checks](../operate/monitoring.md#health-checks)."),
         route("GET /metrics", "Returns metrics for Prometheus.")
             .details("The response uses the OpenMetrics format by default. If the `Accept` header \
                  lists `text/plain` but not OpenMetrics, the Prometheus text format is used \
