@@ -127,7 +127,7 @@ impl Function for RemoteFunction {
                 if response.status() == http::StatusCode::FORBIDDEN {
                     self.0.credentials.expire();
                 }
-                interpret(format, response)
+                interpret(self.settings(), response)
             }
             Ok(Err(error @ TransportError::NotConnected(_))) => {
                 Outcome::unavailable(error.to_string())

@@ -24,9 +24,12 @@ pub(super) fn read(
     response: &[u8],
     ids: impl IntoIterator<Item = MessageId>,
 ) -> Result<Vec<bool>, InvalidResponse> {
+    let ids = Vec::from_iter(ids);
+    if response.trim_ascii().is_empty() {
+        return Ok(vec![false; ids.len()]);
+    }
     let document = str::from_utf8(response).ok().and_then(Document::parse);
     let document = document.ok_or(InvalidResponse::NotJson)?;
-    let ids = Vec::from_iter(ids);
     let failures = document.root().get(FAILURES);
     let items = match failures.map(|failures| failures.value()) {
         None | Some(Value::Null) => return Ok(vec![false; ids.len()]),
@@ -67,6 +70,8 @@ mod tests {
     #[test]
     fn a_response_without_failures_means_that_every_message_succeeded() {
         for response in [
+            "",
+            " \r\n",
             "{}",
             "null",
             r#""ok""#,

@@ -78,6 +78,13 @@ impl FunctionSettings {
             url,
         }
     }
+
+    /// Returns `true` if the URL has the path of the Runtime Interface Emulator, possibly below the
+    /// prefix of a proxy.
+    pub fn is_emulator(&self) -> bool {
+        let path = self.url.path().trim_end_matches('/');
+        path.ends_with("/functions/function/invocations")
+    }
 }
 
 impl PushSettings {
