@@ -31,12 +31,18 @@ const RECORD_KEYS: [&str; 10] = [
 /// Returns a key that one of the filter patterns tests but that no record has. Such a pattern is
 /// almost always a mistake, and it causes every message to be deleted.
 pub fn unknown_filter_key(patterns: &[String]) -> Option<String> {
-    let mut keys = patterns.iter().flat_map(|pattern| {
-        let members = serde_json::from_str::<serde_json::Map<_, _>>(pattern);
-        members.unwrap_or_default().into_iter().map(|(key, _)| key)
-    });
+    let mut patterns = patterns.iter().flat_map(|it| serde_json::from_str(it));
+    patterns.find_map(|pattern| unknown_key(&pattern))
+}
+
+/// The depth of the recursion is limited, because serde_json limits the nesting of the pattern.
+fn unknown_key(pattern: &serde_json::Value) -> Option<String> {
     let is_known = |key: &str| RECORD_KEYS.contains(&key.split('.').next().unwrap_or(key));
-    keys.find(|key| key != "$or" && !is_known(key))
+    let mut members = pattern.as_object()?.iter();
+    members.find_map(|(key, value)| match key.as_str() {
+        "$or" => value.as_array()?.iter().find_map(unknown_key),
+        key => (!is_known(key)).then(|| key.to_owned()),
+    })
 }
 
 /// The fields of a record that are the same for all messages of a mapping.

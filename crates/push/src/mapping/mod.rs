@@ -27,6 +27,8 @@ const WINDOW_MARGIN: Duration = Duration::from_secs(30);
 
 const IGNORED_FAILURES: &str = "the function reported batchItemFailures, but the messages were \
     deleted because ReportBatchItemFailures is not enabled";
+const IGNORED_EXCLUSION: &str = "a filter has an anything-but rule that excludes every string; the \
+    rule is ignored, because it would delete every message";
 
 /// The settings of a mapping, together with those of its queue and its function.
 #[derive(Debug)]
@@ -71,6 +73,9 @@ impl<F: Function> MappingConsumer<F> {
         if options.is_sqsd {
             (options.batch_size, options.window) = (1, Duration::ZERO);
             options.reports_item_failures = false;
+        }
+        if options.filter.has_total_exclusion() {
+            recorder.warn_of_mistake(IGNORED_EXCLUSION);
         }
         MappingConsumer {
             function,

@@ -26,12 +26,16 @@ struct Pattern {
 
 #[derive(Debug)]
 enum Condition {
-    Policy(Box<FilterPolicy>),
+    Policy {
+        policy: Box<FilterPolicy>,
+        has_total_exclusion: bool,
+    },
     All(Vec<Condition>),
     Any(Vec<Condition>),
 }
 
 impl EventFilter {
+    /// Parses patterns that may already be stored. See also [`check_new`](Self::check_new).
     pub fn parse(patterns: &[String]) -> Result<EventFilter, InvalidPattern> {
         let pattern = |text: &String| {
             let value: Value = serde_json::from_str(text).map_err(|_| InvalidPattern)?;
@@ -45,6 +49,26 @@ impl EventFilter {
             .map(pattern)
             .collect::<Result<_, _>>()
             .map(EventFilter)
+    }
+
+    /// Checks the patterns that replace `stored`. Only a pattern that is already stored may have a
+    /// [total exclusion](Self::has_total_exclusion), because earlier versions accepted those.
+    pub fn check_new(patterns: &[String], stored: &[String]) -> Result<(), InvalidPattern> {
+        let value = |text: &String| serde_json::from_str::<Value>(text).ok();
+        for pattern in patterns {
+            if EventFilter::parse(std::slice::from_ref(pattern))?.has_total_exclusion()
+                && !stored.iter().any(|old| value(old) == value(pattern))
+            {
+                return Err(InvalidPattern);
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns `true` if an `anything-but` rule excludes every string, as an empty prefix does. The
+    /// filter ignores such an exclusion, so that it does not cause every message to be deleted.
+    pub fn has_total_exclusion(&self) -> bool {
+        self.0.iter().any(|it| it.condition.has_total_exclusion())
     }
 
     /// Returns `true` if the filter has no patterns, which means that it accepts every message.
@@ -76,8 +100,11 @@ impl Condition {
         let Value::Object(whole) = path.iter().rev().fold(value.clone(), wrap) else {
             return Err(InvalidPattern);
         };
-        if let Ok(policy) = FilterPolicy::from_event_pattern(whole) {
-            return Ok(Condition::Policy(Box::new(policy)));
+        if let Ok((policy, has_total_exclusion)) = FilterPolicy::from_event_pattern(&whole) {
+            return Ok(Condition::Policy {
+                policy: Box::new(policy),
+                has_total_exclusion,
+            });
         }
         // The pattern is either too large or invalid. If it is invalid, one of its parts is too.
         match value {
@@ -108,9 +135,21 @@ impl Condition {
         parts.collect::<Result<_, _>>().map(Condition::Any)
     }
 
+    fn has_total_exclusion(&self) -> bool {
+        match self {
+            Condition::Policy {
+                has_total_exclusion,
+                ..
+            } => *has_total_exclusion,
+            Condition::All(parts) | Condition::Any(parts) => {
+                parts.iter().any(Condition::has_total_exclusion)
+            }
+        }
+    }
+
     fn holds(&self, record: &Filterable) -> bool {
         match self {
-            Condition::Policy(policy) => policy.matches(record),
+            Condition::Policy { policy, .. } => policy.matches(record),
             Condition::All(parts) => parts.iter().all(|part| part.holds(record)),
             Condition::Any(parts) => parts.iter().any(|part| part.holds(record)),
         }
@@ -129,14 +168,110 @@ mod tests {
     }
 
     #[test]
-    fn plain_numbers_are_compared_as_written_and_ranges_by_value() {
-        assert!(accepts(r#"{"body":{"n":[300]}}"#, r#"{"n":300}"#));
-        assert!(!accepts(r#"{"body":{"n":[300]}}"#, r#"{"n":300.0}"#));
-        assert!(!accepts(r#"{"body":{"n":[300.0]}}"#, r#"{"n":300}"#));
-        assert!(accepts(
-            r#"{"body":{"n":[{"numeric":["=",300]}]}}"#,
-            r#"{"n":300.0}"#
-        ));
+    fn numbers_are_compared_by_value() {
+        let groups: [&[&str]; 7] = [
+            &[
+                "300",
+                "300.0",
+                "3e2",
+                "3E+2",
+                "30000e-2",
+                "300.000000000000000000000000",
+            ],
+            &["0", "-0", "0.0", "-0.0", "0e9"],
+            &["-300", "-3e2"],
+            &[
+                "0.12345678901234567",
+                "0.1234567890123456700",
+                "12345678901234567e-17",
+            ],
+            &[
+                "9007199254740992",
+                "9007199254740992.0",
+                "9.007199254740992e15",
+            ],
+            &["1e23", "100000000000000000000000", "10.0e22"],
+            &["1.5e-300", "15e-301", "0.0150e-298"],
+        ];
+        let numbers = (0..)
+            .zip(groups)
+            .flat_map(|(group, all)| all.iter().map(move |it| (group, it)));
+        for (group, rule) in numbers.clone() {
+            for (other, number) in numbers.clone() {
+                for body in [
+                    format!(r#"{{"n":{number}}}"#),
+                    format!(r#"{{"n":[[{number}]]}}"#),
+                ] {
+                    let has = |rules: String| accepts(&format!(r#"{{"body":{rules}}}"#), &body);
+                    let found = [
+                        has(format!(r#"{{"n":["x",{rule}]}}"#)),
+                        has(format!(r#"{{"$or":[{{"m":[1]}},{{"n":[{rule}]}}]}}"#)),
+                        has(format!(r#"{{"n":[{{"numeric":["=",{rule}]}}]}}"#)),
+                        !has(format!(r#"{{"n":[{{"anything-but":[7,{rule}]}}]}}"#)),
+                    ];
+                    assert_eq!(found, [group == other; 4], "{rule} on {body}");
+                }
+            }
+        }
+    }
+
+    #[test]
+    fn large_integers_are_not_confused_with_their_neighbours() {
+        for (rule, number, expected) in [
+            ("9007199254740992", "9007199254740993", false),
+            (
+                r#"{"anything-but":9007199254740992}"#,
+                "9007199254740993",
+                true,
+            ),
+            (
+                r#"{"numeric":[">",9007199254740992]}"#,
+                "9007199254740993",
+                true,
+            ),
+            (
+                r#"{"numeric":["<",-9007199254740992]}"#,
+                "-9007199254740993",
+                true,
+            ),
+            (
+                r#"{"numeric":[">=",9007199254740996]}"#,
+                "9007199254740995",
+                false,
+            ),
+            ("1.2345678901234567e18", "1234567890123456700", true),
+            ("100000000000000000000001", "100000000000000000000001", true),
+        ] {
+            let pattern = format!(r#"{{"body":{{"n":[{rule}]}}}}"#);
+            let body = format!(r#"{{"n":{number}}}"#);
+            assert_eq!(accepts(&pattern, &body), expected, "{rule} on {number}");
+        }
+    }
+
+    #[test]
+    fn a_total_exclusion_is_rejected_if_it_is_new_and_ignored_if_it_is_stored() {
+        for excluded in [
+            json!({"prefix": ""}),
+            json!({"suffix": ""}),
+            json!({"prefix": ["x", ""]}),
+            json!({"suffix": {"equals-ignore-case": ""}}),
+            json!({"wildcard": "*"}),
+        ] {
+            let rules = json!([{"anything-but": excluded}]);
+            let many = Vec::from_iter(0..400);
+            for pattern in [
+                json!({"body": {"a": rules}}),
+                json!({"$or": [{"body": {"a": rules}}, {"body": {"b": many}}]}),
+            ] {
+                let (new, stored) = ([pattern.to_string()], [format!("{pattern:#}")]);
+                assert_eq!(EventFilter::check_new(&new, &[]), Err(InvalidPattern));
+                assert_eq!(EventFilter::check_new(&new, &stored), Ok(()));
+                assert!(accepts(&new[0], r#"{"a":"text"}"#), "{pattern}");
+                assert!(!accepts(&new[0], r#"{"c":"text"}"#), "{pattern}");
+            }
+        }
+        let allowed = r#"{"a":[{"prefix":""},{"anything-but":{"equals-ignore-case":""}}]}"#;
+        assert_eq!(EventFilter::check_new(&[allowed.to_owned()], &[]), Ok(()));
     }
 
     #[test]

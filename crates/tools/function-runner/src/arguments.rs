@@ -81,12 +81,16 @@ impl Arguments {
         } else if is_large && !has_window {
             "a --batch-size above 10 requires a --batching-window of at least 1 second"
         } else {
-            return EventFilter::parse(&self.filter).map_err(|_| {
-                let example = r#"{"body":{"kind":["order"]}}"#;
-                Error::Usage(format!(
-                    "--filter must be a filter pattern such as {example}"
-                ))
-            });
+            match EventFilter::parse(&self.filter) {
+                Ok(filter) if filter.has_total_exclusion() => {
+                    "--filter has an anything-but rule that excludes every string, so every \
+                     message would be deleted"
+                }
+                Ok(filter) => return Ok(filter),
+                Err(_) => {
+                    r#"--filter must be a filter pattern such as {"body":{"kind":["order"]}}"#
+                }
+            }
         };
         Err(Error::Usage(problem.to_owned()))
     }

@@ -101,7 +101,8 @@ pub(super) fn apply(mapping: &mut Mapping, body: &Value) -> Result<(), LambdaErr
         mapping.window_seconds = seconds;
     }
     if let Some(criteria) = given.filter_criteria {
-        mapping.filter_patterns = patterns(criteria.filters.unwrap_or_default())?;
+        let filters = criteria.filters.unwrap_or_default();
+        mapping.filter_patterns = patterns(filters, &mapping.filter_patterns)?;
     }
     if let Some(types) = given.function_response_types {
         mapping.reports_item_failures =
@@ -195,7 +196,7 @@ fn contains(values: &[String], member: &str, allowed: &str) -> Result<bool, Lamb
     }
 }
 
-fn patterns(filters: Vec<Filter>) -> Result<Vec<String>, LambdaError> {
+fn patterns(filters: Vec<Filter>, stored: &[String]) -> Result<Vec<String>, LambdaError> {
     if filters.len() > FILTERS_MAX {
         return Err(invalid(format_args!(
             "A mapping can have at most {FILTERS_MAX} filters."
@@ -213,7 +214,8 @@ fn patterns(filters: Vec<Filter>) -> Result<Vec<String>, LambdaError> {
             rule,
         ));
     }
-    EventFilter::parse(&patterns).map_err(|_| invalid("Invalid filter pattern definition."))?;
+    EventFilter::check_new(&patterns, stored)
+        .map_err(|_| invalid("Invalid filter pattern definition."))?;
     Ok(patterns)
 }
 

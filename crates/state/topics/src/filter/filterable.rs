@@ -1,6 +1,7 @@
 use squorum_proto::topic::NotificationAttribute;
 
-use crate::json::{self, Document};
+use super::numeric::NumberKey;
+use crate::json::Document;
 
 /// The part of a message that filter policies are evaluated against.
 #[derive(Clone, Debug)]
@@ -18,7 +19,7 @@ pub(super) enum Content {
 #[derive(Clone, Debug)]
 pub(super) enum Attribute {
     String(String),
-    Number(f64),
+    Number(NumberKey),
     Array(Document<'static>),
 }
 
@@ -51,7 +52,7 @@ fn value_of(attribute: &NotificationAttribute) -> Option<Attribute> {
             array.map(Attribute::Array)
         }
         kind if kind.starts_with("String") => Some(Attribute::String(text.to_owned())),
-        kind if kind.starts_with("Number") => Some(Attribute::Number(json::number(text))),
+        kind if kind.starts_with("Number") => Some(Attribute::Number(NumberKey::of(text))),
         _ => None,
     }
 }

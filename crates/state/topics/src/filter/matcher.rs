@@ -26,11 +26,6 @@ pub(super) enum Matcher {
     /// Matches an exact string, boolean or null.
     Equal(Value),
     Number(Interval),
-    /// Matches a number only if it is written in the same form, so that `300` differs from `300.0`.
-    Literal {
-        number: f64,
-        is_integer: bool,
-    },
     Text(TextPattern),
     Network(IpNet),
     Present,
@@ -67,15 +62,24 @@ impl Matcher {
         }
     }
 
-    /// Like [`parse`](Self::parse), but a plain number is compared as it is written.
-    pub(super) fn parse_literal(value: &Value) -> Result<Matcher, FilterError> {
-        match value {
-            Value::Number(number) => Ok(Matcher::Literal {
-                number: numeric::comparable(number)?,
-                is_integer: !number.is_f64(),
-            }),
-            other => Matcher::parse(other),
+    /// Removes the patterns that match every string from an `anything-but` list. Returns `true` if
+    /// there were any.
+    pub(super) fn remove_total_exclusions(&mut self) -> bool {
+        match self {
+            Matcher::NoneOf(all) => all.extract_if(.., |it| it.is_any_string()).count() > 0,
+            _ => false,
         }
+    }
+
+    /// Returns `true` if this is an `anything-but` list with an empty prefix or suffix.
+    pub(super) fn excludes_empty_affix(&self) -> bool {
+        let is_affix = |it: &Matcher| it.is_any_string() && it.wildcard_points().is_empty();
+        matches!(self, Matcher::NoneOf(all) if all.iter().any(is_affix))
+    }
+
+    /// Returns `true` for an empty prefix, an empty suffix and the wildcard `*`.
+    fn is_any_string(&self) -> bool {
+        matches!(self, Matcher::Text(pattern) if pattern.pieces == ["", ""])
     }
 
     /// Returns the maximum number of comparisons needed to test one value.

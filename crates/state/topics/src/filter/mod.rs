@@ -34,6 +34,7 @@ pub struct FilterPolicy {
     /// sets.
     alternatives: Vec<Conditions>,
     is_nested: bool,
+    excludes_empty_affix: bool,
 }
 
 impl FilterPolicy {
@@ -41,6 +42,15 @@ impl FilterPolicy {
     /// attributes.
     pub fn is_nested(&self) -> bool {
         self.is_nested
+    }
+
+    /// Applies the checks that a policy must pass unless it is already stored. Earlier versions
+    /// accepted the policies that this rejects.
+    pub fn check_new(&self) -> Result<(), FilterError> {
+        match self.excludes_empty_affix {
+            true => error::invalid("Null prefix/suffix not allowed"),
+            false => Ok(()),
+        }
     }
 
     /// Returns `true` if the message matches the policy. The message is traversed once, and the

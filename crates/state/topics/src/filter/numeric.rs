@@ -1,15 +1,65 @@
-//! Parsing of number literals and the `numeric` operator.
+//! The order of numbers, and parsing of number literals and the `numeric` operator.
 
-use std::ops::Bound::{self, Excluded, Included, Unbounded};
+use std::ops::Range;
 
 use serde_json::{Number, Value};
 
 use super::error::{FilterError, invalid};
+use crate::json;
 
-pub(super) type Interval = (Bound<f64>, Bound<f64>);
+/// The position of a number in the order of all numbers.
+///
+/// Large integers are often IDs, and several of them round to the same `f64`. A key therefore also
+/// records on which side of that `f64` an integer lies.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct NumberKey {
+    /// The nearest `f64`, mapped to an integer in a way that preserves the order.
+    nearest: i64,
+    /// The sign of the difference between the number and that `f64`.
+    side: i8,
+}
 
+pub(super) type Interval = Range<NumberKey>;
+
+impl NumberKey {
+    const MIN: NumberKey = NumberKey {
+        nearest: i64::MIN,
+        side: 0,
+    };
+    const MAX: NumberKey = NumberKey {
+        nearest: i64::MAX,
+        side: 0,
+    };
+
+    /// Returns the key of a number in a message.
+    pub(super) fn of(text: &str) -> NumberKey {
+        let number = json::number(text);
+        let whole = (number.abs() >= 1e15).then(|| text.parse::<i128>().ok());
+        let side = whole
+            .flatten()
+            .map_or(0, |whole| whole.cmp(&(number as i128)) as i8);
+        NumberKey::new(number, side)
+    }
+
+    /// Both `0.0` and `-0.0` get the same key.
+    fn new(number: f64, side: i8) -> NumberKey {
+        let magnitude = number.abs().to_bits() as i64;
+        let nearest = if number < 0.0 { -magnitude } else { magnitude };
+        NumberKey { nearest, side }
+    }
+}
+
+/// Returns the keys that are equal to a number in a policy. Like AWS, this rejects a 64-bit integer
+/// that an `f64` cannot represent.
 pub(super) fn point(number: &Number) -> Result<Interval, FilterError> {
-    comparable(number).map(|number| (Included(number), Included(number)))
+    match (number.as_f64(), number.as_i128()) {
+        // The parser has rounded this number, so it stands for every number that is rounded alike.
+        (Some(double), None) => Ok(NumberKey::new(double, -1)..NumberKey::new(double, 2)),
+        (Some(double), Some(whole)) if whole == double as i128 => {
+            Ok(NumberKey::new(double, 0)..NumberKey::new(double, 1))
+        }
+        _ => invalid(format_args!("Cannot compare number : {number}")),
+    }
 }
 
 /// Parses the operand of `numeric`, which is either a single comparison or a lower bound followed
@@ -26,43 +76,37 @@ pub(super) fn parse(terms: &Value) -> Result<Interval, FilterError> {
     let Some(operator) = terms.get(2) else {
         return Ok(first);
     };
-    let (Included(bottom) | Excluded(bottom), Unbounded) = first else {
+    if first.end != NumberKey::MAX {
         return invalid("Too many elements in numeric expression");
-    };
-    let (_, upper) = match operator.as_str() {
+    }
+    let second = match operator.as_str() {
         Some(operator @ ("<" | "<=")) => comparison(operator, terms.get(3))?,
         Some(other) => return invalid(format_args!("Bad numeric range operator: {other}")),
         None => return invalid(format_args!("Bad value in numeric range: {operator}")),
     };
-    match upper {
-        _ if terms.len() > 4 => invalid("Too many terms in numeric range expression"),
-        Included(top) | Excluded(top) if bottom >= top => invalid("Bottom must be less than top"),
-        _ => Ok((first.0, upper)),
+    if terms.len() > 4 {
+        return invalid("Too many terms in numeric range expression");
     }
+    if first.start.nearest >= second.end.nearest {
+        return invalid("Bottom must be less than top");
+    }
+    Ok(first.start..second.end)
 }
 
 fn comparison(operator: &str, operand: Option<&Value>) -> Result<Interval, FilterError> {
-    let number = || match operand {
-        Some(Value::Number(number)) => comparable(number),
+    let equal = || match operand {
+        Some(Value::Number(number)) => point(number),
         _ if operator == "=" => invalid("Value of equals must be numeric"),
         _ => invalid(format_args!("Value of {operator} must be numeric")),
     };
     match operator {
-        "=" => Ok((Included(number()?), Included(number()?))),
-        "<" => Ok((Unbounded, Excluded(number()?))),
-        "<=" => Ok((Unbounded, Included(number()?))),
-        ">" => Ok((Excluded(number()?), Unbounded)),
-        ">=" => Ok((Included(number()?), Unbounded)),
+        "=" => equal(),
+        "<" => Ok(NumberKey::MIN..equal()?.start),
+        "<=" => Ok(NumberKey::MIN..equal()?.end),
+        ">" => Ok(equal()?.end..NumberKey::MAX),
+        ">=" => Ok(equal()?.start..NumberKey::MAX),
         _ => invalid(format_args!(
             "Unrecognized numeric range operator: {operator}"
         )),
-    }
-}
-
-/// Converts a number to `f64`, rejecting integers that cannot be represented exactly.
-pub(super) fn comparable(number: &Number) -> Result<f64, FilterError> {
-    match number.as_f64() {
-        Some(double) if number.as_i128().is_none_or(|whole| whole == double as i128) => Ok(double),
-        _ => invalid(format_args!("Cannot compare number : {number}")),
     }
 }

@@ -32,8 +32,6 @@ struct Reader {
     /// The matchers of each condition. A condition is satisfied if any of its matchers matches.
     matchers: Vec<Vec<Matcher>>,
     is_nested: bool,
-    /// Whether plain numbers are compared as they are written rather than by value.
-    has_literal_numbers: bool,
     /// The path to the value that is being parsed. Every key in the path is followed by a dot.
     path: String,
 }
@@ -71,28 +69,38 @@ impl FilterPolicy {
             Ok(_) => return invalid("Filter is not an object"),
             Err(error) => return invalid(format_args!("failed to parse JSON. {error}")),
         };
-        FilterPolicy::build(Reader::default(), members).map(Some)
-    }
-
-    /// Builds a policy from one of Lambda's event patterns. The syntax is the same, but plain
-    /// numbers are compared as they are written, so `300` does not match `300.0`.
-    pub fn from_event_pattern(members: Map<String, Value>) -> Result<FilterPolicy, FilterError> {
-        let reader = Reader {
-            has_literal_numbers: true,
-            ..Reader::default()
-        };
-        FilterPolicy::build(reader, members)
-    }
-
-    fn build(mut reader: Reader, members: Map<String, Value>) -> Result<FilterPolicy, FilterError> {
+        let mut reader = Reader::default();
         let alternatives = reader.read_object(&members, 1)?;
         drop(members);
+        FilterPolicy::build(reader, &alternatives).map(Some)
+    }
+
+    /// Builds a policy from one of Lambda's event patterns, which have the same syntax.
+    ///
+    /// An `anything-but` rule that excludes every string would make a mapping delete its messages,
+    /// so such an exclusion is ignored. The second result is `true` if the pattern has one.
+    pub fn from_event_pattern(
+        members: &Map<String, Value>,
+    ) -> Result<(FilterPolicy, bool), FilterError> {
+        let mut reader = Reader::default();
+        let alternatives = reader.read_object(members, 1)?;
+        let mut has_total_exclusion = false;
+        for matcher in reader.matchers.iter_mut().flatten() {
+            has_total_exclusion |= matcher.remove_total_exclusions();
+        }
+        Ok((
+            FilterPolicy::build(reader, &alternatives)?,
+            has_total_exclusion,
+        ))
+    }
+
+    fn build(reader: Reader, alternatives: &[Alternative]) -> Result<FilterPolicy, FilterError> {
         let complexities = alternatives.iter().map(|it| it.complexity);
         let matchers = reader.matchers.iter().flatten();
         if complexities.fold(0, usize::saturating_add) > COMPLEXITY_MAX {
             return invalid("Filter policy is too complex");
         }
-        if matchers.map(Matcher::comparisons).sum::<usize>() > COMPARISONS_MAX {
+        if matchers.clone().map(Matcher::comparisons).sum::<usize>() > COMPARISONS_MAX {
             return too_many_values();
         }
         let points = reader.matchers.iter().map(|all| wildcard_points(all));
@@ -100,6 +108,7 @@ impl FilterPolicy {
             return Err(FilterError::WildcardsInPolicy);
         }
         Ok(FilterPolicy {
+            excludes_empty_affix: matchers.clone().any(Matcher::excludes_empty_affix),
             paths: reader.paths,
             tables: Tables::new(reader.matchers),
             alternatives: alternatives.iter().map(|it| it.conditions).collect(),
@@ -190,11 +199,10 @@ impl Reader {
         if values.is_empty() {
             return invalid("Empty arrays are not allowed");
         }
-        let parse = match self.has_literal_numbers {
-            true => Matcher::parse_literal,
-            false => Matcher::parse,
-        };
-        let matchers = values.iter().map(parse).collect::<Result<_, _>>()?;
+        let matchers = values
+            .iter()
+            .map(Matcher::parse)
+            .collect::<Result<_, _>>()?;
         let position = self.paths.len();
         if position == CONDITIONS_MAX {
             return invalid("Filter policy can not have more than 5 keys");

@@ -7,11 +7,12 @@
 //! list has its own group.
 
 use std::net::IpAddr;
-use std::ops::{Bound, Range};
+use std::ops::Range;
 
 use serde_json::Value;
 
 use super::matcher::Matcher;
+use super::numeric::NumberKey;
 use super::ranges::{Groups, Ranges, TextKey};
 use super::text::{TextPattern, push_lower_case};
 use super::{CONDITIONS_MAX, Conditions};
@@ -24,7 +25,7 @@ const ADDRESS_BYTES_MAX: usize = 45;
 pub(super) enum Leaf<'a> {
     Null,
     Boolean(bool),
-    Number { number: f64, is_integer: bool },
+    Number(NumberKey),
     String(&'a str),
 }
 
@@ -33,9 +34,7 @@ pub(super) struct Tables {
     /// The conditions that are satisfied when the message has no value at their path.
     pub(super) when_absent: Conditions,
     rest: Unindexed,
-    numbers: Ranges<i64>,
-    /// Numbers that must be written with a fraction or exponent (index 0), or without (index 1).
-    literals: [Ranges<i64>; 2],
+    numbers: Ranges<NumberKey>,
     /// IP address ranges, keyed by IP version and address.
     addresses: Ranges<(u8, u128)>,
     /// String ranges for case-sensitive matching (index 0) and case-insensitive matching (index 1).
@@ -73,8 +72,7 @@ type Entries<K> = Vec<(Range<K>, Groups)>;
 #[derive(Default)]
 struct Builder {
     rest: Unindexed,
-    numbers: Entries<i64>,
-    literals: [Entries<i64>; 2],
+    numbers: Entries<NumberKey>,
     addresses: Entries<(u8, u128)>,
     texts: [Texts<Entries<TextKey>>; 2],
 }
@@ -105,7 +103,6 @@ impl Tables {
             when_absent,
             rest: builder.rest,
             numbers: Ranges::new(&builder.numbers),
-            literals: builder.literals.map(|entries| Ranges::new(&entries)),
             addresses: Ranges::new(&builder.addresses),
             texts: builder.texts.map(|texts| Texts {
                 forward: Ranges::new(&texts.forward),
@@ -121,12 +118,7 @@ impl Tables {
         let mut groups = match leaf {
             Leaf::Null => self.rest.null,
             Leaf::Boolean(value) => self.rest.booleans[usize::from(value)],
-            Leaf::Number { number, is_integer } => {
-                let key = ordered(number);
-                let mut groups = self.numbers.find(|bound| *bound <= key);
-                groups |= self.literals[usize::from(is_integer)].find(|bound| *bound <= key);
-                groups
-            }
+            Leaf::Number(key) => self.numbers.find(|bound| *bound <= key),
             Leaf::String(text) => self.find_string(text, scratch),
         };
         if !matches!(leaf, Leaf::Null) {
@@ -185,23 +177,7 @@ impl Builder {
             Matcher::Present => self.rest.not_null |= group,
             Matcher::Absent => {}
             Matcher::NoneOf(all) => all.into_iter().for_each(|it| self.add(it, group)),
-            Matcher::Number((lower, upper)) => {
-                let start = match lower {
-                    Bound::Included(number) => ordered(number),
-                    Bound::Excluded(number) => ordered(number) + 1,
-                    Bound::Unbounded => i64::MIN,
-                };
-                let end = match upper {
-                    Bound::Included(number) => ordered(number) + 1,
-                    Bound::Excluded(number) => ordered(number),
-                    Bound::Unbounded => i64::MAX,
-                };
-                self.numbers.push((start..end, group));
-            }
-            Matcher::Literal { number, is_integer } => {
-                let key = ordered(number);
-                self.literals[usize::from(is_integer)].push((key..key + 1, group));
-            }
+            Matcher::Number(interval) => self.numbers.push((interval, group)),
             Matcher::Network(network) => {
                 let (version, last) = address_key(network.broadcast());
                 let start = address_key(network.network());
@@ -237,12 +213,6 @@ fn starting_with(prefix: &[u8]) -> Range<TextKey> {
 
 fn reversed(text: &str) -> Vec<u8> {
     text.bytes().rev().collect()
-}
-
-/// Maps a floating-point number to an integer, preserving order. Both `0.0` and `-0.0` map to 0.
-fn ordered(number: f64) -> i64 {
-    let magnitude = number.abs().to_bits() as i64;
-    if number < 0.0 { -magnitude } else { magnitude }
 }
 
 fn address_key(address: IpAddr) -> (u8, u128) {

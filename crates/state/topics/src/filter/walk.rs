@@ -1,9 +1,10 @@
 //! Walks through a message to find out which of a policy's conditions it satisfies together.
 
 use super::filterable::{Attribute, Content};
+use super::numeric::NumberKey;
 use super::tables::{Leaf, Scratch};
 use super::{Conditions, FilterPolicy};
-use crate::json::{self, Children, Node, Value};
+use crate::json::{Children, Node, Value};
 
 /// The combinations of conditions that a message can satisfy at the same time.
 ///
@@ -60,10 +61,7 @@ pub(super) fn walk(policy: &FilterPolicy, content: &Content) -> Option<(Choices,
                 (Some(position), Attribute::String(text)) => {
                     walk.leaf(Leaf::String(text), position)
                 }
-                (Some(position), Attribute::Number(number)) => {
-                    let (number, is_integer) = (*number, number.fract() == 0.0);
-                    walk.leaf(Leaf::Number { number, is_integer }, position)
-                }
+                (Some(position), Attribute::Number(key)) => walk.leaf(Leaf::Number(*key), position),
                 (Some(position), Attribute::Array(array)) => walk.node(array.root(), position),
             })
         }),
@@ -84,10 +82,7 @@ impl<'a> Walk<'a> {
             Value::Object(children) => self.object(children, position),
             Value::Null => self.leaf(Leaf::Null, position),
             Value::Boolean(value) => self.leaf(Leaf::Boolean(value), position),
-            Value::Number(text) => {
-                let (number, is_integer) = (json::number(text), !text.contains(['.', 'e', 'E']));
-                self.leaf(Leaf::Number { number, is_integer }, position)
-            }
+            Value::Number(text) => self.leaf(Leaf::Number(NumberKey::of(text)), position),
             Value::String(text) => self.leaf(Leaf::String(&text), position),
         }
     }

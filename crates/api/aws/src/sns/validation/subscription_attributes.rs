@@ -26,9 +26,12 @@ pub(in crate::sns) fn with_attributes<'a>(
             ("RawMessageDelivery", _) => subscription.is_raw = boolean(name, value)?,
             ("FilterPolicy", _) => {
                 let policy = FilterPolicy::parse(value).map_err(invalid)?;
-                subscription.filter_policy = policy
-                    .map(|_| FilterPolicy::compact(value))
-                    .unwrap_or_default();
+                let text = policy.as_ref().map(|_| FilterPolicy::compact(value));
+                let text = text.unwrap_or_default();
+                if let Some(policy) = policy.filter(|_| text != subscription.filter_policy) {
+                    policy.check_new().map_err(invalid)?;
+                }
+                subscription.filter_policy = text;
                 check_length(name, &subscription.filter_policy, FILTER_POLICY_BYTES_MAX)?;
             }
             ("FilterPolicyScope", "MessageAttributes") => subscription.filters_body = false,
