@@ -47,11 +47,7 @@ impl AllowedHosts {
 
     /// Rejects cross-origin requests and unknown host names. If `needs_known_host` is true, the
     /// `Host` header is checked even if the request does not appear to come from a browser.
-    pub(crate) fn check(
-        &self,
-        headers: &HeaderMap,
-        needs_known_host: bool,
-    ) -> Result<(), AccessError> {
+    pub fn check(&self, headers: &HeaderMap, needs_known_host: bool) -> Result<(), AccessError> {
         let text = |name| headers.get(name).map(|value| value.to_str().unwrap_or("?"));
         let (origin, site) = (text(ORIGIN.as_str()), text("sec-fetch-site"));
         let checks_host = needs_known_host || origin.is_some() || !self.names.is_empty();

@@ -8,6 +8,7 @@ use std::net::{Ipv4Addr, SocketAddr};
 use axum::Router;
 use axum::body::Body;
 use axum::extract::{Path, State};
+use axum::middleware::{Next, from_fn};
 use axum::response::{IntoResponse, Response};
 use axum::routing::{get, post};
 use axum::serve::ListenerExt;
@@ -16,6 +17,7 @@ use http::StatusCode;
 use http::header::CONTENT_TYPE;
 use http_body_util::{BodyExt, LengthLimitError, Limited};
 use serde_json::{Value, json};
+use squorum_pipeline::AllowedHosts;
 use squorum_push::{Outcome, PAYLOAD_BYTES_MAX};
 use tokio::net::TcpListener;
 use tokio::sync::{mpsc, oneshot};
@@ -67,6 +69,7 @@ impl Listener {
             )
             .route("/2018-06-01/runtime/invocation/{id}/error", post(error))
             .route("/2018-06-01/runtime/init/error", post(init_error))
+            .layer(from_fn(reject_web_pages))
             .with_state(sender);
         let listener = listener.tap_io(|stream| drop(stream.set_nodelay(true)));
         let mut server = JoinSet::new();
@@ -76,6 +79,18 @@ impl Listener {
             requests,
             _server: server,
         })
+    }
+}
+
+/// Keeps a web page in the user's browser from taking an event or reporting its result.
+async fn reject_web_pages(request: axum::extract::Request, route: Next) -> Response {
+    match AllowedHosts::default().check(request.headers(), true) {
+        Ok(()) => route.run(request).await,
+        Err(_) => rejection(
+            StatusCode::FORBIDDEN,
+            "AccessDenied",
+            "The Runtime API does not accept requests from web pages or for other host names.",
+        ),
     }
 }
 
