@@ -42,6 +42,10 @@ pub struct Diagnosis {
     pub message_id: Option<String>,
     /// The ID of the affected FIFO message group, if there is one.
     pub group_id: Option<String>,
+    /// The number of notifications that the subscription has recently dropped, if there are any.
+    /// Problems that have this field are listed first.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub dropped: Option<u64>,
 }
 
 /// The urgency of a problem.
@@ -66,7 +70,7 @@ pub enum Problem {
     DeadLetterQueueDenied,
     /// The function of an event source mapping keeps failing or cannot be called.
     FailingFunction,
-    /// A subscription cannot deliver messages.
+    /// A subscription cannot deliver messages, or has recently dropped some.
     FailingSubscription,
     /// Messages in a FIFO group are waiting behind one that keeps failing or is overdue.
     BlockedGroup,

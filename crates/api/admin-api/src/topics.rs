@@ -27,6 +27,10 @@ pub struct TopicSummary {
     #[serde(flatten, with = "crate::renamed::failing_subscriptions")]
     #[schemars(!flatten, with = "usize")]
     pub failing_subscriptions: usize,
+    /// The number of notifications that the subscriptions have recently dropped. Omitted if there
+    /// are none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub dropped: Option<u64>,
 }
 
 /// The response to `GET /topics/{account}/{name}`.
@@ -62,7 +66,8 @@ pub struct SubscriptionDetails {
     #[serde(flatten, with = "crate::renamed::problem")]
     #[schemars(!flatten, with = "Option<SubscriptionProblem>")]
     pub problem: Option<SubscriptionProblem>,
-    /// The cause, the start time and the next step if the subscription is failing. Otherwise null.
+    /// The cause, the start time and the next step if the subscription is failing or has recently
+    /// dropped notifications. Otherwise null.
     pub diagnosis: Option<Diagnosis>,
     /// The progress of the deliveries to a URL or a function. Null for a subscribed queue.
     pub delivery: Option<Delivery>,

@@ -1,4 +1,5 @@
-//! Finds the subscriptions that cannot deliver to their queue, and remembers since when.
+//! Finds the subscriptions that cannot deliver to their queue or are not confirmed, and remembers
+//! since when.
 //!
 //! Whether a queue exists and admits a topic depends only on the metadata, so the subscriptions are
 //! examined again only after the metadata has changed.
@@ -10,6 +11,7 @@ use std::time::Duration;
 use squorum_admin_api::topics::SubscriptionProblem;
 use squorum_aws::may_deliver;
 use squorum_identities::AccessState;
+use squorum_node::{Finding, FindingKind};
 use squorum_records::Records;
 use squorum_store::Store;
 use squorum_topics::{TopicArn, Topics, records};
@@ -26,11 +28,17 @@ const INTERVAL: Duration = Duration::from_secs(2);
 const PAUSE_FACTOR: u32 = 100;
 const PAUSE_MAX: Duration = Duration::from_secs(60);
 const SUBSCRIPTIONS_MAX: usize = 1_000;
+/// Maximum number of unconfirmed subscriptions that the finding names.
+const NAMED_MAX: usize = 3;
 
 type Failure = Box<dyn Error + Send + Sync>;
 
 #[derive(Debug, Default)]
-pub struct SubscriptionWatch(watch::Sender<BTreeMap<String, BrokenSubscription>>);
+pub struct SubscriptionWatch {
+    broken: watch::Sender<BTreeMap<String, BrokenSubscription>>,
+    /// The ARN and the expiry time of each unconfirmed subscription.
+    unconfirmed: watch::Sender<Vec<(String, Timestamp)>>,
+}
 
 #[derive(Clone, Debug)]
 pub(crate) struct BrokenSubscription {
@@ -42,14 +50,44 @@ pub(crate) struct BrokenSubscription {
 impl SubscriptionWatch {
     /// Returns the broken subscriptions, keyed by ARN.
     pub(crate) fn all(&self) -> BTreeMap<String, BrokenSubscription> {
-        self.0.borrow().clone()
+        self.broken.borrow().clone()
     }
 
     pub(crate) fn since(&self, subscription: &str) -> Option<Timestamp> {
-        self.0.borrow().get(subscription).map(|broken| broken.since)
+        self.broken
+            .borrow()
+            .get(subscription)
+            .map(|broken| broken.since)
     }
 
-    /// Keeps the list current. The future never completes.
+    /// Returns the finding about unconfirmed subscriptions, if there are any.
+    pub(crate) fn unconfirmed_finding(&self, now: Timestamp) -> Option<Finding> {
+        let unconfirmed = self.unconfirmed.borrow();
+        let unexpired = unconfirmed
+            .iter()
+            .filter(|(_, expires_at)| *expires_at > now);
+        let arns = Vec::from_iter(unexpired.map(|(arn, _)| arn.as_str()));
+        let what = match arns.len() {
+            0 => return None,
+            1 => "1 subscription is not confirmed".to_owned(),
+            count => format!("{count} subscriptions are not confirmed"),
+        };
+        let named = arns[..arns.len().min(NAMED_MAX)].join(", ");
+        let others = if arns.len() > NAMED_MAX {
+            " and others"
+        } else {
+            ""
+        };
+        Some(Finding::new(
+            FindingKind::SubscriptionUnconfirmed,
+            what,
+            format!("No messages are delivered to {named}{others}."),
+            "Start the endpoint. Then subscribe it again, or run `squorum apply FILE` if a resources \
+             file declares it. `squorum topic show NAME` shows the endpoint and the last error.",
+        ))
+    }
+
+    /// Keeps the lists current. The future never completes.
     pub(crate) async fn run<S: Store>(&self, running: &Running<S>) {
         let mut scanned = None;
         loop {
@@ -66,9 +104,18 @@ impl SubscriptionWatch {
 
     async fn scan<S: Store>(&self, running: &Running<S>) -> Result<(), Failure> {
         let (gateway, mut broken) = (&**running.node.gateway(), BTreeMap::new());
+        let mut unconfirmed = Vec::new();
         for topic in all_topics(gateway) {
             let topic = TopicArn::parse(&topic?.arn).ok_or("a stored topic has an invalid ARN")?;
             for subscription in records::subscriptions_of(gateway, &topic)? {
+                // A deactivated subscription is also pending, but its endpoint chose to leave.
+                if subscription.pending_until_ms > gateway.now().0
+                    && !subscription.is_deactivated
+                    && unconfirmed.len() < SUBSCRIPTIONS_MAX
+                {
+                    let expires_at = Timestamp(subscription.pending_until_ms);
+                    unconfirmed.push((subscription.arn.clone(), expires_at));
+                }
                 let queue = QueueArn::parse(&subscription.endpoint);
                 if let Some(queue) = queue.filter(|_| !records::is_pending(&subscription))
                     && broken.len() < SUBSCRIPTIONS_MAX
@@ -89,7 +136,8 @@ impl SubscriptionWatch {
             }
             tokio::task::consume_budget().await;
         }
-        self.0.send_replace(broken);
+        self.broken.send_replace(broken);
+        self.unconfirmed.send_replace(unconfirmed);
         Ok(())
     }
 }

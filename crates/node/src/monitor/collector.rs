@@ -95,6 +95,7 @@ impl Collector {
         Ok(QueuesOverview {
             queues,
             failing_jobs,
+            drops: self.members.drops(),
             unresponsive,
             uncounted_shards: survey.uncounted,
             backlogs: Arc::new(messages),
@@ -139,6 +140,7 @@ impl Collector {
         Ok(QueuesOverview {
             queues: queues.collect(),
             failing_jobs: recorded.failing_jobs,
+            drops: recorded.drops,
             unresponsive: recorded.unresponsive.into_iter().map(NodeId).collect(),
             uncounted_shards: decode_shards(&recorded.uncounted_shards).unwrap_or_default(),
             backlogs: Arc::new(backlogs),

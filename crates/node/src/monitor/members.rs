@@ -6,8 +6,9 @@
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::time::Duration;
 
+use squorum_cluster::merge_drops;
 use squorum_proto::gateway::ReadTrafficRequest;
-use squorum_proto::push::JobReport;
+use squorum_proto::push::{DropReport, JobReport};
 use squorum_types::{NodeId, QueueId};
 use tokio::time::Instant;
 
@@ -33,6 +34,7 @@ struct MemberCopy {
     /// The statistics of each queue, and the time at which they were requested.
     queues: HashMap<QueueId, (Instant, QueueTraffic)>,
     failing_jobs: Vec<JobReport>,
+    drops: Vec<DropReport>,
     requested_at: Instant,
     process: u64,
     is_responsive: bool,
@@ -98,6 +100,7 @@ impl Members {
         MemberCopy {
             queues,
             failing_jobs: report.failing_jobs,
+            drops: report.drops,
             requested_at,
             process: report.process,
             is_responsive: true,
@@ -124,6 +127,10 @@ impl Members {
 
     pub(super) fn failing_jobs(&self) -> impl Iterator<Item = &JobReport> {
         self.responsive().flat_map(|copy| &copy.failing_jobs)
+    }
+
+    pub(super) fn drops(&self) -> Vec<DropReport> {
+        merge_drops(self.responsive().flat_map(|copy| &copy.drops))
     }
 
     pub(super) fn take_flows(&mut self) -> HashMap<QueueId, Flow> {
@@ -154,6 +161,7 @@ mod tests {
         let report = Report {
             queues: queues.into_iter().collect(),
             failing_jobs: Vec::new(),
+            drops: Vec::new(),
             process,
         };
         vec![(NodeId(1), Some(report))]

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use squorum_proto::push::JobReport;
+use squorum_proto::push::{DropReport, JobReport};
 use squorum_types::service::QueueInfo;
 use squorum_types::{NodeId, ShardId, Timestamp};
 use tokio::time::Instant;
@@ -17,6 +17,8 @@ pub struct QueuesOverview {
     /// The mappings and subscriptions that are idle, or that have messages and keep failing.
     /// `failing_since_ms` is set for all of them.
     pub failing_jobs: Vec<JobReport>,
+    /// The notifications that were recently dropped, sorted by the ARN of the subscription.
+    pub drops: Vec<DropReport>,
     /// The members that did not respond. Requests that these members handled are missing from the
     /// traffic statistics.
     pub unresponsive: Vec<NodeId>,

@@ -1,11 +1,12 @@
-//! Fetches the traffic statistics and failing jobs of every member.
+//! Fetches the traffic statistics, failing jobs and dropped notifications of every member.
 
 use std::time::Duration;
 
 use futures::future::join_all;
+use squorum_cluster::merge_drops;
 use squorum_functions::PushHost;
 use squorum_proto::gateway::{ReadTrafficRequest, ReadTrafficResponse};
-use squorum_proto::push::JobReport;
+use squorum_proto::push::{DropReport, JobReport};
 use squorum_store::Store;
 use squorum_types::{NodeId, QueueId};
 use tokio::time::Instant;
@@ -15,7 +16,7 @@ use crate::traffic::{self, QueueTraffic};
 
 /// Timeout for fetching another member's report.
 const TIMEOUT: Duration = Duration::from_millis(200);
-/// Maximum number of failing jobs that one member reports.
+/// Maximum number of failing jobs, and of subscriptions with drops, that one member reports.
 const JOBS_MAX: usize = 1_000;
 
 /// The report of each active member, or `None` for a member that did not respond.
@@ -25,6 +26,7 @@ pub(super) type Responses = Vec<(NodeId, Option<Report>)>;
 pub(crate) struct Report {
     pub(super) queues: Vec<(QueueId, QueueTraffic)>,
     pub(super) failing_jobs: Vec<JobReport>,
+    pub(super) drops: Vec<DropReport>,
     /// A number that changes when the member restarts.
     pub(super) process: u64,
 }
@@ -45,6 +47,18 @@ impl<S: Store> Gateway<S> {
             sum.add(&traffic, Duration::ZERO);
         }
         sum
+    }
+
+    /// Returns the notifications that the responding members have recently dropped, sorted by the
+    /// ARN of the subscription.
+    pub async fn drops(&self) -> Vec<DropReport> {
+        let request = ReadTrafficRequest {
+            changed_within_ms: Some(0),
+            queue: None,
+        };
+        let responses = self.ask_members(|_| request).await;
+        let reports = responses.iter().filter_map(|(_, report)| report.as_ref());
+        merge_drops(reports.flat_map(|report| &report.drops))
     }
 
     pub(super) async fn ask_members(
@@ -85,6 +99,7 @@ impl<S: Store> Gateway<S> {
             process: *self.monitor.process.get_or_init(|| self.entropy.next_u64()),
             queues: traffic.read(request.changed_within_ms.map(Duration::from_millis)),
             failing_jobs: self.push_activity().problems(JOBS_MAX).0,
+            drops: self.local_drops(JOBS_MAX),
         }
     }
 }
@@ -98,6 +113,7 @@ impl From<ReadTrafficResponse> for Report {
                 .map(traffic::from_proto)
                 .collect(),
             failing_jobs: response.failing_jobs,
+            drops: response.drops,
             process: response.process,
         }
     }
@@ -111,6 +127,7 @@ impl From<Report> for ReadTrafficResponse {
                 .map(|(queue, it)| traffic::to_proto(queue, it))
                 .collect(),
             failing_jobs: report.failing_jobs,
+            drops: report.drops,
             process: report.process,
         }
     }

@@ -36,6 +36,7 @@ pub(super) fn encode_overview(overview: &QueuesOverview) -> proto::ReadOverviewR
             .collect(),
         problems: problems.collect(),
         failing_jobs: overview.failing_jobs.clone(),
+        drops: overview.drops.clone(),
         unresponsive: overview.unresponsive.iter().map(|node| node.0).collect(),
         uncounted_shards: squorum_proto::encode_shards(&overview.uncounted_shards),
     }

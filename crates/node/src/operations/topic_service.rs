@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use squorum_meta::QueueKey;
 use squorum_store::Store;
-use squorum_topics::{Publish, Topics};
+use squorum_topics::{Publish, SubscriptionArn, Topics};
 use squorum_types::service::{Authorized, QueueInfo, SentMessage, ServiceError};
 use squorum_types::{Caller, QueueArn, ShardId};
 
@@ -29,6 +29,11 @@ impl<S: Store> Topics for Gateway<S> {
 
     fn new_topic_shard(&self, topic_id: u128) -> Option<ShardId> {
         self.choose_topic_shard(topic_id)
+    }
+
+    fn record_drop(&self, subscription: &SubscriptionArn, reason: &str) -> Option<u64> {
+        let (arn, now) = (subscription.to_string(), self.groups.meta.wall());
+        self.push.drops.lock().record(arn, reason, now)
     }
 
     async fn publish(

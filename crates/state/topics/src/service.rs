@@ -5,7 +5,7 @@ use squorum_proto::topic::Notification;
 use squorum_types::service::{Authorized, QueueInfo, SentMessage, ServiceError};
 use squorum_types::{Caller, DeduplicationHash, MessageId, QueueArn, ShardId};
 
-use crate::SubscriptionId;
+use crate::{SubscriptionArn, SubscriptionId};
 
 /// The topic operations that a node provides. The front end reads the topic records itself and
 /// chooses the recipients of each message.
@@ -28,6 +28,12 @@ pub trait Topics: Send + Sync + 'static {
     /// Chooses the shard to store in a new FIFO topic. Returns `None` if the cluster has no
     /// replication factor, in which case the topic's ID determines its shard.
     fn new_topic_shard(&self, _topic_id: u128) -> Option<ShardId> {
+        None
+    }
+
+    /// Records that neither a subscriber nor its dead-letter queue accepted a notification. If the
+    /// caller should log a warning, returns the number of the subscription's recent drops.
+    fn record_drop(&self, _subscription: &SubscriptionArn, _reason: &str) -> Option<u64> {
         None
     }
 

@@ -2,12 +2,13 @@
 
 use squorum_admin_api::problems::{Diagnosis, Problem};
 use squorum_admin_api::topics::SubscriptionProblem;
-use squorum_proto::push::JobReport;
+use squorum_proto::push::{DropReport, JobReport};
 use squorum_topics::SubscriptionArn;
+use squorum_types::calendar::iso_8601;
 use squorum_types::{QueueArn, Timestamp};
 
 use super::new;
-use super::text::argument;
+use super::text::{argument, count};
 
 /// Explains why a mapping, or a subscription to a URL or a function, is idle or failing.
 pub(crate) fn of_job(job: &JobReport) -> Diagnosis {
@@ -36,6 +37,36 @@ pub(crate) fn of_job(job: &JobReport) -> Diagnosis {
         command: Some(command),
         ..new(problem, Timestamp(job.failing_since_ms), cause, next_step)
     }
+}
+
+/// Explains that a subscription has dropped notifications. `current` is the subscription's other
+/// problem, if it still has one.
+///
+/// The kind remains `FailingSubscription`, because released clients reject kinds that they do not
+/// know.
+pub(crate) fn of_drops(drops: &DropReport, current: Option<Diagnosis>) -> Diagnosis {
+    let verb = if drops.count == 1 { "was" } else { "were" };
+    let cause = format!(
+        "{} {verb} dropped, most recently at {} because {}.",
+        count(drops.count, "notification"),
+        iso_8601(Timestamp(drops.last_at_ms).to_utc_or_epoch()),
+        drops.reason
+    );
+    let next_step = "Repair the subscriber, and give the subscription a working dead-letter queue. \
+        Dropped notifications cannot be recovered, so publish them again if they are needed.";
+    let since = Timestamp(drops.first_at_ms);
+    let mut diagnosis = Diagnosis {
+        title: "dropped notifications".to_owned(),
+        command: show_topic(&drops.subscription),
+        dropped: Some(drops.count),
+        ..new(Problem::FailingSubscription, since, cause, next_step)
+    };
+    if let Some(current) = current {
+        diagnosis.cause += &format!(" {}", current.cause);
+        diagnosis.since_ms = diagnosis.since_ms.min(current.since_ms);
+        diagnosis.command = current.command;
+    }
+    diagnosis
 }
 
 /// Explains why a subscription cannot deliver to its queue. Returns `None` for other problems.

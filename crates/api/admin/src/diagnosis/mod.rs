@@ -8,12 +8,13 @@ mod queues;
 mod text;
 
 use std::cmp::Reverse;
+use std::collections::BTreeMap;
 
 use squorum_admin_api::problems::{Diagnosis, Problem, ProblemList, ResourceProblem};
 use squorum_node::QueuesOverview;
 use squorum_types::Timestamp;
 
-pub(crate) use self::deliveries::{of_job, of_subscribed_queue};
+pub(crate) use self::deliveries::{of_drops, of_job, of_subscribed_queue};
 pub(crate) use self::queues::{explain, kind_of, reported};
 use crate::subscription_watch::SubscriptionWatch;
 
@@ -28,11 +29,12 @@ fn new(problem: Problem, since: Timestamp, cause: String, next_step: &str) -> Di
         command: None,
         message_id: None,
         group_id: None,
+        dropped: None,
     }
 }
 
-/// Returns the `limit` most serious problems of all queues and subscriptions. Among problems of
-/// the same kind, the most recent come first.
+/// Returns the `limit` most serious problems of all queues and subscriptions. Dropped
+/// notifications come first. Among problems of the same kind, the most recent come first.
 pub(crate) fn all(
     overview: &QueuesOverview,
     subscriptions: &SubscriptionWatch,
@@ -63,7 +65,19 @@ pub(crate) fn all(
         let diagnosis = of_subscribed_queue(&arn, &it.queue, it.problem, it.since)?;
         Some((arn, diagnosis))
     });
-    let mut problems = Vec::from_iter(jobs.chain(broken));
+    let mut drops = BTreeMap::from_iter(overview.drops.iter().map(|it| (&it.subscription, it)));
+    let mut problems =
+        Vec::from_iter(jobs.chain(broken).map(
+            |(resource, current)| match drops.remove(&resource) {
+                Some(drops) => (resource, of_drops(drops, Some(current))),
+                None => (resource, current),
+            },
+        ));
+    problems.extend(
+        drops
+            .into_iter()
+            .map(|(arn, it)| (arn.clone(), of_drops(it, None))),
+    );
     let problem_count = problems.len() + of_queues.len();
     let of_queues = of_queues.into_iter().take(limit);
     problems.extend(of_queues.map(|(queue, it)| {
@@ -72,7 +86,7 @@ pub(crate) fn all(
             explain(queue, it, overview.at),
         )
     }));
-    problems.sort_by_key(|(_, it)| rank(it.problem, it.since_ms));
+    problems.sort_by_key(|(_, it)| (it.dropped.is_none(), rank(it.problem, it.since_ms)));
     let problems = problems.into_iter().take(limit);
     let problems = problems.map(|(resource, diagnosis)| ResourceProblem {
         resource,

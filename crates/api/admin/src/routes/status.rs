@@ -8,6 +8,7 @@ use serde::Deserialize;
 use squorum_admin_api::status::{Certificate, CertificatePurpose, StatusReport};
 use squorum_admin_api::{PartitionLocation, QueueLocation};
 use squorum_node::{ClusterStatus, FindingKind, PartitionPlacement, certificate_finding};
+use squorum_records::Records;
 use squorum_store::Store;
 use squorum_types::service::ServiceError;
 use squorum_types::{AccountId, QueueName, Region};
@@ -31,6 +32,11 @@ pub(crate) async fn status<S: Store>(State(state): State<AdminState<S>>) -> Resp
     expiry.into_iter().for_each(|finding| status.add(finding));
     let declared = state.declared.borrow().findings.clone();
     declared.into_iter().for_each(|finding| status.add(finding));
+    let now = state.running().map(|it| it.node.gateway().now());
+    let unconfirmed = now.and_then(|now| state.subscriptions.unconfirmed_finding(now));
+    unconfirmed
+        .into_iter()
+        .for_each(|finding| status.add(finding));
     let last_backup_at = state.running().and_then(|it| it.node.last_backup_at());
     json(&StatusReport {
         cluster: status,

@@ -96,10 +96,16 @@ async fn page<S: Store>(
         .gateway()
         .list::<Topic>(&all, after.as_ref(), PAGE_LENGTH)?;
     let deliveries = deliveries(&running, "arn:").await?;
+    let drops = running.node.gateway().drops().await;
     let mut topics = Vec::new();
     for arn in found.iter().filter_map(|it| TopicArn::parse(&it.value.arn)) {
         let subscriptions = subscriptions(&running, &arn, &deliveries).await?;
+        let prefix = format!("{arn}:");
+        let drops = drops
+            .iter()
+            .filter(|it| it.subscription.starts_with(&prefix));
         topics.push(TopicSummary {
+            dropped: drops.map(|it| it.count).reduce(u64::saturating_add),
             arn: arn.to_string(),
             subscriptions: subscriptions.len(),
             failing_subscriptions: subscriptions.iter().filter_map(|it| it.problem).count(),
@@ -131,11 +137,19 @@ async fn topic<S: Store>(
             };
         }
     }
+    for drops in running.node.gateway().drops().await {
+        if let Some(it) = subscriptions
+            .iter_mut()
+            .find(|it| it.arn == drops.subscription)
+        {
+            it.diagnosis = Some(diagnosis::of_drops(&drops, it.diagnosis.take()));
+        }
+    }
     Ok(found.map(|_| TopicDetails { arn, subscriptions }))
 }
 
 /// Collects the progress of the subscriptions whose ARNs start with `prefix`. The other members are
-/// not contacted if all of those subscriptions deliver to queues.
+/// not asked for it if all of those subscriptions deliver to queues.
 async fn deliveries<S: Store>(
     running: &Running<S>,
     prefix: &str,

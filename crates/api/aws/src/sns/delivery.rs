@@ -6,11 +6,13 @@ use std::sync::Arc;
 use squorum_pipeline::AccessError;
 use squorum_pipeline::{AccessRequest, Pipeline, Resource};
 use squorum_policy::{Identity, Principal};
-use squorum_proto::topic::Protocol;
-use squorum_topics::{Recipient, SERVICE_PRINCIPAL, TopicArn, notification};
-use squorum_types::QueueArn;
+use squorum_proto::topic::{Notification, Protocol, SubscriptionIds};
+use squorum_topics::{
+    Recipient, SERVICE_PRINCIPAL, SubscriptionArn, SubscriptionId, TopicArn, notification,
+};
 use squorum_types::service::Authorized;
 use squorum_types::service::{KeyDenial, QueueInfo, ServiceError};
+use squorum_types::{Feature, QueueArn};
 use thiserror::Error;
 
 use super::Context;
@@ -46,7 +48,16 @@ pub(super) enum DeliveryFailure {
 #[derive(Debug, Default)]
 pub(super) struct DeliveryOutcome {
     counts: TopicCounts,
-    last_dropped: Option<(QueueArn, DeliveryFailure)>,
+    dropped: Vec<DroppedCopy>,
+}
+
+/// A copy that neither the subscribed queue nor a dead-letter queue accepted.
+#[derive(Debug)]
+struct DroppedCopy {
+    subscription: SubscriptionId,
+    queue: QueueArn,
+    failure: DeliveryFailure,
+    has_dead_letter_queue: bool,
 }
 
 impl DeliveryOutcome {
@@ -84,6 +95,7 @@ impl<S: Backend> Context<'_, S> {
         message.publication.notification.is_invalid_raw = is_invalid_raw;
         if is_invalid_raw || matching.iter().any(|subscriber| !subscriber.is_raw) {
             self.complete_envelope(topic, message).await?;
+            self.add_unsubscribe_key(topic, &matching, &mut message.publication.notification);
         } else {
             message.publication.notification.attributes.clear();
         }
@@ -121,7 +133,12 @@ impl<S: Backend> Context<'_, S> {
                 }
                 Err(failure) => {
                     outcome.counts.dropped += 1;
-                    outcome.last_dropped = Some((subscriber.queue.clone(), failure));
+                    outcome.dropped.push(DroppedCopy {
+                        subscription,
+                        queue: subscriber.queue.clone(),
+                        failure,
+                        has_dead_letter_queue: subscriber.dead_letter_queue.is_some(),
+                    });
                 }
             }
         }
@@ -153,9 +170,6 @@ impl<S: Backend> Context<'_, S> {
         );
         stored.published_at_ms = self.service.now().0;
         stored.base_url = self.base_url.to_owned();
-        if self.call.requester().has_policies() {
-            stored.unsubscribe_key = topic.record.value.id.clone();
-        }
         if !topic.arn.is_fifo() {
             let (unsigned, version) = (stored.clone(), topic.signature_version());
             let signed = self.sns.signing.sign(self.service, move |signer| {
@@ -164,6 +178,21 @@ impl<S: Backend> Context<'_, S> {
             stored.signature = Some(signed.await?);
         }
         Ok(())
+    }
+
+    /// Lets the subscribers that may unsubscribe without a signature have a token in their links.
+    fn add_unsubscribe_key(&self, topic: &Topic, all: &[&Subscriber], stored: &mut Notification) {
+        let with_token = all.iter().filter(|it| !it.is_authenticated);
+        if !self.call.requester().has_policies() || with_token.clone().next().is_none() {
+            return;
+        }
+        stored.unsubscribe_key = topic.record.value.id.clone();
+        if Feature::SelectiveUnsubscribeTokens.is_enabled_at(self.service.feature_level()) {
+            // The runner decides for the other protocols, which keeps this list short.
+            let queues = with_token.filter(|it| it.protocol == Protocol::Sqs);
+            let ids = queues.map(|it| it.id.0.to_vec().into()).collect();
+            stored.queues_with_token = Some(SubscriptionIds { ids });
+        }
     }
 
     /// Looks up a queue and checks whether the topic can deliver a message to it. If delivery is
@@ -206,14 +235,22 @@ impl<S: Backend> Context<'_, S> {
         }
     }
 
-    /// Updates the metrics for a published message, and warns about dropped messages. To avoid
-    /// flooding the log, we only warn each time the topic's total number of drops doubles.
+    /// Updates the metrics for a published message, and reports the copies that were dropped.
     pub(super) fn record_outcome(&self, topic: &TopicArn, outcome: &DeliveryOutcome) {
-        let dropped = self.sns.metrics.add(topic, &outcome.counts).dropped;
-        if let Some((queue, reason)) = &outcome.last_dropped
-            && dropped.checked_ilog2() > (dropped - outcome.counts.dropped).checked_ilog2()
-        {
-            tracing::warn!(%topic, %queue, %reason, dropped, "dropped a message that could not be delivered to a subscribed queue");
+        self.sns.metrics.add(topic, &outcome.counts);
+        for copy in &outcome.dropped {
+            let subscription = SubscriptionArn {
+                topic: topic.clone(),
+                id: copy.subscription,
+            };
+            let (queue, failure) = (&copy.queue, copy.failure);
+            let reason = match copy.has_dead_letter_queue {
+                true => format!("{failure}, and the dead-letter queue cannot accept it either"),
+                false => format!("{failure}, and the subscription has no dead-letter queue"),
+            };
+            if let Some(dropped) = self.service.record_drop(&subscription, &reason) {
+                tracing::warn!(%topic, %queue, %reason, dropped, "dropped a message that could not be delivered to a subscribed queue");
+            }
         }
     }
 }
@@ -228,7 +265,7 @@ pub fn may_deliver(
     queue: &QueueInfo,
 ) -> Result<bool, AccessError> {
     let access = delivery_access(topic, pipeline.queue(backend, queue, revision)?);
-    match pipeline.evaluate_service(&sender(topic), backend.now(), SEND, &access) {
+    match pipeline.evaluate_background(&sender(topic), backend.now(), SEND, &access) {
         Err(AccessError::Denied(_)) => Ok(false),
         authorized => authorized.map(|()| true),
     }

@@ -40,8 +40,8 @@ impl TopicMetrics {
         self.0.lock().clone()
     }
 
-    /// Adds the counts for one message and returns the updated totals.
-    pub(super) fn add(&self, topic: &TopicArn, counts: &TopicCounts) -> TopicCounts {
+    /// Adds the counts for one message.
+    pub(super) fn add(&self, topic: &TopicArn, counts: &TopicCounts) {
         let TopicCounters { named, rest } = &mut *self.0.lock();
         if named.len() < TRACKED_TOPICS_MAX && !named.contains_key(topic) {
             named.insert(topic.clone(), TopicCounts::default());
@@ -53,6 +53,5 @@ impl TopicMetrics {
         sums.filtered_out += counts.filtered_out;
         sums.dead_letters += counts.dead_letters;
         sums.dropped += counts.dropped;
-        *sums
     }
 }

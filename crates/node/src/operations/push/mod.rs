@@ -1,6 +1,7 @@
 //! Implements the traits through which `squorum-push` and the API front end reach this node in order
 //! to make outgoing calls.
 
+mod drops;
 mod endpoints;
 mod reports;
 
@@ -10,6 +11,7 @@ use std::time::Duration;
 
 use futures::FutureExt;
 use futures::future::select_all;
+use parking_lot::Mutex;
 use squorum_functions::{Activity, Assignment, EndpointError, PushHost, PushService, PushSettings};
 use squorum_identities::Identities;
 use squorum_records::RecordError;
@@ -17,6 +19,7 @@ use squorum_store::Store;
 use squorum_types::service::{QueueInfo, ServiceError};
 use tokio::sync::watch;
 
+use self::drops::Drops;
 use crate::operations::Gateway;
 
 /// Maximum time between checks of the assignment. No notification is sent for some changes, such as
@@ -28,6 +31,7 @@ pub(crate) struct PushState {
     settings: Arc<PushSettings>,
     settings_digest: u64,
     activity: Activity,
+    pub(super) drops: Mutex<Drops>,
 }
 
 impl PushState {
@@ -36,6 +40,7 @@ impl PushState {
             settings_digest: settings.digest(),
             settings,
             activity: Activity::default(),
+            drops: Mutex::default(),
         }
     }
 }

@@ -504,6 +504,36 @@ finding_kinds! {
             trying to create the resource.",
         page: ("Declaring resources", "develop/resources.md"),
     }
+    ResourcesUnconfirmed {
+        code: "resources-unconfirmed",
+        severities: [Info, Warning],
+        meaning: "A subscription in this node's `--resources` file has not been confirmed, so it \
+            receives no messages. The finding becomes a warning a few seconds after the node has \
+            sent the confirmation request.",
+        action: "Start the endpoint, and run `squorum apply FILE` to send the request again. If the \
+            endpoint cannot open the link in the request, set `--public-url`.",
+        page: ("Declaring resources", "develop/resources.md"),
+    }
+    NotificationsDropped {
+        code: "notifications-dropped",
+        severities: [Info],
+        meaning: "Neither a subscriber nor a dead-letter queue accepted some notifications, so they \
+            are lost. The finding gives their number. It remains until an hour after the last drop, \
+            or until the subscription is deleted. It does not affect the health of the cluster.",
+        action: "Run `squorum topic show NAME` to see the subscriber and the cause. Repair the \
+            subscriber, and give the subscription a dead-letter queue.",
+        page: ("Inspecting queues", "operate/inspecting-queues.md"),
+    }
+    SubscriptionUnconfirmed {
+        code: "subscription-unconfirmed",
+        severities: [Info],
+        meaning: "A subscription is waiting for its endpoint to confirm it. Messages that are \
+            published until then are not delivered to it. The subscription is deleted 48 hours \
+            after the last confirmation request.",
+        action: "Start the endpoint. Then subscribe it again, or run `squorum apply FILE` if a \
+            resources file declares it. Both send another confirmation request.",
+        page: ("Delivering messages to web services", "develop/http-subscriptions.md"),
+    }
     FunctionFailing {
         code: "function-failing",
         severities: [Info],

@@ -4,6 +4,7 @@
 //! [`findings`] module detects problems, and [`FindingKind`] lists and documents them.
 
 mod build;
+mod drops;
 mod findings;
 mod history_conflict;
 mod json;
@@ -26,6 +27,7 @@ use serde::{Deserialize, Serialize};
 
 pub(crate) use self::build::is_stable;
 pub use self::build::{StatusInput, cluster_status};
+pub use self::drops::merge_drops;
 pub use self::kind::FindingKind;
 pub use self::names::NodeNames;
 pub(crate) use self::placement::placement_status;
@@ -262,7 +264,10 @@ impl ClusterStatus {
             self.health = ClusterHealth::Degraded;
         }
         self.findings.push(finding);
-        self.findings
-            .sort_by_key(|finding| std::cmp::Reverse(finding.severity));
+        // Among findings of equal severity, the loss of messages comes first.
+        self.findings.sort_by_key(|finding| {
+            let is_loss = finding.kind() == Some(FindingKind::NotificationsDropped);
+            std::cmp::Reverse((finding.severity, is_loss))
+        });
     }
 }

@@ -10,7 +10,7 @@ use squorum_proto::push::{JobReport, PushReport};
 use squorum_types::NodeId;
 
 use super::build::StatusInput;
-use super::{Finding, FindingKind};
+use super::{Finding, FindingKind, drops};
 
 /// Maximum number of jobs that one finding describes.
 const DESCRIBED_MAX: usize = 3;
@@ -20,6 +20,7 @@ pub(super) fn findings(input: &StatusInput<'_>) -> Vec<Finding> {
     let reports = alive.filter_map(|it| Some((it.node, it.report.as_ref()?.push.as_ref()?)));
     let reports = Vec::from_iter(reports);
     let mut findings = job_findings(&reports);
+    findings.extend(drops::finding(&reports));
     findings.extend(different_settings(input, &reports));
     findings
 }

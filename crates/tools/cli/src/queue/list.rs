@@ -83,8 +83,10 @@ pub(super) fn run(
         .any(Option::is_some);
     // An older node does not have this route, and the caller may lack the permission for it.
     let others = (!is_filtered).then(|| admin.get::<ProblemList>("/problems", TIMEOUT).ok());
-    let others = render(&others.flatten().unwrap_or_default(), failing_subscriptions);
-    let without_problems = match (has_no_quorum, others.is_empty()) {
+    let others = others.flatten().unwrap_or_default();
+    let [drops, others] = [true, false]
+        .map(|has_drops| render(&others, |list| failing_subscriptions(list, has_drops)));
+    let without_problems = match (has_no_quorum, drops.is_empty() && others.is_empty()) {
         (true, _) => "Problems cannot be ruled out without a quorum",
         (false, false) => "No queue has a problem, but a subscription is failing",
         (false, true) => "No problems were found",
@@ -96,7 +98,9 @@ pub(super) fn run(
     let gaps = |list: &QueueList| {
         unreachable_nodes(list, &names) + &uncounted_shards(&list.uncounted_shards)
     };
-    Ok(text + &others + &render(&list, gaps))
+    // Lost messages are more urgent than any problem in the table, so they are explained above it.
+    let drops = drops.strip_prefix('\n').map(|text| format!("{text}\n"));
+    Ok(drops.unwrap_or_default() + &text + &others + &render(&list, gaps))
 }
 
 /// Returns a line that warns of incomplete counts, or an empty string if `shards` is empty.
@@ -110,11 +114,13 @@ pub(crate) fn uncounted_shards(shards: &[u16]) -> String {
     }
 }
 
-fn failing_subscriptions(list: &ProblemList) -> String {
+/// Explains either the failing subscriptions that have dropped notifications, or the other ones.
+fn failing_subscriptions(list: &ProblemList, has_drops: bool) -> String {
     let failing = list
         .problems
         .iter()
-        .filter(|it| it.diagnosis.problem == Problem::FailingSubscription);
+        .filter(|it| it.diagnosis.problem == Problem::FailingSubscription)
+        .filter(|it| it.diagnosis.dropped.is_some() == has_drops);
     failing
         .take(EXPLAINED_MAX)
         .map(|it| problem::explain(&it.resource, &it.diagnosis))
@@ -241,6 +247,7 @@ mod tests {
                 command: None,
                 message_id: None,
                 group_id: None,
+                dropped: None,
             }],
             visible: 400,
             oldest_age_seconds: Some(725),

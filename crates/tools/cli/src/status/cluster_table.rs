@@ -3,7 +3,8 @@
 
 use comfy_table::{CellAlignment, Table};
 use squorum_admin_api::status::{
-    ClusterStatus, GroupCondition, GroupStatus, MembershipStatus, NodeState, NodeStatus, Severity,
+    ClusterStatus, Finding, GroupCondition, GroupStatus, MembershipStatus, NodeState, NodeStatus,
+    Severity,
 };
 
 use super::{Condition, findings, placement};
@@ -83,7 +84,17 @@ pub(crate) fn conclusion(status: &ClusterStatus) -> String {
         1 => text += " 1 problem needs attention.",
         problems => text += &format!(" {problems} problems need attention."),
     }
+    if let Some(drops) = dropped_notifications(status) {
+        text += &format!(" However, {}.", drops.what);
+    }
     text + "\n"
+}
+
+/// Returns the finding about dropped notifications. It does not affect the cluster's health, but it
+/// means that messages were lost.
+pub(crate) fn dropped_notifications(status: &ClusterStatus) -> Option<&Finding> {
+    let mut findings = status.findings.iter();
+    findings.find(|it| it.code.as_deref() == Some("notifications-dropped"))
 }
 
 /// Describes which Raft groups have no leader, for use in the summary line.

@@ -13,7 +13,7 @@ use serde::de::DeserializeOwned;
 use squorum_admin_api::status::{ClusterHealth, ClusterStatus};
 
 pub(crate) use self::cluster_table::bytes as format_bytes;
-pub(crate) use self::cluster_table::{conclusion, format_nodes};
+pub(crate) use self::cluster_table::{conclusion, dropped_notifications, format_nodes};
 use crate::client::{AdminClient, RequestError};
 use crate::output::{Output, OutputArguments, render, write};
 use crate::reference::ScopeArguments;

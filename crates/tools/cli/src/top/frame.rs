@@ -94,7 +94,12 @@ fn health(status: &ClusterStatus) -> Vec<Line> {
         .take(FINDINGS_MAX);
     let findings = findings.map(|it| line(tone, &format!("  {}.", it.what.trim_end_matches('.'))));
     let conclusion = line(tone, &status::conclusion(status));
-    std::iter::once(conclusion).chain(findings).collect()
+    let drops = status::dropped_notifications(status)
+        .map(|it| line(Tone::Critical, &format!("  {}", it.why)));
+    std::iter::once(conclusion)
+        .chain(drops)
+        .chain(findings)
+        .collect()
 }
 
 fn totals(list: &QueueList, has_totals: bool) -> Vec<Line> {

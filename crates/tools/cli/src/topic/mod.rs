@@ -7,12 +7,14 @@ mod subscribe;
 use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
-use squorum_admin_api::topics::{SubscriptionProblem, TopicDetails, TopicList};
+use squorum_admin_api::topics::{
+    SubscriptionDetails, SubscriptionProblem, TopicDetails, TopicList,
+};
 
 use crate::aws::Connection;
 use crate::client::{AdminClient, RequestError, TIMEOUT, percent_encode};
 use crate::function::{last_error, oldest_age};
-use crate::output::{Output, OutputArguments, json_line, print_result, render};
+use crate::output::{Output, OutputArguments, count, json_line, print_result, render};
 use crate::quorum;
 use crate::reference::TopicNameArguments;
 use crate::table;
@@ -81,7 +83,7 @@ fn list(admin: &AdminClient, output: Output) -> Result<String, RequestError> {
         all.next = page.next;
     }
     all.topics
-        .sort_by_key(|topic| topic.failing_subscriptions == 0);
+        .sort_by_key(|topic| (topic.dropped.is_none(), topic.failing_subscriptions == 0));
     match output {
         Output::Json => json_line(&all).map_err(RequestError::other),
         Output::Text if all.topics.is_empty() => Ok("There are no topics.".to_owned()),
@@ -98,7 +100,14 @@ fn topics_table(all: &TopicList) -> String {
             topic.failing_subscriptions.to_string(),
         ]);
     }
-    table::text(&table)
+    let drops = all.topics.iter().filter_map(|topic| {
+        let (arn, dropped) = (&topic.arn, count(topic.dropped? as usize, "notification"));
+        Some(format!(
+            "{arn} has dropped {dropped}. Run `squorum topic show` to see why.\n"
+        ))
+    });
+    drops.collect::<String>()
+        + &table::text(&table)
         + all
             .next
             .as_ref()
@@ -126,7 +135,9 @@ fn show(
                 queues_table(topic, &shorten),
                 endpoints_table(topic, &shorten),
             ];
-            let problems = topic.subscriptions.iter().filter_map(|it| {
+            let mut subscriptions = Vec::from_iter(&topic.subscriptions);
+            subscriptions.sort_by_key(|it| dropped(it).is_none());
+            let problems = subscriptions.into_iter().filter_map(|it| {
                 let mut diagnosis = it.diagnosis.clone()?;
                 diagnosis
                     .command
@@ -136,6 +147,10 @@ fn show(
             Vec::from_iter(tables.into_iter().flatten()).join("\n") + &problems.collect::<String>()
         })),
     }
+}
+
+fn dropped(subscription: &SubscriptionDetails) -> Option<u64> {
+    subscription.diagnosis.as_ref()?.dropped
 }
 
 /// Lists the subscribed queues, if there are any.
@@ -157,7 +172,11 @@ fn queues_table(topic: &TopicDetails, shorten: &impl Fn(&str) -> String) -> Opti
             if subscription.raw { "raw" } else { "enveloped" },
             subscription.filter_scope.as_deref().unwrap_or("-"),
             &shorten(subscription.dead_letter_queue.as_deref().unwrap_or("-")),
-            subscription.problem.map_or("-", |problem| problem.text()),
+            match subscription.problem {
+                Some(problem) => problem.text(),
+                None if dropped(subscription).is_some() => "notifications were dropped",
+                None => "-",
+            },
         ]);
     }
     (!table.is_empty()).then(|| table::text(&table))

@@ -1,0 +1,106 @@
+//! Remembers the notifications that this node has dropped.
+//!
+//! A dropped notification leaves no backlog, and the next delivery may succeed, so nothing else shows
+//! that it was lost. The counts are kept in memory, and outlast the move of a job to another node.
+
+use std::collections::BTreeMap;
+
+use squorum_proto::push::DropReport;
+use squorum_types::{Timestamp, printable};
+
+/// A subscription's drops are reported until it has had none for this long.
+const REPORTED_MS: u64 = 60 * 60 * 1000;
+const WARNING_INTERVAL_MS: u64 = 60 * 1000;
+/// Maximum number of subscriptions that are tracked. Further drops appear only in the metrics.
+const SUBSCRIPTIONS_MAX: usize = 1_000;
+const REASON_CHARACTERS_MAX: usize = 300;
+
+/// The report of each subscription and the time of its last warning, keyed by ARN.
+#[derive(Debug, Default)]
+pub(crate) struct Drops(BTreeMap<String, (DropReport, Timestamp)>);
+
+impl Drops {
+    /// Counts a drop, and returns the subscription's total if a warning is due. That is the case
+    /// whenever the total doubles, and otherwise once a minute.
+    pub(crate) fn record(
+        &mut self,
+        subscription: String,
+        reason: &str,
+        now: Timestamp,
+    ) -> Option<u64> {
+        if self.0.len() >= SUBSCRIPTIONS_MAX && !self.0.contains_key(&subscription) {
+            return None;
+        }
+        let (report, warned_at) = self
+            .0
+            .entry(subscription.clone())
+            .or_insert((DropReport::default(), now));
+        if report.count == 0 || !is_recent(report, now) {
+            (report.subscription, report.count, report.first_at_ms) = (subscription, 0, now.0);
+        }
+        let reason = String::from_iter(reason.chars().take(REASON_CHARACTERS_MAX));
+        (report.reason, report.last_at_ms) = (printable::line(&reason).into(), now.0);
+        report.count += 1;
+        let is_due =
+            report.count.is_power_of_two() || now.ms_since(*warned_at) >= WARNING_INTERVAL_MS;
+        is_due.then(|| {
+            *warned_at = now;
+            report.count
+        })
+    }
+
+    /// Forgets the old drops, and returns up to `count_max` of the other reports.
+    pub(super) fn recent(&mut self, count_max: usize, now: Timestamp) -> Vec<DropReport> {
+        self.0.retain(|_, (report, _)| is_recent(report, now));
+        let reports = self.0.values().take(count_max);
+        reports.map(|(report, _)| report.clone()).collect()
+    }
+
+    pub(super) fn forget(&mut self, subscription: &str) {
+        self.0.remove(subscription);
+    }
+}
+
+fn is_recent(report: &DropReport, now: Timestamp) -> bool {
+    now.ms_since(Timestamp(report.last_at_ms)) < REPORTED_MS
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn drops_are_reported_until_an_hour_after_the_last() {
+        let mut drops = Drops::default();
+        for at in [5, REPORTED_MS] {
+            drops.record("a".to_owned(), "401", Timestamp(at));
+        }
+        let reports = drops.recent(9, Timestamp(2 * REPORTED_MS - 1));
+        assert_eq!((reports[0].count, reports[0].first_at_ms), (2, 5));
+        assert_eq!(drops.recent(9, Timestamp(2 * REPORTED_MS)), []);
+    }
+
+    #[test]
+    fn a_warning_is_due_when_the_total_doubles_or_after_a_minute() {
+        let mut drops = Drops::default();
+        let times = [0, 1, 2, 3, 4, 60_003, 60_004, 2 * REPORTED_MS];
+        let totals = times.map(|at| drops.record("a".to_owned(), "401", Timestamp(at)));
+        assert_eq!(
+            totals.map(Option::unwrap_or_default),
+            [1, 2, 0, 4, 0, 6, 0, 1]
+        );
+    }
+
+    #[test]
+    fn the_number_of_subscriptions_is_limited() {
+        let mut drops = Drops::default();
+        for number in 0..=SUBSCRIPTIONS_MAX {
+            drops.record(number.to_string(), "401", Timestamp(1));
+        }
+        assert_eq!(
+            drops.recent(usize::MAX, Timestamp(1)).len(),
+            SUBSCRIPTIONS_MAX
+        );
+        assert_eq!(drops.record("0".to_owned(), "401", Timestamp(1)), Some(2));
+    }
+}
