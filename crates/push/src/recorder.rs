@@ -54,6 +54,26 @@ impl Recorder {
         self.warn(error, self.0.activity.record_failure(error, (self.0.now)()));
     }
 
+    /// Replaces the description of the last failure with a more complete one.
+    pub(crate) fn explain(&self, error: &str) {
+        self.0.activity.set_last_error(error, (self.0.now)());
+    }
+
+    /// Records that a notification was dropped. `total` is the number of drops to log, if a warning
+    /// is due.
+    pub(crate) fn dropped(&self, reason: &str, total: Option<u64>) {
+        self.count(|it| &it.dropped, 1);
+        self.explain(&format!("the notification was dropped because {reason}"));
+        if let Some(dropped) = total {
+            tracing::warn!(
+                job = self.0.job,
+                reason,
+                dropped,
+                "dropped a notification that could not be delivered"
+            );
+        }
+    }
+
     /// Logs a setting that probably loses messages, unless such a warning was logged recently.
     pub(crate) fn warn_of_mistake(&self, mistake: &str) {
         if is_due(&self.0.mistake_logged_at) {

@@ -21,6 +21,8 @@ use tokio::time::timeout;
 use tokio_rustls::TlsConnector;
 use tokio_rustls::rustls::pki_types::ServerName;
 
+use super::early_response::EarlyResponseStream;
+
 /// Time for which a probe's connection must stay open.
 const PROBE_TIME: Duration = Duration::from_millis(50);
 
@@ -83,6 +85,7 @@ impl Connector {
         };
         let stream = connect_to_any(addresses).await?;
         stream.set_nodelay(true)?;
+        let stream = EarlyResponseStream(stream);
         if !is_https {
             return Ok(Box::new(stream));
         }

@@ -2,6 +2,7 @@
 //! no proxy.
 
 mod connector;
+mod early_response;
 
 use std::error::Error;
 use std::fmt;

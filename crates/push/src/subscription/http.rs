@@ -5,16 +5,17 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use http::header::{AUTHORIZATION, WWW_AUTHENTICATE};
+use http::header::{AUTHORIZATION, CONNECTION};
 use http::{HeaderValue, Request, Response, StatusCode};
-use http_auth::{PasswordClient, PasswordParams};
+use parking_lot::Mutex;
 use squorum_functions::EndpointUrl;
 use squorum_topics::notification::{self, ConfirmationKind};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::timeout;
 
+use super::challenge::Challenge;
 use super::{Attempt, Pending};
-use crate::client::{BodyLimit, Transport, post_to};
+use crate::client::{BodyLimit, Transport, TransportError, post_to};
 
 pub(super) const TIMEOUT: Duration = Duration::from_secs(15);
 /// Maximum number of concurrent requests for one subscription.
@@ -28,6 +29,19 @@ pub(crate) struct HttpDelivery {
     /// prevents a few busy endpoints that hang from taking every slot.
     first_slots: Arc<Semaphore>,
     other_slots: Arc<Semaphore>,
+}
+
+/// What is known about the authentication that one subscription's endpoint requires. It is never
+/// shared, because another path on the same server can belong to someone else.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) enum Authentication {
+    /// A challenge is expected. This includes Digest, whose answers depend on the challenge.
+    #[default]
+    OnChallenge,
+    /// The endpoint has asked for Basic credentials, so every request includes them.
+    Basic,
+    /// The endpoint accepted the last request without credentials.
+    NotRequired,
 }
 
 impl HttpDelivery {
@@ -49,8 +63,13 @@ impl HttpDelivery {
         slot.expect("the semaphore is never closed")
     }
 
-    pub(super) async fn deliver(&self, url: &EndpointUrl, pending: &Pending) -> Attempt {
-        let status = match timeout(TIMEOUT, self.exchange(url, pending)).await {
+    pub(super) async fn deliver(
+        &self,
+        url: &EndpointUrl,
+        known: &Mutex<Authentication>,
+        pending: &Pending,
+    ) -> Attempt {
+        let status = match timeout(TIMEOUT, self.exchange(url, known, pending)).await {
             Ok(Ok(response)) => response.status(),
             Ok(Err(reason)) => return Attempt::Failed(reason),
             Err(_) => {
@@ -66,24 +85,67 @@ impl HttpDelivery {
         }
     }
 
-    /// Sends the request. As with SNS, credentials are sent only in reply to a challenge.
+    /// Sends the request. As with SNS, an endpoint receives credentials only after it has asked for
+    /// them.
     async fn exchange(
         &self,
         url: &EndpointUrl,
+        known: &Mutex<Authentication>,
         pending: &Pending,
     ) -> Result<Response<Bytes>, String> {
-        let mut request = request(url, pending)?;
-        let response = self
-            .transport
-            .post(request.clone(), BodyLimit::Ignore)
-            .await;
-        let response = response.map_err(|error| error.to_string())?;
-        let Some(authorization) = answer_challenge(url, &request, &response) else {
+        let request = request(url, pending)?;
+        let response = match url.credentials() {
+            Some(credentials) => Box::pin(self.authenticate(request, &credentials, known)).await,
+            None => self.transport.post(request, BodyLimit::Ignore).await,
+        };
+        response.map_err(|error| error.to_string())
+    }
+
+    async fn authenticate(
+        &self,
+        mut request: Request<Bytes>,
+        credentials: &(String, String),
+        known: &Mutex<Authentication>,
+    ) -> Result<Response<Bytes>, TransportError> {
+        let post = |request| self.transport.post(request, BodyLimit::Ignore);
+        let (expected, mut first) = (*known.lock(), request.clone());
+        let header = match expected {
+            // Some servers close the connection after a challenge without announcing it. If the
+            // connection returned to the pool, the next request on it would fail.
+            Authentication::OnChallenge => Some((CONNECTION, HeaderValue::from_static("close"))),
+            Authentication::Basic => {
+                let answer = Challenge::Basic.answer(credentials, request.uri());
+                answer.map(|value| (AUTHORIZATION, value))
+            }
+            Authentication::NotRequired => None,
+        };
+        first.headers_mut().extend(header);
+        let response = post(first).await?;
+        if response.status().is_success() && expected == Authentication::OnChallenge {
+            *known.lock() = Authentication::NotRequired;
+        }
+        let challenge = match response.status() {
+            StatusCode::UNAUTHORIZED => Challenge::find(response.headers()),
+            _ => None,
+        };
+        *known.lock() = match challenge {
+            None => return Ok(response),
+            // The same credentials have just been rejected.
+            Some(Challenge::Basic) if expected == Authentication::Basic => return Ok(response),
+            Some(Challenge::Basic) => Authentication::Basic,
+            Some(Challenge::Digest(_)) => Authentication::OnChallenge,
+        };
+        let Some(answer) = challenge.and_then(|it| it.answer(credentials, request.uri())) else {
             return Ok(response);
         };
-        request.headers_mut().insert(AUTHORIZATION, authorization);
-        let response = self.transport.post(request, BodyLimit::Ignore).await;
-        response.map_err(|error| error.to_string())
+        request.headers_mut().insert(AUTHORIZATION, answer);
+        match post(request.clone()).await {
+            // The connection of an unexpected challenge is reused, and may have been closed.
+            Err(TransportError::ConnectionLost(_)) if expected != Authentication::OnChallenge => {
+                post(request).await
+            }
+            response => response,
+        }
     }
 }
 
@@ -129,33 +191,4 @@ fn request(url: &EndpointUrl, pending: &Pending) -> Result<Request<Bytes>, Strin
         }
     }
     Ok(request)
-}
-
-/// Returns the `Authorization` header that answers a Basic or Digest challenge, or `None` if the
-/// response has no such challenge or the URL has no credentials.
-fn answer_challenge(
-    url: &EndpointUrl,
-    request: &Request<Bytes>,
-    response: &Response<Bytes>,
-) -> Option<HeaderValue> {
-    let is_challenge = response.status() == StatusCode::UNAUTHORIZED;
-    let (user, password) = url.credentials().filter(|_| is_challenge)?;
-    let challenges = response.headers().get_all(WWW_AUTHENTICATE).iter();
-    let challenges = challenges.filter_map(|value| value.to_str().ok());
-    let client = challenges.fold(PasswordClient::builder(), |it, text| it.challenges(text));
-    let parameters = PasswordParams {
-        username: &user,
-        password: &password,
-        uri: request.uri().path_and_query()?.as_str(),
-        method: request.method().as_str(),
-        // Without a body, Digest uses `qop=auth`, which is the only form that all servers implement.
-        body: None,
-    };
-    client
-        .build()
-        .ok()?
-        .respond(&parameters)
-        .ok()?
-        .try_into()
-        .ok()
 }

@@ -3,8 +3,10 @@
 //! A retry is a change of the message's visibility timeout. The delay is computed from the receive
 //! count, so the schedule continues when another node becomes the runner.
 
+mod challenge;
 mod dead_letter;
 mod http;
+mod refusal;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -21,7 +23,9 @@ use tokio::sync::OwnedSemaphorePermit;
 use tokio::time::{Instant, sleep_until};
 
 pub use self::dead_letter::DeadLetterPolicy;
+use self::http::Authentication;
 pub(crate) use self::http::{CONCURRENCY_MAX, HttpDelivery};
+use self::refusal::Refusals;
 use crate::dispatch::{Concurrency, Feedback, Held};
 use crate::function::RemoteFunction;
 use crate::{Batch, Budget, Consumer, Function, Invocation, Outcome, Plan, Recorder, Source, Turn};
@@ -45,6 +49,8 @@ pub(crate) struct SubscriptionConsumer<H> {
     last_start: Mutex<Option<Instant>>,
     /// The interval between deliveries that the throttle policy requires, as last read.
     interval: Mutex<Duration>,
+    authentication: Mutex<Authentication>,
+    refusals: Mutex<Refusals>,
 }
 
 /// A notification, together with the subscription's current settings.
@@ -66,6 +72,9 @@ enum Attempt {
     Rejected(String),
     /// The function is down or throttled. This does not count as an attempt.
     Postponed,
+    /// The function does not exist or denies the call. The notification becomes a dead letter if
+    /// that is possible, and otherwise waits. The turn is kept until that has been decided.
+    Refused(String, Turn),
 }
 
 impl Pending {
@@ -111,6 +120,8 @@ impl<H: PushHost> SubscriptionConsumer<H> {
             },
             last_start: Mutex::default(),
             interval: Mutex::default(),
+            authentication: Mutex::default(),
+            refusals: Mutex::default(),
         }
     }
 
@@ -184,7 +195,7 @@ impl<H: PushHost> SubscriptionConsumer<H> {
         let function = match &self.endpoint {
             Endpoint::Function(function) => function,
             Endpoint::Url(url, delivery) => {
-                let attempt = delivery.deliver(url, pending).await;
+                let attempt = delivery.deliver(url, &self.authentication, pending).await;
                 let (result, feedback) = match &attempt {
                     Attempt::Failed(it) | Attempt::Rejected(it) => {
                         (CallResult::Error(it), Feedback::Neutral)
@@ -199,7 +210,18 @@ impl<H: PushHost> SubscriptionConsumer<H> {
         let event = notification::lambda_event(&pending.notification, pending.id, self.arn.id);
         let outcome = function.invoke(&mut slot, Invocation::event(event)).await;
         recorder.call(outcome.call_result(), started_at);
+        let status = match outcome {
+            Outcome::Unavailable { status, .. } => status,
+            _ => None,
+        };
+        let is_refused = self
+            .refusals
+            .lock()
+            .record(status, started_at, Instant::now());
         let (attempt, feedback) = match outcome {
+            Outcome::Unavailable { reason, .. } if is_refused => {
+                return Attempt::Refused(reason, turn);
+            }
             Outcome::Returned(_) => (Attempt::Delivered, Feedback::Success),
             Outcome::Failed(reason) => (Attempt::Failed(reason), Feedback::Neutral),
             Outcome::Unavailable { retry_after, .. } => {
@@ -226,10 +248,8 @@ impl<H: PushHost> SubscriptionConsumer<H> {
             match Box::pin(sent).await {
                 Ok(Ok(())) => recorder.count(|it| &it.dead_letters, 1),
                 Ok(Err(reason)) => {
-                    recorder.count(|it| &it.dropped, 1);
-                    recorder.failure(&format!(
-                        "{error}; the notification was dropped because {reason}"
-                    ));
+                    let reason = format!("{error}, and {reason}");
+                    recorder.dropped(&reason, self.host.record_drop(&self.arn, &reason));
                 }
                 Err(failure) => {
                     recorder.failure(&format!("cannot send to the dead-letter queue: {failure}"));
@@ -239,6 +259,30 @@ impl<H: PushHost> SubscriptionConsumer<H> {
             }
         }
         batch.delete([&held.message]).await;
+    }
+
+    /// Moves a notification that the function has refused to the dead-letter queue. Returns `false`
+    /// if the notification has to wait instead.
+    async fn divert(&self, held: &Held, pending: Pending, error: &str, turn: Turn) -> bool {
+        let recorder = &self.plan.recorder;
+        let sent = dead_letter::send(&*self.host, &self.may_dead_letter, pending, &held.message);
+        let obstacle = match Box::pin(sent).await {
+            Ok(Ok(())) => {
+                recorder.count(|it| &it.failed, 1);
+                recorder.count(|it| &it.dead_letters, 1);
+                // The job speeds up, so that a backlog reaches the dead-letter queue quickly.
+                turn.report(Feedback::Success);
+                return true;
+            }
+            Ok(Err(reason)) => reason.to_string(),
+            Err(failure) => format!("its dead-letter queue cannot be reached: {failure}"),
+        };
+        recorder.explain(&format!(
+            "{error}; the notification waits because {obstacle}"
+        ));
+        self.refusals.lock().pause(Instant::now());
+        turn.report(Feedback::Error);
+        false
     }
 }
 
@@ -251,6 +295,7 @@ impl<H: PushHost> Consumer for SubscriptionConsumer<H> {
 
     async fn reserve(&self, is_first: bool) -> OwnedSemaphorePermit {
         let next_start = self.last_start.lock().map(|at| at + *self.interval.lock());
+        let next_start = next_start.max(self.refusals.lock().paused_until());
         if let Some(at) = next_start.filter(|at| *at > Instant::now()) {
             sleep_until(at).await;
         }
@@ -284,6 +329,13 @@ impl<H: PushHost> Consumer for SubscriptionConsumer<H> {
         };
         let (error, delay) = match self.attempt(&pending, slot, turn).await {
             Attempt::Postponed => return batch.restore(&messages).await,
+            Attempt::Refused(error, turn) => {
+                if !self.divert(held, pending, &error, turn).await {
+                    return batch.restore(&messages).await;
+                }
+                batch.confirm();
+                return batch.delete([&held.message]).await;
+            }
             Attempt::Delivered => {
                 batch.confirm();
                 recorder.count(|it| &it.delivered, usize::from(!pending.is_confirmation()));

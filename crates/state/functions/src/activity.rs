@@ -177,13 +177,19 @@ impl JobActivity {
 
     /// Records a failure, and returns the number of consecutive failures.
     pub fn record_failure(&self, error: &str, now: Timestamp) -> u64 {
-        let error: String = error.chars().take(ERROR_CHARACTERS_MAX).collect();
+        self.set_last_error(error, now);
         let mut report = self.report.lock();
         if report.consecutive_failures == 0 {
             report.failing_since_ms = now.0;
         }
         report.consecutive_failures += 1;
-        (report.last_error, report.last_error_at_ms) = (printable::line(&error).into(), now.0);
         report.consecutive_failures
+    }
+
+    /// Sets the description of the most recent failure, without counting another one.
+    pub fn set_last_error(&self, error: &str, now: Timestamp) {
+        let error: String = error.chars().take(ERROR_CHARACTERS_MAX).collect();
+        let mut report = self.report.lock();
+        (report.last_error, report.last_error_at_ms) = (printable::line(&error).into(), now.0);
     }
 }
