@@ -8,13 +8,20 @@ use super::{Failures, ResourcesFile, key};
 
 const NAMES_MAX: usize = 5;
 
-pub(super) fn all(file: &ResourcesFile, changes: &[Change], failures: &Failures) -> Vec<Finding> {
+/// `is_starting` indicates that endpoints have had no time yet to confirm their subscriptions.
+pub(super) fn all(
+    file: &ResourcesFile,
+    changes: &[Change],
+    failures: &Failures,
+    is_starting: bool,
+) -> Vec<Finding> {
     let (mut differing, mut waiting, mut rejected, mut missing) =
         (Vec::new(), Vec::new(), Vec::new(), Vec::new());
     for change in changes {
         let name = format!("{} {}", change.kind, change.name);
         let settings = Vec::from_iter(change.differences.iter().map(|it| it.setting));
         match failures.get(&key(change)) {
+            _ if change.action == Action::Confirm => {}
             _ if change.action == Action::Update => {
                 differing.push(format!("{name} ({})", settings.join(", ")))
             }
@@ -61,9 +68,28 @@ pub(super) fn all(file: &ResourcesFile, changes: &[Change], failures: &Failures)
             "Clients that use them get errors. The node keeps trying.",
             &format!("Remove the cause, or correct {path}."),
         ),
+        unconfirmed(file, changes, failures).map(|it| it.escalate_if(!is_starting)),
         file.error.as_ref().map(invalid_file),
     ];
     findings.into_iter().flatten().collect()
+}
+
+fn unconfirmed(file: &ResourcesFile, changes: &[Change], failures: &Failures) -> Option<Finding> {
+    let unconfirmed = changes.iter().filter(|it| it.action == Action::Confirm);
+    let names = Vec::from_iter(unconfirmed.map(|it| match failures.get(&key(it)) {
+        Some(failure) => format!("{} (cannot send the request: {})", it.name, failure.message),
+        None => it.name.clone(),
+    }));
+    let finding = Finding::new(
+        FindingKind::ResourcesUnconfirmed,
+        format!("declared subscriptions are not confirmed: {}", list(&names)),
+        "They receive no messages until their endpoints answer a confirmation request.",
+        format!(
+            "Start the endpoints, and run `squorum apply {}` to send the requests again. If an endpoint cannot open the link in the request, set --public-url.",
+            file.path.display()
+        ),
+    );
+    (!names.is_empty()).then_some(finding)
 }
 
 fn invalid_file(error: &FileError) -> Finding {

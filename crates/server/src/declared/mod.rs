@@ -2,7 +2,8 @@
 //! from the file.
 //!
 //! 1. Only missing resources are created, and each with one idempotent request where possible. All
-//!    nodes can therefore do this at the same time.
+//!    nodes can therefore do this at the same time. A subscription that exists but is not confirmed
+//!    is requested again, which sends its endpoint another confirmation request.
 //! 2. The node becomes ready when it has tried to create each of them. While the cluster is
 //!    unavailable, as it is during a restore, the node keeps trying.
 //! 3. Afterwards, the node retries only what it could not create. A resource that is deleted later is
@@ -145,7 +146,7 @@ impl Reconciler {
     /// Creates what is due. Returns the findings, and the time that it took to read the resources.
     async fn check(&mut self) -> Result<(Vec<Finding>, Duration), RequestFailed> {
         let level = self.running.node.gateway().feature_level();
-        let started = Instant::now();
+        let (started, is_first) = (Instant::now(), self.attempted.is_none());
         let target = self.read().await?;
         let mut changes = target.changes();
         let duration = started.elapsed();
@@ -158,12 +159,12 @@ impl Reconciler {
         if !due.is_empty() || self.attempted.is_none() {
             self.attempted = Some((Instant::now(), level));
         }
-        let missing = changes.iter().filter(|it| it.action == Action::Create);
+        let missing = changes.iter().filter(|it| it.action != Action::Update);
         self.failures = missing
             .filter_map(|it| self.failures.remove_entry(&key(it)))
             .collect();
         Ok((
-            findings::all(&self.file, &changes, &self.failures),
+            findings::all(&self.file, &changes, &self.failures, is_first),
             duration,
         ))
     }
@@ -176,7 +177,7 @@ impl Reconciler {
                 then != level || (!failure.needs_upgrade && at.elapsed() >= RETRY_INTERVAL)
             }
         };
-        is_due && change.action == Action::Create
+        is_due && change.action != Action::Update
     }
 
     async fn create(
@@ -187,7 +188,14 @@ impl Reconciler {
         let mut created = 0;
         for change in changes {
             let Err(failure) = Box::pin(target.make(change)).await else {
-                created += 1;
+                self.failures.remove(&key(change));
+                match change.action {
+                    Action::Confirm => tracing::info!(
+                        name = change.name,
+                        "sent the confirmation request of a declared subscription again"
+                    ),
+                    _ => created += 1,
+                }
                 continue;
             };
             // If reading still works, the problem is specific to this resource and must not keep the

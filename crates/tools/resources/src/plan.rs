@@ -40,6 +40,8 @@ pub struct Change {
 pub enum Action {
     Create,
     Update,
+    /// Sends another confirmation request to the endpoint of an unconfirmed subscription.
+    Confirm,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize)]
@@ -172,9 +174,15 @@ impl Item {
 
     /// Returns the change that the resource needs, if any. `position` is its index among the items.
     pub(crate) fn change(&self, position: usize, scope: &Scope) -> Option<Change> {
-        // A subscription that waits for confirmation can be neither read nor changed.
+        // The settings of a subscription that waits for confirmation can be neither read nor changed.
         if self.existing.as_ref().is_some_and(|it| it.id.is_empty()) {
-            return None;
+            return Some(Change {
+                action: Action::Confirm,
+                kind: self.kind,
+                name: self.name.clone(),
+                differences: Vec::new(),
+                item: position,
+            });
         }
         let desired = self.desired(scope);
         let shown = scope.generalize(self.kind, &desired);

@@ -6,7 +6,7 @@ mod target;
 pub use self::target::Target;
 use crate::client::Client;
 use crate::model::Resources;
-use crate::plan::Change;
+use crate::plan::{Action, Change};
 use crate::remote::RequestFailed;
 use crate::scope::Scope;
 
@@ -47,14 +47,17 @@ pub enum ApplyError {
     },
 }
 
-/// Creates the resources that are missing and changes the settings that differ.
+/// Creates the resources that are missing, changes the settings that differ, and sends the
+/// confirmation requests of unconfirmed subscriptions again.
 pub async fn apply(
     client: &Client,
     resources: &Resources,
     options: ApplyOptions,
 ) -> Result<Report, ApplyError> {
     let mut target = Box::pin(Target::read(client, resources, None)).await?;
-    let changes = target.changes();
+    let mut changes = target.changes();
+    // Nothing depends on a confirmation request, so one that fails must not hold up other changes.
+    changes.sort_by_key(|it| it.action == Action::Confirm);
     if let Some(function) = target.missing_function().await {
         return Err(ApplyError::MissingFunction(function.to_owned()));
     }

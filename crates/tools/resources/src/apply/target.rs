@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use crate::client::Client;
 use crate::model::{Kind, Resources, Settings};
-use crate::plan::{self, Change, Item};
+use crate::plan::{self, Action, Change, Item};
 use crate::remote::{Existing, RequestFailed, mappings, queues, roles, subscriptions, topics};
 use crate::scope::{Scope, is_scoped};
 
@@ -75,6 +75,16 @@ impl Target {
     /// Makes one of the [`changes`](Self::changes).
     pub async fn make(&mut self, change: &Change) -> Result<(), RequestFailed> {
         let index = change.item;
+        if change.action == Action::Confirm {
+            let (item, scope) = (&self.items[index], self.known_scope());
+            let (topic, settings) = (topic_of(item, &scope), item.desired(&scope));
+            return Box::pin(subscriptions::request_confirmation(
+                &self.client,
+                &topic,
+                &settings,
+            ))
+            .await;
+        }
         let mut keys = Vec::from_iter(change.differences.iter().map(|it| it.setting));
         if self.items[index].existing.is_none() {
             keys = Box::pin(self.create(index)).await?;
@@ -137,8 +147,7 @@ impl Target {
                 created.arn.clone_from(&created.id);
             }
             Kind::Subscription => {
-                let topic = scope.arn("sns", item.topics.first().map_or("", String::as_str));
-                subscriptions::create(client, &topic, &settings).await?;
+                subscriptions::create(client, &topic_of(item, &scope), &settings).await?;
             }
             Kind::Role => roles::create(client, &item.name, &settings).await?,
             Kind::Mapping => {
@@ -169,6 +178,14 @@ impl Target {
             Kind::Mapping => mappings::update(client, existing, &settings, keys).await,
         }
     }
+}
+
+/// Returns the ARN of a subscription's topic.
+fn topic_of(subscription: &Item, scope: &Scope) -> String {
+    scope.arn(
+        "sns",
+        subscription.topics.first().map_or("", String::as_str),
+    )
 }
 
 /// Returns the keys that cannot be sent without knowing the account, and those that belong with them.

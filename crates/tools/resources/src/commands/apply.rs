@@ -59,7 +59,8 @@ pub(super) async fn run(arguments: Arguments) -> ExitCode {
         Ok(report) if arguments.output == Format::Text => print(&arguments.text(&report)),
         Ok(Report { scope, changes, unchanged }) => {
             let (account, region) = scope.map(|it| (it.account, it.region)).unzip();
-            let report = json!({"dry_run": arguments.dry_run, "account": account, "region": region, "changes": changes, "unchanged": unchanged});
+            let (changes, unconfirmed) = separate(&changes);
+            let report = json!({"dry_run": arguments.dry_run, "account": account, "region": region, "changes": changes, "unconfirmed": unconfirmed, "unchanged": unchanged});
             print(&format!("{report:#}"))
         }
         Err(ref error @ ApplyError::Stopped { ref applied, .. }) => {
@@ -77,8 +78,8 @@ impl Arguments {
         applied: &[Change],
         file: Option<&FileError>,
     ) -> ExitCode {
-        let mut report =
-            json!({"dry_run": self.dry_run, "changes": applied, "error": error.to_string()});
+        let (changes, unconfirmed) = separate(applied);
+        let mut report = json!({"dry_run": self.dry_run, "changes": changes, "unconfirmed": unconfirmed, "error": error.to_string()});
         if let Some(FileError::Invalid { file, mistakes }) = file {
             report["mistakes"] = mistakes
                 .iter()
@@ -93,12 +94,18 @@ impl Arguments {
     }
 
     fn text(&self, report: &Report) -> String {
-        let created = report
-            .changes
-            .iter()
-            .filter(|it| it.action == Action::Create)
-            .count();
-        let (updated, unchanged) = (report.changes.len() - created, report.unchanged);
+        let [created, updated, unconfirmed] = [Action::Create, Action::Update, Action::Confirm]
+            .map(|action| {
+                report
+                    .changes
+                    .iter()
+                    .filter(|it| it.action == action)
+                    .count()
+            });
+        let rest = match unconfirmed {
+            0 => format!("{} unchanged", report.unchanged),
+            _ => format!("{unconfirmed} unconfirmed, {} unchanged", report.unchanged),
+        };
         let place = report
             .scope
             .as_ref()
@@ -106,12 +113,17 @@ impl Arguments {
         let place = printable::line(&place.unwrap_or_default()).into_owned();
         let mut text = report.changes.iter().map(describe).collect::<String>();
         text += &match self.dry_run {
-            true => format!(
-                "Dry run{place}: {created} to create, {updated} to update, {unchanged} unchanged.\n"
-            ),
-            false => format!(
-                "Applied{place}: {created} created, {updated} updated, {unchanged} unchanged.\n"
-            ),
+            true => format!("Dry run{place}: {created} to create, {updated} to update, {rest}.\n"),
+            false => format!("Applied{place}: {created} created, {updated} updated, {rest}.\n"),
+        };
+        text += match (unconfirmed, self.dry_run) {
+            (0, _) => "",
+            (_, true) => {
+                "Applying this file sends the confirmation request of each unconfirmed subscription again.\n"
+            }
+            (_, false) => {
+                "The confirmation request of each unconfirmed subscription was sent again. If you have changed its settings, apply the file again after it is confirmed.\n"
+            }
         };
         if self.dry_run && !self.yes && report.changes.iter().any(Change::shortens_retention) {
             text += "A shorter retention period deletes older messages, so applying this file requires --yes.\n";
@@ -120,11 +132,22 @@ impl Arguments {
     }
 }
 
+/// Returns the changes to resources, and the names of the unconfirmed subscriptions. The JSON lists
+/// them separately, because programs expect every change to be `create` or `update`.
+fn separate(changes: &[Change]) -> (Vec<&Change>, Vec<&str>) {
+    let (unconfirmed, changes): (Vec<_>, _) =
+        changes.iter().partition(|it| it.action == Action::Confirm);
+    (
+        changes,
+        unconfirmed.into_iter().map(|it| it.name.as_str()).collect(),
+    )
+}
+
 fn describe(change: &Change) -> String {
-    let sign = if change.action == Action::Create {
-        '+'
-    } else {
-        '~'
+    let (sign, note) = match change.action {
+        Action::Create => ('+', ""),
+        Action::Update => ('~', ""),
+        Action::Confirm => ('!', " is not confirmed and receives no messages"),
     };
     let show = |value: &Value| {
         if crate::model::is_empty(value) {
@@ -133,11 +156,15 @@ fn describe(change: &Change) -> String {
             value.to_string()
         }
     };
-    let mut text = format!("{sign} {} {}\n", change.kind, printable::line(&change.name));
+    let mut text = format!(
+        "{sign} {} {}{note}\n",
+        change.kind,
+        printable::line(&change.name)
+    );
     for it in &change.differences {
         text += &match change.action {
             Action::Create => format!("    {} = {}\n", it.setting, show(&it.to)),
-            Action::Update => format!(
+            Action::Update | Action::Confirm => format!(
                 "    {}: {} => {}\n",
                 it.setting,
                 show(&it.from),

@@ -91,6 +91,33 @@ pub(crate) async fn create(
         .map(drop)
 }
 
+/// Subscribes the endpoint of an unconfirmed subscription again, which sends it a new token.
+///
+/// The request includes the settings, because it creates a subscription if the old one has just
+/// expired or has another password. SNS rejects settings that differ from the stored ones, and those
+/// can be changed only after the confirmation.
+pub(crate) async fn request_confirmation(
+    client: &Client,
+    topic_arn: &str,
+    settings: &Settings,
+) -> Result<(), RequestFailed> {
+    match create(client, topic_arn, settings).await {
+        Err(failure)
+            if failure
+                .error
+                .to_string()
+                .contains("already exists with different attributes") =>
+        {
+            let mut endpoint = Settings::default();
+            for key in ["queue", "url", "function"] {
+                endpoint.set(key, settings.text(key));
+            }
+            create(client, topic_arn, &endpoint).await
+        }
+        requested => requested,
+    }
+}
+
 pub(crate) async fn update(
     client: &Client,
     arn: &str,
