@@ -125,6 +125,31 @@ tests:
               summary: 3 messages from jobs were dead-lettered in the last 15 minutes
               description: *description
 
+  - name: dropped notifications are critical and are added up over the nodes
+    interval: 1m
+    input_series:
+      - {series: 'squorum_ready{job="squorum", instance="a"}', values: '1x60'}
+      - {series: 'squorum_ready{job="squorum", instance="b"}', values: '1x60'}
+      - {series: 'squorum_topic_notifications_dropped_total{job="squorum", instance="a", topic="t"}', values: '0x19 1x19 3x20'}
+      - {series: 'squorum_topic_notifications_dropped_total{job="squorum", instance="b", topic="t"}', values: '_x40 3x20'}
+    alert_rule_test:
+      - alertname: SquorumTopicDrops
+        eval_time: 21m
+        exp_alerts:
+          - exp_labels: &dropLabels {topic: t, severity: critical}
+            exp_annotations:
+              summary: 1 notification from topic t was dropped in the last 10 minutes
+              description: &dropDescription >-
+                Neither a subscriber nor its dead-letter queue accepted the notifications, so they are lost. Run
+                `squorum topic show t` to find the subscription and the cause.
+      - alertname: SquorumTopicDrops
+        eval_time: 41m
+        exp_alerts:
+          - exp_labels: *dropLabels
+            exp_annotations:
+              summary: 5 notifications from topic t were dropped in the last 10 minutes
+              description: *dropDescription
+
   - name: a version that does not export its start time
     interval: 1m
     input_series:

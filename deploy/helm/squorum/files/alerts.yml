@@ -4,22 +4,6 @@
 groups:
   - name: squorum-queues
     rules:
-      - alert: SquorumQueueWaits
-        expr: |
-          (
-            max by (account, region, queue) (squorum_queue_oldest_message_age_seconds) > 300
-            and
-            sum by (account, region, queue) (squorum_queue_messages{state="visible"}) > 0
-          )
-          unless
-          max by (account, region, queue) (squorum_queue_takes_dead_letters) == 1
-        for: 2m
-        labels:
-          severity: warning
-        annotations:
-          summary: "The oldest message in {{ $labels.queue }} has been waiting for {{ $value | humanizeDuration }}"
-          description: "The queue's consumers have stopped or are too slow. Run `squorum queue show {{ $labels.queue }}` to see its recent producers and consumers."
-
       # The counters of a queue or topic first appear when it is used, often with a value above zero, and
       # increase() misses that initial value. The next three rules therefore use the counter's full value if
       # any of the following happened within the window:
@@ -27,6 +11,26 @@ groups:
       #   2. The node started.
       #   3. The series appeared, on a version that does not export its start time.
       # Otherwise they use increase(), which extrapolates and must be rounded to a whole number of messages.
+      - alert: SquorumTopicDrops
+        expr: |
+          sum by (account, region, topic) (
+            squorum_topic_notifications_dropped_total > 0 and (
+              count_over_time(squorum_topic_notifications_dropped_total[10m])
+                < on (job, instance) group_left () count_over_time(squorum_ready[10m])
+              or squorum_topic_notifications_dropped_total
+                and on (job, instance) time() - process_start_time_seconds < 600
+              or squorum_topic_notifications_dropped_total
+                unless squorum_topic_notifications_dropped_total offset 10m
+                unless on (job, instance) process_start_time_seconds
+            )
+            or round(increase(squorum_topic_notifications_dropped_total[10m]))
+          ) > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $value | printf \"%.0f\" }} {{ if eq $value 1.0 }}notification{{ else }}notifications{{ end }} from topic {{ $labels.topic }} {{ if eq $value 1.0 }}was{{ else }}were{{ end }} dropped in the last 10 minutes"
+          description: "Neither a subscriber nor its dead-letter queue accepted the notifications, so they are lost. Run `squorum topic show {{ $labels.topic }}` to find the subscription and the cause."
+
       - alert: SquorumDeadLetters
         expr: |
           sum by (account, region, queue) (
@@ -67,25 +71,21 @@ groups:
           summary: "Messages from topic {{ $labels.topic }} were dead-lettered"
           description: "Delivery to a subscriber is failing. Run `squorum topic show {{ $labels.topic }}` to find the subscription and the cause."
 
-      - alert: SquorumTopicDrops
+      - alert: SquorumQueueWaits
         expr: |
-          sum by (account, region, topic) (
-            squorum_topic_notifications_dropped_total > 0 and (
-              count_over_time(squorum_topic_notifications_dropped_total[10m])
-                < on (job, instance) group_left () count_over_time(squorum_ready[10m])
-              or squorum_topic_notifications_dropped_total
-                and on (job, instance) time() - process_start_time_seconds < 600
-              or squorum_topic_notifications_dropped_total
-                unless squorum_topic_notifications_dropped_total offset 10m
-                unless on (job, instance) process_start_time_seconds
-            )
-            or round(increase(squorum_topic_notifications_dropped_total[10m]))
-          ) > 0
+          (
+            max by (account, region, queue) (squorum_queue_oldest_message_age_seconds) > 300
+            and
+            sum by (account, region, queue) (squorum_queue_messages{state="visible"}) > 0
+          )
+          unless
+          max by (account, region, queue) (squorum_queue_takes_dead_letters) == 1
+        for: 2m
         labels:
           severity: warning
         annotations:
-          summary: "Messages from topic {{ $labels.topic }} are being dropped"
-          description: "Neither a subscriber nor its dead-letter queue accepted the messages. Run `squorum topic show {{ $labels.topic }}` and check the node logs to find the subscription and the cause."
+          summary: "The oldest message in {{ $labels.queue }} has been waiting for {{ $value | humanizeDuration }}"
+          description: "The queue's consumers have stopped or are too slow. Run `squorum queue show {{ $labels.queue }}` to see its recent producers and consumers."
 
       - alert: SquorumUnreadableMessages
         expr: max by (account, region, queue) (squorum_unreadable_messages) > 0
@@ -200,7 +200,7 @@ groups:
           severity: warning
         annotations:
           summary: "A subscription of {{ $labels.topic }} has been failing since {{ $value | humanizeTimestamp }}"
-          description: "The endpoint returns errors, does not exist or rejects the topic. Run `squorum topic show {{ $labels.account }}/{{ $labels.region }}/{{ $labels.topic }}` for the cause and the next step."
+          description: "The endpoint returns errors, does not exist, rejects the topic or has recently lost notifications. Run `squorum topic show {{ $labels.account }}/{{ $labels.region }}/{{ $labels.topic }}` for the cause and the next step."
 
   - name: squorum-nodes
     rules:
