@@ -48,6 +48,7 @@ pub(crate) async fn copy(
     dry_run: bool,
 ) -> Result<Vec<Change>, MigrateError> {
     let options = ApplyOptions {
+        request_confirmations: false,
         dry_run,
         allow_shorter_retention: false,
     };

@@ -153,6 +153,7 @@ impl Report {
             (Action::Create, true) => format!("Would create {kind} {name}"),
             (Action::Update, false) => format!("Updated {kind} {name}: {settings}"),
             (Action::Update, true) => format!("Would update {kind} {name}: {settings}"),
+            (Action::Confirm, _) => unreachable!("a migration requests no confirmations"),
         }
     }
 

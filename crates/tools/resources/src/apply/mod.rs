@@ -16,6 +16,8 @@ pub struct ApplyOptions {
     pub dry_run: bool,
     /// Permit changes that make messages expire earlier.
     pub allow_shorter_retention: bool,
+    /// Send the confirmation requests of unconfirmed subscriptions again.
+    pub request_confirmations: bool,
 }
 
 #[derive(Debug)]
@@ -47,8 +49,7 @@ pub enum ApplyError {
     },
 }
 
-/// Creates the resources that are missing, changes the settings that differ, and sends the
-/// confirmation requests of unconfirmed subscriptions again.
+/// Creates the resources that are missing and changes the settings that differ.
 pub async fn apply(
     client: &Client,
     resources: &Resources,
@@ -56,6 +57,7 @@ pub async fn apply(
 ) -> Result<Report, ApplyError> {
     let mut target = Box::pin(Target::read(client, resources, None)).await?;
     let mut changes = target.changes();
+    changes.retain(|it| options.request_confirmations || it.action != Action::Confirm);
     // Nothing depends on a confirmation request, so one that fails must not hold up other changes.
     changes.sort_by_key(|it| it.action == Action::Confirm);
     if let Some(function) = target.missing_function().await {

@@ -54,6 +54,7 @@ pub(super) async fn run(arguments: Arguments) -> ExitCode {
     let options = ApplyOptions {
         dry_run: arguments.dry_run,
         allow_shorter_retention: arguments.yes,
+        request_confirmations: true,
     };
     match Box::pin(apply(&client, &resources, options)).await {
         Ok(report) if arguments.output == Format::Text => print(&arguments.text(&report)),
