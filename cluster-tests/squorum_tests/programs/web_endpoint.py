@@ -93,6 +93,8 @@ class Route:
     def __init__(self, url: str) -> None:
         self.url = url
         self.handler: Handler = lambda _request: None
+        # Sees the headers first. If it answers, the body is not read and no request is recorded.
+        self.before_body: Callable[[email.message.Message], Raw | None] = lambda _headers: None
         self.requests: list[Request] = []
         # A request is running from when it has been read until its handler returns, or until the
         # last byte of a `Raw` answer.
@@ -229,6 +231,10 @@ class _Connection(http.server.BaseHTTPRequestHandler):
         pass
 
     def _serve(self) -> None:
+        route = self.server.endpoint.route(self.path.partition("?")[0])
+        if early := route.before_body(self.headers):
+            self._misbehave(early)
+            return
         length = int(self.headers.get("Content-Length", 0))
         body = self.rfile.read(length)
         if len(body) < length:
@@ -236,7 +242,6 @@ class _Connection(http.server.BaseHTTPRequestHandler):
             return
         now = time.monotonic()
         request = Request(self.command, self.path, self.headers, body, self.client_address, now)
-        route = self.server.endpoint.route(request.path)
         # The handler is chosen first, so a test that has seen the request may replace it.
         handler = route.handler
         route._begin(request)

@@ -13,9 +13,14 @@ REGIONS = (f"eu-west-{number}" for number in itertools.count(1))
 
 
 @pytest.fixture(scope="session")
-def web():
+def web_server():
     with WebEndpoint() as endpoint:
-        yield endpoint.route("/hook")
+        yield endpoint
+
+
+@pytest.fixture(scope="session")
+def web(web_server):
+    return web_server.route("/hook")
 
 
 @pytest.fixture(scope="session")

@@ -1,6 +1,7 @@
 """`squorum apply` against a node with authentication enabled."""
 
 import json
+import time
 
 import pytest
 
@@ -8,6 +9,7 @@ from squorum_tests.nodes.commands import run_as_user
 from squorum_tests.nodes.node import free_port
 from squorum_tests.programs.resources import EVERYTHING, EXAMPLE, User
 from squorum_tests.sqs.access_keys import AccessKey
+from squorum_tests.sqs.topic import follow
 
 
 def test_a_declared_subscription_may_send_to_its_queue(user):
@@ -151,11 +153,31 @@ def test_a_rejected_change_reports_what_was_done(user):
     assert "does not support message archives" in result.stderr
 
 
-def test_an_unconfirmed_subscription_is_not_requested_again(user, web):
-    file = f"[[topics.t.subscriptions]]\nurl = '{web.url}'\nraw = true"
+def test_an_unconfirmed_subscription_is_reported_and_requested_again(node, user, web_server):
+    route = web_server.route("/hook/unconfirmed")
+    url = route.url
+    file = f"[[topics.t.subscriptions]]\nurl = '{url}'\nraw = true"
     assert len(user.apply(file)) == 2
-    assert user.apply(file) == []
     assert "is not confirmed" in user.run("export").stderr
+    dry_run = user.try_apply(file, "--dry-run")
+    assert dry_run.returncode == 0
+    assert f"! subscription t -> {url} is not confirmed" in dry_run.stdout
+    assert "0 to create, 0 to update, 1 unconfirmed, 1 unchanged" in dry_run.stdout
+
+    applied = user.try_apply(file, "-o", "json")
+    report = json.loads(applied.stdout)
+    assert (applied.returncode, report["changes"], report["unchanged"]) == (0, [], 1)
+    assert report["unconfirmed"] == [f"t -> {url}"]
+    # Other settings do not prevent the request, and are applied after the confirmation.
+    changed = file.replace("true", "false")
+    assert user.apply(changed) == []
+    deadline = time.monotonic() + 60
+    while "subscription-unconfirmed" not in [it["code"] for it in node.status()["findings"]]:
+        assert time.monotonic() < deadline
+        time.sleep(0.1)
+    assert follow(route.wait_for(3)[-1].json()["SubscribeURL"])[0] == 200
+    assert user.apply(changed) == [("update", f"t -> {url}", ["raw"])]
+    assert len(route.requests) == 3
 
 
 @pytest.mark.parametrize("is_listening", [True, False])

@@ -1,6 +1,7 @@
 """`squorum serve --resources`."""
 
 import json
+import time
 
 import pytest
 
@@ -8,7 +9,9 @@ from squorum_tests.nodes.cluster import on_loopback
 from squorum_tests.nodes.commands import run_as_user
 from squorum_tests.nodes.released import FIRST_RELEASE
 from squorum_tests.programs.resources import EVERYTHING, EXAMPLE, User, wait_for_findings
+from squorum_tests.programs.web_endpoint import WebEndpoint
 from squorum_tests.sqs import access_keys
+from squorum_tests.sqs.topic import follow
 
 
 @pytest.fixture
@@ -92,6 +95,32 @@ def test_a_rejected_resource_does_not_block_the_others(make_node, tmp_path, file
     assert "subscription a -> http://ana:****@" in text
     assert "hunter2" not in text + node.log_path.read_text()
     assert User(tmp_path, node.endpoint).publish_and_receive("events", "orders") == ["hello"]
+
+
+def test_a_restart_asks_an_endpoint_that_was_down_to_confirm(make_node, file):
+    with WebEndpoint() as server:
+        route = server.route("/hook")
+        server.stop()
+        # Without retries, the first confirmation request is lost at once.
+        policy = "{healthyRetryPolicy = {numRetries = 0, minDelayTarget = 1, maxDelayTarget = 1}}"
+        file.write_text(
+            f"[[topics.t.subscriptions]]\nurl = '{route.url}'\ndelivery-policy = {policy}"
+        )
+        node = make_node(arguments=("--resources", str(file), "--push-allow", server.url))
+        node.start()
+        node.wait_for_log("could not deliver messages")
+        assert f"t -> {route.url}" in wait_for_findings(node, "resources-unconfirmed")
+        deadline = time.monotonic() + 60
+        while node.status()["health"] != "degraded":
+            assert time.monotonic() < deadline
+            time.sleep(0.1)
+
+        node.stop()
+        server.start()
+        node.start()
+        assert follow(route.wait_for(1)[0].json()["SubscribeURL"])[0] == 200
+        wait_for_findings(node)
+        assert node.status()["health"] == "healthy"
 
 
 def test_resources_wait_for_their_feature_level(make_node, tmp_path, file, function):

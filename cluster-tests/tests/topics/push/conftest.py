@@ -11,6 +11,7 @@ from squorum_tests.programs.web_endpoint import WebEndpoint
 from squorum_tests.sqs.web_subscriber import WebSubscriber, function_arn
 
 FUNCTIONS = 40
+INVOKE_FUNCTIONS = 10
 
 
 @pytest.fixture(scope="session")
@@ -50,7 +51,8 @@ def shared_nodes(request, tmp_path_factory, web, stoppable_web, tls_servers, tru
     is_single = request.config.getoption("--squorum-nodes") == 1
     cluster = Cluster([Node(directory)]) if is_single else on_loopback(directory)
     servers = (web, stoppable_web, *tls_servers.values())
-    functions = (f"f{number}={web.url}/functions/f{number}" for number in range(FUNCTIONS))
+    functions = [f"f{number}={web.url}/functions/f{number}" for number in range(FUNCTIONS)]
+    functions += [f"i{it}={web.url}/functions/i{it}/invocations" for it in range(INVOKE_FUNCTIONS)]
     environment = {
         "SQUORUM_PUSH_ALLOW": ",".join(f"{server.url}/" for server in servers),
         "SQUORUM_FUNCTION": ",".join(functions),
@@ -104,5 +106,17 @@ def function(web):
     def take(handler=None):
         name = unused.pop()
         return function_arn(name), web.route(f"/functions/{name}", handler)
+
+    return take
+
+
+@pytest.fixture(scope="session")
+def invoke_function(web):
+    """Like `function`, but the endpoint has the `invoke` format."""
+    unused = [f"i{number}" for number in range(INVOKE_FUNCTIONS)]
+
+    def take(handler=None):
+        name = unused.pop()
+        return function_arn(name), web.route(f"/functions/{name}/invocations", handler)
 
     return take

@@ -1,6 +1,7 @@
 """Subscriptions with the protocol `lambda`."""
 
 import json
+import time
 
 import pytest
 
@@ -155,6 +156,52 @@ def test_an_unavailable_function_costs_no_attempt(topic, function, dead, status)
     topic.publish()
     dead_letter(dead)
     assert len(invoked.requests) == 4
+
+
+@pytest.mark.parametrize("status", [404, 403])
+def test_a_client_error_is_a_dead_letter_without_retries(topic, invoke_function, dead, status):
+    arn, invoked = invoke_function(in_turn(Response(status)))
+    subscribe(topic, arn, DeliveryPolicy=retries(50, delay=60), RedrivePolicy=redrive_to(dead))
+    sent = topic.publish()
+    assert json.loads(dead_letter(dead)["Body"])["MessageId"] == sent["MessageId"]
+    assert len(invoked.requests) == (1 if status == 404 else 2)
+
+
+def test_one_denied_call_is_repeated(topic, invoke_function, dead):
+    """The node's credentials may have expired."""
+    arn, invoked = invoke_function(in_turn(Response(403), Response(200, "null")))
+    subscribe(topic, arn, RedrivePolicy=redrive_to(dead))
+    topic.publish()
+    invoked.wait_for(2)
+    assert dead.receive() == []
+
+
+@pytest.mark.parametrize("is_named", [False, True], ids=["no queue", "missing queue"])
+def test_a_backlog_waits_for_a_missing_function_until_it_has_a_dead_letter_queue(
+    topic, invoke_function, queue, dead, is_named
+):
+    arn, invoked = invoke_function(in_turn(Response(404)))
+    made = subscribe(topic, arn, DeliveryPolicy=retries(0))
+    if is_named:
+        made.set(RedrivePolicy=redrive_to(deleted := queue()))
+        deleted.delete_queue()
+    for _ in range(3):
+        topic.publish_batch(*[{}] * 10)
+    invoked.wait_for(4)
+    made.set(RedrivePolicy=redrive_to(dead))
+    letters: set[str] = set()
+    deadline = time.monotonic() + 60
+    while len(letters) < 30:
+        assert time.monotonic() < deadline, len(letters)
+        received = dead.receive(maximum=10, wait=5, VisibilityTimeout=3600)
+        letters |= {json.loads(it["Body"])["MessageId"] for it in received}
+
+
+def test_waiting_for_a_missing_function_costs_no_attempt(topic, invoke_function):
+    arn, invoked = invoke_function(in_turn(*[Response(404)] * 3, ERROR, Response(200, "null")))
+    subscribe(topic, arn, DeliveryPolicy=immediate_retries(1))
+    topic.publish()
+    assert len({request.body for request in invoked.wait_for(5)}) == 1
 
 
 def test_unsubscribing_stops_the_invocations(topic, function):

@@ -10,7 +10,7 @@ from botocore.exceptions import ClientError
 
 from squorum_tests.nodes import keys
 from squorum_tests.nodes.cluster import Cluster
-from squorum_tests.programs.web_endpoint import Response
+from squorum_tests.programs.web_endpoint import Raw, Response
 from squorum_tests.sqs.client import ACCOUNT
 from squorum_tests.sqs.topic import Topic, queue_at, sns_at
 from squorum_tests.sqs.web_subscriber import (
@@ -118,6 +118,64 @@ def test_a_wrong_password_is_a_permanent_failure(topic, secure_route, dead):
     topic.publish()
     dead_letter(dead)
     assert [request.headers["Authorization"] for request in hook.requests()] == [None, basic()]
+    topic.publish()
+    dead_letter(dead)
+    assert [request.headers["Authorization"] for request in hook.requests()[2:]] == [basic()]
+
+
+@pytest.mark.parametrize(
+    "challenge", ["Basic", "BASIC realm=My Hooks", 'Basic realm="Büro"', "Negotiate YII=, basic"]
+)
+def test_any_basic_challenge_is_answered_and_remembered(topic, route, challenge):
+    accepted = []
+    made = route(requiring(challenge, lambda it: it.headers["Authorization"] == basic(), accepted))
+    hook = WebSubscriber(topic, made, with_password(made.url), DeliveryPolicy=retries(0))
+    made.wait_until(lambda: accepted, 20)
+    assert_both_kinds_are_accepted(hook, accepted)
+    assert [request.headers["Authorization"] for request in made.requests] == [None, *[basic()] * 2]
+
+
+def test_a_challenge_is_remembered_only_for_its_own_endpoint(topic, route):
+    protected, other = route(requiring_basic(accepted := [])), route()
+    first = WebSubscriber(topic, protected, with_password(protected.url)).confirm()
+    protected.wait_until(lambda: accepted)
+    second = WebSubscriber(topic, other, with_password(other.url, "another")).confirm()
+    topic.publish()
+    first.wait_for(1)
+    second.wait_for(1)
+    assert [request.headers["Authorization"] for request in other.requests] == [None, None]
+
+
+def test_an_endpoint_can_change_from_basic_to_digest(topic, route):
+    made = route(requiring_basic(accepted := []))
+    hook = WebSubscriber(topic, made, with_password(made.url), DeliveryPolicy=retries(0)).confirm()
+    made.wait_until(lambda: accepted)
+
+    def is_valid(request) -> bool:
+        is_digest = request.headers["Authorization"] != basic()
+        return is_digest and is_valid_digest(request, "md5", has_qop=False)
+
+    challenge = f'Digest realm="{REALM}", nonce="{NONCE}", opaque="o"'
+    made.handler = requiring(challenge, is_valid, accepted)
+    for count in (2, 3):
+        topic.publish()
+        made.wait_until(lambda count=count: len(accepted) == count)
+    assert hook.requests()[2].headers["Authorization"] is None
+
+
+@pytest.mark.parametrize("scheme", ["Basic", "Digest"])
+@pytest.mark.parametrize("is_secure", [False, True], ids=["http", "https"])
+def test_a_server_may_close_the_connection_without_reading_the_body(
+    topic, route, secure_route, scheme, is_secure
+):
+    made = secure_route() if is_secure else route()
+    hook = WebSubscriber(topic, made, with_password(made.url), DeliveryPolicy=retries(0)).confirm()
+    challenge = Response(401, headers={"WWW-Authenticate": f'{scheme} realm="r", nonce="n"'})
+    made.before_body = lambda it: None if it["Authorization"] else Raw([challenge.encode()])
+    for count in range(1, 6):
+        # Each of these characters takes six bytes in the envelope.
+        topic.publish("\x01" * 250_000)
+        hook.wait_for(count, seconds=20)
 
 
 @pytest.mark.sns("6.12")
