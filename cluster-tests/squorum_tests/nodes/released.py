@@ -12,6 +12,8 @@ import subprocess
 from dataclasses import dataclass
 from pathlib import Path
 
+import pytest
+
 from squorum_tests.repository import ROOT
 
 DIRECTORY = ROOT / "cluster-tests/released"
@@ -19,8 +21,11 @@ INSTALLER = ROOT / "scripts/install-released"
 # The feature level that introduced each feature.
 AUTHENTICATION_LEVEL = 3
 TOPICS_LEVEL = 4
+NEW_IDS_ON_MOVE_LEVEL = 5
+CLUSTER_KEYS_LEVEL = 6
 PUSH_DELIVERY_LEVEL = 7
 MESSAGE_ACTIONS_LEVEL = 9
+PLACEMENT_LEVEL = 10
 
 
 @dataclass(frozen=True)
@@ -41,12 +46,21 @@ class Release:
 
     def unpack(self, data_set: str, directory: Path) -> tuple[dict, list[Path]]:
         """Returns the manifest of a data set and the data directories of its nodes."""
-        source = DIRECTORY / self.commit[:7]
+        self._extract(data_set, directory)
+        return self.manifest(data_set), sorted(directory.iterdir())
+
+    def unpack_backup(self, directory: Path) -> Path:
+        """Returns the location of the backup that the release took of the data set `placed`."""
+        self._extract("backup", directory)
+        return directory / "backup"
+
+    def manifest(self, data_set: str) -> dict:
+        return json.loads((DIRECTORY / self.commit[:7] / f"{data_set}.json").read_text())
+
+    def _extract(self, name: str, directory: Path) -> None:
         directory.mkdir(parents=True)
-        archive = source / f"{data_set}.tar.zst"
+        archive = DIRECTORY / self.commit[:7] / f"{name}.tar.zst"
         subprocess.run(["tar", "--zstd", "--sparse", "-xf", archive, "-C", directory], check=True)
-        manifest = json.loads((source / f"{data_set}.json").read_text())
-        return manifest, sorted(directory.iterdir())
 
 
 @functools.cache
@@ -64,6 +78,18 @@ def _read_releases() -> list[Release]:
         Release(version, commit, int(level), tuple(data_sets.split(",")))
         for version, commit, level, data_sets in rows
     ]
+
+
+def newest_below(feature_level: int) -> Release:
+    """Returns the newest release that lacks the features of this level."""
+    return [release for release in RELEASES if release.feature_level < feature_level][-1]
+
+
+def tier_of(release: Release, releases: list[Release]) -> list[pytest.MarkDecorator]:
+    """Returns marks that limit `make test` to the oldest and the newest of `releases`."""
+    if release in (releases[0], releases[-1]):
+        return []
+    return [pytest.mark.long("the short form covers the oldest and the newest release")]
 
 
 def _read_feature_level() -> int:

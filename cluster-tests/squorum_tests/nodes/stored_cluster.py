@@ -69,7 +69,11 @@ class StoredCluster(Cluster):
 
 @contextlib.contextmanager
 def stored_cluster(
-    release: Release, data_set: str, directory: Path, make_node: Callable[..., Node]
+    release: Release,
+    data_set: str,
+    directory: Path,
+    make_node: Callable[..., Node],
+    arguments: tuple[str, ...] = (),
 ) -> Iterator[StoredCluster]:
     """Starts the build under test on a copy of a data set.
 
@@ -79,8 +83,8 @@ def stored_cluster(
     with reserved([peer_port for _, _, peer_port in manifest["ports"]]):
         peers = peers_on_loopback(len(data_dirs)) if len(data_dirs) > 1 else [()]
         nodes = [
-            make_node(data_dir=data_dir, arguments=arguments)
-            for data_dir, arguments in zip(data_dirs, peers, strict=True)
+            make_node(data_dir=data_dir, arguments=(*own, *arguments))
+            for data_dir, own in zip(data_dirs, peers, strict=True)
         ]
         cluster = StoredCluster(nodes, manifest, directory)
         with mock.patch("botocore.auth.get_current_datetime", cluster.now):

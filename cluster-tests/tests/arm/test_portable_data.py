@@ -7,6 +7,7 @@ import pytest
 from squorum_tests.faults import wall_clock
 from squorum_tests.machines import aarch64
 from squorum_tests.nodes import stored
+from squorum_tests.nodes import stored_placed as placed
 from squorum_tests.nodes import stored_secured as secured
 from squorum_tests.nodes.cluster import Cluster, peers_on_loopback
 from squorum_tests.nodes.released import RELEASES
@@ -95,6 +96,9 @@ def test_data_that_a_release_wrote_on_x86_64(make_emulated_node, tmp_path, relea
             secured.check_topics(cluster)
             secured.check_deliveries(cluster, secured.STORED_MESSAGES)
             secured.check_role(cluster)
+        elif data_set == "placed":
+            placed.check_definitions(cluster)
+            placed.check_large_messages(cluster)
         else:
             sqs = client.sqs(cluster.endpoints[-1])
             stored.check_queues(sqs, cluster.manifest)

@@ -5,6 +5,7 @@ from unittest import mock
 import pytest
 
 from squorum_tests.backup.fingerprint import fingerprint
+from squorum_tests.nodes import stored_placed as placed
 from squorum_tests.nodes import stored_secured as secured
 from squorum_tests.nodes.released import FIRST_RELEASE, RELEASES
 from squorum_tests.nodes.stored import check_messages, check_queues
@@ -44,6 +45,7 @@ def check_plain(target):
         pytest.param(release, name, marks=() if name == release.data_sets[-1] else LONG)
         for release in RELEASES
         for name in release.data_sets
+        if name != "placed"
     ],
     ids=str,
 )
@@ -72,6 +74,19 @@ def test_one_stored_data_directory_is_salvaged(repository, restore, tmp_path, re
         secured.check_session_expiry(target)
     target.stop()
     secured.check_no_plaintext(target)
+
+
+@pytest.mark.parametrize("release", [it for it in RELEASES if "placed" in it.data_sets], ids=str)
+def test_half_of_a_cluster_with_a_replication_factor_is_salvaged(
+    repository, restore, tmp_path, release
+):
+    """Any two of the four nodes have a replica of every shard between them."""
+    manifest, data_dirs = release.unpack("placed", tmp_path / "stored")
+    report = repository.salvage(*data_dirs[-2:])
+    assert report["backup"]["feature_level"] == release.feature_level
+    target = restore(manifest, report["backup"], 60)
+    placed.check_definitions(target)
+    placed.check_large_messages(target)
 
 
 @pytest.mark.parametrize("is_finished", [True, pytest.param(False, marks=LONG)])

@@ -3,16 +3,12 @@
 import pytest
 
 from squorum_tests.nodes.leaders import settled, wait_for_leaders
-from squorum_tests.nodes.released import MESSAGE_ACTIONS_LEVEL, RELEASES
+from squorum_tests.nodes.released import MESSAGE_ACTIONS_LEVEL, newest_below
 from squorum_tests.sqs import client
 from squorum_tests.sqs.selected import Browser
 from squorum_tests.workloads.dead_letters import make
 
-# The newest release that cannot act on selected messages.
-RELEASE = max(
-    (release for release in RELEASES if release.feature_level < MESSAGE_ACTIONS_LEVEL),
-    key=lambda release: release.feature_level,
-)
+RELEASE = newest_below(MESSAGE_ACTIONS_LEVEL)
 QUEUES_TRIED_MAX = 20
 
 

@@ -7,10 +7,13 @@ from squorum_tests.nodes import stored_secured as secured
 from squorum_tests.nodes.exposure import reported_secrets
 from squorum_tests.nodes.released import (
     AUTHENTICATION_LEVEL,
+    CLUSTER_KEYS_LEVEL,
     FEATURE_LEVEL,
+    NEW_IDS_ON_MOVE_LEVEL,
     PUSH_DELIVERY_LEVEL,
     RELEASES,
     TOPICS_LEVEL,
+    tier_of,
 )
 from squorum_tests.nodes.securing import root_keys, run_secure, secure
 from squorum_tests.nodes.stored import bodies, check_messages, check_queues, queue, receive_exactly
@@ -25,8 +28,12 @@ from squorum_tests.sqs.topic import RAW, Topic, queue_at, sns_at
 from squorum_tests.sqs.web_subscriber import WebSubscriber, subscribe
 
 
-def each_release_with(*data_sets: str):
-    cases = [(r, name) for r in RELEASES for name in data_sets if name in r.data_sets]
+def each_release_with(*data_sets: str, levels: range = range(FEATURE_LEVEL + 1)):
+    """Selects the releases whose feature level is in `levels`."""
+    cases = []
+    for name in data_sets:
+        releases = [it for it in RELEASES if name in it.data_sets and it.feature_level in levels]
+        cases += [pytest.param(it, name, marks=tier_of(it, releases)) for it in releases]
     return pytest.mark.parametrize(("release", "data_set"), cases, ids=str)
 
 
@@ -98,11 +105,9 @@ def test_stored_queue_can_subscribe_to_a_topic(stored, release):
     assert "from the topic" in orders.all_bodies()
 
 
-@each_release_with("one")
+@each_release_with("one", levels=range(PUSH_DELIVERY_LEVEL))
 def test_push_delivery_waits_for_the_upgrade(stored, release):
     """The rejected requests store nothing, so the release can still open the data directory."""
-    if release.feature_level >= PUSH_DELIVERY_LEVEL:
-        pytest.skip("the release already has push delivery")
     (node,) = stored.nodes
     api, sns, source = lambda_at(node.endpoint), sns_at(node.endpoint), queue_at(node.endpoint, "q")
     source.send("queued")
@@ -136,7 +141,14 @@ def test_push_delivery_waits_for_the_upgrade(stored, release):
         assert function.wait_for_records(2)[1]["Sns"]["Message"] == "published"
 
 
-@pytest.mark.parametrize("stage", ["unfinished", "rolled-back", "finished"])
+@pytest.mark.parametrize(
+    "stage",
+    [
+        pytest.param("unfinished", marks=pytest.mark.long("the other stages begin with this one")),
+        "rolled-back",
+        "finished",
+    ],
+)
 @each_release_with("secured")
 def test_secured_cluster_is_intact(stored, release, stage):
     """Checks the stored messages together with new ones that the build under test has published."""
@@ -160,7 +172,7 @@ def test_secured_cluster_is_intact(stored, release, stage):
     secured.check_no_plaintext(stored)
 
 
-@each_release_with("secured")
+@each_release_with("secured", levels=range(CLUSTER_KEYS_LEVEL))
 def test_stored_keys_are_reported_and_can_be_rotated(stored, release):
     node, sqs = stored.nodes[-1], secured.connect(stored, "sqs")
     root = stored.manifest["root"][0]
@@ -194,6 +206,20 @@ def test_stored_keys_are_reported_and_can_be_rotated(stored, release):
     assert reported_secrets(node) == {root: "possibly"}
 
 
+@pytest.mark.long("the short form rotates the keys of an older release")
+@each_release_with("secured", levels=range(CLUSTER_KEYS_LEVEL, FEATURE_LEVEL + 1))
+def test_keys_can_be_rotated_before_a_rollback(stored, release):
+    """A release that has cluster keys accepts the ones that this build has created."""
+    node = stored.nodes[-1]
+    assert reported_secrets(node) == {}
+    keys.rotate(node, *keys.SIGNING_KEYS)
+    identify = secured.connect(stored, "sts", "session").get_caller_identity
+    assert identify()["Arn"] == secured.SESSION_ARN
+    stored.restart(release.binary())
+    assert identify()["Arn"] == secured.SESSION_ARN
+    secured.check_even(stored, secured.STORED_MESSAGES)
+
+
 def new_fifo_queue(sqs, name: str) -> Queue:
     return Queue(
         sqs, sqs.create_queue(QueueName=name, Attributes={"FifoQueue": "true"})["QueueUrl"]
@@ -205,7 +231,7 @@ def keep_one_message(source: Queue) -> None:
         source.delete(source.receive_one())
 
 
-@each_release_with("secured")
+@each_release_with("secured", levels=range(NEW_IDS_ON_MOVE_LEVEL))
 def test_stored_encrypted_copies_get_new_ids_when_moved(stored):
     stored.finish_upgrade()
     sqs = secured.connect(stored, "sqs")
@@ -218,7 +244,7 @@ def test_stored_encrypted_copies_get_new_ids_when_moved(stored):
         redrive.check_new_ids(source, dead)
 
 
-@each_release_with("one")
+@each_release_with("one", levels=range(NEW_IDS_ON_MOVE_LEVEL))
 def test_level_5_behavior_waits_for_the_upgrade(stored):
     endpoint = stored.endpoints[-1]
     source, dead = queue_at(endpoint, "source.fifo"), queue_at(endpoint, "target.fifo")

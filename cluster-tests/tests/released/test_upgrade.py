@@ -19,7 +19,7 @@ from squorum_tests.nodes import keys
 from squorum_tests.nodes.cluster import READY_DEADLINE_SECONDS, Cluster
 from squorum_tests.nodes.digest_watch import DigestWatch
 from squorum_tests.nodes.leaders import settled, wait_for_leader
-from squorum_tests.nodes.released import FEATURE_LEVEL, RELEASES, TOPICS_LEVEL, Release
+from squorum_tests.nodes.released import FEATURE_LEVEL, RELEASES, TOPICS_LEVEL, Release, tier_of
 from squorum_tests.nodes.replicas import wait_until_equal, wait_until_voters
 from squorum_tests.nodes.securing import root_keys, secure
 from squorum_tests.reports.figures import Figures
@@ -34,7 +34,12 @@ from squorum_tests.workloads.profile import Profile
 from squorum_tests.workloads.scenarios import assert_unnoticed, one_name, wait_for_sends
 from squorum_tests.workloads.workload import Workload, running
 
-pytestmark = [pytest.mark.timeout(1800), pytest.mark.parametrize("release", RELEASES, ids=str)]
+pytestmark = [
+    pytest.mark.timeout(1800),
+    pytest.mark.parametrize(
+        "release", [pytest.param(it, marks=tier_of(it, RELEASES)) for it in RELEASES], ids=str
+    ),
+]
 
 KILLS = size(1, 6)
 # How long the long form keeps both versions running together.
@@ -161,8 +166,11 @@ def check_late_rollback(cluster: Cluster, release: Release) -> None:
     node.spawn()
     # Version 0.1.0 sometimes aborts during shutdown, after it has printed the reason.
     assert node.process.wait(READY_DEADLINE_SECONDS) in (1, -signal.SIGABRT)
-    reason = f"needs feature level {FEATURE_LEVEL}, this version of squorum has "
-    assert f"{reason}{release.feature_level}" in node.log_tail()
+    reason = "but this version of squorum supports only level"
+    if release.version in ("0.1.0", "0.2.0"):
+        reason = "this version of squorum has"
+    expected = f"needs feature level {FEATURE_LEVEL}, {reason} {release.feature_level}"
+    assert expected in node.log_tail()
 
 
 @pytest.mark.documented("squorum upgrade finish")

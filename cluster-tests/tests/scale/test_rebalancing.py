@@ -5,7 +5,7 @@ import json
 import pytest
 
 from squorum_tests.nodes.large_cluster import LargeCluster
-from squorum_tests.nodes.released import RELEASES
+from squorum_tests.nodes.released import PLACEMENT_LEVEL, newest_below
 from squorum_tests.programs.background import wait_for
 from squorum_tests.sqs.bulk import entry_of
 from squorum_tests.sqs.placed import HIGH_THROUGHPUT, create_queue, through
@@ -103,7 +103,7 @@ def test_an_existing_cluster_gets_a_replication_factor(make_large_cluster):
 def test_a_replication_factor_needs_a_finished_upgrade(make_large_cluster):
     cluster = make_large_cluster(1, replication_factor=None)
     (node,) = cluster.nodes
-    node.program, node.arguments = RELEASES[-1].binary(), ()
+    node.program, node.arguments = newest_below(PLACEMENT_LEVEL).binary(), ()
     node.start()
     set_three = ("set", "--replication-factor", "3")
     assert "older" in rejection(cluster, *set_three)

@@ -13,7 +13,7 @@ from squorum_tests.nodes import keys
 from squorum_tests.nodes.cluster import Cluster
 from squorum_tests.nodes.commands import run_as_user
 from squorum_tests.nodes.exposure import DiskCopy, reported_secrets
-from squorum_tests.nodes.released import AUTHENTICATION_LEVEL, RELEASES
+from squorum_tests.nodes.released import AUTHENTICATION_LEVEL, CLUSTER_KEYS_LEVEL, RELEASES
 from squorum_tests.nodes.securing import root_keys, secure
 from squorum_tests.programs.background import wait_for
 from squorum_tests.sqs import access_keys, client
@@ -190,7 +190,9 @@ def test_secrets_from_after_encryption_are_not_exposed(make_node):
 
 
 @pytest.mark.parametrize(
-    "release", [it for it in RELEASES if it.feature_level >= AUTHENTICATION_LEVEL], ids=str
+    "release",
+    [it for it in RELEASES if AUTHENTICATION_LEVEL <= it.feature_level < CLUSTER_KEYS_LEVEL],
+    ids=str,
 )
 def test_secrets_that_a_release_exposed_are_reported(make_node, release):
     node = make_node(program=release.binary())
