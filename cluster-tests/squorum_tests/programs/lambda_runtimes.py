@@ -33,6 +33,10 @@ def python(handler: str = "handlers.by_body") -> list[str]:
     return [sys.executable, "-m", "awslambdaric", handler]
 
 
+def scripted(*arguments: str) -> list[str]:
+    return [sys.executable, str(HANDLERS / "scripted_runtime.py"), *arguments]
+
+
 def node_js() -> list[str]:
     """Installing the runtime interface client compiles libcurl, which needs CMake and autotools."""
     package = f"aws-lambda-ric@{NODE_CLIENT_VERSION}"

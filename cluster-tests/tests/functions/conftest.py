@@ -14,11 +14,11 @@ from squorum_tests.sqs.mapping import Mapping, lambda_at
 INVOKE_PATH = "/2015-03-31/functions/resize/invocations"
 # The number of functions of each kind, and their settings.
 KINDS = {
-    "http": (160, {}),
-    "invoke": (40, {"path": INVOKE_PATH}),
-    "emulator": (2, {"path": "/2015-03-31/functions/function/invocations"}),
+    "http": (170, {}),
+    "invoke": (64, {"path": INVOKE_PATH}),
+    "emulator": (6, {"path": "/2015-03-31/functions/function/invocations"}),
     "sqsd": (20, {"format": "sqsd"}),
-    "impatient": (6, {"timeout": 1}),
+    "impatient": (8, {"timeout": 1}),
     "narrow": (2, {"concurrency": 3}),
 }
 

@@ -5,7 +5,7 @@ import json
 import pytest
 
 from squorum_tests.sqs.bulk import wait_until_empty
-from squorum_tests.sqs.mapping import filters
+from squorum_tests.sqs.mapping import filters, rejected
 from squorum_tests.sqs.redrive import send_dead_letters
 
 
@@ -65,9 +65,29 @@ def test_operators(check):
 
 
 @pytest.mark.lambda_fact("6.4")
-def test_numbers_are_compared_as_written_unless_the_rule_is_numeric(check):
-    check([{"body": {"n": [300]}}], ['{"n": 300}'], ['{"n": 300.0}', '{"n": "300"}'])
-    check([{"body": {"n": [{"numeric": ["=", 300]}]}}], ['{"n": 300}', '{"n": 300.0}'], [])
+def test_numbers_are_compared_by_value(check):
+    equal = [f'{{"n": {number}}}' for number in ("300", "300.0", "3e2", "[[30000E-2]]")]
+    others = ['{"n": 300.5}', '{"n": "300"}']
+    for rule in (300, 300.0, {"numeric": ["=", 300]}):
+        check([{"body": {"n": [rule]}}], equal, others)
+    check([{"body": {"n": [{"anything-but": [300]}]}}], others, equal)
+    check([{"body": {"$or": [{"m": [1]}, {"n": [0]}]}}], ['{"n": -0.0}', '{"m": 1.0}'], others)
+
+
+def test_a_large_integer_differs_from_its_neighbour(check):
+    check([{"body": {"id": [{"anything-but": 2**53}]}}], [{"id": 2**53 + 1}], [{"id": 2**53}])
+
+
+@pytest.mark.parametrize(
+    "excluded", [{"prefix": ""}, {"suffix": ""}, {"prefix": ["a", ""]}, {"wildcard": "*"}], ids=str
+)
+def test_a_rule_that_excludes_every_string_is_rejected(connect, queue, function, excluded):
+    settings = filters({"body": {"a": [{"anything-but": excluded}]}})
+    with rejected("Invalid filter pattern definition."):
+        connect(queue(), function, **settings)
+    mapping = connect(queue(), function)
+    with rejected("Invalid filter pattern definition."):
+        mapping.update(**settings)
 
 
 @pytest.mark.lambda_fact("6.5-8")

@@ -61,9 +61,11 @@ def test_results_of_an_invocation(check):
 @pytest.mark.lambda_fact("11.9-12")
 def test_errors_of_the_invoke_api(check):
     body = {"Type": "User", "message": "The function was not run."}
+    statuses = (302, 401, 402, 403, 404, 408, 409, 410, 429, 500, 502)
+    not_restored = Response(400, body, {"x-amzn-ErrorType": "SnapStartException"})
     check(
         "invoke",
-        unavailable=[Response(status, body) for status in (302, 401, 403, 404, 409, 429, 500, 502)],
+        unavailable=[*(Response(status, body) for status in statuses), not_restored],
         error=[Response(400, body), Response(413, body)],
     )
 
@@ -73,17 +75,30 @@ def test_the_emulator_reports_errors_only_in_the_body(check):
     error = {"errorMessage": "no", "errorType": "Error"}
     check(
         "invoke",
-        success=[Response(200, {"errorMessage": "only a message"})],
+        success=[
+            Response(200, {"result": error}),
+            Response(200, {**error, "batchItemFailures": []}),
+        ],
         error=[
             Response(200, EXCEPTION),
             Response(200, error),
+            Response(200, {"errorMessage": "No public method named handle"}),
+            Response(200, {"errorType": "Error"}),
             Response(200, {**error, "stackTrace": [], "cause": {}}),
+            Response(200, {**error, "stackTrace": [], "cause": error, "causes": [error]}),
             Response(200, {**error, "trace": []}),
+            Response(200, '{"errorType": "AggregateException", "cause": {} "causes": []}'),
             Response(200, "Task timed out after 1.00 seconds"),
-            Response(200, ""),
             Response(502, {**error, "errorType": "Runtime.ExitError"}),
         ],
     )
+
+
+@pytest.mark.lambda_fact("12.4")
+@pytest.mark.parametrize("settings", [{}, PARTIAL_RESPONSES], ids=["whole", "partial"])
+def test_an_empty_body_fails_only_at_the_path_of_the_emulator(check, settings):
+    check("invoke", settings, success=[Response(200)])
+    check("emulator", settings, error=[Response(200)])
 
 
 @pytest.mark.lambda_fact("13.7-8")

@@ -1,31 +1,55 @@
 """An event source mapping whose function runs in AWS's Runtime Interface Emulator."""
 
+import json
 import socket
 
 import pytest
 
 from squorum_tests.nodes.node import free_port
 from squorum_tests.programs.function import receive_count
-from squorum_tests.programs.lambda_runtimes import emulator, python
+from squorum_tests.programs.lambda_runtimes import emulator, python, scripted
 from squorum_tests.sqs import client
 from squorum_tests.sqs.mapping import PARTIAL_RESPONSES, Mapping, lambda_at
 from squorum_tests.sqs.queue import Queue
 
 pytestmark = [pytest.mark.long("downloads the emulator"), pytest.mark.timeout(900)]
 
+TYPED = {"errorType": "Failure", "errorMessage": "it failed"}
+TRACED = {**TYPED, "stackTrace": ["at handler"]}
+TRUNCATED = {"errorMessage": "Exception exceeded maximum payload size of 256KB."}
+# The shapes of the errors that AWS's runtime interface clients write.
+ERRORS = {
+    "python": {**TRACED, "requestId": "1"},
+    "node": {**TYPED, "trace": ["at handler"]},
+    "node-unreadable": {**TYPED, "errorType": "handled"},
+    "java": TRACED,
+    "java-cause": {**TRACED, "cause": TRACED},
+    "java-wrong-handler": {"errorMessage": "No public method named handle"},
+    "dotnet-cause": {**TRACED, "cause": TYPED},
+    "dotnet-aggregate": {**TRACED, "cause": TRACED, "causes": [TRACED, TYPED]},
+    "dotnet-no-message": {"errorType": "Failure", "stackTrace": ["at handler"]},
+    "dotnet-truncated": TRUNCATED,
+    "dotnet-truncated-cause": (
+        f'{{"errorType": "AggregateException", "cause": {json.dumps(TRUNCATED)}\n"causes": []}}'
+    ),
+    "go-and-rust": TYPED,
+    "go-panic": {**TYPED, "stackTrace": [{"path": "main.go", "line": 1, "label": "handler"}]},
+    "empty": "",
+}
+
 
 @pytest.fixture
 def connect(make_node, host):
-    """Starts the emulator with a handler, and returns it with a queue that is mapped to it."""
+    """Starts the emulator with a runtime, and returns it with a queue that is mapped to it."""
 
-    def connect(handler: str, **settings):
+    def connect(runtime: list[str], **settings):
         port = free_port()
         flags = ["--runtime-interface-emulator-address", f"127.0.0.1:{port}"]
         flags += ["--runtime-api-address", f"127.0.0.1:{free_port()}"]
         url = f"http://127.0.0.1:{port}/2015-03-31/functions/function/invocations"
         node = make_node(arguments=("--function", f"resize={url}"))
         node.start()
-        command = [emulator(), *flags, *python(handler)]
+        command = [emulator(), *flags, *runtime]
         function = host(command, node.endpoint, AWS_LAMBDA_FUNCTION_TIMEOUT="3")
         function.wait_until(lambda: is_listening(port))
         sqs = client.sqs(node.endpoint)
@@ -44,15 +68,28 @@ def is_listening(port: int) -> bool:
 
 @pytest.mark.parametrize("body", ["raise", "exit", "hang", "large"])
 def test_a_failure_is_recognized_although_the_emulator_sends_no_error_header(connect, body):
-    function, source = connect("handlers.by_body")
+    function, source = connect(python())
     source.send(body)
     function.wait_until(lambda: len(function.calls) >= 2 and source.counters() == (0, 0, 0))
     assert receive_count(function.records[0]) == 1
     assert receive_count(function.records[-1]) > 1
 
 
+@pytest.mark.parametrize("route", ["error", "init"])
+@pytest.mark.parametrize("shape", ERRORS)
+def test_no_error_of_a_runtime_deletes_a_message(connect, shape, route):
+    error = ERRORS[shape]
+    function, source = connect(
+        scripted(route, error if isinstance(error, str) else json.dumps(error))
+    )
+    for _ in range(5):
+        source.send_batch([{"Id": str(n), "MessageBody": str(n)} for n in range(10)])
+    function.wait_until(lambda: len(function.calls) >= 3 or source.counters() == (0, 0, 0))
+    assert sum(source.counters()) == 50
+
+
 def test_a_backlog_with_partial_failures_does_not_crash_the_emulator(connect):
-    function, source = connect("with_powertools.handler", **PARTIAL_RESPONSES)
+    function, source = connect(python("with_powertools.handler"), **PARTIAL_RESPONSES)
     bodies = [str(number) for number in range(200)]
     for first in range(0, len(bodies), 8):
         batch = [*bodies[first : first + 8], "raise"]

@@ -160,6 +160,8 @@ def test_policies_that_are_refused(topic):
         ("{", "failed to parse JSON. …"),
         ({"k": []}, "Empty arrays are not allowed"),
         ({"k": {}}, "Empty objects are not allowed"),
+        ({"k": [{"anything-but": {"prefix": ""}}]}, "Null prefix/suffix not allowed"),
+        ({"k": [{"anything-but": {"suffix": ["a", ""]}}]}, "Null prefix/suffix not allowed"),
         ({"k": {"suffix": "v"}}, '"suffix" must be an object or an array'),
         ({"$or": {}}, "It must be an Array followed with $or."),
         ({"$or": [1, 2]}, "Only JSON object is allowed in array of $or relationship."),
