@@ -103,6 +103,69 @@ def test_claims(issuer, role):
         assert role.error(issuer.token(**changed)) == code, changed
 
 
+ACTOR, NOT_ACTOR = ("StringEquals", "actor", "eve"), ("StringNotEquals", "actor", "ana")
+ANY_GROUP = ("ForAnyValue:StringEquals", "groups", "admins")
+MANY_CLAIMS = {f"a{number}": "" for number in range(900)}
+
+
+def condition_on(issuer, operator: str, claim: str, value: str) -> dict:
+    return {operator: {f"{issuer.name}:{claim}": value}}
+
+
+@pytest.mark.parametrize(
+    ("condition", "denied", "allowed"),
+    [
+        (ACTOR, {"actor": "eve"}, {"actor": "Eve"}),
+        (ACTOR, {"Actor": "eve"}, {}),
+        (ACTOR, {"ACTOR": "eve", "actor": "ana"}, {"actor": {"name": "eve"}}),
+        (ACTOR, {"ACTOR": "ana", "actor": "eve"}, {"other:actor": "eve"}),
+        (ACTOR, {"actor": ["ana", "eve"]}, {"actor": []}),
+        (ACTOR, {**MANY_CLAIMS, "actor": "eve"}, MANY_CLAIMS),
+        (NOT_ACTOR, {"actor": ["ana", "eve"]}, {"actor": "ana"}),
+        (NOT_ACTOR, {}, {"actor": ["ana"]}),
+        (ANY_GROUP, {"groups": ["x"] * 2000 + ["admins"]}, {"groups": ["x"]}),
+        (("StringLike", "ReF", "*/pull"), {"ref": "x" * 10_000 + "/pull"}, {"ref": "main"}),
+        (("StringEquals", "cognito:username", ""), {"cognito:username": ""}, {}),
+        (("StringLike", "iss", "http*"), {}, None),
+        (("StringEquals", "oaud", "other"), {"aud": [AUDIENCE, "other"]}, {"oaud": "other"}),
+        (("StringEquals", "sub", "eve"), None, {"SUB": "eve"}),
+        (("Bool", "email_verified", "false"), {"email_verified": False}, {"email_verified": True}),
+        (("NumericGreaterThan", "run_attempt", "1"), {"run_attempt": 2}, {"run_attempt": "1"}),
+        (("Null", "environment", "true"), {}, {"environment": "staging"}),
+    ],
+)
+def test_a_deny_on_a_claim_applies(node, issuer, condition, denied, allowed):
+    deny = {"Effect": "Deny", "Condition": condition_on(issuer, *condition)}
+    role = WebRole(node.endpoint, trusting(issuer.name), trusting(issuer.name) | deny)
+    for claims, code in ((denied, "AccessDenied"), (allowed, None)):
+        assert claims is None or role.error(issuer.token(**claims)) == code
+
+
+@pytest.mark.parametrize(
+    ("condition", "allowed", "denied"),
+    [
+        (ACTOR, {"actor": "eve"}, {"actor": "ana", "Actor": "eve"}),
+        (ACTOR, {"actor": "eve", "Actor": "eve"}, {"actor": ["ana", "eve"]}),
+        (ANY_GROUP, {"groups": ["x", "admins"]}, {"groups": ["x"], "Groups": ["admins"]}),
+        (("ForAnyValue:StringEquals", "amr", "mfa"), {"amr": ["pwd", "mfa"]}, {"AMR": ["mfa"]}),
+        (("StringEquals", "sub", "ana"), {"sub": "ana", "Sub": "eve"}, {"Sub": "ana"}),
+        (("StringEquals", "aud", "second"), {"aud": "second"}, {"AUD": "second"}),
+    ],
+)
+def test_an_allow_on_a_claim_needs_an_unambiguous_match(node, issuer, condition, allowed, denied):
+    statement = trusting(issuer.name) | {"Condition": condition_on(issuer, *condition)}
+    role = WebRole(node.endpoint, statement)
+    assert role.error(issuer.token(**allowed)) is None
+    assert role.error(issuer.token(**denied)) == "AccessDenied"
+
+
+def test_a_claim_cannot_set_another_key(node, issuer):
+    for key in ("aws:SourceVpce", "sts:ExternalId", "other.example:actor"):
+        statement = trusting(issuer.name) | {"Condition": {"StringEquals": {key: "x"}}}
+        claims = {key: "x", key.partition(":")[2]: "x"}
+        assert WebRole(node.endpoint, statement).error(issuer.token(**claims)) == "AccessDenied"
+
+
 def test_a_token_needs_a_signature_by_a_published_public_key(node, issuer, role):
     claims = encode(issuer.claims())
     symmetric = f"{encode({'alg': 'HS256', 'kid': 'shared'})}.{claims}"

@@ -21,6 +21,7 @@ impl<B: Identities> Call<'_, B> {
             alias: verified.alias,
             subject: verified.subject,
             audience: verified.audience,
+            claims: verified.claims.into_iter().collect(),
         };
         self.identify(account, Identity::WebUser(Box::new(user)));
         Ok(())

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use jsonwebtoken::dangerous::insecure_decode_claims;
 use jsonwebtoken::{Algorithm, AlgorithmFamily, decode_header};
 use serde::Deserialize;
-use serde::de::IgnoredAny;
+use serde_json::Value;
 
 use crate::TokenError;
 
@@ -16,6 +16,8 @@ const SESSION_CLAIMS: [&str; 2] = [
     "https://aws.amazon.com/tags",
     "https://aws.amazon.com/source_identity",
 ];
+/// The condition keys that only a standard claim can supply.
+const STANDARD_KEYS: [&str; 7] = ["amr", "aud", "exp", "iss", "nbf", "oaud", "sub"];
 
 /// A token whose signature has not been checked. It has only what is needed to find the key.
 pub(crate) struct Token<'a> {
@@ -52,7 +54,7 @@ pub(crate) struct Claims {
     exp: f64,
     nbf: Option<f64>,
     #[serde(flatten)]
-    others: BTreeMap<String, IgnoredAny>,
+    others: BTreeMap<String, Value>,
 }
 
 #[derive(Deserialize)]
@@ -84,11 +86,47 @@ impl Claims {
         if self.others.keys().any(is_for_session) {
             return Err(TokenError::SessionClaims);
         }
-        let named = match &self.aud {
+        let audience = accepted.iter().find(|it| self.audiences().contains(it));
+        audience.map(String::as_str).ok_or(TokenError::Audience)
+    }
+
+    /// Returns the name and the values of every claim other than `sub` and `aud` that has a value.
+    /// As on AWS, `oaud` is the unchanged `aud` claim.
+    pub(crate) fn values(&self) -> Vec<(String, Vec<String>)> {
+        let standard = [
+            ("iss", vec![self.iss.clone()]),
+            ("oaud", self.audiences().to_vec()),
+            ("exp", vec![self.exp.to_string()]),
+            ("nbf", self.nbf.iter().map(f64::to_string).collect()),
+        ];
+        let standard = standard.map(|(name, values)| (name.to_owned(), values));
+        let others = self.others.iter().filter(|(name, _)| !is_impostor(name));
+        let others = others.map(|(name, value)| match value {
+            Value::Array(list) => (name.clone(), list.iter().filter_map(text_of).collect()),
+            value => (name.clone(), Vec::from_iter(text_of(value))),
+        });
+        let all = standard.into_iter().chain(others);
+        all.filter(|(_, values)| !values.is_empty()).collect()
+    }
+
+    fn audiences(&self) -> &[String] {
+        match &self.aud {
             Audiences::One(audience) => std::slice::from_ref(audience),
             Audiences::Many(audiences) => audiences,
-        };
-        let audience = accepted.iter().find(|it| named.contains(it));
-        audience.map(String::as_str).ok_or(TokenError::Audience)
+        }
+    }
+}
+
+/// Returns `true` if a custom claim would have the same condition key as a standard claim. Some
+/// issuers let users define custom claims, and the names of condition keys ignore case.
+fn is_impostor(name: &str) -> bool {
+    name != "amr" && STANDARD_KEYS.contains(&name.to_lowercase().as_str())
+}
+
+fn text_of(value: &Value) -> Option<String> {
+    match value {
+        Value::String(text) => Some(text.clone()),
+        Value::Bool(_) | Value::Number(_) => Some(value.to_string()),
+        Value::Null | Value::Array(_) | Value::Object(_) => None,
     }
 }

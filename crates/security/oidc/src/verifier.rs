@@ -16,6 +16,8 @@ pub struct WebIdentity {
     pub alias: Option<String>,
     pub subject: String,
     pub audience: String,
+    /// The name and the values of each other claim.
+    pub claims: Vec<(String, Vec<String>)>,
 }
 
 /// Verifies the tokens of the trusted issuers. Clones share their cached keys.
@@ -52,6 +54,7 @@ impl Verifier {
             audience: claims.check(&issuer.audiences, now_seconds)?.to_owned(),
             provider: provider_name(&token.issuer).to_owned(),
             alias: issuer.claim().is_none().then(|| issuer.name().to_owned()),
+            claims: claims.values(),
             subject: claims.sub,
         })
     }

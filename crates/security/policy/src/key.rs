@@ -58,14 +58,15 @@ impl Key {
         principal: &'a Principal,
         keys: &'a dyn Keys,
     ) -> Option<KeyValue<'a>> {
+        if let Some(claims) = self.claims(principal) {
+            return Some(match claims[..] {
+                [[value]] => KeyValue::One(value.into()),
+                _ => KeyValue::Set(claims.into_iter().flatten().map(Cow::from).collect()),
+            });
+        }
         let own = || self.principal_value(principal).map(KeyValue::One);
         match self {
             Key::Other(name) => {
-                if let Identity::WebUser(user) = &principal.identity
-                    && let Some(claim) = user.claim(name)
-                {
-                    return Some(KeyValue::One(claim.into()));
-                }
                 let value = keys.value(name)?;
                 let is_empty = matches!(&value, KeyValue::Set(values) if values.is_empty());
                 (!is_empty).then_some(value)
@@ -76,6 +77,14 @@ impl Key {
             Key::SourceIdentity => keys.session_value(format_args!("aws:sourceidentity"), own()),
             Key::TokenIssueTime => keys.session_value(format_args!("aws:tokenissuetime"), own()),
             _ => own(),
+        }
+    }
+
+    /// Returns the values of each claim of a web identity token that this key refers to.
+    pub(crate) fn claims<'a>(&self, principal: &'a Principal) -> Option<Vec<&'a [String]>> {
+        match (self, &principal.identity) {
+            (Key::Other(name), Identity::WebUser(user)) => user.claims_for(name),
+            _ => None,
         }
     }
 

@@ -48,4 +48,4 @@ pub use self::policy::{Policy, PolicyKind};
 pub use self::principal::{AttachedPolicy, Identity, Principal};
 pub use self::queue_permissions::{QUEUE_PERMISSIONS, queue_permission};
 pub use self::request::{KeyValue, Keys, Request};
-pub use self::web_user::WebUser;
+pub use self::web_user::{Claims, WebUser};

@@ -10,11 +10,14 @@ use crate::context::Context;
 use crate::error::Malformed;
 use crate::json::Json;
 use crate::key::Key;
+use crate::policy::Effect;
 
 /// A condition operator applied to one condition key.
 #[derive(Clone, Debug)]
 pub(crate) struct Condition {
     key: Key,
+    /// The name of the key in lowercase.
+    key_name: Box<str>,
     operator: Operator,
     expected: Expected,
 }
@@ -29,6 +32,7 @@ impl Condition {
             for (key, values) in keys.fields()?.iter() {
                 conditions.push(Condition {
                     key: Key::parse(key),
+                    key_name: key.to_lowercase().into(),
                     operator,
                     expected: Expected::parse(operator.comparison, values, has_variables)?,
                 });
@@ -37,7 +41,10 @@ impl Condition {
         Ok(conditions)
     }
 
-    pub(crate) fn holds(&self, context: &Context<'_>) -> bool {
+    pub(crate) fn holds(&self, context: &Context<'_>, effect: Effect) -> bool {
+        if context.request.keys.is_unknown(&self.key_name) {
+            return false;
+        }
         let value = context.value(&self.key);
         if let Expected::Absence(expected) = &self.expected {
             return context.budget.spend(expected.len()) && expected.contains(&value.is_none());
@@ -46,6 +53,9 @@ impl Condition {
             let matches = self.expected.matches(value, context);
             matches.is_some_and(|matches| matches != self.operator.is_negated)
         };
+        if let Some(claims) = self.key.claims(context.request.principal) {
+            return self.holds_for_claims(&claims, effect, holds);
+        }
         match (value, self.operator.quantifier) {
             (None, _) => self.operator.holds_without_key(),
             (Some(KeyValue::One(value)), _) => holds(&value),
@@ -58,6 +68,29 @@ impl Condition {
             (Some(KeyValue::Set(values)), Quantifier::Any) => {
                 values.iter().any(|value| holds(value))
             }
+        }
+    }
+
+    /// Evaluates the condition on the claims of a token. The issuer decides whether a claim is a list
+    /// and how its name is spelled, and neither choice may weaken a policy. Unless the operator says
+    /// otherwise, a `Deny` therefore needs one matching value, and an `Allow` needs all to match.
+    fn holds_for_claims(
+        &self,
+        claims: &[&[String]],
+        effect: Effect,
+        holds: impl Fn(&str) -> bool,
+    ) -> bool {
+        let holds_for_claim = |values: &&[String]| match (self.operator.quantifier, effect) {
+            (Quantifier::Any, _) | (Quantifier::One, Effect::Deny) => {
+                values.iter().any(|value| holds(value))
+            }
+            (Quantifier::All, _) | (Quantifier::One, Effect::Allow) => {
+                values.iter().all(|value| holds(value))
+            }
+        };
+        match effect {
+            Effect::Deny => claims.iter().any(holds_for_claim),
+            Effect::Allow => claims.iter().all(holds_for_claim),
         }
     }
 

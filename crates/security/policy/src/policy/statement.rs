@@ -109,7 +109,7 @@ impl Statement {
             && self
                 .conditions
                 .iter()
-                .all(|condition| condition.holds(context))
+                .all(|condition| condition.holds(context, self.effect))
     }
 }
 
