@@ -8,7 +8,7 @@ use clap::{Parser, Subcommand};
 use squorum_chaos::{NodeArguments, SupervisorArguments};
 
 use crate::configuration::ServeArguments;
-use crate::serve;
+use crate::{serve, umask};
 
 #[derive(Debug, Parser)]
 pub(crate) enum ChaosChild {
@@ -30,6 +30,7 @@ impl ChaosChild {
     pub(crate) fn run(self) -> anyhow::Result<ExitCode> {
         match self {
             ChaosChild::ChaosNode { node, settings } => {
+                umask::restrict();
                 let dialer = node.attach()?;
                 serve::run(settings.resolve()?, dialer, &[]).map(|()| ExitCode::SUCCESS)
             }

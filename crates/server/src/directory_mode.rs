@@ -1,25 +1,18 @@
 //! Restricts the permissions of the data directory so that other users cannot read it.
 
-use std::fs::{self, DirBuilder, Permissions};
+use std::fs::{self, Permissions};
 use std::io;
-use std::os::unix::fs::{DirBuilderExt, PermissionsExt};
+use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 
 const PRIVATE: u32 = 0o700;
 const OTHERS: u32 = 0o007;
 
-/// Creates the directory with mode 700, or sets that mode on an existing empty directory.
+/// Creates the directory if it is missing, and sets its mode to 700 if it is empty.
 ///
 /// The mode of a non-empty directory is left unchanged, because a backup job may depend on it.
 pub(crate) fn create_private(path: &Path) -> io::Result<()> {
-    // Missing parent directories are created with the default mode.
-    if let Some(parent) = path.parent() {
-        fs::create_dir_all(parent)?;
-    }
-    DirBuilder::new()
-        .recursive(true)
-        .mode(PRIVATE)
-        .create(path)?;
+    fs::create_dir_all(path)?;
     let mut entries = fs::read_dir(path)?;
     if entries.all(|entry| entry.is_ok_and(|entry| entry.file_name() == "lost+found")) {
         // Ignore errors, which occur if another user owns the volume. `warn_if_public` logs a

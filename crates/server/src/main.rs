@@ -32,6 +32,7 @@ mod serve;
 mod shutdown;
 mod storage;
 mod tls;
+mod umask;
 mod variables;
 
 use std::ffi::OsString;
@@ -91,6 +92,17 @@ enum Command {
     Shell(squorum_cli::ShellCommand),
 }
 
+impl Command {
+    /// Returns `true` if the command starts the user's programs, which would inherit a changed umask,
+    /// or if it writes only public files.
+    fn keeps_umask(&self) -> bool {
+        matches!(
+            self,
+            Command::Chaos(_) | Command::Function(_) | Command::Shell(_)
+        )
+    }
+}
+
 fn main() -> ExitCode {
     let code = run(std::env::args_os().collect()).unwrap_or_else(|error| {
         output::print_error(&format!("squorum: {error:#}\n"));
@@ -109,6 +121,9 @@ fn run(words: Vec<OsString>) -> anyhow::Result<ExitCode> {
     let words = squorum_cli::move_connection_flags(&command, words);
     let matches = variables::without_empty(command).get_matches_from(words);
     let arguments = Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
+    if !arguments.command.keeps_umask() {
+        umask::restrict();
+    }
     match arguments.command {
         Command::Serve(arguments) => {
             serve::run(arguments.resolve()?, Arc::new(TcpDialer), &unknown)?

@@ -16,12 +16,13 @@ mod error;
 mod history;
 mod local;
 mod plan;
+mod private_file;
 mod report;
 mod run;
 mod text;
 mod workload;
 
-use std::fs;
+use std::io::Write;
 use std::process::ExitCode;
 
 use squorum_cli::{complain, say};
@@ -67,7 +68,8 @@ fn run_and_report(arguments: &Arguments) -> Result<Verdict, Error> {
         history: &arguments.history_path(),
         logs: kept.as_deref(),
     };
-    let written = fs::write(files.report, report::html(&analysis));
+    let written = private_file::create(files.report)
+        .and_then(|mut file| file.write_all(report::html(&analysis).as_bytes()));
     say(match arguments.json {
         true => report::json(&analysis, &files),
         false => report::text(&analysis, &files),

@@ -1,8 +1,8 @@
 //! Reads and writes the objects of a repository.
 
 use std::collections::{BTreeMap, VecDeque};
-use std::fs::DirBuilder;
-use std::os::unix::fs::DirBuilderExt;
+use std::fs::{self, DirBuilder, Permissions};
+use std::os::unix::fs::{DirBuilderExt, PermissionsExt};
 use std::sync::Arc;
 
 use bytes::Bytes;
@@ -45,6 +45,11 @@ impl Repository {
             let created = DirBuilder::new().recursive(true).mode(0o700).create(path);
             created
                 .map_err(|error| RepositoryError::access("create", location.to_string(), &error))?;
+            // A new backup reuses existing chunks, which version 0.3.0 may have left readable by all
+            // users. Errors are ignored, because the directories may not exist or may have no modes.
+            for name in [BACKUPS, CHUNKS] {
+                let _ = fs::set_permissions(path.join(name), Permissions::from_mode(0o700));
+            }
         }
         Repository::open(location, s3)
     }

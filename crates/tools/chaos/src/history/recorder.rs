@@ -6,6 +6,7 @@ use std::time::Instant;
 
 use super::{History, Record, Run};
 use crate::error::Error;
+use crate::private_file;
 
 /// The clock of a run and its growing history. Records are also appended to the history file.
 #[derive(Debug)]
@@ -18,7 +19,7 @@ pub(crate) struct Recorder {
 
 impl Recorder {
     pub(crate) fn create(path: &Path, run: Run) -> Result<Recorder, Error> {
-        let file = File::create(path).map_err(Error::file("create", path))?;
+        let file = private_file::create(path).map_err(Error::file("create", path))?;
         let recorder = Recorder {
             start: Instant::now(),
             history: RefCell::default(),

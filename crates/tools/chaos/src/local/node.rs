@@ -1,5 +1,4 @@
 use std::cell::RefCell;
-use std::fs::File;
 use std::io;
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -11,7 +10,7 @@ use tokio::process::Child;
 use tokio::time::timeout;
 
 use super::network::Port;
-use crate::child;
+use crate::{child, private_file};
 
 const STOP_TIMEOUT: Duration = Duration::from_secs(60);
 
@@ -38,10 +37,7 @@ impl Node {
         if self.process.borrow().is_some() {
             return Ok(());
         }
-        let log = File::options()
-            .create(true)
-            .append(true)
-            .open(self.log_path())?;
+        let log = private_file::append(&self.log_path())?;
         let mut command = child::command("chaos-node")?;
         // The user's settings could make the node join a real cluster or call a real KMS.
         child::remove_variables(&mut command, &["SQUORUM_", "AWS_", "NOTIFY_SOCKET"]);

@@ -1,6 +1,5 @@
 //! The life cycle of one fault: inject, hold, heal and recover.
 
-use std::fs::File;
 use std::io;
 use std::time::Duration;
 
@@ -11,6 +10,7 @@ use crate::child::Supervised;
 use crate::history::{Fault, Record};
 use crate::local::{FaultKind, LocalCluster, NODES};
 use crate::plan::PlannedFault;
+use crate::private_file;
 
 /// The longest time by which a fault is extended to wait for progress. The extension keeps the verdict
 /// independent of the machine's speed.
@@ -49,7 +49,7 @@ impl Driver<'_> {
 
     pub(super) async fn run_planned(&self, planned: &PlannedFault) -> io::Result<()> {
         let path = self.directory.join("commands.log");
-        let log = File::options().create(true).append(true).open(&path)?;
+        let log = private_file::append(&path)?;
         let offset = log.metadata()?.len();
         let leader = self.leader().unwrap_or_default();
         let spawn = |role, script: &str| {
