@@ -2,13 +2,18 @@
 
 use parking_lot::Mutex;
 use serde_json::Value;
-use squorum_audit::{ABANDONED, AuditLog, AuditedDecision, Event, EventError, UserIdentity};
+use squorum_audit::{
+    ABANDONED, AuditLog, AuditedDecision, Detail, Event, EventError, UserIdentity,
+};
+use squorum_identities::Identities;
 use squorum_policy::Principal;
 use squorum_records::Records;
 use squorum_sigv4::read_claim;
 use squorum_types::{AccountId, Caller, MessageId, Timestamp};
 
-use crate::{Action, Authentication, Category, Denial, Outcome, Request, Requester, Resource};
+use crate::{
+    Action, Authentication, Call, Category, Denial, Outcome, Request, Requester, Resource,
+};
 
 /// Maximum number of resources to list in one audit event. A limit is needed because a move task
 /// can involve many queues.
@@ -35,6 +40,8 @@ pub(crate) struct AuditEvent {
     /// Whether the request failed authentication or authorization. Such requests are always
     /// audited.
     is_rejected: bool,
+    /// Whether the request was authorized and has not been found to be invalid since.
+    may_have_effect: bool,
     /// The outcome of the request. This is `None` if there is no response yet, and `Some(None)` if
     /// the request succeeded. If the request failed, it contains the error code and message.
     outcome: Option<Option<(&'static str, String)>>,
@@ -67,6 +74,7 @@ impl AuditEvent {
             category: action.category,
             resources: Vec::new(),
             is_rejected: false,
+            may_have_effect: false,
             outcome: None,
             parameters: None,
             response: None,
@@ -81,6 +89,10 @@ impl AuditEvent {
 
     pub(crate) fn set_rejected(&mut self) {
         self.is_rejected = true;
+    }
+
+    pub(crate) fn set_authorized(&mut self) {
+        self.may_have_effect = true;
     }
 
     pub(crate) fn add_resource(&mut self, resource: &Resource<'_>) {
@@ -100,8 +112,16 @@ impl AuditEvent {
 
     pub(crate) fn set_outcome(&mut self, response: &impl Outcome) {
         self.is_rejected |= matches!(response.status(), 401 | 403);
+        self.may_have_effect &= !(400..500).contains(&response.status());
         let error = response.error();
         self.outcome = Some(error.map(|(code, message)| (code, message.into_owned())));
+    }
+
+    fn detail(&self) -> Detail {
+        match self.category {
+            Category::Write | Category::Peek if self.may_have_effect => Detail::Full,
+            _ => Detail::Brief,
+        }
     }
 
     fn write(&mut self, log: &AuditLog, clock: &dyn Clock, request: Request<'_>) {
@@ -149,6 +169,24 @@ impl AuditEvent {
             account: owner_account.map_or(&self.account, |it| &it.account),
             is_read_only: self.category.is_read_only(),
             is_data: self.category.is_data(),
+            detail: self.detail(),
+        });
+    }
+}
+
+impl<B: Identities> Call<'_, B> {
+    /// Returns `true` if the node has an audit log.
+    pub fn has_audit_log(&self) -> bool {
+        self.pipeline.audit().is_enabled()
+    }
+
+    /// Adds a field to the `requestParameters` of the audit event. Unlike the response, the field is
+    /// recorded even if the client disconnects.
+    pub fn audit_parameter(&self, name: &str, value: Value) {
+        self.audit(|event| {
+            if let Some(Value::Object(parameters)) = &mut event.parameters {
+                parameters.insert(name.to_owned(), value);
+            }
         });
     }
 }

@@ -40,6 +40,27 @@ pub struct Event<'a> {
     /// Whether this is a data event, such as sending, receiving or deleting messages. All other
     /// events are management events.
     pub is_data: bool,
+    pub detail: Detail,
+}
+
+/// Determines how much space an event may take in the log.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Detail {
+    /// For a request that had no effect. Anyone can send such requests, so they must not be able to
+    /// fill the log quickly.
+    Brief,
+    /// For an authorized request that may have changed something or revealed messages.
+    Full,
+}
+
+impl Detail {
+    /// Returns the maximum size of a line, in bytes.
+    pub(crate) const fn line_bytes_max(self) -> usize {
+        match self {
+            Detail::Brief => 4 * 1024,
+            Detail::Full => 128 * 1024,
+        }
+    }
 }
 
 /// The error code and message that were returned to the client.

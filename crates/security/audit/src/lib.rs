@@ -6,6 +6,7 @@
 //!    ├─ record      formats an event as one size-limited line of CloudTrail JSON
 //!    │     │
 //!    │     parameters   redacts secrets from requests and responses
+//!    │     abridge      shortens an event that exceeds its size limit
 //!    │     text         truncates and escapes strings supplied by clients
 //!    │
 //!    └─ queue → writer → write_buffer   passes lines to the thread that writes them
@@ -15,6 +16,7 @@
 //!
 //! The `log` and `failures` modules are independent of each other.
 
+mod abridge;
 mod event;
 mod failures;
 mod log;
@@ -28,7 +30,7 @@ mod user_identity;
 mod write_buffer;
 mod writer;
 
-pub use self::event::{AuditedDecision, Event, EventError, Resource};
+pub use self::event::{AuditedDecision, Detail, Event, EventError, Resource};
 pub use self::failures::SignatureThrottle;
 pub use self::log::{AuditLog, NodeLabel};
 pub use self::parameters::HIDDEN;

@@ -1,21 +1,18 @@
 //! Serializes events in the CloudTrail record format.
 
 use serde::Serialize;
-use serde_json::{Serializer, Value, json};
+use serde_json::{Serializer, Value};
 
+use crate::abridge::{Limits, STEPS};
 use crate::parameters::redact;
 use crate::text::{SingleLineFormatter, Text, iso_8601};
 use crate::{Event, NodeLabel, UserIdentity};
-
-/// Maximum size of a line, in bytes. If a record is larger, its request parameters and response are
-/// omitted.
-const LINE_BYTES_MAX: usize = 128 * 1024;
 
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
 struct Record<'a> {
     event_version: &'static str,
-    user_identity: &'a UserIdentity<'a>,
+    user_identity: UserIdentity<'a>,
     event_time: String,
     event_source: Text<'a>,
     event_name: Text<'a>,
@@ -68,19 +65,19 @@ struct SquorumFields<'a> {
     deciding_policy: Option<Text<'a>>,
     #[serde(skip_serializing_if = "Option::is_none")]
     deciding_statement: Option<Text<'a>>,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    truncated: bool,
 }
 
 /// Serializes an event as a single line of JSON, including the trailing newline.
 pub(crate) fn line(event: &Event<'_>, node: &NodeLabel) -> Vec<u8> {
     let mut record = Record::new(event, node);
     let mut line = record.to_line();
-    if line.len() > LINE_BYTES_MAX {
-        for value in [
-            &mut record.request_parameters,
-            &mut record.response_elements,
-        ] {
-            *value = value.as_ref().map(|_| json!({ "omitted": true }));
+    for limits in STEPS {
+        if line.len() <= event.detail.line_bytes_max() {
+            break;
         }
+        record.abridge(limits);
         line = record.to_line();
     }
     line
@@ -91,7 +88,7 @@ impl<'a> Record<'a> {
         let decision = event.decided_by.as_ref();
         Record {
             event_version: "1.09",
-            user_identity: &event.identity,
+            user_identity: event.identity.clone(),
             event_time: iso_8601(event.time_ms),
             event_source: event_source(event.service),
             event_name: event.action.into(),
@@ -122,8 +119,51 @@ impl<'a> Record<'a> {
                 deciding_policy: decision.and_then(|decision| decision.policy.map(Text::from)),
                 deciding_statement: decision
                     .and_then(|decision| decision.statement.map(Text::from)),
+                truncated: false,
             },
         }
+    }
+
+    fn abridge(&mut self, limits: Limits) {
+        self.squorum.truncated = true;
+        let values = [&mut self.request_parameters, &mut self.response_elements];
+        for value in values.into_iter().flatten() {
+            limits.apply(value);
+        }
+        // Keep the first resource, which the request names, and the last, which caused any denial.
+        let last = self.resources.pop();
+        self.resources.truncate(limits.entries.max(1));
+        self.resources.extend(last);
+        for text in self.texts_mut() {
+            text.shorten(limits.text_bytes);
+        }
+    }
+
+    /// Returns every string outside the parameters and the response whose length is not fixed.
+    fn texts_mut(&mut self) -> Vec<&mut Text<'a>> {
+        let mut texts = self.user_identity.texts_mut();
+        texts.extend([
+            &mut self.event_source,
+            &mut self.event_name,
+            &mut self.aws_region,
+            &mut self.source_address,
+            &mut self.request_id,
+            &mut self.recipient_account_id,
+            &mut self.squorum.node,
+        ]);
+        let optional = [
+            &mut self.user_agent,
+            &mut self.error_code,
+            &mut self.error_message,
+            &mut self.vpc_endpoint_id,
+            &mut self.squorum.deciding_policy,
+            &mut self.squorum.deciding_statement,
+        ];
+        texts.extend(optional.into_iter().flatten());
+        for resource in &mut self.resources {
+            texts.extend([&mut resource.account_id, &mut resource.arn]);
+        }
+        texts
     }
 
     fn to_line(&self) -> Vec<u8> {

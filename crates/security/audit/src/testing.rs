@@ -2,7 +2,7 @@
 
 use squorum_policy::{Identity, Principal};
 
-use crate::{Event, NodeLabel, UserIdentity};
+use crate::{Detail, Event, NodeLabel, UserIdentity};
 
 pub(crate) fn node() -> NodeLabel {
     NodeLabel {
@@ -41,5 +41,6 @@ pub(crate) fn event<'a>(request_id: &'a str, identity: UserIdentity<'a>) -> Even
         account: "123456789012",
         is_read_only: true,
         is_data: false,
+        detail: Detail::Full,
     }
 }

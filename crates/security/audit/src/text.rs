@@ -19,6 +19,15 @@ impl<'a, T: Into<Cow<'a, str>>> From<T> for Text<'a> {
     }
 }
 
+impl Text<'_> {
+    /// Applies a limit that is lower than the usual one.
+    pub(crate) fn shorten(&mut self, bytes_max: usize) {
+        if let Cow::Owned(shorter) = truncate(&self.0, bytes_max) {
+            self.0 = shorter.into();
+        }
+    }
+}
+
 impl Serialize for Text<'_> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         serializer.serialize_str(&truncate(&self.0, TEXT_BYTES_MAX))

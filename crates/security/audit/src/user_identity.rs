@@ -123,6 +123,28 @@ impl<'a> UserIdentity<'a> {
         self.invoked_by.clone()
     }
 
+    /// Returns every string whose length is not fixed.
+    pub(crate) fn texts_mut(&mut self) -> Vec<&mut Text<'a>> {
+        let own = [
+            &mut self.principal_id,
+            &mut self.arn,
+            &mut self.account_id,
+            &mut self.access_key_id,
+            &mut self.user_name,
+            &mut self.invoked_by,
+            &mut self.identity_provider,
+        ];
+        let mut texts = Vec::from_iter(own.into_iter().flatten());
+        if let Some(context) = &mut self.session_context {
+            texts.extend(&mut context.source_identity);
+            if let Some(role) = &mut context.session_issuer {
+                texts.extend([&mut role.principal_id, &mut role.arn]);
+                texts.extend([&mut role.account_id, &mut role.user_name]);
+            }
+        }
+        texts
+    }
+
     fn unknown(kind: &'static str) -> UserIdentity<'a> {
         UserIdentity {
             kind,

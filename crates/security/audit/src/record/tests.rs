@@ -1,11 +1,12 @@
 #![allow(clippy::unwrap_used)]
 
 use proptest::prelude::*;
-use squorum_policy::{PolicyDecision, PolicyType, Principal, Reason};
+use serde_json::json;
+use squorum_policy::{Identity, PolicyDecision, PolicyType, Principal, Reason};
 
 use super::*;
 use crate::testing::{event, node, user};
-use crate::{AuditedDecision, EventError};
+use crate::{AuditedDecision, Detail, EventError};
 
 #[test]
 fn events_use_the_cloudtrail_format() {
@@ -57,6 +58,67 @@ fn events_use_the_cloudtrail_format() {
     assert_eq!(String::from_utf8(line(&event, &node())).unwrap(), expected);
 }
 
+#[test]
+fn a_brief_event_is_small_even_if_every_field_is_large() {
+    for character in ["x", "\"", "\u{1}", "\u{2028}", "😀"] {
+        let text = character.repeat(2_000);
+        let session = Identity::Session {
+            arn: text.clone(),
+            role_arn: text.clone(),
+            role_id: text.clone(),
+            session: text.clone(),
+        };
+        let mut principal = Principal::without_policies(text.clone(), session);
+        (principal.token_issued_at_ms, principal.source_identity) = (Some(0), Some(text.clone()));
+        let resource = crate::Resource {
+            arn: text.clone(),
+            account: text.clone(),
+            resource_type: "AWS::Lambda::EventSourceMapping",
+        };
+        let map = Value::from_iter((0..40).map(|number| (format!("{number}{text}"), &*text)));
+        let event = Event {
+            service: &text,
+            action: &text,
+            region: &text,
+            account: &text,
+            user_agent: Some(&text),
+            endpoint: Some(&text),
+            error: Some(EventError {
+                code: &text,
+                message: &text,
+            }),
+            decided_by: Some(AuditedDecision {
+                policy_type: PolicyType::Resource,
+                policy: Some(&text),
+                statement: Some(&text),
+            }),
+            resources: &vec![resource; 16],
+            parameters: Some(map.clone()),
+            response: Some(map),
+            detail: Detail::Brief,
+            ..event(&text, UserIdentity::from_principal(&principal, Some(&text)))
+        };
+        let node = NodeLabel {
+            name: text.clone(),
+            ..node()
+        };
+        let bytes = line(&event, &node).len();
+        assert!(bytes <= 4096, "{character:?} gave {bytes} bytes");
+    }
+}
+
+#[test]
+fn padding_does_not_hide_the_policy_of_a_change() {
+    let (user, policy) = (user(), "p".repeat(10_000));
+    let event = Event {
+        parameters: Some(json!({"Policy": policy, "TagKeys": vec!["k"; 100_000]})),
+        ..event("af1b", UserIdentity::from_principal(&user, None))
+    };
+    let logged: Value = serde_json::from_slice(&line(&event, &node())).unwrap();
+    assert_eq!(logged["requestParameters"]["policy"], policy);
+    assert_eq!(logged["squorum"]["truncated"], true);
+}
+
 /// Generates strings that are close to the size limits and contain characters that could confuse a
 /// terminal or a line-based parser.
 fn text() -> impl Strategy<Value = String> {
@@ -94,7 +156,7 @@ proptest! {
             ..event(texts[0], UserIdentity::from_principal(&principal, Some(texts[1])))
         };
         let line = String::from_utf8(line(&event, &node())).unwrap();
-        prop_assert!(line.len() <= LINE_BYTES_MAX);
+        prop_assert!(line.len() <= Detail::Full.line_bytes_max());
         let text = line.strip_suffix('\n').unwrap();
         let is_special = |found: char| found.is_control() || "\u{2028}\u{2029}\u{202e}".contains(found);
         prop_assert!(!text.contains(is_special));
