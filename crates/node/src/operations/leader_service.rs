@@ -171,7 +171,7 @@ impl<S: Store> GatewayRpc for LeaderService<S> {
         }
         let (partition, deadline) = (partition_of(request.partition)?, Instant::now() + TIMEOUT);
         let result = match gateway
-            .read_sources_locally(partition, request.seqs, deadline)
+            .read_sources_locally(partition, request.seqs, request.with_ids, deadline)
             .await
         {
             Ok(Some(sources)) => read_sources_response::Result::Sources(sources),

@@ -68,7 +68,7 @@ fn actions() -> Vec<RouteDoc> {
                  200 even if the action was not possible for some of the messages, so check each \
                  outcome. Repeating a request never deletes or moves a message twice. If the \
                  first attempt succeeded, the repeated one reports `not-found`. Each request is \
-                 recorded in the audit log with its positions and outcomes. Below feature level \
+                 recorded in the audit log with its message IDs and outcomes. Below feature level \
                  9, the response has status 409."),
         action("POST /queues/{account}/{name}/messages/release", "Makes selected in-flight messages visible.")
             .details("The effect is the same as if the visibility timeout had expired. The receive \

@@ -30,7 +30,7 @@ mod upgrade;
 use squorum_proto::queue::MessageAction;
 use squorum_store::Store;
 
-pub(crate) use self::route::{Route, RouteHandler, Rule, Target};
+pub(crate) use self::route::{AuditedResponse, Route, RouteHandler, Rule, Target};
 pub(crate) use self::topic_access::all_topics;
 use squorum_admin_api::access::AccessStep;
 use squorum_admin_api::backup::BackupStep;
@@ -64,7 +64,7 @@ pub(crate) fn all<S: Store>() -> Vec<Route<S>> {
         Route::get("/queues/{account}/{name}/history", Queue(GET_STATUS), history::of_queue),
         Route::get("/queues/{account}/{name}/clients", Queue(GET_STATUS), queues::clients),
         Route::get("/queues/{account}/{name}/links", Queue(GET_STATUS), queues::links),
-        Route::get("/queues/{account}/{name}/messages", Messages(PEEK_MESSAGES), messages::messages),
+        Route::get("/queues/{account}/{name}/messages", Messages(PEEK_MESSAGES), messages::messages).audited_as(messages::search),
         Route::on_messages("/queues/{account}/{name}/messages/delete", &["sqs:DeleteMessage"], |call, request| Box::pin(messages::act(call, request, MessageAction::Delete))),
         Route::on_messages("/queues/{account}/{name}/messages/release", &["sqs:ChangeMessageVisibility"], |call, request| Box::pin(messages::act(call, request, MessageAction::Release))),
         Route::on_messages("/queues/{account}/{name}/messages/redrive", messages::REDRIVE_PERMISSIONS, |call, request| Box::pin(messages::act(call, request, MessageAction::Redrive))),

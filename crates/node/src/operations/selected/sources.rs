@@ -1,21 +1,22 @@
-//! Finds the queues from which selected messages were dead-lettered.
+//! Finds the IDs of selected messages, and the queues from which they were dead-lettered.
 //!
 //! As in a move task, the source is the ARN that the message carries. A queue that was deleted and
 //! recreated under the same name therefore receives the messages of its predecessor.
 
 use std::collections::BTreeMap;
 
-use futures::future::try_join_all;
+use futures::future::{join_all, try_join_all};
 use prost::Message;
 use squorum_proto::gateway::{MessageSource, MessageSources, ReadSourcesRequest};
 use squorum_proto::queue::MessageEnvelope;
 use squorum_queue::find_message;
 use squorum_store::Store;
 use squorum_types::service::{QueueInfo, ServiceError};
-use squorum_types::{NodeId, PartitionId, QueueArn};
+use squorum_types::{Feature, NodeId, PartitionId, QueueArn};
 use tokio::time::Instant;
 
 use super::MessageAddress;
+use crate::encryption::id_and_group;
 use crate::error::unavailable;
 use crate::operations::Gateway;
 use crate::operations::leader_reads::TOO_MANY_PEEKS;
@@ -34,12 +35,34 @@ impl<S: Store> Gateway<S> {
             let own = messages.iter().filter(|it| it.partition == partition.index);
             let sources = self.read_sources(partition, own.map(|it| it.seq).collect());
             let sources = sources.await?.messages.into_iter();
-            Ok::<_, ServiceError>(sources.map(move |MessageSource { seq, arn }| {
+            Ok::<_, ServiceError>(sources.map(move |MessageSource { seq, arn, .. }| {
                 let partition = partition.index;
                 (MessageAddress { partition, seq }, QueueArn::parse(&arn))
             }))
         });
         Ok(try_join_all(reads).await?.into_iter().flatten().collect())
+    }
+
+    /// Returns an entry for each of the messages that exists or whose partition cannot be read. The
+    /// ID is `None` if the message is corrupt, or if the cluster's feature level is too low.
+    pub async fn ids_of(
+        &self,
+        queue: &QueueInfo,
+        messages: &[MessageAddress],
+    ) -> BTreeMap<MessageAddress, Result<Option<String>, ServiceError>> {
+        let reads = routing::partitions(queue).map(async |partition| {
+            let own = messages.iter().filter(|it| it.partition == partition.index);
+            let seqs = own.clone().map(|it| it.seq).collect();
+            match self.read_sources(partition, seqs).await {
+                Ok(found) => Vec::from_iter(found.messages.into_iter().map(|message| {
+                    let (partition, seq) = (partition.index, message.seq);
+                    let id = Some(message.id).filter(|id| !id.is_empty());
+                    (MessageAddress { partition, seq }, Ok(id))
+                })),
+                Err(error) => own.map(|it| (*it, Err(error.clone()))).collect(),
+            }
+        });
+        join_all(reads).await.into_iter().flatten().collect()
     }
 
     async fn read_sources(
@@ -51,11 +74,13 @@ impl<S: Store> Gateway<S> {
             return Ok(MessageSources::default());
         }
         let deadline = Instant::now() + PROPOSAL_TIMEOUT;
-        let local = || self.read_sources_locally(partition, seqs.clone(), deadline);
+        let local = || self.read_sources_locally(partition, seqs.clone(), true, deadline);
+        let level = *self.groups.meta.feature_level.borrow();
         let remote = async |leader| {
             let request = ReadSourcesRequest {
                 partition: Some(partition.into()),
                 seqs: seqs.clone(),
+                with_ids: Feature::SelectedMessageIds.is_enabled_at(level),
             };
             let sources = self.cluster.leaders.read_sources(leader, request, deadline);
             sources.await.map(Some)
@@ -69,15 +94,18 @@ impl<S: Store> Gateway<S> {
         &self,
         partition: PartitionId,
         seqs: Vec<u64>,
+        with_ids: bool,
         deadline: Instant,
     ) -> Result<Option<MessageSources>, Option<NodeId>> {
         let read = move |store: &S, shard| {
             let (view, mut messages) = (store.snapshot(), Vec::new());
             for seq in seqs {
                 if let Some(message) = find_message(&view, shard, partition, seq)? {
+                    let id = with_ids.then(|| id_and_group(&message)).flatten();
+                    let id = id.map(|(id, _)| id.to_string()).unwrap_or_default();
                     let envelope = MessageEnvelope::decode(message.envelope).unwrap_or_default();
                     let arn = envelope.dead_letter_source;
-                    messages.push(MessageSource { seq, arn });
+                    messages.push(MessageSource { seq, arn, id });
                 }
             }
             Ok(MessageSources { messages })

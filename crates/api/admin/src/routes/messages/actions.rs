@@ -14,13 +14,13 @@ use squorum_store::Store;
 use squorum_types::service::{Authorized, QueueInfo};
 use squorum_types::{Feature, Region};
 
+use super::audit::results_response;
 use super::destinations::Destinations;
 use super::outcomes::Explained;
 use super::position::Position;
 use super::{RequestError, invalid, queue_of};
 use crate::routes::Target;
 use crate::routes::request::JsonBody;
-use crate::routes::response::json;
 
 /// The permissions that `StartMessageMoveTask` requires on its source queue.
 pub(in crate::routes) const REDRIVE_PERMISSIONS: &[&str] = &[
@@ -56,16 +56,18 @@ pub(in crate::routes) async fn act<S: Store>(
         check_feature_level(call.backend)?;
         let addresses = positions.into_iter().map(|it| it.address_in(&queue));
         let addresses: Vec<_> = addresses.collect();
-        let own = addresses.iter().flatten().copied().collect();
-        let outcomes = perform(call, &queue, action, &body, own).await?;
+        let (ids, mut outcomes) = identify(call, &queue, &addresses).await;
+        let own = addresses.iter().flatten().copied();
+        let own = own.filter(|it| !outcomes.contains_key(it)).collect();
+        outcomes.extend(perform(call, &queue, action, &body, own).await?);
         let results = body.positions.iter().zip(addresses).map(|(text, address)| {
             let outcome = address.and_then(|address| outcomes.get(&address).cloned());
             (outcome.unwrap_or_else(Explained::of_other_queue)).for_position(text.clone())
         });
-        Ok(results.collect())
+        Ok((results.collect(), ids))
     };
     match results.await {
-        Ok(results) => Ok(json(&MessageResults { results })),
+        Ok((results, ids)) => Ok(results_response(&MessageResults { results }, &ids)),
         Err(ActionError::Request(error)) => Ok(error.into_response()),
         Err(ActionError::Access(error)) => Err(error),
     }
@@ -112,6 +114,29 @@ fn check_feature_level<S: Store>(gateway: &Gateway<S>) -> Result<(), RequestErro
         Feature::MessageActions.level()
     );
     Err(RequestError::Other(StatusCode::CONFLICT, reason))
+}
+
+/// Records the ID of each message in the audit event, before the action removes the message. Returns
+/// the IDs, and the outcomes of the messages that must be left alone because they were not found.
+async fn identify<S: Store>(
+    call: &Call<'_, Gateway<S>>,
+    queue: &QueueInfo,
+    addresses: &[Option<MessageAddress>],
+) -> (Vec<Option<String>>, BTreeMap<MessageAddress, Explained>) {
+    if !call.has_audit_log() {
+        return Default::default();
+    }
+    let own = Vec::from_iter(addresses.iter().flatten().copied());
+    let found = call.backend.ids_of(queue, &own).await;
+    let id_of = |address: &Option<_>| found.get(address.as_ref()?)?.clone().ok()?;
+    let ids = Vec::from_iter(addresses.iter().map(id_of));
+    call.audit_parameter("messageIds", ids.clone().into());
+    let skipped = own.iter().filter_map(|address| match found.get(address) {
+        Some(Ok(_)) => None,
+        Some(Err(error)) => Some((*address, Err(error.clone()).into())),
+        None => Some((*address, Explained::not_found())),
+    });
+    (ids, skipped.collect())
 }
 
 async fn perform<S: Store>(

@@ -2,6 +2,7 @@
 //! messages.
 
 mod actions;
+mod audit;
 mod convert;
 mod destinations;
 mod filter;
@@ -23,10 +24,11 @@ use squorum_types::service::{Authorized, QueueInfo, ServiceError};
 use squorum_types::{AccountId, QueueName};
 
 pub(super) use self::actions::{REDRIVE_PERMISSIONS, act};
+pub(super) use self::audit::search;
 use self::groups::GroupsRequest;
 use self::request::PeekRequest;
 use super::Target;
-use super::response::{json, rejection};
+use super::response::rejection;
 use crate::state::{AdminState, Running};
 
 pub(super) async fn messages<S: Store>(
@@ -39,8 +41,9 @@ pub(super) async fn messages<S: Store>(
         let (queue, running) = (queue_of(&target)?, running(&state)?);
         page::read(running.node.gateway(), queue, &request).await
     };
-    page.await
-        .map_or_else(RequestError::into_response, |page| json(&page))
+    page.await.map_or_else(RequestError::into_response, |page| {
+        audit::messages_response(&page)
+    })
 }
 
 pub(super) async fn groups<S: Store>(
@@ -53,8 +56,9 @@ pub(super) async fn groups<S: Store>(
         let (queue, running) = (queue_of(&target)?, running(&state)?);
         request.read_page(running.node.gateway(), queue).await
     };
-    page.await
-        .map_or_else(RequestError::into_response, |page| json(&page))
+    page.await.map_or_else(RequestError::into_response, |page| {
+        audit::groups_response(&page)
+    })
 }
 
 fn running<S: Store>(state: &AdminState<S>) -> Result<Running<S>, RequestError> {
