@@ -10,6 +10,7 @@ from squorum_tests.browser.console import queue_route, topic_route
 from squorum_tests.nodes.keys import make_certificates
 from squorum_tests.sqs.access_keys import ROOT
 from squorum_tests.sqs.mapping import Mapping, lambda_at
+from squorum_tests.sqs.topic import Topic, queue_at, sns_at
 
 pytestmark = pytest.mark.xdist_group("console")
 LONG = pytest.mark.long("visits every page again in another theme, size or configuration")
@@ -147,6 +148,21 @@ def test_a_message_can_be_found_and_deleted_by_keyboard(console, scene):
     keyboard.type("orders\n")
     expect(console.dialog).to_contain_text("Deleted 1 message.")
     scene.wait_for_bodies(queue, "banana")
+
+
+@pytest.mark.long("starts a node and a browser for one more kind of problem")
+def test_dropped_notifications_are_the_first_problem(console, scene):
+    scene.dead_letters("payments", "a")
+    topic = Topic(sns_at(scene.node.endpoint), "orders")
+    topic.subscribe(subscriber := queue_at(scene.node.endpoint, "subscriber"))
+    subscriber.sqs.delete_queue(QueueUrl=subscriber.url)
+    topic.publish_batch({}, {}, {})
+    console.page.goto(f"{console.base}/")
+    problem = console.region("Problems").get_by_role("listitem").first
+    for text in ("Dropped notifications", "3 notifications were dropped"):
+        expect(problem).to_contain_text(text)
+    console.open("topics")
+    expect(console.main).to_contain_text("3 dropped, 1 failing")
 
 
 def test_the_troubled_queue_among_200_is_redriven_with_six_clicks_at_most(console, scene):

@@ -14,7 +14,7 @@ export interface AccessReport {
   public_policies: QueueStatement[];
   /** Topic policy statements that grant access to every account in the cluster. */
   public_topic_policies: TopicStatement[];
-  /** The event source mappings and `lambda` subscriptions. Permissions are checked only when one is created or changed, so they keep running after authentication is enabled. */
+  /** The event source mappings and `lambda` subscriptions. They keep running after authentication is enabled, unless a policy explicitly denies a mapping. */
   triggers: Trigger[];
   /** The IDs of the members that did not respond. Requests that these members handled are not included in `denials`. */
   unreachable_nodes: string[];
@@ -294,6 +294,8 @@ export interface Diagnosis {
   cause: string;
   /** A shell command that helps with the next step, if there is one. */
   command: string | null;
+  /** The number of notifications that the subscription has recently dropped, if there are any. Problems that have this field are listed first. */
+  dropped?: number | null;
   /** The ID of the affected FIFO message group, if there is one. */
   group_id: string | null;
   /** The ID of the message that causes the problem, if there is one. */
@@ -365,7 +367,7 @@ export interface FunctionDefinition {
   format: string;
   /** The maximum duration of a call, in seconds. */
   timeout_seconds: number;
-  /** The URL of the function. A password is shown as `****`. */
+  /** The URL of the function. Secrets are shown as `****`. */
   url: string;
 }
 
@@ -996,6 +998,8 @@ export interface ResourceProblem {
   cause: string;
   /** A shell command that helps with the next step, if there is one. */
   command: string | null;
+  /** The number of notifications that the subscription has recently dropped, if there are any. Problems that have this field are listed first. */
+  dropped?: number | null;
   /** The ID of the affected FIFO message group, if there is one. */
   group_id: string | null;
   /** The ID of the message that causes the problem, if there is one. */
@@ -1139,9 +1143,9 @@ export interface SubscriptionDetails {
   dead_letter_queue: string | null;
   /** The progress of the deliveries to a URL or a function. Null for a subscribed queue. */
   delivery: Delivery | null;
-  /** The cause, the start time and the next step if the subscription is failing. Otherwise null. */
+  /** The cause, the start time and the next step if the subscription is failing or has recently dropped notifications. Otherwise null. */
   diagnosis: Diagnosis | null;
-  /** The ARN of the subscribed queue or function, or the URL. A password is shown as `****`. */
+  /** The ARN of the subscribed queue or function, or the URL. Secrets are shown as `****`. */
   endpoint: string;
   /** The scope of the filter policy, either `MessageAttributes` or `MessageBody`. Null if the subscription has no filter policy. */
   filter_scope: string | null;
@@ -1159,7 +1163,7 @@ export interface SubscriptionDetails {
 export interface SubscriptionMatch {
   /** The ARN of the subscription. */
   arn: string;
-  /** The ARN of the subscribed queue or function, or the URL. A password is shown as `****`. */
+  /** The ARN of the subscribed queue or function, or the URL. Secrets are shown as `****`. */
   endpoint: string;
   /** Whether the subscription is confirmed and its filter policy, if any, accepts the message. */
   matches: boolean;
@@ -1202,6 +1206,8 @@ export interface TopicStatement {
 export interface TopicSummary {
   /** The ARN of the topic. */
   arn: string;
+  /** The number of notifications that the subscriptions have recently dropped. Omitted if there are none. */
+  dropped?: number | null;
   /** The number of subscriptions whose messages cannot be delivered. */
   failing_subscriptions: number;
   /** The number of subscriptions. */

@@ -1,7 +1,7 @@
 import { useState } from "preact/hooks";
 import { sns, textOf } from "../../api/aws";
 import type { SubscriptionDetails } from "../../api/types";
-import { NONE } from "../../lib/format";
+import { count, NONE } from "../../lib/format";
 import { jsonTokens } from "../../lib/json";
 import { ONCE, usePoll } from "../../lib/poll";
 import type { Resource } from "../../lib/resource";
@@ -81,7 +81,9 @@ function UnsubscribeDialog({ topic, subscription }: Props) {
   );
 }
 
-function Status({ subscription: { problem, delivery } }: { subscription: SubscriptionDetails }) {
+function Status({ subscription: { problem, delivery, diagnosis } }: { subscription: SubscriptionDetails }) {
+  if (diagnosis?.dropped && !problem)
+    return <Badge tone="critical">{count(diagnosis.dropped)} dropped</Badge>;
   if (problem)
     return <Badge tone={problem === "unconfirmed" ? "warning" : "critical"}>{PROBLEMS[problem]}</Badge>;
   return delivery ? <DeliveryBadge delivery={delivery} /> : <Badge tone="good">active</Badge>;

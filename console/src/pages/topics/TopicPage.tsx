@@ -40,6 +40,7 @@ export function TopicPage({ topic }: { topic: Resource }) {
   const subscriptions = source.data?.subscriptions;
   const problems = (subscriptions ?? [])
     .flatMap(({ arn, diagnosis }) => (diagnosis ? [{ arn, diagnosis }] : []))
+    .sort((a, b) => (b.diagnosis.dropped ?? 0) - (a.diagnosis.dropped ?? 0))
     .slice(0, PROBLEMS_SHOWN);
   return (
     <>

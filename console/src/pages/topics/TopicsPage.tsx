@@ -84,11 +84,16 @@ const COLUMNS: Column<TopicSummary>[] = [
   },
   {
     title: "Status",
-    cell: ({ failing_subscriptions: failing }) =>
-      failing ? <Badge tone="critical">{count(failing)} failing</Badge> : <span class="zero">OK</span>,
+    cell: ({ failing_subscriptions: failing, dropped }) => {
+      const problems = [dropped && `${count(dropped)} dropped`, failing && `${count(failing)} failing`];
+      const text = problems.filter(Boolean).join(", ");
+      return text ? <Badge tone="critical">{text}</Badge> : <span class="zero">OK</span>;
+    },
   },
   { title: "Subscriptions", class: "number", cell: (topic) => <Count value={topic.subscriptions} /> },
 ];
+
+const urgency = (topic: TopicSummary) => (topic.dropped ? 2 : Math.sign(topic.failing_subscriptions));
 
 export function TopicsPage({ params }: { params: Params }) {
   const source = usePoll(loadTopics, (data) => Math.max(FAST_MS, SLOW_MS * (data?.requests ?? 0)));
@@ -96,7 +101,7 @@ export function TopicsPage({ params }: { params: Params }) {
   const page = Math.max(0, (Number.parseInt(params.page ?? "", 10) || 1) - 1);
   const matches = (source.data?.topics ?? [])
     .filter(({ arn }) => parseArn(arn).name.toLowerCase().includes(search))
-    .sort((a, b) => Math.sign(b.failing_subscriptions) - Math.sign(a.failing_subscriptions));
+    .sort((a, b) => urgency(b) - urgency(a));
   return (
     <>
       <PageHeader title="Topics" badges={<Stale source={source} />}>
