@@ -71,6 +71,13 @@ pub enum Feature {
     /// An event source mapping stores the identity and the queue for which it was authorized. This
     /// needs a feature level because an older node would erase them when it rewrote the mapping.
     MappingGrants,
+    /// The query of a subscription's URL is stored as a secret. An older node would not recognize
+    /// such a subscription when a client subscribed the same URL again.
+    SecretQueries,
+    /// A notification lists the queue subscriptions whose unsubscribe links have a token.
+    SelectiveUnsubscribeTokens,
+    /// A shard's leader tells other nodes the IDs of selected messages, for their audit logs.
+    SelectedMessageIds,
 }
 
 impl Feature {
@@ -100,7 +107,10 @@ impl Feature {
             Feature::MessageActions => 9,
             Feature::Placement => 10,
             Feature::BodyFiles | Feature::DeduplicationBuckets => 11,
-            Feature::MappingGrants => 12,
+            Feature::MappingGrants
+            | Feature::SecretQueries
+            | Feature::SelectiveUnsubscribeTokens
+            | Feature::SelectedMessageIds => 12,
         }
     }
 

@@ -25,7 +25,7 @@ use squorum_types::{AccountId, QueueArn, QueueName, Region};
 
 use crate::reply::Reply;
 use crate::router::Matched;
-use crate::routes::{RouteHandler, Rule, Target};
+use crate::routes::{AuditedResponse, RouteHandler, Rule, Target};
 use crate::state::AdminState;
 use crate::visible_queues::visible_queues;
 
@@ -178,7 +178,7 @@ impl<S: Store> Operation<Gateway<S>> for RouteCall<'_, S> {
     }
 
     fn parameters(&self, (): &()) -> Option<Value> {
-        (self.matched.route.parameters)(self.body)
+        (self.matched.route.parameters)(&self.head.uri, self.body)
     }
 
     async fn load(&self, call: &Call<'_, Gateway<S>>, (): &()) -> Result<Loaded, RouteError> {
@@ -263,9 +263,10 @@ impl<S: Store> Operation<Gateway<S>> for RouteCall<'_, S> {
         (): (),
         mut loaded: Authorized<Loaded>,
     ) -> Result<Reply, RouteError> {
-        if let (Rule::Queues(permission), Some(running)) =
-            (self.matched.route.rule, self.state.running())
-        {
+        if let (Some(permission), Some(running)) = (
+            self.matched.route.queue_list_permission(),
+            self.state.running(),
+        ) {
             let cluster = self.describe(call, &(), &loaded)?;
             let visible = visible_queues(call, running.node.gateway(), permission, cluster).await?;
             loaded = loaded.map(|mut loaded| {
@@ -279,7 +280,12 @@ impl<S: Store> Operation<Gateway<S>> for RouteCall<'_, S> {
     }
 
     fn response_elements(&self, reply: &Reply) -> Option<Value> {
-        serde_json::from_slice(reply.response.body()).ok()
+        match reply.response.extensions().get() {
+            Some(AuditedResponse(summary)) => Some(summary.clone()),
+            // The response to a peek contains messages.
+            None if self.matched.route.is_read_only => None,
+            None => serde_json::from_slice(reply.response.body()).ok(),
+        }
     }
 
     fn encode(&self, _: &str, result: Result<Reply, RouteError>) -> Reply {

@@ -11,9 +11,11 @@ use squorum_types::QueueId;
 
 use crate::operation::RouteError;
 
-/// Returns the queues on which the caller has `permission`, or `None` if it has that permission on
-/// the whole cluster. Fails like any other denied request if the caller may not see any queue, or
-/// if a policy explicitly denies the permission on the cluster.
+/// Returns the queues that a list may show to the caller, or `None` if it may show all of them.
+///
+/// A caller with `permission` on the cluster sees every queue for which its own policies do not deny
+/// that permission. Any other caller sees the queues on which it has the permission. Fails like any
+/// other denied request if there are none, or if a policy denies the permission on the cluster.
 pub(crate) async fn visible_queues<S: Store>(
     call: &Call<'_, Gateway<S>>,
     gateway: &Arc<Gateway<S>>,
@@ -25,25 +27,41 @@ pub(crate) async fn visible_queues<S: Store>(
         cluster.requirement = requirement;
         call.allows(permission, &cluster)
     };
-    if call.requester().is_enforced() && !meets(requirement)? && meets(Requirement::NotDenied)? {
-        let overview = gateway
-            .queues(Freshness::Recent)
-            .await
-            .map_err(RouteError::Service)?;
-        let mut visible = HashSet::new();
-        for queue in overview.queues.iter().map(|it| &it.queue) {
-            let mut access = AccessRequest::from(call.queue(queue)?);
-            access.requirement = Requirement::AllowedByIdentity;
-            if call.allows(permission, &access)? {
-                visible.insert(queue.id);
+    let select = |requirement| select(call, gateway, permission, requirement);
+    if call.requester().is_enforced() {
+        if meets(requirement)? {
+            if call.requester().principal().has_denials() {
+                return select(Requirement::NotDeniedByIdentity).await.map(Some);
             }
-            tokio::task::consume_budget().await;
-        }
-        if !visible.is_empty() {
-            return Ok(Some(visible));
+        } else if meets(Requirement::NotDenied)? {
+            let visible = select(Requirement::AllowedByIdentity).await?;
+            if !visible.is_empty() {
+                return Ok(Some(visible));
+            }
         }
     }
     cluster.requirement = requirement;
     call.authorize(permission, &cluster)?;
     Ok(None)
+}
+
+/// Returns the queues for which the caller meets `requirement`.
+async fn select<S: Store>(
+    call: &Call<'_, Gateway<S>>,
+    gateway: &Arc<Gateway<S>>,
+    permission: &str,
+    requirement: Requirement,
+) -> Result<HashSet<QueueId>, RouteError> {
+    let overview = gateway.queues(Freshness::Recent).await;
+    let overview = overview.map_err(RouteError::Service)?;
+    let mut visible = HashSet::new();
+    for queue in overview.queues.iter().map(|it| &it.queue) {
+        let mut access = AccessRequest::from(call.queue(queue)?);
+        access.requirement = requirement;
+        if call.allows(permission, &access)? {
+            visible.insert(queue.id);
+        }
+        tokio::task::consume_budget().await;
+    }
+    Ok(visible)
 }

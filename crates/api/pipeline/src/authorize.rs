@@ -1,5 +1,5 @@
 //! Evaluates policies to decide whether a principal may access a resource. This code is used for
-//! client requests, for deliveries from topics to queues, and by `squorum policy explain`.
+//! client requests, for deliveries from topics and mappings, and by `squorum policy explain`.
 
 use squorum_policy::{
     Budget, Identity, Keys, PolicyDecision, PolicyType, Principal, evaluate_within,
@@ -116,17 +116,18 @@ impl<'a> Evaluator<'a> {
 }
 
 impl Pipeline {
-    /// Checks whether a service principal may access a resource. Policies are enforced even if
-    /// authentication is disabled.
-    pub fn evaluate_service(
+    /// Checks whether work that has no network client may access a resource. `principal` is a service,
+    /// or the user on whose behalf the work runs. Policies are enforced even if authentication is
+    /// disabled.
+    pub fn evaluate_background(
         &self,
-        service: &Principal,
+        principal: &Principal,
         now: Timestamp,
         permission: &str,
         access: &AccessRequest<'_>,
     ) -> Result<(), AccessError> {
         let evaluator = Evaluator {
-            principal: service,
+            principal,
             request: None,
             now,
         };

@@ -18,8 +18,8 @@ use crate::audit::{Audit, AuditEvent};
 use crate::authorize::Evaluator;
 use crate::caller::caller_of;
 use crate::{
-    AccessError, AccessRequest, Action, Authentication, Operation, Options, Outcome, Permission,
-    Pipeline, Request, Requester, Signature,
+    AccessError, AccessRequest, Action, Authentication, Category, Operation, Options, Outcome,
+    Permission, Pipeline, Request, Requester, Signature,
 };
 
 /// An authenticated request that is passing through the pipeline.
@@ -27,7 +27,7 @@ pub struct Call<'a, B> {
     pub backend: &'a B,
     pub request: Request<'a>,
     pub caller: Caller,
-    pub(crate) pipeline: &'a Pipeline,
+    pub pipeline: &'a Pipeline,
     pub(crate) requester: Requester,
     /// The pending audit event, or `None` if the audit log is disabled.
     audit: Option<Box<Audit<'a>>>,
@@ -130,9 +130,10 @@ impl<'a, B: Identities> Call<'a, B> {
                 return Err(error.into());
             }
         }
+        self.audit(AuditEvent::set_authorized);
         let target = Authorized::new(target);
         let output = operation.execute(self, input, target).await?;
-        if is_audited && !action.category.is_read_only() {
+        if is_audited && action.category != Category::Read {
             self.audit(|event| event.response = operation.response_elements(&output));
         }
         Ok(output)
@@ -267,7 +268,7 @@ impl<'a, B: Identities> Call<'a, B> {
         let now = self.requester.now;
         match self
             .pipeline
-            .evaluate_service(service, now, permission, access)
+            .evaluate_background(service, now, permission, access)
         {
             Err(AccessError::Denied(denial)) if self.requester.state == AccessState::Prepared => {
                 self.pipeline.denials.record(ObservedDenial {
@@ -303,7 +304,7 @@ impl<'a, B: Identities> Call<'a, B> {
         ))
     }
 
-    fn audit(&self, update: impl FnOnce(&mut AuditEvent)) {
+    pub(crate) fn audit(&self, update: impl FnOnce(&mut AuditEvent)) {
         if let Some(audit) = &self.audit {
             update(&mut audit.event.lock());
         }

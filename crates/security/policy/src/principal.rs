@@ -1,5 +1,6 @@
 use std::sync::Arc;
 
+use crate::policy::Effect;
 use crate::{Policy, WebUser};
 
 /// The caller of a request, together with all of its attached policies.
@@ -99,6 +100,17 @@ impl Principal {
             Identity::WebUser(_) => self.unique_id(),
             Identity::Service { name, .. } => name.clone(),
         }
+    }
+
+    /// Returns `true` if any of the principal's own policies has a `Deny` statement.
+    pub fn has_denials(&self) -> bool {
+        let limits = self
+            .boundary
+            .iter()
+            .chain(self.session_policies.iter().flatten());
+        let policies = self.policies.iter().chain(limits);
+        let mut statements = policies.flat_map(|it| it.policy.statements());
+        statements.any(|it| it.effect == Effect::Deny)
     }
 
     /// Returns the ARN of the resource on whose behalf a service principal acts.

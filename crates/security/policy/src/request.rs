@@ -23,6 +23,12 @@ pub trait Keys {
     /// `name` is lowercase and includes the prefix, as in `aws:sourceip` or `aws:requesttag/team`.
     fn value(&self, name: &str) -> Option<KeyValue<'_>>;
 
+    /// Returns `true` if it is not known whether the key has a value. A statement that tests such a
+    /// key neither allows nor denies the request.
+    fn is_unknown(&self, _name: &str) -> bool {
+        false
+    }
+
     /// Returns the value of a condition key that can differ between sessions of the same principal.
     ///
     /// The default implementation returns the principal's actual value, which is passed in as

@@ -8,11 +8,11 @@ mod queues;
 mod text;
 
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashSet};
 
 use squorum_admin_api::problems::{Diagnosis, Problem, ProblemList, ResourceProblem};
 use squorum_node::QueuesOverview;
-use squorum_types::Timestamp;
+use squorum_types::{QueueId, Timestamp};
 
 pub(crate) use self::deliveries::{of_drops, of_job, of_subscribed_queue};
 pub(crate) use self::queues::{explain, kind_of, reported};
@@ -38,12 +38,14 @@ fn new(problem: Problem, since: Timestamp, cause: String, next_step: &str) -> Di
 pub(crate) fn all(
     overview: &QueuesOverview,
     subscriptions: &SubscriptionWatch,
+    visible: Option<&HashSet<QueueId>>,
     limit: usize,
 ) -> ProblemList {
     let rank = |problem, since_ms| (problem, Reverse(since_ms));
     let of_queues = overview
         .queues
         .iter()
+        .filter(|it| visible.is_none_or(|ids| ids.contains(&it.queue.id)))
         .flat_map(|queue| reported(queue).map(move |it| (queue, it)));
     let mut of_queues = Vec::from_iter(of_queues);
     of_queues.sort_by_key(|(_, it)| rank(kind_of(&it.problem), it.since.0));

@@ -140,7 +140,8 @@ fn queues() -> Vec<RouteDoc> {
                  memory, so they are reset when the node restarts. If there are more than 250 \
                       queues, or if `trends` is set, the counts can be up to four seconds old.\n\nA \
                       caller who does not have the permission on the cluster sees only the queues \
-                      on which it has the permission.")
+                      on which it has the permission. This route and `/problems` omit the queues for \
+                      which the caller's own policies deny the permission.")
             .parameters(&[
                 ("search", "Lists only the queues whose name contains this text, ignoring case."),
                 ("problems", "Set to `true` to list only the queues that have a problem."),

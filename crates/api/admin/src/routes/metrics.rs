@@ -40,7 +40,7 @@ pub(crate) async fn metrics<S: Store>(
             let (overview, ()) = tokio::join!(overview(&state, Freshness::Recent), quotas);
             let list = overview
                 .ok()
-                .map(|it| diagnosis::all(&it, &state.subscriptions, PROBLEMS_MAX));
+                .map(|it| diagnosis::all(&it, &state.subscriptions, None, PROBLEMS_MAX));
             metrics::text(state.scrape(list.unwrap_or_default().problems), format)
         }
         Some("cloudwatch") => match overview(&state, Freshness::Current).await {

@@ -1,5 +1,6 @@
 //! The handler for `GET /problems`, which lists the problems of all queues and subscriptions.
 
+use axum::Extension;
 use axum::extract::{Query, State};
 use axum::http::StatusCode;
 use axum::response::Response;
@@ -7,7 +8,9 @@ use serde::Deserialize;
 use squorum_admin_api::queues::LIMIT;
 use squorum_node::monitor::Freshness;
 use squorum_store::Store;
+use squorum_types::service::Authorized;
 
+use super::Target;
 use super::queues::overview;
 use super::response::{json, rejection};
 use crate::diagnosis;
@@ -23,6 +26,7 @@ pub(crate) struct Parameters {
 
 pub(crate) async fn list<S: Store>(
     State(state): State<AdminState<S>>,
+    Extension(target): Extension<Authorized<Target>>,
     Query(parameters): Query<Parameters>,
 ) -> Result<Response, Response> {
     let limit = parameters.limit.unwrap_or(LIMIT_DEFAULT);
@@ -36,6 +40,7 @@ pub(crate) async fn list<S: Store>(
     Ok(json(&diagnosis::all(
         &overview,
         &state.subscriptions,
+        target.visible_queues.as_ref(),
         limit,
     )))
 }

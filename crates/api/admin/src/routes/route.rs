@@ -7,7 +7,7 @@ use std::sync::Arc;
 use axum::extract::Request;
 use axum::handler::Handler;
 use axum::response::Response;
-use http::Method;
+use http::{Method, Uri};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
@@ -61,9 +61,13 @@ pub(crate) struct Target {
     /// The queue that is named in the path. This is `None` if the route does not operate on a queue
     /// or if the queue does not exist.
     pub(crate) queue: Option<Arc<QueueInfo>>,
-    /// The only queues that the caller may see, if the rule is `Queues` and it may not see them all.
+    /// The only queues that the caller may see, if the route lists queues and it may not see them all.
     pub(crate) visible_queues: Option<HashSet<QueueId>>,
 }
+
+/// A response extension that the audit log records instead of the response's body.
+#[derive(Clone, Debug)]
+pub(crate) struct AuditedResponse(pub(crate) Value);
 
 type Reply = Pin<Box<dyn Future<Output = Response> + Send>>;
 type CheckedReply<'a> = Pin<Box<dyn Future<Output = Result<Response, AccessError>> + Send + 'a>>;
@@ -81,8 +85,8 @@ pub(crate) struct Route<S> {
     pub(crate) rule: Rule,
     /// Whether the route changes nothing. This is true for every GET route.
     pub(crate) is_read_only: bool,
-    /// Decodes the request body for the audit log, using the same type as the handler.
-    pub(crate) parameters: fn(&[u8]) -> Option<Value>,
+    /// Decodes the request's query or body for the audit log, in the same way as the handler.
+    pub(crate) parameters: fn(&Uri, &[u8]) -> Option<Value>,
     pub(crate) handler: RouteHandler<S>,
     /// The SQS permissions that the caller needs on the queue, in addition to those of the rule.
     pub(crate) sqs_permissions: &'static [&'static str],
@@ -99,7 +103,7 @@ impl<S: Store> Route<S> {
             path,
             rule,
             is_read_only: true,
-            parameters: |_| None,
+            parameters: |_, _| None,
             handler: RouteHandler::Plain(Box::new(move |request, state| {
                 Box::pin(handler.clone().call(request, state))
             })),
@@ -141,6 +145,11 @@ impl<S: Store> Route<S> {
         }
     }
 
+    /// Sets the function that describes a request in the audit log.
+    pub(crate) fn audited_as(self, parameters: fn(&Uri, &[u8]) -> Option<Value>) -> Route<S> {
+        Route { parameters, ..self }
+    }
+
     /// Marks a POST route that changes nothing, so that it is authorized and audited like a GET route.
     pub(crate) fn read_only(mut self) -> Route<S> {
         self.is_read_only = true;
@@ -155,6 +164,14 @@ impl<S: Store> Route<S> {
                 self.is_read_only
             }
             _ => matches!(self.path, "/problems" | "/history" | "/rebalance") && self.is_read_only,
+        }
+    }
+
+    /// If the route lists queues, returns the permission that decides which of them the caller sees.
+    pub(crate) fn queue_list_permission(&self) -> Option<&'static str> {
+        match (self.rule, self.path) {
+            (Rule::Queues(it), _) | (Rule::Cluster(it), "/problems") => Some(it),
+            _ => None,
         }
     }
 
@@ -187,7 +204,7 @@ impl<S: Store> Route<S> {
     }
 }
 
-fn parameters_of<B: DeserializeOwned + Serialize>(body: &[u8]) -> Option<Value> {
+fn parameters_of<B: DeserializeOwned + Serialize>(_: &Uri, body: &[u8]) -> Option<Value> {
     let body = Some(body).filter(|body| body.len() <= super::request::JSON_BYTES_MAX)?;
     serde_json::to_value(serde_json::from_slice::<B>(body).ok()?).ok()
 }
