@@ -1,5 +1,7 @@
 """Users, their keys and sessions, made through IAM and STS."""
 
+from typing import Any
+
 from squorum_tests.sqs.access_keys import AccessKey
 from squorum_tests.sqs.policies import document
 
@@ -16,6 +18,15 @@ def set_policy(iam, user: str, *statements: dict) -> None:
     """In place of what `new_user` gave."""
     policy = document(*statements)
     iam.put_user_policy(UserName=user, PolicyName="own", PolicyDocument=policy)
+
+
+def delete_user(iam: Any, user: str) -> None:
+    """Deletes a user that `new_user` created."""
+    for key in iam.list_access_keys(UserName=user)["AccessKeyMetadata"]:
+        iam.delete_access_key(UserName=user, AccessKeyId=key["AccessKeyId"])
+    for policy in iam.list_user_policies(UserName=user)["PolicyNames"]:
+        iam.delete_user_policy(UserName=user, PolicyName=policy)
+    iam.delete_user(UserName=user)
 
 
 def new_key(iam, user: str) -> AccessKey:

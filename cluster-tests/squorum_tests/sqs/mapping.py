@@ -11,8 +11,12 @@ from botocore.config import Config
 from botocore.exceptions import ClientError
 from botocore.serialize import create_serializer
 
+from squorum_tests.nodes.node import Node
+from squorum_tests.programs.background import wait_for
 from squorum_tests.sqs import access_keys, client
 from squorum_tests.sqs.access_keys import AccessKey
+from squorum_tests.sqs.bulk import wait_until_empty
+from squorum_tests.sqs.queue import Queue
 from squorum_tests.sqs.signatures import Request
 
 PARTIAL_RESPONSES = {"FunctionResponseTypes": ["ReportBatchItemFailures"]}
@@ -54,6 +58,29 @@ class Mapping:
 
     def tags(self) -> dict[str, str]:
         return self.api.list_tags(Resource=self.arn)["Tags"]
+
+
+def assert_delivers(queue: Queue) -> None:
+    """Checks that a mapping consumes the queue."""
+    queue.send()
+    wait_until_empty(queue)
+
+
+def assert_stopped(node: Node, queue: Queue, reason: str) -> str:
+    """Checks that the queue's mapping becomes idle and reads nothing. Returns the whole reason."""
+
+    def idle_reason() -> str:
+        functions = json.loads(node.admin_get("/functions", 30)[1])["functions"]
+        triggers = (it for function in functions for it in function["triggers"])
+        (trigger,) = (it for it in triggers if it["source"] == queue.arn)
+        return trigger["delivery"].get("idle_reason") or ""
+
+    wait_for(lambda: reason in idle_reason())
+    before = queue.counters()
+    queue.send()
+    found = idle_reason()
+    assert queue.counters() == (before[0] + 1, 0, 0)
+    return found
 
 
 def members(response: dict[str, Any]) -> dict[str, Any]:

@@ -16,7 +16,7 @@ from squorum_tests.sqs.access_keys import OTHER_ACCOUNTS, ROOT, AccessKey, root_
 from squorum_tests.sqs.bulk import wait_until_empty
 from squorum_tests.sqs.identities import new_user, set_policy
 from squorum_tests.sqs.mapping import Mapping, filters, lambda_at, rejected, rest_call
-from squorum_tests.sqs.policies import allow, deny, document
+from squorum_tests.sqs.policies import allow, document
 from squorum_tests.sqs.signatures import Signer
 
 CONSUME = ["sqs:ReceiveMessage", "sqs:DeleteMessage", "sqs:GetQueueAttributes"]
@@ -88,8 +88,8 @@ def test_the_creator_needs_access_to_this_queue_and_this_function(user, queue, f
     mapping = Mapping(api, own.arn, "resize")
     with denied("lambda:InvokeFunction"):
         mapping.update(FunctionName="billing")
-    # Permissions are not checked again while the mapping runs.
-    grant(deny("*"))
+    # A running mapping needs no Allow. test_owners.py covers the effect of a Deny.
+    grant(allow("s3:*"))
     sent = own.send()
     wait_until_empty(own)
     assert resize.records[-1]["messageId"] == sent["MessageId"]

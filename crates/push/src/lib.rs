@@ -31,5 +31,5 @@ pub use self::dispatch::{Batch, Budget, Consumer, Plan, Source, Turn, dispatch};
 pub use self::function::{Function, Invocation, Outcome, PAYLOAD_BYTES_MAX};
 pub use self::mapping::{MappingConsumer, MappingOptions, unknown_filter_key};
 pub use self::recorder::Recorder;
-pub use self::runner::{Runner, RunnerOptions};
+pub use self::runner::{MappingPolicy, Runner, RunnerOptions};
 pub use self::subscription::DeadLetterPolicy;

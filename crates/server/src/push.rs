@@ -2,11 +2,11 @@
 
 use std::sync::Arc;
 
-use squorum_aws::may_deliver;
+use squorum_aws::{MappingAuthorizer, may_deliver};
 use squorum_identities::AccessState;
 use squorum_node::Gateway;
-use squorum_pipeline::Pipeline;
-use squorum_push::{DeadLetterPolicy, Runner, RunnerOptions};
+use squorum_pipeline::{AccessError, Pipeline};
+use squorum_push::{DeadLetterPolicy, MappingPolicy, Runner, RunnerOptions};
 use squorum_types::service::ServiceError;
 
 use crate::configuration::Configuration;
@@ -22,6 +22,7 @@ pub(crate) fn runner(
     let options = RunnerOptions {
         http_requests_max: configuration.open_files.push_requests,
         may_dead_letter: dead_letter_policy(Arc::clone(gateway), Arc::clone(pipeline)),
+        mapping_denial: mapping_policy(Arc::clone(gateway), Arc::clone(pipeline)),
         transport: None,
     };
     Runner::new(Arc::clone(gateway), options)
@@ -37,5 +38,24 @@ fn dead_letter_policy(gateway: Arc<Host>, pipeline: Arc<Pipeline>) -> DeadLetter
             return Ok(true);
         }
         may_deliver(&pipeline, &*gateway, access.revision, topic, queue).map_err(|_| UNAVAILABLE)
+    })
+}
+
+fn mapping_policy(gateway: Arc<Host>, pipeline: Arc<Pipeline>) -> MappingPolicy {
+    let authorizer = MappingAuthorizer::default();
+    Arc::new(move |mapping, queue, is_granted| {
+        let access = gateway.access_now().map_err(AccessError::from);
+        let denial = access.and_then(|it| match it.state {
+            AccessState::Closed => authorizer.denial(
+                &pipeline,
+                &*gateway,
+                it.revision,
+                mapping,
+                queue,
+                is_granted,
+            ),
+            AccessState::Open | AccessState::Prepared => Ok(None),
+        });
+        denial.unwrap_or_else(|_| Some("the policies cannot be read".to_owned()))
     })
 }

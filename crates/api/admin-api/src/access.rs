@@ -81,8 +81,8 @@ pub struct AccessReport {
     /// are dropped or sent to a dead-letter queue.
     #[serde(default)]
     pub denied_subscriptions: Vec<DeniedSubscription>,
-    /// The event source mappings and `lambda` subscriptions. Permissions are checked only when one
-    /// is created or changed, so they keep running after authentication is enabled.
+    /// The event source mappings and `lambda` subscriptions. They keep running after authentication
+    /// is enabled, unless a policy explicitly denies a mapping.
     #[serde(default)]
     pub triggers: Vec<Trigger>,
     /// The IDs of the members that did not respond. Requests that these members handled are not

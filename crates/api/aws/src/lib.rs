@@ -41,6 +41,7 @@ mod sts;
 pub use self::backend::Backend;
 pub use self::explain::{ExplainError, ExplainedAction};
 pub use self::hex::hex;
+pub use self::lambda::MappingAuthorizer;
 pub use self::port::{ActionCounts, AdminEndpoint, InternalClient, LIMITS, Server, ServerHandle};
 pub use self::protocol::ResponseClass;
 pub use self::sns::{MatchError, TopicCounters, TopicCounts, may_deliver};

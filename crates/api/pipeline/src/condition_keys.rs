@@ -11,19 +11,39 @@ use crate::{AccessError, AccessRequest, Request, Tags};
 
 /// A set of condition keys and their values. Key names are stored in lowercase.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct ConditionKeys(Vec<(String, KeyValue<'static>)>);
+pub struct ConditionKeys {
+    values: Vec<(String, KeyValue<'static>)>,
+    unknown: Vec<&'static str>,
+}
 
 impl ConditionKeys {
+    /// The keys that describe the connection of a request.
+    pub const NETWORK: &[&str] = &[
+        "aws:referer",
+        "aws:securetransport",
+        "aws:sourceip",
+        "aws:sourcevpc",
+        "aws:sourcevpce",
+        "aws:useragent",
+        "aws:vpcsourceip",
+    ];
+
+    /// Makes the statements that test one of these keys inapplicable. A name without its `/` suffix
+    /// stands for a whole family of keys, such as `aws:principaltag`.
+    pub fn add_unknown(&mut self, names: &[&'static str]) {
+        self.unknown.extend(names);
+    }
+
     pub fn add(&mut self, name: impl Into<String>, value: &str) {
         let value = KeyValue::One(Cow::Owned(value.to_owned()));
-        self.0.push((name.into(), value));
+        self.values.push((name.into(), value));
     }
 
     /// Adds a multivalued key, unless it has no values.
     pub fn add_set<'v>(&mut self, name: &str, values: impl IntoIterator<Item = &'v str>) {
         let values: Vec<_> = values.into_iter().map(|it| it.to_owned().into()).collect();
         if !values.is_empty() {
-            self.0.push((name.to_owned(), KeyValue::Set(values)));
+            self.values.push((name.to_owned(), KeyValue::Set(values)));
         }
     }
 
@@ -43,13 +63,18 @@ impl ConditionKeys {
 
 impl Keys for ConditionKeys {
     fn value(&self, name: &str) -> Option<KeyValue<'_>> {
-        let (_, value) = self.0.iter().find(|(known, _)| known == name)?;
+        let (_, value) = self.values.iter().find(|(known, _)| known == name)?;
         Some(match value {
             KeyValue::One(text) => KeyValue::One(Cow::Borrowed(text)),
             KeyValue::Set(texts) => {
                 KeyValue::Set(texts.iter().map(|it| Cow::from(&**it)).collect())
             }
         })
+    }
+
+    fn is_unknown(&self, name: &str) -> bool {
+        let is_match = |unknown: &&str| name.split('/').next() == Some(unknown);
+        self.unknown.iter().any(is_match)
     }
 }
 
@@ -127,6 +152,10 @@ impl Keys for RequestContext<'_> {
             _ => self.network_key(name)?,
         };
         Some(KeyValue::One(value))
+    }
+
+    fn is_unknown(&self, name: &str) -> bool {
+        self.access.keys.is_unknown(name)
     }
 }
 

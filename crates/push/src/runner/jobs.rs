@@ -24,6 +24,8 @@ pub(super) struct Job {
     pub(super) function: Option<FunctionArn>,
     /// The queue to receive from, or `None` if it does not exist.
     pub(super) queue: Option<Arc<QueueInfo>>,
+    /// The reason that the policies do not let a mapping run.
+    pub(super) denial: Option<String>,
 }
 
 #[derive(Clone, Debug, PartialEq)]
@@ -36,12 +38,13 @@ pub(super) enum JobKind {
 pub(super) async fn assigned(
     host: &impl PushHost,
     assignment: &Assignment,
+    denial_of: impl Fn(&Mapping, &QueueInfo) -> Option<String>,
 ) -> Result<BTreeMap<String, Job>, ServiceError> {
     let mut jobs = BTreeMap::new();
     if !assignment.leads_shard.contains(&true) {
         return Ok(jobs);
     }
-    let mut mappings = Pages::new(squorum_functions::records::all_mappings(), mapping_key);
+    let mut mappings = mapping_pages();
     while let Some(page) = mappings.next(host).await? {
         for Record { revision, value } in page {
             let function = FunctionArn::parse(&value.function_arn);
@@ -51,11 +54,12 @@ pub(super) async fn assigned(
                 function.filter(is_assigned),
                 QueueArn::parse(&value.queue_arn),
             ) {
-                let id = value.uuid.clone();
+                let (id, queue) = (value.uuid.clone(), find_queue(host, &queue).await?);
                 let job = Job {
                     record: (mapping_key(&value), revision),
                     function: Some(function),
-                    queue: find_queue(host, &queue).await?,
+                    denial: queue.as_ref().and_then(|queue| denial_of(&value, queue)),
+                    queue,
                     kind: JobKind::Mapping(Box::new(value)),
                 };
                 jobs.insert(id, job);
@@ -76,6 +80,7 @@ pub(super) async fn assigned(
                     record: (subscription_key(&value), revision),
                     function,
                     queue: find_queue(host, &delivery_queue::arn(&arn)).await?,
+                    denial: None,
                     kind: JobKind::Subscription(arn),
                 };
                 // A delivery queue is missing only briefly, while it is being created or deleted.
@@ -97,6 +102,10 @@ pub(super) async fn find_queue(
     }
 }
 
+pub(super) fn mapping_pages() -> Pages<Mapping> {
+    Pages::new(squorum_functions::records::all_mappings(), mapping_key)
+}
+
 pub(super) fn subscription_pages() -> Pages<PushSubscription> {
     Pages::new(
         squorum_topics::records::push_subscription(""),
@@ -108,7 +117,7 @@ fn subscription_key(subscription: &PushSubscription) -> RecordKey {
     squorum_topics::records::push_subscription(&subscription.arn)
 }
 
-fn mapping_key(mapping: &Mapping) -> RecordKey {
+pub(super) fn mapping_key(mapping: &Mapping) -> RecordKey {
     use squorum_functions::records;
     let arn = records::arn_of(mapping);
     records::mapping(&arn.expect("a mapping is validated before it is stored"))

@@ -6,7 +6,6 @@ use std::time::Duration;
 
 use futures::FutureExt;
 use futures::future::BoxFuture;
-use squorum_functions::records::policy_digest;
 use squorum_functions::{
     EndpointUrl, EventFilter, Format, FunctionArn, PushHost, SERVICE_PRINCIPAL, Subject,
 };
@@ -50,9 +49,10 @@ pub(super) enum IdleReason {
     #[error("the URL is not allowed; set --push-allow on every node")]
     NotAllowed,
     #[error(
-        "the policy of the other account's queue has changed; update the mapping to authorize it again"
+        "the mapping is not authorized ({0}); change the policy, or update the mapping as a user who \
+         has access"
     )]
-    PolicyChanged,
+    Denied(String),
     #[error("the subscription has been deleted")]
     NoSubscription,
     #[error("the stored settings are invalid")]
@@ -155,10 +155,12 @@ impl<H: PushHost> Launcher<H> {
         stop: watch::Receiver<bool>,
     ) -> Result<Task, IdleReason> {
         let queue = job.queue.as_ref().ok_or(IdleReason::NoQueue)?;
+        if let Some(denial) = &job.denial {
+            return Err(IdleReason::Denied(denial.clone()));
+        }
         let source = |caller| LocalSource {
             host: Arc::clone(&self.host),
             caller,
-            // The creator of a mapping was authorized when the mapping was stored.
             queue: Authorized::new(Arc::clone(queue)),
             record: job.record.clone(),
         };
@@ -235,9 +237,6 @@ fn mapping_options(
     queue: &QueueInfo,
     function: &RemoteFunction,
 ) -> Result<MappingOptions, IdleReason> {
-    if ![0, policy_digest(queue)].contains(&mapping.queue_policy_digest) {
-        return Err(IdleReason::PolicyChanged);
-    }
     let settings = function.settings();
     let seconds = |seconds: u32| Duration::from_secs(seconds.into());
     Ok(MappingOptions {

@@ -9,18 +9,23 @@ mod jobs;
 mod launcher;
 mod repair;
 mod source;
+mod upgrade;
 
 use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
+use squorum_functions::records::is_granted;
 use squorum_functions::{Assignment, PushHost};
+use squorum_proto::push::Mapping;
+use squorum_types::Timestamp;
+use squorum_types::service::QueueInfo;
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep, timeout};
 
-use self::jobs::Job;
+use self::jobs::{Job, JobKind};
 use self::launcher::{IdleReason, Launcher};
 use crate::dispatch::FlowControl;
 use crate::{DeadLetterPolicy, Transport};
@@ -32,11 +37,19 @@ const SCAN_PAUSE_MIN: Duration = Duration::from_millis(20);
 /// The pause after a scan is this many times as long as the scan, which limits its share of the CPU.
 const SCAN_PAUSE_FACTOR: u32 = 10;
 const SCAN_PAUSE_MAX: Duration = Duration::from_secs(1);
+/// Maximum time between two scans while this node has mappings. A policy can test the current time, so
+/// its decision can change although no record does.
+const AUTHORIZATION_INTERVAL: Duration = Duration::from_secs(10);
+
+/// Returns the reason that a mapping must not consume a queue, or `None` if it may. The last argument
+/// is the result of [`is_granted`].
+pub type MappingPolicy = Arc<dyn Fn(&Mapping, &QueueInfo, bool) -> Option<String> + Send + Sync>;
 
 pub struct RunnerOptions {
     /// Maximum number of concurrent requests for all HTTP subscriptions together.
     pub http_requests_max: usize,
     pub may_dead_letter: DeadLetterPolicy,
+    pub mapping_denial: MappingPolicy,
     /// A replacement for the network, or `None` to make real requests.
     pub transport: Option<Arc<dyn Transport>>,
 }
@@ -48,6 +61,8 @@ impl RunnerOptions {
 /// Delivers messages for the mappings and subscriptions that are assigned to a node.
 pub struct Runner<H> {
     host: Arc<H>,
+    started_at: Timestamp,
+    mapping_denial: MappingPolicy,
     launcher: Launcher<H>,
     jobs: BTreeMap<String, AssignedJob>,
     /// The tasks of the assigned jobs, and of stopped jobs that are finishing their calls.
@@ -64,6 +79,8 @@ struct AssignedJob {
 impl<H: PushHost> Runner<H> {
     pub fn new(host: Arc<H>, options: RunnerOptions) -> Runner<H> {
         Runner {
+            started_at: host.now(),
+            mapping_denial: Arc::clone(&options.mapping_denial),
             launcher: Launcher::new(Arc::clone(&host), options),
             host,
             jobs: BTreeMap::new(),
@@ -74,12 +91,13 @@ impl<H: PushHost> Runner<H> {
     /// Runs until `shutdown` completes, and then waits a limited time for the calls in progress.
     /// The messages of any remaining calls are returned to their queues.
     pub async fn run(mut self, shutdown: impl Future<Output = ()>) {
-        let host = Arc::clone(&self.host);
+        let (host, started_at) = (Arc::clone(&self.host), self.started_at);
         tokio::select! {
             biased;
             () = shutdown => {}
             () = self.follow_assignments() => {}
             () = repair::run(&*host) => {}
+            () = upgrade::run(&*host, started_at) => {}
         }
         self.jobs.clear();
         let finished = async { while self.tasks.join_next().await.is_some() {} };
@@ -94,9 +112,17 @@ impl<H: PushHost> Runner<H> {
     async fn follow_assignments(&mut self) {
         let mut seen = Assignment::default();
         loop {
-            seen = self.host.next_assignment(&seen).await;
+            let is_mapping = |it: &AssignedJob| matches!(it.job.kind, JobKind::Mapping(_));
+            tokio::select! {
+                biased;
+                next = self.host.next_assignment(&seen) => seen = next,
+                () = sleep(AUTHORIZATION_INTERVAL), if self.jobs.values().any(is_mapping) => {}
+            }
             let started_at = Instant::now();
-            let is_complete = match jobs::assigned(&*self.host, &seen).await {
+            let denial_of = |mapping: &Mapping, queue: &QueueInfo| {
+                (self.mapping_denial)(mapping, queue, is_granted(mapping, queue, self.started_at))
+            };
+            let is_complete = match jobs::assigned(&*self.host, &seen, denial_of).await {
                 Ok(assigned) => self.reconcile(assigned),
                 Err(error) => {
                     tracing::warn!(%error, "could not read the mappings and subscriptions");
@@ -134,6 +160,9 @@ impl<H: PushHost> Runner<H> {
                 Err(IdleReason::Unreadable(_)) => {
                     is_complete = false;
                     continue;
+                }
+                Err(reason @ IdleReason::Denied(_)) => {
+                    tracing::warn!(id, %reason, "a mapping has stopped");
                 }
                 Err(reason) => tracing::info!(id, %reason, "a mapping or subscription is idle"),
             }

@@ -12,6 +12,7 @@ use squorum_types::service::{
 };
 use tokio::time::timeout;
 
+use super::jobs::find_queue;
 use crate::Source;
 
 /// Maximum time between receives. The node wakes us when a message arrives, so this matters only if
@@ -27,10 +28,12 @@ pub(super) struct LocalSource<H> {
 }
 
 impl<H: PushHost> LocalSource<H> {
-    fn is_current(&self) -> Result<bool, RecordError> {
+    async fn is_current(&self) -> Result<bool, ServiceError> {
         let (key, revision) = &self.record;
-        let found = self.host.read(key)?;
-        Ok(found.is_some_and(|(current, _)| current == *revision))
+        let record = self.host.read(key).map_err(service_error)?;
+        let queue = find_queue(&*self.host, &self.queue.arn()).await?;
+        Ok(record.is_some_and(|(current, _)| current == *revision)
+            && queue.is_some_and(|it| it.attributes.policy == self.queue.attributes.policy))
     }
 }
 
@@ -40,14 +43,15 @@ impl<H: PushHost> Source for LocalSource<H> {
         let _ = timeout(WAIT_MAX, self.host.wait_for_messages(&self.queue)).await;
     }
 
-    /// Receives messages, unless the mapping has changed. The runner stops an outdated job only
-    /// after a short delay, but a client that has disabled a mapping expects no further calls.
+    /// Receives messages, unless the mapping or the queue's policy has changed. The runner stops an
+    /// outdated job only after a short delay, but a client that has disabled or denied a mapping
+    /// expects no further calls.
     async fn receive(&self, mut request: ReceiveRequest) -> Result<Delivery, ServiceError> {
         self.host
             .wait_for_recent_records()
             .await
             .map_err(service_error)?;
-        if !self.is_current().map_err(service_error)? {
+        if !self.is_current().await? {
             return Ok(Delivery::empty());
         }
         request.wait_time_seconds = Some(0);

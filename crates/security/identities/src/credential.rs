@@ -5,6 +5,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use parking_lot::Mutex;
 use sha2::{Digest, Sha256};
 use squorum_policy::Principal;
+use squorum_proto::identity::SessionToken;
 use squorum_sigv4::SigningKey;
 use squorum_types::{AccountId, Timestamp};
 
@@ -19,6 +20,8 @@ pub struct Credential {
     pub principal: Principal,
     /// The expiry time of temporary credentials, or `None` for a long-term access key.
     pub expires_at: Option<Timestamp>,
+    /// The contents of the session token, or `None` for a long-term access key.
+    pub(crate) session: Option<Box<SessionToken>>,
     secret: String,
     signing_keys: Mutex<Vec<Arc<ScopedKey>>>,
 }
@@ -55,6 +58,7 @@ impl Credential {
             account,
             principal,
             expires_at,
+            session: None,
             secret,
             signing_keys: Mutex::new(Vec::new()),
         }

@@ -5,6 +5,7 @@
 //!    │
 //! denials           records requests that would be denied with authentication enabled
 //! setup             creates the root access keys and enables authentication
+//! owner             looks up the principal on whose behalf background work runs
 //! resolve           looks up an access key's principal and its attached policies
 //! named_principals  binds the ARNs in a resource-based policy to unique IDs
 //!    │
@@ -27,6 +28,7 @@ mod denials;
 pub mod exposure;
 mod key_purpose;
 pub mod named_principals;
+mod owner;
 mod resolve;
 mod service;
 mod session;
@@ -39,6 +41,7 @@ pub use self::aws_managed::{AWS_MANAGED, AwsManaged};
 pub use self::credential::{Credential, LastUse, ScopedKey, is_same_secret};
 pub use self::credentials_file::{CredentialsFileError, Profile, check_root_keys};
 pub use self::denials::{ObservedDenial, ObservedDenials};
+pub use self::owner::Owner;
 pub use self::resolve::{CredentialError, policy_key, resolve, role_principal, user_principal};
 pub use self::service::{Access, AccessState, Identities};
 pub use self::session::{SessionCredentials, sign_token, verify_token};

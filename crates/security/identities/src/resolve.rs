@@ -79,6 +79,22 @@ fn resolve_session(
     let account = account(&token.account)?;
     let mut principal = session_principal(identities, &account, &token)?;
     principal.token_issued_at_ms = Some(token.issued_at_ms);
+    apply_session(identities, &token, &mut principal)?;
+    // Do not let the session outlive the key that signed its token. If that key was leaked, the
+    // token could have been forged with any expiry time.
+    let expires_at = Some(Timestamp(token.expires_at_ms).min(cluster_keys::valid_until(key)));
+    let id = token.access_key_id.clone();
+    let mut credential = Credential::new(id, secret, account, principal, expires_at);
+    credential.session = Some(Box::new(token));
+    Ok(credential)
+}
+
+/// Adds the tags, the source identity and the policies of a session to its principal.
+pub(crate) fn apply_session(
+    identities: &impl Records,
+    token: &SessionToken,
+    principal: &mut Principal,
+) -> Result<(), CredentialError> {
     // Session tags override the role's tags. A lookup returns the first matching tag, so insert the
     // session tags at the front of the list.
     let tags = token
@@ -100,11 +116,7 @@ fn resolve_session(
         let policies = attached(identities, &inline, &managed_policies)?;
         principal.session_policies = Some(policies);
     }
-    // Do not let the session outlive the key that signed its token. If that key was leaked, the
-    // token could have been forged with any expiry time.
-    let expires_at = Some(Timestamp(token.expires_at_ms).min(cluster_keys::valid_until(key)));
-    let id = token.access_key_id;
-    Ok(Credential::new(id, secret, account, principal, expires_at))
+    Ok(())
 }
 
 fn session_principal(

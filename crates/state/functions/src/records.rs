@@ -4,7 +4,7 @@
 use squorum_proto::push::Mapping;
 use squorum_records::{Change, Record, RecordKey, RecordKind};
 use squorum_types::service::QueueInfo;
-use squorum_types::{AccountId, QueueArn};
+use squorum_types::{AccountId, QueueArn, Timestamp};
 use twox_hash::XxHash3_64;
 
 use crate::MappingArn;
@@ -38,11 +38,29 @@ pub fn arn_of(mapping: &Mapping) -> Option<MappingArn> {
 
 /// Returns the value of `Mapping::queue_policy_digest` for a queue, which is never 0.
 ///
-/// The owner of a queue cannot delete another account's mapping. Binding the mapping to the policy
-/// that allowed it lets the owner revoke the access by changing that policy.
+/// The owner of a queue cannot delete another account's mapping, and can only withdraw the `Allow` in
+/// the queue's policy. The digest shows whether that may have happened.
 pub fn policy_digest(queue: &QueueInfo) -> u64 {
     let policy = queue.attributes.policy.as_deref().unwrap_or_default();
     XxHash3_64::oneshot(policy.as_bytes()).max(1)
+}
+
+/// Returns `true` if `queue` is the queue for which the mapping was authorized, rather than a later
+/// one with the same name.
+///
+/// Before feature level 12, a mapping does not store the queue's ID. It then keeps any queue that
+/// existed at `started_at`, when this node started, because an older version may have attached it.
+pub fn is_original_queue(mapping: &Mapping, queue: &QueueInfo, started_at: Timestamp) -> bool {
+    match mapping.queue_id {
+        Some(id) => id == queue.id.0,
+        None => queue.created_at.0 <= mapping.modified_at_ms.max(started_at.0),
+    }
+}
+
+/// Returns `true` if the `Allow` that was checked when the mapping was stored still covers `queue`.
+pub fn is_granted(mapping: &Mapping, queue: &QueueInfo, started_at: Timestamp) -> bool {
+    is_original_queue(mapping, queue, started_at)
+        && (mapping.queue_policy_digest == 0 || mapping.queue_policy_digest == policy_digest(queue))
 }
 
 /// Returns the change that replaces the mapping `old` with `new`. Pass `None` as `old` to create a

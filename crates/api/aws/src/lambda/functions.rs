@@ -1,9 +1,9 @@
 //! Names, describes and authorizes the functions that the node's settings define.
 
 use serde_json::{Value, json};
-use squorum_functions::FunctionArn;
-use squorum_pipeline::{AccessError, Call, Resource};
-use squorum_types::Caller;
+use squorum_functions::{FunctionArn, PushService};
+use squorum_pipeline::{AccessError, AccessRequest, Call, Requirement, Resource};
+use squorum_types::{Caller, Region};
 
 use super::LambdaError;
 use super::error::violation;
@@ -11,6 +11,7 @@ use super::operation::Context;
 use super::route::Action;
 use crate::backend::Backend;
 
+pub(super) const INVOKE: &str = "lambda:InvokeFunction";
 const NAME_RULE: &str = r"satisfy regular expression pattern: (arn:(aws[a-zA-Z-]*)?:lambda:[a-z0-9-]+:)?(\d{12}:)?(function:)?([a-zA-Z0-9-_]+)(:(\$LATEST|[a-zA-Z0-9-_]+))?";
 
 pub(super) fn parse_name(name: &str, caller: &Caller) -> Result<FunctionArn, LambdaError> {
@@ -28,7 +29,34 @@ pub(crate) fn authorize_invoke(
     call: &Call<'_, impl Backend>,
     function: &FunctionArn,
 ) -> Result<(), AccessError> {
-    call.authorize("lambda:InvokeFunction", &resource(function).into())
+    call.authorize(INVOKE, &resource(function).into())?;
+    check_not_denied(call, INVOKE, function)
+}
+
+/// Returns the ARN in `region` of the configured function that `function` leads to, unless the two
+/// are the same. Any qualifier leads to the unqualified function, and all regions share the same
+/// functions, so a `Deny` on this ARN must apply to those spellings too.
+pub(super) fn canonical(
+    service: &impl PushService,
+    function: &FunctionArn,
+    region: &Region,
+) -> Option<FunctionArn> {
+    let (name, _) = service.push_settings().function(function)?;
+    FunctionArn::resolve(name, region, &function.account).filter(|it| it != function)
+}
+
+/// Checks that no policy denies `permission` on the [`canonical`] ARN of a function.
+fn check_not_denied(
+    call: &Call<'_, impl Backend>,
+    permission: &str,
+    function: &FunctionArn,
+) -> Result<(), AccessError> {
+    let Some(function) = canonical(call.backend, function, &call.caller.region) else {
+        return Ok(());
+    };
+    let mut access = AccessRequest::from(resource(&function));
+    access.requirement = Requirement::NotDenied;
+    call.authorize(permission, &access)
 }
 
 /// Implements `GetFunction` and `GetFunctionConfiguration`.
@@ -38,6 +66,7 @@ pub(super) fn get(context: &Context<'_, impl Backend>) -> Result<Value, LambdaEr
         .function
         .as_ref()
         .ok_or(AccessError::Internal)?;
+    check_not_denied(context.call, &context.permission(), arn)?;
     let found = context.call.backend.push_settings().function(arn);
     let (_, function) =
         found.ok_or_else(|| LambdaError::NotFound(format!("Function not found: {arn}")))?;

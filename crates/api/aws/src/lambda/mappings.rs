@@ -7,12 +7,14 @@ use std::sync::Arc;
 
 use serde_json::{Value, json};
 use squorum_functions::{FunctionArn, FunctionSettings, MappingArn, records};
-use squorum_pipeline::{AccessError, AccessRequest, Requirement, Resource};
+use squorum_identities::Owner;
+use squorum_pipeline::{AccessError, Requirement, Resource};
 use squorum_proto::push::Mapping;
 use squorum_records::RecordKey;
 use squorum_types::service::{QueueInfo, ServiceError};
-use squorum_types::{MessageId, QueueArn};
+use squorum_types::{Feature, MessageId, QueueArn};
 
+use super::authorizer::{MappingAuthorizer, RECEIVE, consumption};
 use super::error::{invalid, violation};
 use super::operation::Context;
 use super::{LambdaError, authorize_invoke, render, settings, tags};
@@ -36,7 +38,6 @@ pub(super) async fn create(context: &Context<'_, impl Backend>) -> Result<Value,
     let mut mapping = Mapping {
         uuid: arn.uuid.clone(),
         account: caller.account.to_string(),
-        principal: caller.principal.clone(),
         queue_arn: queue.to_string(),
         function_arn: function.to_string(),
         is_enabled: true,
@@ -46,10 +47,12 @@ pub(super) async fn create(context: &Context<'_, impl Backend>) -> Result<Value,
     };
     settings::apply(&mut mapping, context.body)?;
     tags::add(&mut mapping, &context.body["Tags"])?;
+    context.check_canonical_function(&mapping)?;
     let function = authorized_function(context, function)?;
     let queue = authorized_queue(context, &queue).await?;
     settings::check(&mapping, &queue, function)?;
-    mapping.queue_policy_digest = policy_digest(context, &queue);
+    set_owner(context, &mut mapping);
+    set_queue(context, &mut mapping, &queue);
     if backend
         .scan(&own_prefix(context), None, MAPPINGS_MAX)?
         .len()
@@ -82,6 +85,7 @@ pub(super) async fn update(context: &Context<'_, impl Backend>) -> Result<Value,
         true => None,
         false => Some(authorized_queue(context, &queue).await?),
     };
+    let revision = backend.access().await?.revision;
     let plan = || {
         let (arn, old) = context.mapping()?;
         let mut new = old.value.clone();
@@ -92,8 +96,16 @@ pub(super) async fn update(context: &Context<'_, impl Backend>) -> Result<Value,
         }
         if let Some(queue) = &queue {
             let function = FunctionArn::parse(&new.function_arn).ok_or(AccessError::Internal)?;
+            context.check_canonical_function(&new)?;
             settings::check(&new, queue, authorized_function(context, &function)?)?;
-            new.queue_policy_digest = policy_digest(context, queue);
+            // An administrator who tunes or resumes a mapping must not lend it their own permissions
+            // unless it needs them.
+            let (call, authorizer) = (context.call, MappingAuthorizer::default());
+            let denial = || authorizer.denial(call.pipeline, backend, revision, &new, queue, false);
+            if new.function_arn != old.value.function_arn || denial()?.is_some() {
+                set_owner(context, &mut new);
+            }
+            set_queue(context, &mut new, queue);
         }
         check_unique(backend, &new)?;
         new.modified_at_ms = backend.now().0;
@@ -217,16 +229,11 @@ async fn authorized_queue(
         Err(ServiceError::QueueDoesNotExist) => None,
         found => Some(found?),
     };
-    let mut access = AccessRequest::from(match &queue {
+    let resource = match &queue {
         Some(queue) => call.queue(queue)?,
         None => Resource::queue_name(&arn.account, &arn.region, arn.name.as_str()),
-    });
-    let others = ["sqs:DeleteMessage", "sqs:GetQueueAttributes"];
-    access.additional = others
-        .map(|permission| (permission, Requirement::Allowed))
-        .into();
-    call.authorize("sqs:ReceiveMessage", &access)?;
-    drop(access);
+    };
+    call.authorize(RECEIVE, &consumption(resource, Requirement::Allowed))?;
     queue.ok_or_else(|| {
         invalid(
             "Error occurred while ReceiveMessage. SQS Error Code: \
@@ -236,12 +243,25 @@ async fn authorized_queue(
     })
 }
 
-fn policy_digest(context: &Context<'_, impl Backend>, queue: &QueueInfo) -> u64 {
+/// Makes the caller the owner of a mapping.
+fn set_owner(context: &Context<'_, impl Backend>, mapping: &mut Mapping) {
     let call = context.call;
-    match call.requester().is_enforced() && queue.account != call.caller.account {
-        true => records::policy_digest(queue),
-        false => 0,
-    }
+    let is_stored = Feature::MappingGrants.is_enabled_at(call.backend.feature_level());
+    let credential = call.requester().credential().filter(|_| is_stored);
+    mapping.principal.clone_from(&call.caller.principal);
+    mapping.owner = credential.map(|it| Owner::describe(it));
+}
+
+/// Records the queue for which a mapping has just been authorized.
+fn set_queue(context: &Context<'_, impl Backend>, mapping: &mut Mapping, queue: &QueueInfo) {
+    let call = context.call;
+    let is_stored = Feature::MappingGrants.is_enabled_at(call.backend.feature_level());
+    mapping.queue_id = is_stored.then_some(queue.id.0);
+    mapping.queue_policy_digest =
+        match call.requester().is_enforced() && queue.account != call.caller.account {
+            true => records::policy_digest(queue),
+            false => 0,
+        };
 }
 
 /// Checks that no other mapping connects the same queue and function.

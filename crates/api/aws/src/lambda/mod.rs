@@ -9,11 +9,13 @@
 //! tags         tags mappings
 //! functions    describes the functions that the node's settings define
 //!    │
+//! authorizer   decides whether a stored mapping may run
 //! settings     validates the settings of a mapping
 //! render       formats a mapping as JSON
 //! error        errors in AWS's format
 //! ```
 
+mod authorizer;
 mod error;
 mod functions;
 mod mappings;
@@ -23,6 +25,7 @@ mod route;
 mod settings;
 mod tags;
 
+pub use self::authorizer::MappingAuthorizer;
 pub(crate) use self::error::LambdaError;
 pub(crate) use self::functions::authorize_invoke;
 pub(crate) use self::operation::Operation;

@@ -129,8 +129,34 @@ impl<S: Backend> Context<'_, S> {
         let access = self
             .operation
             .access(self.call, self.body, &self.target, Some(mapping));
-        let permission = format!("lambda:{}", self.route.action.declaration().name);
-        Ok(self.call.authorize(&permission, &access)?)
+        Ok(self.call.authorize(&self.permission(), &access)?)
+    }
+
+    /// Checks that no policy denies the request's action for the function that `mapping` leads to, if
+    /// the mapping spells its name differently.
+    pub(super) fn check_canonical_function(&self, mapping: &Mapping) -> Result<(), LambdaError> {
+        let (call, function) = (self.call, FunctionArn::parse(&mapping.function_arn));
+        let canonical = |it| functions::canonical(call.backend, &it, &call.caller.region);
+        let Some(function) = function.and_then(canonical) else {
+            return Ok(());
+        };
+        let mapping = Mapping {
+            function_arn: function.to_string(),
+            ..mapping.clone()
+        };
+        // A mapping that is being created has no resource tags yet.
+        let mut access = self
+            .operation
+            .access(call, self.body, &self.target, Some(&mapping));
+        if self.target.mapping.is_none() {
+            access.resource.tags = None;
+        }
+        (access.requirement, access.additional) = (Requirement::NotDenied, Vec::new());
+        Ok(call.authorize(&self.permission(), &access)?)
+    }
+
+    pub(super) fn permission(&self) -> String {
+        format!("lambda:{}", self.route.action.declaration().name)
     }
 }
 

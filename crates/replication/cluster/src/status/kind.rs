@@ -558,10 +558,10 @@ finding_kinds! {
         code: "push-idle",
         severities: [Info],
         meaning: "A mapping or subscription makes no calls, because its queue does not exist, its \
-            function is not defined, or its URL is no longer allowed. Its messages are kept until \
-            their retention period expires.",
-        action: "Create the queue, or restore `--function` or `--push-allow` on every node. If the \
-            mapping or subscription is no longer needed, delete it.",
+            function is not defined, its URL is no longer allowed, or the policies do not let the \
+            mapping run. Its messages are kept until their retention period expires.",
+        action: "Create the queue, restore `--function` or `--push-allow` on every node, or correct \
+            the policy. If the mapping or subscription is no longer needed, delete it.",
         page: ("Troubleshooting", "operate/troubleshooting.md"),
     }
     PushSettingsDiffer {

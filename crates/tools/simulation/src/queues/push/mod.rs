@@ -40,6 +40,7 @@ pub(super) fn start_runner(node: &Node<SimStore>, shared: &Shared, number: usize
     let options = RunnerOptions {
         http_requests_max: RunnerOptions::HTTP_REQUESTS_MAX,
         may_dead_letter: Arc::new(|_, _| Ok(true)),
+        mapping_denial: Arc::new(|_, _, _| None),
         transport: Some(Arc::new(targets)),
     };
     tokio::spawn(Runner::new(Arc::clone(node.gateway()), options).run(pending()));
