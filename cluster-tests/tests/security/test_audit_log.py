@@ -217,7 +217,11 @@ def test_a_session_can_be_traced_to_its_creator(audited, log):
     resources = [
         (it["type"], it["ARN"]) for it in (*assumed["resources"], *subscribed["resources"])
     ]
-    assert resources == [("AWS::IAM::Role", role), ("AWS::SNS::Topic", topic.arn)]
+    assert resources == [
+        ("AWS::IAM::Role", role),
+        ("AWS::SNS::Topic", topic.arn),
+        ("AWS::SQS::Queue", queue_arn("q")),
+    ]
     for secret in (ana.secret, session.secret, session.token):
         assert secret not in log.read_text()
 

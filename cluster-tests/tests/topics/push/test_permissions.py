@@ -11,10 +11,11 @@ from squorum_tests.programs.web_endpoint import Response
 from squorum_tests.sqs import client
 from squorum_tests.sqs.access_keys import OTHER_ACCOUNTS, ROOT, root_of
 from squorum_tests.sqs.identities import new_user
-from squorum_tests.sqs.policies import allow, deny
-from squorum_tests.sqs.queue import code_of, refused
-from squorum_tests.sqs.topic import Subscription, Topic, follow
+from squorum_tests.sqs.policies import allow, deny, document
+from squorum_tests.sqs.queue import Queue, code_of, refused
+from squorum_tests.sqs.topic import SERVICE, Subscription, Topic, envelope_in, follow
 from squorum_tests.sqs.web_subscriber import (
+    CONFIRMATION,
     UNSUBSCRIBED,
     WebSubscriber,
     dead_letter,
@@ -142,6 +143,54 @@ def test_the_links_work_only_with_their_tokens(node, topic, subscriber):
     assert (follow(bare)[0], follow(fields["UnsubscribeURL"])[0]) == (403, 200)
     assert follow(hook.wait_for(1, UNSUBSCRIBED)[0].json()["SubscribeURL"])[0] == 200
     assert hook.subscription.attributes()["PendingConfirmation"] == "false"
+
+
+def test_only_a_link_that_needs_no_signature_has_a_token(
+    node, topic, queue, route, subscriber, web
+):
+    def has_token(fields, name="UnsubscribeURL"):
+        return "Token=" in fields[name]
+
+    topic.may_send_to(own := queue())
+    topic.subscribe(own)
+    topic.publish()
+    assert not has_token(envelope_in(own))
+
+    sqs = client.of_service("sqs", node.endpoint, root_of(OTHER))
+    topic.may_send_to(foreign := Queue(sqs, sqs.create_queue(QueueName=own.name)["QueueUrl"]))
+    topic.subscribe(foreign)
+    assert follow(envelope_in(foreign)["SubscribeURL"])[0] == 200
+    by_link, signed = subscriber(), WebSubscriber(topic, route())
+    token = signed.wait_for(1, CONFIRMATION)[0].json()["Token"]
+    topic.sns.confirm_subscription(
+        TopicArn=topic.arn, Token=token, AuthenticateOnUnsubscribe="true"
+    )
+    subscribe(topic, function_arn("shared"))
+    function = web.route("/secured/shared")
+    calls = len(function.requests)
+    topic.publish()
+    assert not has_token(envelope_in(own))
+    assert not has_token(signed.wait_for(1)[0].json())
+    function.wait_for(calls + 1)
+    assert not has_token(function.requests[-1].json()["Records"][0]["Sns"], "UnsubscribeUrl")
+    for fields in (envelope_in(foreign), by_link.wait_for(1)[0].json()):
+        assert has_token(fields)
+        assert follow(fields["UnsubscribeURL"])[0] == 200
+
+
+def test_a_queue_that_accepts_only_the_topic_can_be_subscribed(topic, user, queue):
+    """The policy denies the user too, but is meant to keep out senders other than the topic."""
+    target, dead = queue(), queue()
+    others = {"ArnNotEquals": {"aws:SourceArn": topic.arn}}
+    policy = document(
+        allow("sqs:SendMessage", Principal=SERVICE),
+        deny("sqs:SendMessage", Principal="*", Condition=others),
+    )
+    for it in (target, dead):
+        it.set(Policy=policy)
+    user(allow("sns:*")).subscribe(target, RedrivePolicy=redrive_to(dead))
+    topic.publish()
+    assert envelope_in(target)["Message"] == "m"
 
 
 @pytest.mark.sns("12.11")

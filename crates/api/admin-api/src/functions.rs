@@ -25,7 +25,7 @@ pub struct FunctionDetails {
 /// The settings of a function.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct FunctionDefinition {
-    /// The URL of the function. A password is shown as `****`.
+    /// The URL of the function. Secrets are shown as `****`.
     pub url: String,
     /// The request format: `invoke`, `http` or `sqsd`.
     pub format: String,

@@ -44,7 +44,7 @@ pub struct TopicMatches {
 pub struct SubscriptionMatch {
     /// The ARN of the subscription.
     pub arn: String,
-    /// The ARN of the subscribed queue or function, or the URL. A password is shown as `****`.
+    /// The ARN of the subscribed queue or function, or the URL. Secrets are shown as `****`.
     pub endpoint: String,
     /// Whether the subscription is confirmed and its filter policy, if any, accepts the message.
     pub matches: bool,

@@ -50,7 +50,7 @@ pub struct SubscriptionDetails {
     /// The protocol: `sqs`, `http`, `https` or `lambda`.
     #[serde(default)]
     pub protocol: String,
-    /// The ARN of the subscribed queue or function, or the URL. A password is shown as `****`.
+    /// The ARN of the subscribed queue or function, or the URL. Secrets are shown as `****`.
     #[serde(default)]
     pub endpoint: String,
     /// The same value as `endpoint`. Older versions send only this field.

@@ -130,7 +130,7 @@ impl<H: PushHost> SubscriptionConsumer<H> {
     async fn prepare(&self, message: &ReceivedMessage) -> Result<Option<Pending>, String> {
         let queued = QueuedNotification::decode(message.body.clone());
         let queued = queued.map_err(|error| format!("cannot decode a notification: {error}"))?;
-        let notification = queued.notification.unwrap_or_default();
+        let mut notification = queued.notification.unwrap_or_default();
         let read = || {
             let found = self
                 .host
@@ -152,6 +152,10 @@ impl<H: PushHost> SubscriptionConsumer<H> {
         let Some(subscription) = subscription else {
             return Ok(None);
         };
+        if subscription.is_authenticated {
+            // Unsubscribing requires a signature, so a token in the link would do nothing.
+            notification.unsubscribe_key.clear();
+        }
         let policy = self.policy(&subscription)?;
         let rate = policy.deliveries_per_second_max;
         *self.interval.lock() = rate.map_or(Duration::ZERO, |it| {

@@ -7,7 +7,7 @@ use std::time::Duration;
 use anyhow::{Context, ensure};
 use serde::Deserialize;
 use squorum_functions::{
-    AllowedPrefix, EndpointUrl, Format, FunctionArn, FunctionSettings, PushSettings, mask_password,
+    AllowedPrefix, EndpointUrl, Format, FunctionArn, FunctionSettings, PushSettings, mask_secrets,
 };
 use squorum_types::{AccountId, Region};
 
@@ -38,7 +38,7 @@ impl ServeArguments {
                 format!(
                     "invalid value \"{}\" for function: expected NAME=URL, for example \
                      resize=http://localhost:8080/",
-                    mask_password(definition)
+                    mask_secrets(definition)
                 )
             })?;
             let is_new = urls.insert(name.trim(), url.trim()).is_none();
@@ -56,7 +56,7 @@ impl ServeArguments {
             ))
         });
         let allowed = self.push_allow.iter().map(|prefix| {
-            let context = || format!("invalid value \"{}\" for push-allow", mask_password(prefix));
+            let context = || format!("invalid value \"{}\" for push-allow", mask_secrets(prefix));
             AllowedPrefix::parse(prefix).with_context(context)
         });
         Ok(PushSettings {
@@ -122,7 +122,7 @@ impl Configuration {
     }
 }
 
-/// Formats the values of `function` and `push-allow`. Passwords are masked.
+/// Formats the values of `function` and `push-allow`. Secrets in URLs are masked.
 pub(super) fn formatted(settings: &PushSettings) -> [String; 2] {
     let functions = settings.functions.iter();
     let functions = functions.map(|(name, function)| format!("{name}={}", function.url));

@@ -12,7 +12,7 @@ use url::{Position, Url};
 const URL_BYTES_MAX: usize = 2_048;
 const MASK: &str = "****";
 
-/// An `http` or `https` URL. `Display` and `Debug` mask its password.
+/// An `http` or `https` URL. `Display` and `Debug` [mask its secrets](mask_secrets).
 #[derive(Clone, PartialEq, Eq)]
 pub struct EndpointUrl(Url);
 
@@ -74,6 +74,11 @@ impl EndpointUrl {
         format!("{}://{rest}", self.0.scheme())
     }
 
+    /// Returns the URL with its query, but with the password masked.
+    pub(crate) fn without_password(&self) -> String {
+        mask_password(self.0.as_str())
+    }
+
     /// Returns the decoded user name and password, if the URL has either.
     pub fn credentials(&self) -> Option<(String, String)> {
         let decode = |text| percent_decode_str(text).decode_utf8_lossy().into_owned();
@@ -85,7 +90,7 @@ impl EndpointUrl {
 
 impl fmt::Display for EndpointUrl {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&mask_password(self.0.as_str()))
+        f.write_str(&mask_secrets(self.0.as_str()))
     }
 }
 
@@ -95,22 +100,55 @@ impl fmt::Debug for EndpointUrl {
     }
 }
 
-/// Replaces the password in a URL with asterisks, and leaves the rest exactly as it is. The URL does
-/// not have to be valid.
+/// Replaces the password in a URL with asterisks, and leaves the rest exactly as it is, as the lists
+/// of the SNS API do. Use [`mask_secrets`] for any other output.
 pub fn mask_password(url: &str) -> String {
-    let masked = url.split_once("://").and_then(|(scheme, rest)| {
-        let authority = rest.split(['/', '?', '#']).next()?;
-        // In an invalid URL, the password may contain an unescaped delimiter.
-        let searched = if Url::parse(url).is_ok() {
-            authority
-        } else {
-            rest
-        };
-        let (credentials, host) = rest.split_at(searched.rfind('@')?);
+    let masked = split_credentials(url).and_then(|(scheme, credentials, host)| {
         let (user, _) = credentials.split_once(':')?;
         Some(format!("{scheme}://{user}:{MASK}{host}"))
     });
     masked.unwrap_or_else(|| url.to_owned())
+}
+
+/// Replaces the parts of a URL that commonly hold a secret with asterisks: the password, a user name
+/// without a password, the values in the query, and the fragment. The URL does not have to be valid.
+pub fn mask_secrets(url: &str) -> String {
+    let url = match split_credentials(url) {
+        // In an invalid URL, the `@` may be part of the query, so the rest cannot be shown either.
+        Some((scheme, credentials, _)) if credentials.contains(['?', '#']) => {
+            return format!("{scheme}://{MASK}");
+        }
+        Some((scheme, credentials, host)) => match credentials.split_once(':') {
+            None | Some((_, "")) => format!("{scheme}://{MASK}{host}"),
+            Some((user, _)) => format!("{scheme}://{user}:{MASK}{host}"),
+        },
+        None => url.to_owned(),
+    };
+    let (url, fragment) = match url.split_once('#') {
+        Some((url, _)) => (url, format!("#{MASK}")),
+        None => (url.as_str(), String::new()),
+    };
+    let Some((path, query)) = url.split_once('?') else {
+        return format!("{url}{fragment}");
+    };
+    let parameters = query.split('&').map(|it| match it.split_once('=') {
+        // A token without a name may end in base64 padding.
+        Some((name, value)) if !matches!(value, "" | "=") => format!("{name}={MASK}"),
+        _ => MASK.to_owned(),
+    });
+    format!("{path}?{}{fragment}", Vec::from_iter(parameters).join("&"))
+}
+
+/// Splits a URL into its scheme, its credentials and the rest, which starts with `@`.
+fn split_credentials(url: &str) -> Option<(&str, &str, &str)> {
+    let (scheme, rest) = url.split_once("://")?;
+    // In an invalid URL, the password may contain an unescaped delimiter.
+    let searched = match Url::parse(url) {
+        Ok(_) => rest.split(['/', '?', '#']).next()?,
+        Err(_) => rest,
+    };
+    let (credentials, host) = rest.split_at(searched.rfind('@')?);
+    Some((scheme, credentials, host))
 }
 
 /// A scheme, host, port and path below which subscriptions may call any URL.
@@ -226,6 +264,27 @@ mod tests {
         let url = EndpointUrl::parse("http://u:p%40@[::1]:81/a?b#c").unwrap();
         assert_eq!(url.credentials(), Some(("u".to_owned(), "p@".to_owned())));
         assert_eq!(url.request_url(), "http://[::1]:81/a?b");
-        assert_eq!(format!("{url:?}"), "http://u:****@[::1]:81/a?b#c");
+        assert_eq!(format!("{url:?}"), "http://u:****@[::1]:81/a?****#****");
+    }
+
+    #[test]
+    fn tokens_are_masked_wherever_a_url_commonly_has_them() {
+        for (url, masked) in [
+            ("http://h/a", "http://h/a"),
+            ("http://h/a?token=s&b=s", "http://h/a?token=****&b=****"),
+            ("http://h?s&s=&s==", "http://h?****&****&****"),
+            ("http://h/?a=s@s;b=s?s", "http://h/?a=****"),
+            ("http://h/#a=s?b", "http://h/#****"),
+            ("http://s@h/", "http://****@h/"),
+            ("http://s:@h/", "http://****@h/"),
+            ("http://u:s@h/?a=s", "http://u:****@h/?a=****"),
+            ("http://u:s?s@h/", "http://****"),
+            ("http://[/?a=s@s", "http://****"),
+            ("h/hook?a=s", "h/hook?a=****"),
+        ] {
+            assert_eq!(mask_secrets(url), masked);
+            assert_eq!(mask_secrets(masked), masked);
+        }
+        assert_eq!(mask_password("http://u:p@h?a=b"), "http://u:****@h?a=b");
     }
 }

@@ -108,7 +108,11 @@ impl PushSettings {
     /// Passwords do not affect the digest.
     pub fn digest(&self) -> u64 {
         let functions = self.functions.iter().map(|(name, it)| {
-            let (url, format, seconds) = (&it.url, it.format.as_str(), it.timeout.as_secs());
+            let (url, format, seconds) = (
+                it.url.without_password(),
+                it.format.as_str(),
+                it.timeout.as_secs(),
+            );
             let region = it.signing_region.as_ref().map_or("", Region::as_str);
             let mut accounts = Vec::from_iter(it.accounts.iter().map(AccountId::as_str));
             accounts.sort_unstable();

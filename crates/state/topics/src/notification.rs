@@ -55,7 +55,8 @@ pub fn delivered_envelope(
     queue: &QueueInfo,
 ) -> Option<MessageEnvelope> {
     let subscription = SubscriptionId(addressee.subscription.as_ref().try_into().ok()?);
-    let notification = Notification::decode(envelope.body).ok()?;
+    let mut notification = Notification::decode(envelope.body).ok()?;
+    let queues_with_token = notification.queues_with_token.take();
     if queue.name.is_internal() {
         // The runner of a delivery queue formats the notification itself, and needs the ID of the
         // published message to do so.
@@ -65,6 +66,9 @@ pub fn delivered_envelope(
         };
         envelope.body = queued.encode_to_vec().into();
         return Some(envelope);
+    }
+    if queues_with_token.is_some_and(|it| !it.ids.contains(&addressee.subscription)) {
+        notification.unsubscribe_key.clear();
     }
     if addressee.is_raw {
         envelope.body = notification.message;

@@ -42,7 +42,7 @@ pub fn endpoint_secret(arn: &str) -> RecordKey {
     RecordKey::new(RecordKind::EndpointSecret, &[arn.as_bytes()])
 }
 
-/// Returns a subscription's endpoint, including the password if its URL has one.
+/// Returns a subscription's endpoint, including the secrets in its URL.
 pub fn endpoint_of(
     records: &impl Records,
     subscription: &Subscription,

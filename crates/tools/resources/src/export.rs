@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use serde_json::Value;
-use squorum_functions::mask_password;
+use squorum_functions::mask_secrets;
 
 use crate::client::Client;
 use crate::model::{Kind, Resources, Settings, Topic, mapping_name, subscription_name};
@@ -126,7 +126,7 @@ impl Export {
         }
         let mut listed = subscriptions::list(client, arn).await?;
         listed.retain(|it| {
-            let subject = format!("subscription {name} -> {}", mask_password(&it.endpoint));
+            let subject = format!("subscription {name} -> {}", mask_secrets(&it.endpoint));
             let (is_kept, problem) = match it.key() {
                 None => (
                     false,

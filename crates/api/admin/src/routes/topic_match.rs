@@ -9,6 +9,7 @@ use axum::http::StatusCode;
 use axum::response::Response;
 use serde::Deserialize;
 use squorum_admin_api::topic_match::{MatchRequest, SubscriptionMatch, TopicMatches};
+use squorum_functions::mask_secrets;
 use squorum_records::Records;
 use squorum_store::Store;
 use squorum_topics::{TopicArn, records};
@@ -74,7 +75,7 @@ async fn matches<S: Store>(
     let subscriptions = all.into_iter().map(|it| SubscriptionMatch {
         matches: matching.contains(&it.arn),
         arn: it.arn,
-        endpoint: it.endpoint,
+        endpoint: mask_secrets(&it.endpoint),
     });
     Ok(TopicMatches {
         subscriptions: subscriptions.collect(),

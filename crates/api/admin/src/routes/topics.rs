@@ -12,6 +12,7 @@ use squorum_admin_api::functions::{Delivery, DeliveryState};
 use squorum_admin_api::topics::{
     SubscriptionDetails, SubscriptionProblem, TopicDetails, TopicList, TopicSummary,
 };
+use squorum_functions::mask_secrets;
 use squorum_node::monitor::Freshness;
 use squorum_proto::topic::{Protocol, Subscription, Topic};
 use squorum_records::Records;
@@ -189,9 +190,9 @@ async fn subscriptions<S: Store>(
             problem: problem(running, topic, &it, delivery.as_ref()).await?,
             delivery,
             protocol: records::protocol_name(it.protocol()).to_owned(),
-            endpoint: it.endpoint.clone(),
+            endpoint: mask_secrets(&it.endpoint),
             arn: it.arn,
-            queue: it.endpoint,
+            queue: mask_secrets(&it.endpoint),
             dead_letter_queue: Some(it.dead_letter_queue).filter(|arn| !arn.is_empty()),
             raw: it.is_raw,
             filter_scope: (!it.filter_policy.is_empty()).then(|| scope.to_owned()),

@@ -82,6 +82,8 @@ pub(super) struct Subscriber {
     pub(super) queue: QueueArn,
     pub(super) dead_letter_queue: Option<QueueArn>,
     pub(super) is_raw: bool,
+    /// Whether unsubscribing requires a signed request.
+    pub(super) is_authenticated: bool,
     pub(super) filter: Option<FilterPolicy>,
     pub(super) filters_body: bool,
 }
@@ -213,6 +215,7 @@ impl Subscriber {
             },
             dead_letter_queue: QueueArn::parse(&subscription.dead_letter_queue),
             is_raw: subscription.is_raw,
+            is_authenticated: subscription.is_authenticated,
             filter: FilterPolicy::parse_stored(&subscription.filter_policy).ok()?,
             filters_body: subscription.filters_body,
         })

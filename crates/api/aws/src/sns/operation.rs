@@ -1,7 +1,7 @@
 //! Connects SNS to the request pipeline.
 
 use serde_json::Value;
-use squorum_functions::mask_password;
+use squorum_functions::mask_secrets;
 use squorum_pipeline::{AccessRequest, Call, Category};
 use squorum_types::service::Authorized;
 
@@ -91,7 +91,7 @@ impl<S: Backend> squorum_pipeline::Operation<S> for Operation<'_> {
         }
         let mut request = request.clone();
         if let Some(Value::String(endpoint)) = request.get_mut("Endpoint") {
-            *endpoint = mask_password(endpoint);
+            *endpoint = mask_secrets(endpoint);
         }
         Some(request)
     }

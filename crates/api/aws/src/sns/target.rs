@@ -138,7 +138,7 @@ impl Target {
             // An anonymous caller can confirm a subscription unless a policy explicitly denies it.
             // The handler verifies the confirmation token, so no `Allow` is needed.
             (Action::ConfirmSubscription, _) if is_anonymous => Requirement::NotDenied,
-            (Action::Unsubscribe, _) if is_anonymous => match self.may_unsubscribe_unsigned(call) {
+            (Action::Unsubscribe, _) if is_anonymous => match self.is_unsubscribe_link(call) {
                 true => Requirement::NotDenied,
                 false => Requirement::AllowedByIdentity,
             },
@@ -154,7 +154,16 @@ impl Target {
         access
     }
 
-    fn may_unsubscribe_unsigned<S: Backend>(&self, call: &Call<'_, S>) -> bool {
+    /// Returns `true` if an unsigned request counts as the link from a notification.
+    fn is_unsubscribe_link<S: Backend>(&self, call: &Call<'_, S>) -> bool {
+        // The link of such a subscription has no token. The handler rejects it in the words of AWS.
+        if self
+            .subscription
+            .as_ref()
+            .is_some_and(|it| it.is_authenticated)
+        {
+            return true;
+        }
         let (Some(topic), Some(arn), Some(token)) =
             (&self.topic, &self.subscription_arn, &self.token)
         else {

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
+use squorum_functions::mask_password;
 use squorum_topics::TopicArn;
 use squorum_types::{AccountId, QueueName, Region};
 
@@ -78,7 +79,7 @@ pub(super) fn resources(root: &Node) -> Result<Resources, Vec<Mistake>> {
     }
     for node in reader.list(root.member("mappings"), "mappings") {
         let mapping = reader.settings(Kind::Mapping, "", node);
-        reader.check_unique(Kind::Mapping, mapping_name(&mapping), node);
+        reader.check_unique(Kind::Mapping, &mapping_name(&mapping), "", node);
         resources.mappings.push(mapping);
     }
     resources.roles = reader.roles(root.member("roles"));
@@ -173,11 +174,9 @@ impl Reader {
             &format!("topics.{}.subscriptions", excerpt(name)),
         ) {
             let subscription = self.settings(Kind::Subscription, name, node);
-            self.check_unique(
-                Kind::Subscription,
-                subscription_name(name, &subscription),
-                node,
-            );
+            let shown = subscription_name(name, &subscription);
+            let url = mask_password(subscription.text("url"));
+            self.check_unique(Kind::Subscription, &shown, &url, node);
             topic.subscriptions.push(subscription);
         }
         topic
@@ -195,21 +194,24 @@ impl Reader {
                 );
             }
             // IAM ignores the case of a name.
-            self.check_unique(Kind::Role, name.to_ascii_lowercase(), node);
+            self.check_unique(Kind::Role, &name.to_ascii_lowercase(), "", node);
             roles.insert(name.clone(), self.settings(Kind::Role, name, node));
         }
         roles
     }
 
-    fn check_unique(&mut self, kind: Kind, name: String, node: &Node) {
+    /// Reports a resource that is declared twice. `url` distinguishes subscriptions of the same name.
+    fn check_unique(&mut self, kind: Kind, name: &str, url: &str, node: &Node) {
         // After a mistake, the name may be incomplete.
-        let first = self.declared.insert((kind, name.clone()), node.line);
+        let first = self
+            .declared
+            .insert((kind, format!("{name} {url}")), node.line);
         if let Some(line) = first.filter(|_| self.mistakes.is_empty()) {
             self.report(
                 node,
                 format!(
                     "the {kind} {} is already declared on line {line}",
-                    excerpt(&name)
+                    excerpt(name)
                 ),
             );
         }

@@ -14,7 +14,7 @@ use std::fmt;
 
 use serde::Serialize;
 use serde_json::Value;
-use squorum_functions::mask_password;
+use squorum_functions::mask_secrets;
 use squorum_types::{AccountId, Region};
 
 pub use self::field::{Document, Field, Type};
@@ -117,10 +117,11 @@ impl fmt::Display for Kind {
 /// The keys of which a subscription has exactly one.
 pub(crate) const ENDPOINT_KEYS: [&str; 3] = ["queue", "url", "function"];
 
-/// Returns the name that identifies a subscription, such as `events -> orders`.
+/// Returns the name of a subscription, such as `events -> orders`. Subscriptions whose URLs differ only
+/// in their secrets have the same name.
 pub(crate) fn subscription_name(topic: &str, settings: &Settings) -> String {
     match (settings.text("queue"), settings.text("function")) {
-        ("", "") => format!("{topic} -> {}", mask_password(settings.text("url"))),
+        ("", "") => format!("{topic} -> {}", mask_secrets(settings.text("url"))),
         ("", function) => format!("{topic} -> function {function}"),
         (queue, _) => format!("{topic} -> {queue}"),
     }

@@ -73,7 +73,9 @@ impl Endpoint {
     pub(super) async fn check(&self, context: &Context<'_, impl Backend>) -> Result<(), SnsError> {
         let service = context.service;
         match self {
-            Endpoint::Queue(queue) if queue.account == context.caller.account => Ok(()),
+            Endpoint::Queue(queue) if queue.account == context.caller.account => {
+                super::destinations::authorize_queue(context, queue).await
+            }
             // Check that the queue's KMS key is usable before creating the subscription. Otherwise,
             // we could end up with a subscription whose confirmation message cannot be encrypted.
             Endpoint::Queue(queue) => {

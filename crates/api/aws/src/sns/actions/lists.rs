@@ -5,6 +5,7 @@ use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use prost::Message;
 use serde::Deserialize;
+use squorum_functions::mask_password;
 use squorum_proto::topic::{Subscription, Topic};
 use squorum_records::RecordKey;
 use squorum_topics::{TopicArn, records};
@@ -51,7 +52,10 @@ pub(super) fn subscriptions(
                 .map(|record| record.value),
         );
     }
-    Ok([render(context, &found)].into_iter().chain(token).collect())
+    Ok([render(context, &found)?]
+        .into_iter()
+        .chain(token)
+        .collect())
 }
 
 pub(super) fn subscriptions_of_topic(
@@ -67,7 +71,10 @@ pub(super) fn subscriptions_of_topic(
         records::subscription,
         |it: &Subscription| &it.arn,
     )?;
-    Ok([render(context, &found)].into_iter().chain(token).collect())
+    Ok([render(context, &found)?]
+        .into_iter()
+        .chain(token)
+        .collect())
 }
 
 /// Returns one page of the records whose ARNs start with `prefix`, along with a pagination token if
@@ -104,7 +111,10 @@ fn page<T: Message + Default>(
     ))
 }
 
-fn render(context: &Context<'_, impl Backend>, subscriptions: &[Subscription]) -> Element<'static> {
+fn render(
+    context: &Context<'_, impl Backend>,
+    subscriptions: &[Subscription],
+) -> Result<Element<'static>, SnsError> {
     let now = context.service.now();
     let active = subscriptions
         .iter()
@@ -118,13 +128,18 @@ fn render(context: &Context<'_, impl Backend>, subscriptions: &[Subscription]) -
         } else {
             &it.arn
         };
-        vec![
+        let endpoint = match records::is_http(it) {
+            true => mask_password(&records::endpoint_of(context.service, it)?),
+            false => it.endpoint.clone(),
+        };
+        Ok(vec![
             text("Owner", &it.owner),
             text("Protocol", records::protocol_name(it.protocol())),
-            text("Endpoint", &it.endpoint),
+            text("Endpoint", endpoint),
             text("SubscriptionArn", arn),
             text("TopicArn", topic),
-        ]
+        ])
     });
-    list("Subscriptions", members)
+    let members: Vec<_> = members.collect::<Result<_, SnsError>>()?;
+    Ok(list("Subscriptions", members.into_iter()))
 }

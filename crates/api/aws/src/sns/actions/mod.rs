@@ -1,6 +1,7 @@
 //! SNS action handlers, with one file per group of related actions.
 
 mod confirmation;
+mod destinations;
 mod endpoint;
 mod lists;
 mod permissions;

@@ -1,14 +1,16 @@
 use std::collections::BTreeMap;
 
 use serde::Deserialize;
-use squorum_functions::mask_password;
+use squorum_functions::{mask_password, mask_secrets};
 use squorum_proto::push::{EndpointSecret, PushSubscription};
 use squorum_proto::topic::Subscription;
 use squorum_records::Change;
 use squorum_topics::notification::ConfirmationKind;
 use squorum_topics::{SubscriptionArn, delivery_queue, records};
+use squorum_types::Feature;
 use squorum_types::service::Authorized;
 
+use super::destinations::authorize_redrive;
 use super::endpoint::Endpoint;
 use super::subscriptions::check_filter_count;
 use super::topics::DELETE_BATCH_SIZE;
@@ -32,6 +34,7 @@ pub(super) struct Request {
 pub(super) async fn run(context: &Context<'_, impl Backend>, request: Request) -> ActionResult {
     let endpoint = Endpoint::parse(&context.topic()?.arn, &request.protocol, &request.endpoint)?;
     Box::pin(endpoint.check(context)).await?;
+    Box::pin(authorize_redrive(context, &request.attributes)).await?;
     let planned = context
         .service
         .update(|| plan(context, &request, &endpoint));
@@ -75,11 +78,12 @@ fn plan(
         ));
     }
     let (mut change, others) = without_expired(context, &topic)?;
-    let masked = mask_password(&request.endpoint);
+    // The stored form depends on the feature level at which the subscription was written.
+    let masked = [mask_password, mask_secrets].map(|mask| mask(&request.endpoint));
     let mut existing = None;
     for other in others
         .iter()
-        .filter(|it| it.endpoint == masked && !it.is_deactivated)
+        .filter(|it| masked.contains(&it.endpoint) && !it.is_deactivated)
     {
         if records::endpoint_of(context.service, other)? == request.endpoint {
             existing = Some(other);
@@ -109,7 +113,7 @@ fn plan(
             function_arn,
         };
         change = change.overwrite(&records::push_subscription(&arn), &marker);
-        if masked != request.endpoint {
+        if subscription.endpoint != request.endpoint {
             let url = request.endpoint.clone();
             change = change.overwrite(&records::endpoint_secret(&arn), &EndpointSecret { url });
         }
@@ -149,15 +153,18 @@ fn requested_subscription(
     endpoint: &Endpoint,
     existing: Option<&Subscription>,
 ) -> Result<Subscription, SnsError> {
+    let level = context.service.feature_level();
     let before = existing.cloned().unwrap_or_else(|| Subscription {
         arn: format!("{}:{}", topic.arn, context.new_id()),
         protocol: endpoint.protocol().into(),
-        endpoint: mask_password(&request.endpoint),
+        endpoint: match Feature::SecretQueries.is_enabled_at(level) {
+            true => mask_secrets(&request.endpoint),
+            false => mask_password(&request.endpoint),
+        },
         owner: context.caller.account.to_string(),
         principal: context.caller.principal.clone(),
         ..Subscription::default()
     });
-    let level = context.service.feature_level();
     let requested =
         subscription_attributes::with_attributes(before, &topic.arn, level, &request.attributes);
     match requested.map_err(SnsError::in_attributes_parameter)? {

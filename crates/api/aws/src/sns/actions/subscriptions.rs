@@ -7,6 +7,7 @@ use squorum_topics::notification::ConfirmationKind;
 use squorum_topics::{DeliveryPolicy, delivery_queue, records};
 use squorum_types::service::Authorized;
 
+use super::destinations::authorize_redrive;
 use super::{ActionResult, confirmation};
 use crate::backend::Backend;
 use crate::sns::Context;
@@ -74,9 +75,10 @@ pub(super) fn get(context: &Context<'_, impl Backend>) -> ActionResult {
 }
 
 pub(super) async fn set(context: &Context<'_, impl Backend>, request: Request) -> ActionResult {
+    let attribute = (&request.attribute_name, &request.attribute_value);
+    Box::pin(authorize_redrive(context, [attribute])).await?;
     let plan = || {
         let (topic, old) = find_active(context)?;
-        let attribute = (&request.attribute_name, &request.attribute_value);
         let level = context.service.feature_level();
         let new = subscription_attributes::with_attributes(old, &topic.arn, level, [attribute])?;
         check_filter_count(
