@@ -2,16 +2,18 @@
 
 The lists of actions and routes come from the source, so a new one fails here until it has a case.
 The expected permissions do not: they follow AWS's rule that an action needs its own name.
+The parameters that name a second resource come from the service models, and are checked likewise.
 """
 
 import json
 import re
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 import pytest
 
 from squorum_tests.nodes.node import Node, free_port
+from squorum_tests.programs.background import wait_for
 from squorum_tests.programs.oidc_issuer import Issuer
 from squorum_tests.sqs import client
 from squorum_tests.sqs.access_keys import OTHER_ACCOUNTS, ROOT, root_of
@@ -31,6 +33,11 @@ TAGS = [{"Key": "zone", "Value": "locked"}]
 TAGGED = {"StringEquals": {"aws:ResourceTag/zone": "locked"}}
 # Background work can also change the metadata, but not during every one of these attempts.
 ATTEMPTS = 3
+FUNCTION = f"arn:aws:lambda:us-east-1:{ACCOUNT}:function:f"
+# Matches the parameters that can name a resource, other than the ARN of the action's own resource.
+REFERENCE = (
+    r"(?!(Topic|Subscription|Resource|Source)Arn)\w*Arn|Endpoint|FunctionName|Attribute(s|Value)"
+)
 
 
 @dataclass
@@ -41,6 +48,46 @@ class Case:
     is_tagged: bool = False
     # Adds statements to the resource's own policy, in place of those that it added before.
     set_resource_policy: Callable[..., object] | None = None
+
+
+@dataclass
+class Reference:
+    """A parameter through which an action reaches a resource."""
+
+    name: str
+    # Builds the request for one spelling of the resource's name. The first is the usual one.
+    request: Callable[[str], Request]
+    spellings: list[str]
+    permission: str
+    arn: str
+    queue: Queue | None = None
+    more_denials: dict[str, tuple[dict, ...]] = field(default_factory=dict)
+
+
+def queue_reference(name, request, permission, queue: Queue) -> Reference:
+    arn = queue.arn
+    spellings = [
+        arn,
+        arn.replace(":aws:", ":aws-cn:"),
+        arn.replace("arn:aws:sqs", "ARN:AWS:SQS"),
+        arn.replace(":sqs:", ":\\u0073qs:"),
+        f"{arn} ",
+        queue.url,
+        queue.name,
+    ]
+    return Reference(name, request, spellings, permission, arn, queue)
+
+
+def function_reference(name, request, permission="lambda:InvokeFunction") -> Reference:
+    names = [FUNCTION, FUNCTION.replace(":aws:", ":aws-cn:"), f"{ACCOUNT}:function:f", "f"]
+    spellings = [it + qualifier for it in names for qualifier in ("", ":$LATEST", ":1", ":PROD")]
+    spellings.append(FUNCTION.replace("us-east-1", "eu-west-1"))
+    return Reference(name, request, spellings, permission, FUNCTION)
+
+
+def redrive(target: str) -> str:
+    """The target is not escaped, so that a spelling can use JSON's escapes."""
+    return f'{{"deadLetterTargetArn": "{target}", "maxReceiveCount": 1}}'
 
 
 class Matrix:
@@ -83,6 +130,55 @@ class Matrix:
             if self.metadata_index() == before:
                 return
         self.wrong.append(f"{case.name} with {why} changed the metadata")
+
+    def check_reference(self, reference: "Reference"):
+        """Each spelling must be denied, unless it is rejected even with every permission."""
+        permission, arn = reference.permission, reference.arn
+        requests = [reference.request(it) for it in reference.spellings]
+        denials = {"a Deny": (deny(permission, arn),), **reference.more_denials}
+        if reference.queue:
+            denials["a Deny by tag"] = (deny(permission, Condition=TAGGED),)
+            denials["a Deny by the queue's policy"] = ()
+        undenied = {}
+        for why, statements in denials.items():
+            set_policy(self.iam, "caller", allow("*"), *statements)
+            if reference.queue:
+                named = {"Effect": "Deny", "Principal": {"AWS": self.arn}}
+                self.queue_policy(reference.queue.url)(*([] if statements else [named]))
+            for spelling, request in zip(reference.spellings, requests, strict=True):
+                answer = self.signer.sign(request).send()
+                is_usual = spelling == reference.spellings[0]
+                if answer.status != 403 and (is_usual or answer.status not in (400, 404)):
+                    self.wrong.append(f"{reference.name} {spelling} with {why}: {answer.status}")
+                elif answer.status != 403:
+                    undenied[spelling] = (request, answer.status)
+        set_policy(self.iam, "caller", allow("*"))
+        if reference.queue:
+            self.queue_policy(reference.queue.url)()
+        for spelling, (request, status) in undenied.items():
+            if self.signer.sign(request).send().status != status:
+                self.wrong.append(f"{reference.name} {spelling} reveals a Deny as {status}")
+        if (answer := self.signer.sign(requests[0]).send()).status >= 300:
+            self.wrong.append(f"{reference.name} without a Deny: {answer.body!r}")
+
+    def check_references(self, service: str, references: list["Reference"], unrelated: set[str]):
+        """`unrelated` lists the parameters that look like references but name no resource."""
+        model = client.of_service(service, self.node.endpoint, ROOT).meta.service_model
+        found = {
+            f"{action}.{name}"
+            for action in declared_actions(service)
+            for name in model.operation_model(action).input_shape.members
+            # Mobile push is not supported, so its actions have no resources.
+            if re.fullmatch(REFERENCE, name) and not re.search("Platform|Endpoint", action)
+        }
+        assert found - unrelated <= {it.name for it in references}
+        for reference in references:
+            self.check_reference(reference)
+        assert self.wrong == []
+
+    def new_queue(self, name: str, **attributes: str) -> Queue:
+        url = self.sqs.create_queue(QueueName=name, Attributes=attributes)["QueueUrl"]
+        return Queue(self.sqs, url)
 
     def metadata_index(self) -> int:
         """The metadata and its digest can only change when this index of the log does."""
@@ -228,6 +324,108 @@ def test_lambda(matrix):
     tagged = rest_call(api, action, **{**create, "FunctionName": "f:TAGGED"}, Tags=TAG)
     m.check(Case(f"{action} with tags", tagged, [f"lambda:{action}", "lambda:TagResource", *using]))
     assert m.wrong == []
+
+
+def test_queues_that_sqs_actions_reach(matrix):
+    m = matrix("sqs")
+    target, dead = m.new_queue("target"), m.new_queue("dead")
+    source = m.new_queue("source", RedrivePolicy=redrive(dead.arn))
+    other_dead = m.new_queue("other-dead")
+    other = m.new_queue("other", RedrivePolicy=redrive(other_dead.arn))
+
+    def sending(action, name, parameters):
+        def request(it):
+            value = {"RedrivePolicy": redrive(it)} if name == "Attributes" else it
+            return json_call(m.host, action, {**parameters, name: value})
+
+        return queue_reference(f"{action}.{name}", request, "sqs:SendMessage", target)
+
+    def receive(url):
+        return json_call(m.host, "ReceiveMessage", {"QueueUrl": url})
+
+    def move_back(_):
+        return json_call(m.host, "StartMessageMoveTask", {"SourceArn": other_dead.arn})
+
+    path = f"/{ACCOUNT}/target"
+    urls = [target.url, f"{target.url}/", f"{target.url}?a=b", path, path[1:], "target", target.arn]
+    urls += [f"https://sqs.{it}.amazonaws.com{path}" for it in ("us-east-1", "eu-west-1")]
+    urls += [f"{m.node.endpoint}{it}" for it in ("/queue/target", f"/{ACCOUNT}/%74arget")]
+    references = [
+        sending("StartMessageMoveTask", "DestinationArn", {"SourceArn": dead.arn}),
+        sending("CreateQueue", "Attributes", {"QueueName": "new"}),
+        sending("SetQueueAttributes", "Attributes", {"QueueUrl": source.url}),
+        Reference("the source of a task", move_back, [""], "sqs:SendMessage", other.arn, other),
+        Reference("QueueUrl", receive, urls, "sqs:ReceiveMessage", target.arn, target),
+    ]
+    m.check_references("sqs", references, set())
+
+
+def test_resources_that_sns_actions_reach(matrix):
+    m = matrix("sns", "--function", f"f=http://127.0.0.1:{free_port()}/")
+    topic, target = Topic(m.sns, "t"), m.new_queue("target")
+    own = {"SubscriptionArn": topic.subscribe(m.new_queue("own")).arn}
+
+    def subscribe(protocol, endpoint, **more):
+        parameters = {"TopicArn": topic.arn, "Protocol": protocol, "Endpoint": endpoint, **more}
+        return m.form("sns", "Subscribe", parameters)
+
+    def subscribe_with(it):
+        return subscribe("sqs", f"{target.arn}-2", Attributes={"RedrivePolicy": redrive(it)})
+
+    def set_redrive(it):
+        attribute = {"AttributeName": "RedrivePolicy", "AttributeValue": redrive(it)}
+        return m.form("sns", "SetSubscriptionAttributes", {**own, **attribute})
+
+    def publish(it):
+        return m.form("sns", "Publish", {"TargetArn": it, "Message": "m"})
+
+    send, topics = "sqs:SendMessage", [topic.arn, topic.arn.replace(":aws:", ":aws-cn:"), "t"]
+    references = [
+        queue_reference("Subscribe.Endpoint", lambda it: subscribe("sqs", it), send, target),
+        function_reference("Subscribe.Endpoint", lambda it: subscribe("lambda", it)),
+        queue_reference("Subscribe.Attributes", subscribe_with, send, target),
+        queue_reference("SetSubscriptionAttributes.AttributeValue", set_redrive, send, target),
+        Reference("Publish.TargetArn", publish, topics, "sns:Publish", topic.arn),
+    ]
+    unrelated = {"CreateTopic.Attributes", "SetTopicAttributes.AttributeValue"}
+    m.check_references("sns", references, {*unrelated, "Subscribe.ReturnSubscriptionArn"})
+    # Only an explicit Deny counts, and the queue does not have to exist.
+    request = set_redrive(f"{target.arn}-missing")
+    for statements, status in (([], 200), ([deny("sqs:*")], 403)):
+        set_policy(m.iam, "caller", allow("sns:*"), *statements)
+        assert m.signer.sign(request).send().status == status
+
+
+def test_resources_that_lambda_actions_reach(matrix):
+    urls = [f"--function={name}=http://127.0.0.1:{free_port()}/" for name in "fg"]
+    m = matrix("lambda", *urls)
+    api, source = lambda_at(m.node.endpoint, ROOT), m.new_queue("source")
+    create, update = "CreateEventSourceMapping", "UpdateEventSourceMapping"
+
+    def naming(action, name, **parameters):
+        return f"{action}.{name}", lambda it: rest_call(api, action, **parameters, **{name: it})
+
+    uuid = Mapping(api, m.new_queue("mapped").arn, "g").uuid
+    changes = [
+        function_reference(*naming(create, "FunctionName", EventSourceArn=source.arn)),
+        function_reference(*naming(update, "FunctionName", UUID=uuid)),
+    ]
+    for it in changes:
+        of_function = {"ArnEquals": {"lambda:FunctionArn": FUNCTION}}
+        it.more_denials["a Deny by function"] = (deny("lambda:*", Condition=of_function),)
+    of_queue = naming(create, "EventSourceArn", FunctionName="g")
+    references = [
+        *changes,
+        queue_reference(*of_queue, "sqs:ReceiveMessage", source),
+        *(
+            function_reference(*naming(action, "FunctionName"), f"lambda:{action}")
+            for action in ("GetFunction", "GetFunctionConfiguration")
+        ),
+    ]
+    # The key has no effect, and the other two only narrow a list.
+    unrelated = {f"{action}.KMSKeyArn" for action in (create, update)}
+    unrelated |= {f"ListEventSourceMappings.{it}" for it in ("EventSourceArn", "FunctionName")}
+    m.check_references("lambda", references, unrelated)
 
 
 def test_iam(matrix):
@@ -411,3 +609,36 @@ def test_a_list_shows_only_the_queues_that_the_caller_may_see(matrix):
     assert listed["queue_count"] == listed["totals"]["visible"] == 1
     set_policy(m.iam, "caller", own, deny("squorum:GetStatus", "arn:aws:squorum:*:*:cluster"))
     assert m.signer.sign(request).send().status == 403
+
+
+def test_which_lists_include_a_queue_that_the_caller_is_denied(matrix):
+    """Every list that names the queue is here, so a new one cannot reveal it unnoticed.
+
+    The lists that remain need a permission for the whole account or cluster, as on AWS.
+    """
+    m = matrix("squorum", "--function", f"f=http://127.0.0.1:{free_port()}/")
+    dead = m.new_queue("dead")
+    hidden = m.new_queue("hidden", RedrivePolicy=redrive(dead.arn))
+    topic = Topic(m.sns, "t")
+    topic.may_send_to(hidden)
+    topic.subscribe(hidden)
+    Mapping(lambda_at(m.node.endpoint, ROOT), hidden.arn, "f")
+    hidden.send()
+    host = f"{m.node.place.host}:{m.node.admin_port}"
+
+    def naming_it() -> set[str]:
+        routes = [it for (method, it), needs in ADMIN.items() if method == "GET" and needs]
+        names = {it: "t" if it.startswith("/topics") else "dead" for it in routes}
+        requests = {
+            it: Request("GET", host, it.format(account=ACCOUNT, name=names[it])) for it in routes
+        }
+        return {it for it in routes if b"hidden" in m.signer.sign(requests[it]).send().body}
+
+    set_policy(m.iam, "caller", allow("squorum:Get*"))
+    wait_for(lambda: {"/queues", "/problems", "/status"} <= naming_it())
+    set_policy(m.iam, "caller", allow("squorum:Get*"), deny("*", hidden.arn))
+    of_cluster = {"/status", "/metrics", "/functions", "/topics/{account}/{name}"}
+    # Like ListDeadLetterSourceQueues, the links of a queue name its source queues.
+    assert naming_it() == of_cluster | (links := {"/queues/{account}/{name}/links"})
+    set_policy(m.iam, "caller", allow("squorum:Get*", dead.arn))
+    assert naming_it() == links
