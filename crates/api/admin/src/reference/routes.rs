@@ -131,8 +131,10 @@ fn queues() -> Vec<RouteDoc> {
             .parameters(&[("limit", "The maximum number of problems to return, from 1 to 10,000. Defaults to 100.")])
             .response::<ProblemList>(),
         route("GET /history", "Returns the last hour of all queues together.")
-            .details("Each node keeps the history of the whole cluster in memory. A node that \
-                      restarts copies the history from another member.")
+            .details("Each node keeps the history of the whole cluster in memory. With a \
+                      replication factor, only the voters of the metadata group keep it, and \
+                      other nodes ask one of them. A node that restarts copies the history from \
+                      another member.")
             .response::<History>(),
         route("GET /queues", "Lists queues with their message counts, activity and problems.")
             .details("The response covers the whole cluster. Each node tracks activity for the \
