@@ -7,9 +7,13 @@ import pytest
 
 from squorum_tests.nodes.cluster import Cluster, on_loopback
 from squorum_tests.programs.web_endpoint import Response, WebEndpoint
+from squorum_tests.sqs import client
+from squorum_tests.sqs.access_keys import ROOT
+from squorum_tests.sqs.queue import Queue
 from squorum_tests.sqs.topic import Topic, queue_at, sns_at
 from squorum_tests.sqs.web_subscriber import (
     WebSubscriber,
+    dead_letter,
     function_arn,
     immediate_retries,
     redrive_to,
@@ -139,3 +143,22 @@ def test_the_drops_of_a_missing_queue_add_up_over_the_nodes(node, shared_nodes, 
     for each in shared_nodes:
         sns_at(each.endpoint).publish(TopicArn=topic.arn, Message="lost")
     assert "the queue does not exist" in reported(shared_nodes, subscription, 3)
+
+
+def test_a_queue_that_denies_the_topic(make_node, web):
+    """A subscribed queue's copy is dropped, but a missing function's notification waits."""
+    invoked = web.route("/functions/gone/invocations", lambda _request: Response(404))
+    node = make_node(arguments=("--function", f"gone={invoked.url}"))
+    node.found_closed()
+    node.start()
+    topic = Topic(client.of_service("sns", node.endpoint, ROOT), "orders")
+    sqs = client.of_service("sqs", node.endpoint, ROOT)
+    queue = Queue(sqs, sqs.create_queue(QueueName="closed")["QueueUrl"])
+    to_queue = topic.subscribe(queue)
+    subscribe(topic, function_arn("gone"), RedrivePolicy=redrive_to(queue))
+    sent = topic.publish()
+    assert "policy does not allow the topic" in reported([node], to_queue, 1)
+    invoked.wait_for(3)
+    topic.may_send_to(queue)
+    assert json.loads(dead_letter(queue)["Body"])["MessageId"] == sent["MessageId"]
+    reported([node], to_queue, 1)
