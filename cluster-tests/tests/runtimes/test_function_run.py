@@ -1,14 +1,16 @@
 """`squorum function run` with AWS's unmodified Python runtime."""
 
 import base64
+import http.client
 import json
 import signal
 import sys
+import time
 
 import pytest
 
 from squorum_tests.programs.function import receive_count
-from squorum_tests.programs.lambda_runtimes import is_alive, python
+from squorum_tests.programs.lambda_runtimes import is_alive, python, scripted
 from squorum_tests.sqs.client import ACCOUNT, REGION
 from squorum_tests.sqs.queue import md5
 
@@ -83,6 +85,80 @@ def test_a_failed_invocation_is_retried(run, queue, body, logged):
         assert len({call["pid"] for call in runner.calls}) == 1
 
 
+def test_an_empty_response_is_a_success(run, queue):
+    source = queue(VisibilityTimeout=1)
+    source.send()
+    runner = run(source, "--report-batch-item-failures", command=scripted("response"))
+    runner.wait_until(lambda: len(runner.calls) > 1 or source.counters() == EMPTY)
+    assert len(runner.calls) == 1
+
+
+def start_backing_off(run, source, seconds: int, failures: list[str], group: bool = False):
+    for failure in failures:
+        name = failure if group else None
+        source.send(json.dumps([source.url, seconds, failure]), group=name, id=name)
+    flags = ("--batch-size", "1", "--report-batch-item-failures")
+    timeout = "3" if "hang" in failures else "900"
+    return run(source, *flags, "--timeout", timeout, command=python("backing_off.handler"))
+
+
+FAILURES = [
+    pytest.param(["reported", "malformed", "raise"], False, id="standard"),
+    pytest.param(["hang", "exit", "reported"], True, id="fifo", marks=pytest.mark.long("hangs")),
+]
+
+
+@pytest.mark.parametrize(("failures", "is_fifo"), FAILURES)
+def test_a_longer_visibility_timeout_of_the_handler_holds(run, queue, fifo, failures, is_fifo):
+    source = (fifo if is_fifo else queue)(VisibilityTimeout=1)
+    runner = start_backing_off(run, source, 600, failures, is_fifo)
+    runner.wait_until(lambda: len(set(runner.bodies)) == len(failures))
+    time.sleep(1.5)
+    assert len(runner.records) == len(failures)
+
+
+@pytest.mark.parametrize(("failures", "is_fifo"), FAILURES)
+def test_a_shorter_visibility_timeout_of_the_handler_holds(run, queue, fifo, failures, is_fifo):
+    source = (fifo if is_fifo else queue)(VisibilityTimeout=600)
+    runner = start_backing_off(run, source, 4 if is_fifo else 1, failures, is_fifo)
+    drain(runner, source, 2 * len(failures))
+
+
+def test_the_runtime_api_rejects_requests_from_web_pages(run, queue):
+    source = queue()
+    source.send()
+    runner = run(source, command=scripted("wait"))
+    runner.wait_until(lambda: runner.calls)
+    address = runner.calls[0]["api"]
+
+    def call(method: str, path: str, headers: dict[str, str]) -> http.client.HTTPResponse:
+        connection = http.client.HTTPConnection(address, timeout=60)
+        connection.request(method, f"/2018-06-01/runtime/{path}", headers=headers)
+        response = connection.getresponse()
+        response.read()
+        connection.close()
+        return response
+
+    foreign = [
+        {"Host": "rebound.test"},
+        {"Host": "rebound.test", "Origin": "http://rebound.test"},
+        {"Origin": "https://page.test"},
+        {"Origin": "http://localhost:3000"},
+        {"Origin": "null"},
+        {"Sec-Fetch-Site": "cross-site"},
+    ]
+    for headers in foreign:
+        assert call("GET", "invocation/next", headers).status == 403, headers
+        assert call("POST", "init/error", headers).status == 403, headers
+    assert source.counters() == (1, 0, 0)
+    event = call("GET", "invocation/next", {"Host": "localhost"})
+    invocation = f"invocation/{event.headers['Lambda-Runtime-Aws-Request-Id']}"
+    for headers in foreign:
+        for route in ("response", "error"):
+            assert call("POST", f"{invocation}/{route}", headers).status == 403, headers
+    assert call("POST", f"{invocation}/response", {}).status == 202
+
+
 def test_a_timeout_kills_the_handler_and_its_children(run, queue):
     source = queue(VisibilityTimeout=1)
     source.send("hang")
@@ -114,6 +190,15 @@ def test_a_window_fills_a_batch_and_a_filter_deletes_the_rest(run, queue):
     # The queue does not guarantee order, so the full batch may leave filtered messages for later.
     drain(runner, source, 25)
     assert (len(runner.calls), runner.bodies) == (1, ['{"keep": true}'] * 25)
+
+
+def test_a_filter_compares_numbers_by_value(run, queue):
+    source = queue()
+    for number in ("300.0", "301", "3e2"):
+        source.send(f'{{"n":{number}}}')
+    runner = run(source, "--filter", '{"body":{"n":[300]}}', command=scripted("response", "null"))
+    drain(runner, source, 0)
+    assert sorted(runner.bodies) == ['{"n":300.0}', '{"n":3e2}']
 
 
 def test_large_messages_are_split_into_several_events(run, fifo):
@@ -199,6 +284,8 @@ def test_a_deleted_queue_ends_the_command(run, queue):
         ("a", ["--batch-size", "11"], "requires a --batching-window"),
         ("a.fifo", ["--batching-window", "1"], "a FIFO queue allows"),
         ("a", ["--filter", "{}"], "--filter must be a filter pattern"),
+        ("missing", ["--filter", '{"$or":[{"body":["a"]},{"kind":["b"]}]}'], 'the key "kind"'),
+        ("a", ["--filter", '{"body":[{"anything-but":{"prefix":""}}]}'], "excludes every string"),
         ("a", ["--endpoint-url", "localhost"], "the endpoint `localhost` must be a URL"),
         ("a", ["--function-name", "a b"], "must be 1 to 64 letters"),
     ],

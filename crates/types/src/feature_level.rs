@@ -78,6 +78,9 @@ pub enum Feature {
     SelectiveUnsubscribeTokens,
     /// A shard's leader tells other nodes the IDs of selected messages, for their audit logs.
     SelectedMessageIds,
+    /// A delivery records whether its consumer has changed its visibility timeout, so that the
+    /// runner of a function does not overwrite the handler's value.
+    LeaseHandles,
 }
 
 impl Feature {
@@ -110,7 +113,8 @@ impl Feature {
             Feature::MappingGrants
             | Feature::SecretQueries
             | Feature::SelectiveUnsubscribeTokens
-            | Feature::SelectedMessageIds => 12,
+            | Feature::SelectedMessageIds
+            | Feature::LeaseHandles => 12,
         }
     }
 

@@ -15,6 +15,7 @@ mod entropy;
 mod feature_level;
 mod group_membership;
 mod id;
+pub mod lease_handle;
 pub mod limits;
 mod log_clock;
 pub mod measure;

@@ -7,6 +7,7 @@ use squorum_proto::queue::command::Operation;
 use squorum_proto::queue::{ChangeVisibility, VisibilityChange};
 use squorum_store::Store;
 use squorum_types::service::{ChangeVisibilityEntry, MessageError, QueueInfo, ServiceError};
+use squorum_types::{Feature, lease_handle};
 
 use super::delete::merge;
 use super::execute::entry_results;
@@ -19,8 +20,20 @@ impl<S: Store> Gateway<S> {
         queue: &Arc<QueueInfo>,
         entries: &[ChangeVisibilityEntry],
     ) -> Result<Vec<Result<(), MessageError>>, ServiceError> {
-        let handles = entries.iter().map(|entry| entry.handle.as_str());
-        let (by_partition, results) = self.group_handles(queue, handles)?;
+        // A shard that has yet to follow the cluster to this level ignores the condition.
+        let has_leases =
+            Feature::LeaseHandles.is_enabled_at(*self.groups.meta.feature_level.borrow());
+        let leased = |position: usize| {
+            lease_handle::receipt_handle(&entries[position].handle).filter(|_| has_leases)
+        };
+        let handles = entries.iter().enumerate();
+        let handles = handles.map(|(position, entry)| leased(position).unwrap_or(&entry.handle));
+        let (by_partition, mut results) = self.group_handles(queue, handles)?;
+        for (entry, result) in entries.iter().zip(&mut results) {
+            if has_leases && entry.handle == lease_handle::PROBE {
+                *result = Ok(());
+            }
+        }
         let calls = by_partition
             .into_iter()
             .map(|(partition, grouped)| async move {
@@ -30,6 +43,7 @@ impl<S: Store> Gateway<S> {
                     VisibilityChange {
                         delivery: Some(*delivery),
                         visibility_timeout_ms,
+                        is_lease: leased(*position).is_some(),
                     }
                 });
                 let changes: Vec<_> = changes.collect();

@@ -3,11 +3,16 @@
 //! The receives of a batch stay unconfirmed while the function is called. If the function turns out
 //! to be unavailable, undoing them restores the order and the receive counts of the messages, so an
 //! outage causes no dead letters.
+//!
+//! A handler may change the visibility timeout of its messages, and its value must hold. A batch
+//! therefore makes its own changes through [lease handles](lease_handle). If the source does not
+//! accept those, the lease lasts until the retry is due, so that a failure needs no change.
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use futures::{StreamExt, stream};
+use squorum_types::lease_handle;
 use squorum_types::limits::{BATCH_ENTRIES_MAX, MESSAGE_BYTES_MAX, WAIT_TIME_SECONDS};
 use squorum_types::service::{
     ChangeVisibilityEntry, Delivery, MessageError, ReceiveRequest, ReceivedMessage, ServiceError,
@@ -16,7 +21,7 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::{Instant, sleep, timeout_at};
 
 use super::flow::Yield;
-use super::{LEASE_MARGIN, Plan, Source};
+use super::{Consumer, LEASE_MARGIN, Plan, Source};
 use crate::{PAYLOAD_BYTES_MAX, Recorder};
 
 /// Maximum size of the messages that the jobs of one budget hold in memory.
@@ -31,6 +36,9 @@ const REQUESTS_MAX: usize = 16;
 /// Number of attempts to delete or return a message, and the pause between them.
 const ATTEMPTS_MAX: u32 = 4;
 const RETRY_PAUSE: Duration = Duration::from_millis(250);
+/// Minimum time before a failed message is delivered again, even if the queue's visibility timeout
+/// has already ended.
+const RETRY_DELAY_MIN: Duration = Duration::from_secs(1);
 /// Time for which a receive may outlast the window. A remote receive that is cancelled while it is
 /// being answered cannot be undone.
 const FILL_GRACE: Duration = Duration::from_secs(1);
@@ -71,11 +79,21 @@ pub(crate) struct Held {
     is_undoable: bool,
 }
 
+impl Held {
+    /// Returns what is left of a time that started when the message was received.
+    fn remaining(&self, timeout: Duration) -> Duration {
+        timeout.saturating_sub(self.received_at.elapsed())
+    }
+}
+
 /// Messages that are hidden from other consumers. Dropping a batch undoes its unconfirmed receives.
 #[derive(Debug)]
 pub struct Batch<S> {
     source: Arc<S>,
     recorder: Recorder,
+    uses_lease_handles: bool,
+    /// The consumer's retry timeout, if the lease has to cover it.
+    covered_retry: Option<Duration>,
     messages: Vec<Held>,
     bytes: usize,
     unconfirmed: Vec<(Delivery, OwnedSemaphorePermit)>,
@@ -86,6 +104,8 @@ pub struct Batch<S> {
 impl<S: Source> Batch<S> {
     pub(super) fn new(source: Arc<S>, plan: &Plan) -> Batch<S> {
         Batch {
+            uses_lease_handles: false,
+            covered_retry: None,
             source,
             recorder: plan.recorder.clone(),
             messages: Vec::new(),
@@ -96,20 +116,18 @@ impl<S: Source> Batch<S> {
         }
     }
 
-    pub(crate) fn source(&self) -> &S {
-        &self.source
-    }
-
     pub(super) fn is_empty(&self) -> bool {
         self.messages.is_empty()
     }
 
     /// Receives messages until the batch is full or its window has ended.
-    pub(super) async fn fill(
-        &mut self,
-        plan: &Plan,
-        accepts: impl Fn(&ReceivedMessage) -> bool,
-    ) -> Result<Yield, ServiceError> {
+    pub(super) async fn fill(&mut self, consumer: &impl Consumer) -> Result<Yield, ServiceError> {
+        self.uses_lease_handles = self.source.accepts_lease_handles().await;
+        if !self.uses_lease_handles {
+            self.covered_retry = consumer.retry_timeout(&*self.source).await;
+        }
+        let plan = consumer.plan();
+        let accepts = |message: &ReceivedMessage| consumer.accepts(message);
         let received = self.receive(plan, None, &accepts).await?;
         let deadline = Instant::now() + plan.window;
         while !self.is_empty()
@@ -151,9 +169,11 @@ impl<S: Source> Batch<S> {
         let memory = Arc::clone(&plan.budget.memory).acquire_many_owned(reserved as u32);
         let mut memory = memory.await.expect("the semaphore is never closed");
         let wait = deadline.map_or(u64::MAX, |at| (at - Instant::now()).as_secs());
+        let lease = plan.window + plan.timeout + LEASE_MARGIN;
+        let lease = lease.max(self.covered_retry.unwrap_or_default());
         let request = ReceiveRequest {
             messages_max,
-            visibility_timeout_seconds: Some(seconds(plan.window + plan.timeout + LEASE_MARGIN)),
+            visibility_timeout_seconds: Some(seconds(lease)),
             wait_time_seconds: Some(wait.min(*WAIT_TIME_SECONDS.end() as u64) as u32),
             attempt_id: String::new(),
         };
@@ -217,6 +237,25 @@ impl<S: Source> Batch<S> {
         }
     }
 
+    /// Keeps messages hidden for a call that starts now. Returns `false` if this failed for any of
+    /// them.
+    pub(crate) async fn extend(&self, messages: &[Held], plan: &Plan) -> bool {
+        let retry = self.covered_retry.unwrap_or_default();
+        let lease = |held: &Held| held.remaining(retry).max(plan.timeout + LEASE_MARGIN);
+        self.hide(messages, lease).await
+    }
+
+    /// Makes failed messages return when the consumer's retry timeout has passed since they were
+    /// received, unless the handler has chosen another time.
+    pub(crate) async fn retry(&self, messages: &[Held], consumer: &impl Consumer) {
+        if messages.is_empty() || self.covered_retry.is_some() {
+            return;
+        }
+        let timeout = consumer.retry_timeout(&*self.source).await;
+        let delay = |held: &Held| RETRY_DELAY_MIN.max(held.remaining(timeout.unwrap_or_default()));
+        self.hide(messages, delay).await;
+    }
+
     /// Sets the time for which each message remains hidden, counting from now. Returns `false` if
     /// this failed for any of them, in which case the message keeps its current lease.
     pub(crate) fn hide<'a>(
@@ -225,7 +264,10 @@ impl<S: Source> Batch<S> {
         duration: impl Fn(&Held) -> Duration,
     ) -> impl Future<Output = bool> + Send {
         let entry = |held: &Held| ChangeVisibilityEntry {
-            handle: held.message.receipt_handle.clone(),
+            handle: match self.uses_lease_handles {
+                true => lease_handle::from_receipt_handle(&held.message.receipt_handle),
+                false => held.message.receipt_handle.clone(),
+            },
             visibility_timeout_seconds: seconds(duration(held)),
         };
         let entries = Vec::from_iter(messages.into_iter().map(entry));

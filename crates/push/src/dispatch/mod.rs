@@ -55,6 +55,15 @@ pub trait Consumer: Send + Sync + 'static {
         true
     }
 
+    /// Returns the time after its receive at which a failed message is due again, if the consumer
+    /// gives receipt handles to code that may choose another time.
+    fn retry_timeout(
+        &self,
+        _source: &impl Source,
+    ) -> impl Future<Output = Option<Duration>> + Send {
+        std::future::ready(None)
+    }
+
     /// Processes a batch that has at least one message, and then deletes or returns its messages.
     fn consume<S: Source>(
         &self,
@@ -194,7 +203,7 @@ async fn take_turn<S: Source, C: Consumer>(
         () = stopped(stop) => {
             return turn.flow.send_modify(|flow| flow.received(Yield::Partial, Instant::now()));
         }
-        filled = batch.fill(consumer.plan(), |message| consumer.accepts(message)) => filled,
+        filled = batch.fill(&*consumer) => filled,
     };
     let found = filled.unwrap_or_else(|error| {
         let recorder = &consumer.plan().recorder;

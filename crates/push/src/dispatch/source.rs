@@ -1,5 +1,6 @@
 use std::time::Duration;
 
+use squorum_types::lease_handle;
 use squorum_types::service::{
     ChangeVisibilityEntry, Delivery, MessageError, ReceiveRequest, ServiceError,
 };
@@ -20,6 +21,18 @@ pub trait Source: Send + Sync + 'static {
     /// Returns the queue's current visibility timeout, if the source can tell without a request.
     fn visibility_timeout(&self) -> impl Future<Output = Option<Duration>> + Send {
         std::future::ready(None)
+    }
+
+    /// Returns `true` if [`change_visibility`](Source::change_visibility) accepts
+    /// [lease handles](lease_handle). This is called for every batch, so a remote source should
+    /// remember the answer.
+    fn accepts_lease_handles(&self) -> impl Future<Output = bool> + Send {
+        let probe = ChangeVisibilityEntry {
+            handle: lease_handle::PROBE.to_owned(),
+            visibility_timeout_seconds: 0,
+        };
+        let results = self.change_visibility(vec![probe]);
+        async { matches!(results.await.as_deref(), Ok([Ok(())])) }
     }
 
     fn delete(

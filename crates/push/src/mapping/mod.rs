@@ -11,6 +11,7 @@ use std::time::Duration;
 
 use squorum_functions::{CallResult, EventFilter};
 use squorum_types::QueueArn;
+use squorum_types::limits::VISIBILITY_TIMEOUT_MS_MAX;
 use squorum_types::service::ReceivedMessage;
 use tokio::time::Instant;
 
@@ -19,9 +20,6 @@ use self::event::{EventFormat, text_of};
 use crate::dispatch::{Concurrency, Feedback, Held, LEASE_MARGIN};
 use crate::{Batch, Budget, Consumer, Function, Invocation, Outcome, Plan, Recorder, Source, Turn};
 
-/// Minimum time before a failed message is delivered again, even if the queue's visibility timeout
-/// has already ended.
-const RETRY_DELAY_MIN: Duration = Duration::from_secs(1);
 /// The margin that Lambda adds if the queue's visibility timeout does not cover the window.
 const WINDOW_MARGIN: Duration = Duration::from_secs(30);
 
@@ -61,6 +59,8 @@ pub struct MappingConsumer<F> {
 struct Processed {
     succeeded: Vec<Held>,
     failed: Vec<Held>,
+    /// The messages that did not fit into the call, and whose FIFO group has a failed message.
+    skipped: Vec<Held>,
 }
 
 impl<F: Function> MappingConsumer<F> {
@@ -155,24 +155,15 @@ impl<F: Function> MappingConsumer<F> {
         Some(processed)
     }
 
-    /// Deletes the messages that succeeded. The others become visible when the queue's visibility
-    /// timeout has passed since they were received.
+    /// Deletes the messages that succeeded, and schedules the retry of the others.
     async fn settle(&self, batch: &Batch<impl Source>, processed: Processed) {
         let succeeded = Vec::from_iter(processed.succeeded.iter().map(|it| &it.message));
         // Delete first, so that a FIFO group does not start again with a message that succeeded.
         batch.delete(succeeded).await;
-        if processed.failed.is_empty() {
-            return;
-        }
-        let current = batch.source().visibility_timeout().await;
-        let mut timeout = current.unwrap_or(self.options.visibility_timeout);
-        let needed = self.plan.window + self.plan.timeout;
-        if !self.plan.window.is_zero() && needed > timeout {
-            timeout = needed + WINDOW_MARGIN;
-        }
-        let remaining =
-            |held: &Held| RETRY_DELAY_MIN.max(timeout.saturating_sub(held.received_at.elapsed()));
-        batch.hide(&processed.failed, remaining).await;
+        batch.retry(&processed.failed, self).await;
+        // The failed messages block their groups for as long as necessary. If these messages stayed
+        // hidden too, a group could not return at the time that the handler has chosen.
+        batch.hide(&processed.skipped, |_| Duration::ZERO).await;
     }
 }
 
@@ -192,12 +183,23 @@ impl<F: Function> Consumer for MappingConsumer<F> {
         filter.is_empty() || filter.accepts(&text_of(&message.body), &self.format.metadata(message))
     }
 
+    async fn retry_timeout(&self, source: &impl Source) -> Option<Duration> {
+        let current = source.visibility_timeout().await;
+        let timeout = current.unwrap_or(self.options.visibility_timeout);
+        let needed = self.plan.window + self.plan.timeout;
+        if !self.plan.window.is_zero() && needed > timeout {
+            return Some(needed + WINDOW_MARGIN);
+        }
+        // A queue rejects a change that ends more than 12 hours after the receive.
+        Some(timeout.min(Duration::from_millis(VISIBILITY_TIMEOUT_MS_MAX) - LEASE_MARGIN))
+    }
+
     /// Processes a batch. A batch that is too large for one event takes several calls in turn.
     async fn consume<S: Source>(&self, mut slot: F::Slot, mut batch: Batch<S>, turn: Turn) {
         let mut waiting = batch.take();
         while let Some(mut processed) = self.call(&mut slot, &mut waiting, &turn).await {
             if self.options.queue.name.is_fifo() {
-                skip_failed_groups(&mut waiting, &mut processed.failed);
+                processed.skipped = skip_failed_groups(&mut waiting, &processed.failed);
             }
             // A failure must count as a receive, or the message would never become a dead letter.
             if waiting.is_empty() || !processed.failed.is_empty() {
@@ -208,10 +210,7 @@ impl<F: Function> Consumer for MappingConsumer<F> {
                 return self.settle(&batch, processed).await;
             }
             self.settle(&batch, processed).await;
-            if !batch
-                .hide(&waiting, |_| self.plan.timeout + LEASE_MARGIN)
-                .await
-            {
+            if !batch.extend(&waiting, &self.plan).await {
                 // The lease may have ended, and another consumer may have the messages by now.
                 break;
             }
@@ -220,9 +219,11 @@ impl<F: Function> Consumer for MappingConsumer<F> {
     }
 }
 
-/// Moves the waiting messages whose group has a failed message to `failed`, so that they do not
+/// Removes and returns the waiting messages whose group has a failed message, so that they do not
 /// overtake it.
-fn skip_failed_groups(waiting: &mut Vec<Held>, failed: &mut Vec<Held>) {
-    let groups = BTreeSet::from_iter(failed.iter().map(|it| it.message.group_id.clone()));
-    failed.extend(waiting.extract_if(.., |it| groups.contains(&it.message.group_id)));
+fn skip_failed_groups(waiting: &mut Vec<Held>, failed: &[Held]) -> Vec<Held> {
+    let groups = BTreeSet::from_iter(failed.iter().map(|it| &it.message.group_id));
+    waiting
+        .extract_if(.., |it| groups.contains(&it.message.group_id))
+        .collect()
 }

@@ -12,7 +12,7 @@ use squorum_functions::JobActivity;
 use squorum_types::service::{
     ChangeVisibilityEntry, Delivery, MessageError, PendingReceive, ReceiveRequest, ServiceError,
 };
-use squorum_types::{MessageId, Timestamp};
+use squorum_types::{MessageId, Timestamp, lease_handle};
 use tokio::sync::watch;
 
 use super::*;
@@ -24,6 +24,8 @@ struct Script {
     receives: Arc<Mutex<VecDeque<Vec<ReceivedMessage>>>>,
     outcomes: Arc<Mutex<VecDeque<Outcome>>>,
     log: Arc<Mutex<Vec<String>>>,
+    /// Whether the queue rejects lease handles. If so, the lease of each receive is logged.
+    is_plain_sqs: bool,
 }
 
 type Results = Result<Vec<Result<(), MessageError>>, ServiceError>;
@@ -53,9 +55,19 @@ impl Source for Script {
         }
     }
 
-    async fn receive(&self, _: ReceiveRequest) -> Result<Delivery, ServiceError> {
+    async fn receive(&self, request: ReceiveRequest) -> Result<Delivery, ServiceError> {
+        if self.is_plain_sqs {
+            self.note(
+                &format!("receive {}s", request.visibility_timeout_seconds.unwrap()),
+                [],
+            );
+        }
         let messages = self.receives.lock().pop_front();
         Ok(messages.map_or_else(Delivery::empty, |it| Delivery::new(it, self.clone())))
+    }
+
+    async fn accepts_lease_handles(&self) -> bool {
+        !self.is_plain_sqs
     }
 
     async fn delete(&self, handles: Vec<String>) -> Results {
@@ -64,12 +76,15 @@ impl Source for Script {
 
     async fn change_visibility(&self, entries: Vec<ChangeVisibilityEntry>) -> Results {
         let action = format!("hide {}s", entries[0].visibility_timeout_seconds);
+        let name = |entry: ChangeVisibilityEntry| match self.is_plain_sqs {
+            true => entry.handle,
+            false => lease_handle::receipt_handle(&entry.handle)
+                .unwrap()
+                .to_owned(),
+        };
         Ok(vec![
             Ok(());
-            self.note(
-                &action,
-                entries.into_iter().map(|it| it.handle)
-            )
+            self.note(&action, entries.into_iter().map(name))
         ])
     }
 }
@@ -119,7 +134,16 @@ async fn run(
     receives: Vec<Vec<ReceivedMessage>>,
     outcomes: &[Outcome],
 ) -> Vec<String> {
-    let script = Script::default();
+    run_on(Script::default(), queue, window, receives, outcomes).await
+}
+
+async fn run_on(
+    script: Script,
+    queue: &str,
+    window: u64,
+    receives: Vec<Vec<ReceivedMessage>>,
+    outcomes: &[Outcome],
+) -> Vec<String> {
     script.receives.lock().extend(receives);
     script.outcomes.lock().extend(outcomes.iter().cloned());
     let options = MappingOptions {
@@ -175,7 +199,8 @@ async fn an_oversized_fifo_batch_is_split_and_skips_the_groups_that_failed() {
     let expected = [
         "call a1 a2 a3 a4 a5",
         "confirm",
-        "hide 58s a1 a2 a3 a4 a5 a6",
+        "hide 58s a1 a2 a3 a4 a5",
+        "hide 0s a6",
         "hide 15s b1",
         "call b1",
         "hide 0s b1",
@@ -193,4 +218,18 @@ async fn a_batch_that_fills_slowly_leaves_only_1024_receives_unconfirmed() {
     let count = |entry: &str| log.iter().filter(|it| *it == entry).count();
     assert_eq!((count("undo"), count("confirm")), (1_024, 6));
     assert_eq!(count("hide 0s 1024 1025 1026 1027 1028 1029"), 1);
+}
+
+#[tokio::test(start_paused = true)]
+async fn without_lease_handles_the_lease_covers_the_retry() {
+    let script = Script {
+        is_plain_sqs: true,
+        ..Script::default()
+    };
+    let receives = vec![["a", "b"].map(|name| message(name, 4 << 20)).into()];
+    let log = run_on(script, "q", 0, receives, &[failed(), failed()]).await;
+    assert_eq!(
+        log,
+        ["receive 60s", "call a", "confirm", "hide 58s b", "call b"]
+    );
 }

@@ -9,8 +9,9 @@ use crate::session::CommandStatus;
 use crate::shard::Shard;
 use crate::step::Step;
 
-/// Undoes a receive whose client has disconnected. If the receive has not been applied yet, we mark
-/// it as released, so that it has no effect when it is applied later.
+/// Undoes a receive whose client has disconnected or whose function is unavailable. If the receive
+/// has not been applied yet, we mark it as released, so that it has no effect when it is applied
+/// later.
 pub(super) fn run<T: Txn>(
     shard: &mut Shard,
     txn: &mut T,
@@ -70,7 +71,8 @@ fn undo_in<T: Txn>(
     for delivered in &received.messages {
         let delivery = partition.delivery_row(step.txn, delivered.seq)?;
         let current = delivery.filter(|row| {
-            row.delivery_number == delivered.delivery_number && row.deadline_ms > step.now.0
+            let can_undo = row.deadline_ms > step.now.0 || row.is_visibility_changed;
+            row.delivery_number == delivered.delivery_number && can_undo
         });
         if let Some(delivery) = current {
             partition.undo_delivery(step, delivered.seq, delivery)?;

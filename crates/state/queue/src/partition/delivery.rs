@@ -83,7 +83,9 @@ impl Partition {
             delivery.deadline_ms == 0,
             "cannot deliver a message that is already in flight"
         );
-        if std::mem::take(&mut delivery.is_deferred) && delivery.receive_count == 0 {
+        let was_deferred = std::mem::take(&mut delivery.is_deferred);
+        let was_changed = std::mem::take(&mut delivery.is_visibility_changed);
+        if (was_deferred || was_changed) && delivery.receive_count == 0 {
             delivery.first_received_at_ms = now;
         }
         delivery.delivery_number = *step.next_delivery_number;
@@ -151,7 +153,7 @@ impl Partition {
         Ok(())
     }
 
-    pub(super) fn put_delivery<T: Txn>(
+    pub(crate) fn put_delivery<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
         seq: u64,
@@ -198,7 +200,8 @@ impl Partition {
     }
 
     /// Undoes a delivery. The in-flight message becomes visible again, and its previous receive
-    /// count is restored.
+    /// count is restored. If its visibility timeout has been changed, only the count is restored,
+    /// and the message need not be in flight.
     pub(crate) fn undo_delivery<T: Txn>(
         &mut self,
         step: &mut Step<'_, T>,
@@ -213,6 +216,10 @@ impl Partition {
         // Invalidate the receipt handle by resetting the delivery number to 0, which no handle
         // uses.
         delivery.delivery_number = 0;
+        if delivery.is_visibility_changed {
+            self.put_delivery(step, seq, &delivery);
+            return Ok(());
+        }
         if delivery.receive_count > 0 {
             return self.end_flight(step, seq, delivery, GroupOrder::OfHead);
         }

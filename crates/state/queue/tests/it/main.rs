@@ -13,6 +13,7 @@ mod feature_level;
 mod generator;
 mod golden;
 mod history;
+mod leases;
 mod model;
 mod outcome;
 mod peek;

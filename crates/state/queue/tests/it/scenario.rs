@@ -63,6 +63,11 @@ impl Scenario {
         scenario
     }
 
+    /// Returns the number that the next command will have.
+    pub(crate) fn next_number(&self) -> u64 {
+        self.number + 1
+    }
+
     pub(crate) fn run(&mut self, operation: Operation) -> CommandOutcome {
         self.number += 1;
         let command = proto::Command {

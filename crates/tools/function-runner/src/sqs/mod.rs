@@ -11,10 +11,10 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 use squorum_cli::reference::Reference;
 use squorum_push::Source;
-use squorum_types::QueueArn;
 use squorum_types::service::{
     ChangeVisibilityEntry, Delivery, MessageError, PendingReceive, ReceiveRequest, ServiceError,
 };
+use squorum_types::{QueueArn, lease_handle};
 use tokio::sync::mpsc::{UnboundedSender, unbounded_channel};
 use tokio::time::{Instant, sleep};
 
@@ -37,6 +37,7 @@ pub(crate) struct Queue {
     url: String,
     pub(crate) arn: QueueArn,
     pub(crate) visibility_timeout: Duration,
+    accepts_lease_handles: bool,
 }
 
 impl Queue {
@@ -46,12 +47,13 @@ impl Queue {
         let mut has_warned = false;
         loop {
             match describe(&client, queue).await {
-                Ok((url, arn, visibility_timeout)) => {
+                Ok((url, arn, visibility_timeout, accepts_lease_handles)) => {
                     return Ok(Queue {
                         client,
                         url,
                         arn,
                         visibility_timeout,
+                        accepts_lease_handles,
                     });
                 }
                 Err(CallError::Unavailable(error)) if Instant::now() < deadline => {
@@ -100,8 +102,11 @@ impl Queue {
 
     /// Makes messages visible at once. If that fails, they become visible when their lease ends.
     async fn release(self: Arc<Self>, handles: Vec<String>) {
-        let entry = |handle| ChangeVisibilityEntry {
-            handle,
+        let entry = |handle: String| ChangeVisibilityEntry {
+            handle: match self.accepts_lease_handles {
+                true => lease_handle::from_receipt_handle(&handle),
+                false => handle,
+            },
             visibility_timeout_seconds: 0,
         };
         if let Err(error) = self
@@ -113,11 +118,12 @@ impl Queue {
     }
 }
 
-/// Returns the URL, the ARN and the visibility timeout of a queue.
+/// Returns the URL, the ARN and the visibility timeout of a queue, and whether it accepts lease
+/// handles.
 async fn describe(
     client: &Client,
     queue: &Reference,
-) -> Result<(String, QueueArn, Duration), CallError> {
+) -> Result<(String, QueueArn, Duration, bool), CallError> {
     let url = match &queue.account {
         // This needs no permission for `GetQueueUrl`.
         Some(account) => client.queue_url(account, &queue.name).into(),
@@ -135,7 +141,39 @@ async fn describe(
         let seconds = attribute("VisibilityTimeout")?.parse().ok()?;
         Some((url.as_str()?.to_owned(), arn, Duration::from_secs(seconds)))
     };
-    read().ok_or_else(|| CallError::InvalidResponse("a queue attribute is missing".to_owned()))
+    let missing = || CallError::InvalidResponse("a queue attribute is missing".to_owned());
+    let (url, arn, visibility_timeout) = read().ok_or_else(missing)?;
+    let accepts_lease_handles = probe_lease_handles(client, &url).await?;
+    Ok((url, arn, visibility_timeout, accepts_lease_handles))
+}
+
+/// Returns `true` if a queue accepts lease handles. The request also has an invalid handle, which
+/// exposes a server that reports success for any handle.
+async fn probe_lease_handles(client: &Client, url: &str) -> Result<bool, CallError> {
+    let entry = |id, handle| json!({"Id": id, "ReceiptHandle": handle, "VisibilityTimeout": 0});
+    let entries = [
+        entry("probe", lease_handle::PROBE),
+        entry("invalid", "invalid"),
+    ];
+    let input = json!({"QueueUrl": url, "Entries": entries});
+    match client
+        .call::<Value>("ChangeMessageVisibilityBatch", &input)
+        .await
+    {
+        Ok(output) => {
+            Ok(output["Successful"][0]["Id"] == "probe" && output["Failed"][0]["Id"] == "invalid")
+        }
+        // Another server may answer an invalid handle with an internal error, so only a failure
+        // that also affects other requests is reported.
+        Err(CallError::Unavailable(_)) => {
+            let input = json!({"QueueUrl": url, "AttributeNames": ["QueueArn"]});
+            client
+                .call::<Value>("GetQueueAttributes", &input)
+                .await
+                .map(|_| false)
+        }
+        Err(_) => Ok(false),
+    }
 }
 
 pub(crate) struct QueueSource {
@@ -214,6 +252,10 @@ impl Source for QueueSource {
             releases: self.releases.clone(),
         };
         Ok(Delivery::new(messages, lease))
+    }
+
+    async fn accepts_lease_handles(&self) -> bool {
+        self.queue.accepts_lease_handles
     }
 
     async fn delete(&self, handles: Vec<String>) -> EntryResults {

@@ -213,6 +213,7 @@ fn delivery_commands() {
         changes: vec![proto::VisibilityChange {
             delivery: Some(delivery(1)),
             visibility_timeout_ms: 5_000,
+            is_lease: false,
         }],
     };
     check_command(

@@ -124,6 +124,7 @@ fn deliveries_and_records() {
         }),
         tenant: 0,
         is_deferred: false,
+        is_visibility_changed: false,
     };
     check(
         "DeliveryRow",

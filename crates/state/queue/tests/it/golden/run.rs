@@ -82,6 +82,7 @@ fn change(partition: proto::Partition, seq: u64, delivery_number: u64) -> Operat
                 delivery_number,
             }),
             visibility_timeout_ms: 5_000,
+            is_lease: false,
         }],
     })
 }
