@@ -64,7 +64,7 @@ def test_a_longer_timeout_holds_after_every_failure(back_off):
     assert [failure for failure, _, calls in runs if len(calls) > 1] == []
 
 
-@pytest.mark.parametrize("seconds", [0, 2])
+@pytest.mark.parametrize("seconds", [pytest.param(0, marks=pytest.mark.long("is slow")), 2])
 def test_a_shorter_timeout_holds_after_every_failure(back_off, seconds):
     runs = back_off(queue_seconds=600, handler_seconds=seconds)
     wait_until_empty(*(source for _, source, _ in runs))
