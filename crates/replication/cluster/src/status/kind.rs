@@ -238,8 +238,8 @@ finding_kinds! {
     SendsRejected {
         code: "sends-rejected",
         severities: [Critical],
-        meaning: "The cluster is rejecting all new messages because a member's disk has no usable \
-            space left. Clients can still receive and delete messages, and purge queues.",
+        meaning: "A member's disk has no usable space left, so the shards that it stores are \
+            rejecting new messages. Clients can still receive and delete messages, and purge queues.",
         action: "Enlarge the disk, or free up space by consuming messages or purging a queue. The \
             cluster automatically starts accepting messages again once there is enough space.",
         page: ("Disks", "operate/disks.md"),
