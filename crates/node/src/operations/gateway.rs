@@ -12,7 +12,7 @@ use tokio::sync::watch;
 
 use super::limits::Limits;
 use super::push::PushState;
-use super::receive::ReadinessTrust;
+use super::receive::{ReadinessTrust, Turns};
 use crate::backup::HeldSnapshots;
 use crate::cluster_keys::ClusterKeys;
 use crate::disk_admission::DiskAdmission;
@@ -71,8 +71,9 @@ pub(crate) struct LocalGroups<S> {
 /// State that the gateway uses to spread requests across partitions and to manage long polls.
 #[derive(Default)]
 pub(crate) struct Dispatch {
-    /// A round-robin counter for choosing between partitions that are equally suitable.
+    /// A round-robin counter that spreads sends over partitions that are equally suitable.
     pub(super) rotation: AtomicU64,
+    pub(super) turns: Turns,
     /// Has an additional reference for each queue that this node is creating.
     pub(super) creations: Arc<()>,
     pub(super) readiness_trust: ReadinessTrust,

@@ -11,10 +11,12 @@ use crate::operations::Gateway;
 use crate::routing;
 use crate::shards::ShardHandle;
 
-/// Polls normally try the partitions that this node leads first. Once every `FAIR_POLL_INTERVAL`
-/// polls, we ignore that preference. Otherwise a partition could starve if no consumers were
-/// connected to its leader.
-const FAIR_POLL_INTERVAL: u64 = 4;
+/// The order in which one poll tries the partitions of a queue.
+pub(super) struct PollOrder {
+    pub(super) partitions: Vec<PartitionId>,
+    /// A partition that appears to be empty, but whose leader the poll should query first.
+    pub(super) to_verify: Option<PartitionId>,
+}
 
 /// The cost of reaching a partition's leader from this node. Variants are ordered from best to
 /// worst.
@@ -49,15 +51,18 @@ impl Availability {
 }
 
 /// Returns the sort key of a partition. A poll tries partitions in ascending order of this key.
+///
+/// In a fair poll, local and remote partitions must have equal keys, so that the rotation decides.
 fn sort_key(availability: Availability, distance: Distance, fair: bool) -> impl Ord {
-    let remote = distance > Distance::Local;
+    let is_preferred = distance == Distance::Local && !fair;
     // Rank an empty local partition as if it had messages. Trying such a partition costs only a
     // lookup in the local readiness index, so it does not delay the other partitions.
     let rank = match availability {
-        Availability::Nothing if !remote && !fair => Availability::Messages,
+        Availability::Nothing if is_preferred => Availability::Messages,
         availability => availability,
     };
-    (rank, remote && !fair, availability, remote, distance)
+    let is_leaderless = distance == Distance::Leaderless;
+    (rank, !is_preferred, availability, is_leaderless)
 }
 
 fn distance(shard: &ShardHandle) -> Distance {
@@ -126,22 +131,49 @@ impl<S: Store> Gateway<S> {
         replica.is_some_and(|it| it.is_leader() && !it.has_backlog(partition))
     }
 
-    /// Returns all partitions of a queue in the order in which a poll should try them.
+    /// Takes the queue's next turn, and returns the order in which a poll should try its partitions.
     ///
-    /// Local partitions come before remote ones, and partitions with messages come before empty
-    /// ones. Partitions that only have messages from noisy tenants come after those with other
-    /// messages. Ties are broken in round-robin order.
-    pub(super) fn partitions_for_receive(&self, queue: &QueueInfo) -> Vec<PartitionId> {
-        let rotation = self.dispatch.rotation.fetch_add(1, Ordering::Relaxed);
-        let mut partitions: Vec<_> = self.rotated(queue, rotation / FAIR_POLL_INTERVAL).collect();
-        let fair = rotation.is_multiple_of(FAIR_POLL_INTERVAL);
+    /// Partitions with messages come before empty ones, and those that only have messages from noisy
+    /// tenants come in between. Local partitions come before remote ones, except in a fair poll. Ties
+    /// are broken in rotation, starting with the partition whose turn it is.
+    pub(super) fn poll_order(&self, queue: &QueueInfo) -> PollOrder {
+        let turns = &self.dispatch.turns;
+        let turn = turns.take(queue.id, queue.partition_count, &*self.entropy);
+        let mut partitions: Vec<_> = self.rotated(queue, turn.partition.into()).collect();
+        let mut to_verify = None;
         partitions.sort_by_cached_key(|partition| {
-            let shard = self.shard_of(queue, *partition);
-            let status = shard.map(|shard| shard.status(*partition));
-            let availability = Availability::from_status(&status.unwrap_or_default());
-            sort_key(availability, self.distance(queue, *partition), fair)
+            let mut availability = self.availability(queue, *partition);
+            let distance = self.distance(queue, *partition);
+            if turn.is_fair && partition.index == turn.partition {
+                match (availability, distance) {
+                    (Availability::NoisyOnly, _) if turn.admits_noisy => {
+                        availability = Availability::Messages;
+                    }
+                    (Availability::Nothing, Distance::Remote) => {
+                        let shard = self.shard_of(queue, *partition);
+                        let is_doubtful =
+                            shard.is_ok_and(|it| it.mirror_may_undercount(*partition));
+                        to_verify = (turn.verifies_empty || is_doubtful).then_some(*partition);
+                    }
+                    _ => {}
+                }
+            }
+            sort_key(availability, distance, turn.is_fair)
         });
-        partitions
+        PollOrder {
+            partitions,
+            to_verify,
+        }
+    }
+
+    fn availability(&self, queue: &QueueInfo, partition: PartitionId) -> Availability {
+        // The readiness indexes are not updated in standby, so any partition may have messages.
+        if self.disks.standby.is_on() {
+            return Availability::Messages;
+        }
+        let shard = self.shard_of(queue, partition);
+        let status = shard.map(|shard| shard.status(partition));
+        Availability::from_status(&status.unwrap_or_default())
     }
 
     /// Returns the partitions whose shards have a majority, or all partitions if none has. The
@@ -215,18 +247,20 @@ mod tests {
     }
 
     #[test]
-    fn a_fair_poll_prefers_partitions_with_messages() {
+    fn a_fair_poll_prefers_partitions_with_messages_wherever_they_are_led() {
+        // The order before sorting stands for the rotation, and has the remote partitions first.
         let expected = [
-            (Local, Messages),
             (Remote, Messages),
+            (Local, Messages),
             (Leaderless, Messages),
-            (Local, NoisyOnly),
             (Remote, NoisyOnly),
+            (Local, NoisyOnly),
             (Leaderless, NoisyOnly),
-            (Local, Nothing),
             (Remote, Nothing),
+            (Local, Nothing),
             (Leaderless, Nothing),
         ];
         assert_eq!(poll_order(true), expected);
+        assert!(sort_key(Messages, Local, true) == sort_key(Messages, Remote, true));
     }
 }

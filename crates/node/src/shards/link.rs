@@ -193,6 +193,11 @@ impl Link {
         local.unwrap_or_else(|| self.mirror.index_for(partition).status(partition))
     }
 
+    /// Returns `true` if `partition` may have messages even if its mirror shows none.
+    pub(crate) fn mirror_may_undercount(&self, partition: PartitionId) -> bool {
+        !self.local.read().is_current && self.mirror.may_have_messages(partition)
+    }
+
     /// Returns `true` if long polls on this node are waiting on `partition`.
     pub(crate) fn has_waiters(&self, partition: PartitionId) -> bool {
         let local = self.with_current(|replica| replica.readiness.has_waiters(partition));

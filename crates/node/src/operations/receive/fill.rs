@@ -15,16 +15,17 @@ use tokio::time::timeout;
 
 use super::ReceiveParams;
 use crate::operations::Gateway;
-use crate::routing;
 
 /// Maximum time to wait for the other partitions. The messages that we already have are held back
 /// during this wait.
 const TIME_MAX: Duration = Duration::from_millis(250);
 
 impl<S: Store> Gateway<S> {
+    /// Adds messages from `partitions` to `delivery`, preferring those that are listed first.
     pub(super) async fn fill(
         &self,
         queue: &Arc<QueueInfo>,
+        partitions: &[PartitionId],
         params: &ReceiveParams,
         delivery: &mut Delivery,
     ) {
@@ -44,8 +45,8 @@ impl<S: Store> Gateway<S> {
         let Some(first_partition) = first.map(|handle| handle.partition) else {
             return;
         };
-        let others = routing::partitions(queue).filter(|partition| *partition != first_partition);
-        let groups = others.filter_map(|partition| {
+        let others = partitions.iter().filter(|it| **it != first_partition);
+        let groups = others.copied().filter_map(|partition| {
             let shard = self.shard_of(queue, partition).ok()?;
             Some((partition, shard.status(partition).deliverable))
         });

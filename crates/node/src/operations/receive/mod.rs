@@ -8,6 +8,8 @@
 //! A follower's index may be out of date, however. If another node leads a partition, the poll
 //! queries that node in three cases: when the local index shows available messages, after a short
 //! initial wait (see [`trust`]), and before the poll returns an empty response.
+//!
+//! Polls prefer the partitions that this node leads, and [`turns`] keeps the others from starving.
 
 mod dead_letters;
 mod delivery;
@@ -17,6 +19,7 @@ mod in_flight;
 mod partitions;
 mod registration;
 mod trust;
+mod turns;
 mod waiting;
 
 use std::sync::Arc;
@@ -31,6 +34,7 @@ use tokio::time::Instant;
 
 use self::encrypted::{HOLD_SECONDS, SKIP_TIME, is_key_error};
 pub(crate) use self::trust::ReadinessTrust;
+pub(crate) use self::turns::Turns;
 use crate::operations::Gateway;
 
 /// The parameters of a receive, apart from its deadline.
@@ -141,8 +145,17 @@ impl<S: Store> Gateway<S> {
         if let Some(delivery) = self.replay(queue, params).await? {
             return Ok(delivery);
         }
-        let mut delivery = self.poll(queue, params, deadline).await?;
-        self.fill(queue, params, &mut delivery).await;
+        let order = self.poll_order(queue);
+        let partitions = &order.partitions;
+        let found = match order.to_verify {
+            Some(partition) => Box::pin(self.verify_empty(queue, partition, params)).await?,
+            None => None,
+        };
+        let mut delivery = match found {
+            Some(delivery) => delivery,
+            None => self.poll(queue, partitions, params, deadline).await?,
+        };
+        self.fill(queue, partitions, params, &mut delivery).await;
         Ok(delivery)
     }
 
@@ -171,10 +184,10 @@ impl<S: Store> Gateway<S> {
     async fn poll(
         &self,
         queue: &Arc<QueueInfo>,
+        partitions: &[PartitionId],
         params: &ReceiveParams,
         deadline: Instant,
     ) -> Result<Delivery, ServiceError> {
-        let partitions = &self.partitions_for_receive(queue);
         if params.is_short_poll {
             let found = self.try_partitions(queue, partitions, params, true).await?;
             return found.map_or_else(|| self.check_majority().map(|()| Delivery::empty()), Ok);

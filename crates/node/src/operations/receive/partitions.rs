@@ -23,6 +23,9 @@ use crate::shards::Replica;
 /// partition. Giving up is harmless, because at worst it causes an extra query to the leader.
 const CATCH_UP_TIMEOUT: Duration = Duration::from_millis(100);
 const CATCH_UP_PAUSE: Duration = Duration::from_millis(1);
+/// Maximum time to wait for the leader of a partition that appears to be empty. A hung leader must
+/// not hold up a poll that could be served by another partition.
+const VERIFY_TIMEOUT: Duration = Duration::from_millis(500);
 
 impl<S: Store> Gateway<S> {
     /// Tries each partition in order, and returns the first delivery.
@@ -74,6 +77,22 @@ impl<S: Store> Gateway<S> {
         {
             Some(error) if !tally.any_empty => Err(error),
             _ => Ok(None),
+        }
+    }
+
+    /// Receives from a partition that appears to be empty, in case the local index or mirror is
+    /// wrong. Other polls never reach such a partition while another one has a backlog.
+    pub(super) async fn verify_empty(
+        &self,
+        queue: &Arc<QueueInfo>,
+        partition: PartitionId,
+        params: &ReceiveParams,
+    ) -> Result<Option<Delivery>, ServiceError> {
+        let partitions = [partition];
+        let query = self.try_partitions(queue, &partitions, params, false);
+        match tokio::time::timeout(VERIFY_TIMEOUT, query).await {
+            Ok(Err(ServiceError::Unavailable { .. })) | Err(_) => Ok(None),
+            Ok(result) => result,
         }
     }
 

@@ -74,8 +74,11 @@ impl<S: Store> Gateway<S> {
             tokio::time::sleep(pause).await;
             pause = (2 * pause).min(BACKOFF_MAX);
             // We were not listening for permits during the backoff, so check every partition for
-            // messages that arrived in the meantime.
-            for partition in self.available_partitions(queue) {
+            // messages that arrived in the meantime. Keep to this poll's order, because at the
+            // in-flight limit most messages are received here.
+            let mut available = self.available_partitions(queue);
+            available.sort_by_key(|partition| partitions.iter().position(|it| it == partition));
+            for partition in available {
                 if let Some(delivery) = self.try_local_index(queue, partition, params).await? {
                     return Ok(Some(delivery));
                 }

@@ -54,6 +54,8 @@ struct Interests {
 struct Interest {
     used_at: Instant,
     wants_offer: bool,
+    /// Whether the leader's latest update or response showed that the partition had messages.
+    had_messages: bool,
 }
 
 impl Mirror {
@@ -70,6 +72,7 @@ impl Mirror {
             let interest = Interest {
                 used_at,
                 wants_offer: false,
+                had_messages: false,
             };
             interests.watched.insert(partition, interest);
             interests.unsent.insert(partition);
@@ -93,6 +96,9 @@ impl Mirror {
 
     /// Subtracts received messages from the mirror. An empty receive shows that none are left.
     pub(super) fn record_receive(&self, partition: PartitionId, count: u64) {
+        if let Some(interest) = self.interests.lock().watched.get_mut(&partition) {
+            interest.had_messages = count > 0;
+        }
         self.index.adjust(partition, |status| {
             status.deliverable = match count {
                 0 => 0,
@@ -100,6 +106,15 @@ impl Mirror {
             };
         });
         self.request_offer(partition);
+    }
+
+    /// Returns `true` if the leader has not confirmed that `partition` is empty.
+    ///
+    /// The count can be too low after a receive, because an update may already have accounted for
+    /// the receive, or the messages may have returned. The leader then has no change to report.
+    pub(super) fn may_have_messages(&self, partition: PartitionId) -> bool {
+        let interests = self.interests.lock();
+        (interests.watched.get(&partition)).is_some_and(|it| it.had_messages)
     }
 
     fn apply(&self, update: &MirrorStatus) {
@@ -112,6 +127,7 @@ impl Mirror {
                 return;
             };
             interest.wants_offer &= !update.is_offer;
+            interest.had_messages = update.deliverable > 0;
             let status = PartitionStatus {
                 deliverable: update.deliverable,
                 in_flight: update.in_flight,

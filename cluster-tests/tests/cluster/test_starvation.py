@@ -1,0 +1,127 @@
+"""No partition starves while the consumers on one node keep a backlog of newer messages.
+
+The tests count receives instead of measuring time, and compare the count with the bound in
+docs/concepts/queue-types.md.
+"""
+
+import itertools
+from collections.abc import Callable, Iterator
+
+import pytest
+
+from squorum_tests.nodes.cluster import NODES, Cluster, on_loopback
+from squorum_tests.nodes.leaders import settled, wait_for_leaders
+from squorum_tests.nodes.node import Node
+from squorum_tests.programs.background import wait_for
+from squorum_tests.sqs import client
+from squorum_tests.sqs.bulk import body_of, in_parallel, send_all, tag_of
+from squorum_tests.sqs.queue import Queue
+
+# The `node` fixture checks the logs of the shared nodes after each test.
+pytestmark = pytest.mark.usefixtures("node")
+
+BATCH = 10
+BURST_BATCHES = 24
+# One batch of such messages fills a node's allowance of pending sends for a shard.
+BURST_BYTES = 102_000
+BURSTS_MAX = 5
+BACKLOG = 50
+# A partition gets a turn within this many receives, or within the second number if all of its
+# messages belong to noisy tenants.
+TURN_RECEIVES = 4 * NODES + 3
+NOISY_TURN_RECEIVES = 16 * NODES + 3
+# A partition loses its turn during an election, which a busy machine can cause.
+TURNS_MAX = 3
+
+
+@pytest.fixture(scope="module")
+def shared_cluster(tmp_path_factory) -> Iterator[Cluster]:
+    cluster = on_loopback(tmp_path_factory.mktemp("starvation"), ("--shards", str(NODES)))
+    try:
+        cluster.start()
+        wait_for(cluster.is_balanced)
+        yield cluster
+    finally:
+        for node in cluster.nodes:
+            node.remove()
+
+
+@pytest.fixture(scope="module")
+def shared_nodes(shared_cluster) -> list[Node]:
+    return shared_cluster.nodes
+
+
+def create_queue(cluster: Cluster, name: str) -> tuple[Queue, int]:
+    """Returns a client that uses the leader of the queue's first partition, and that node's index."""
+    sqs = client.sqs_of_users(cluster.endpoints[0])
+    url = sqs.create_queue(QueueName=name, Attributes={"VisibilityTimeout": "3600"})["QueueUrl"]
+
+    def first_leader() -> int | None:
+        leaders = wait_for_leaders(cluster, name)
+        return leaders[0] if len(set(leaders)) > 1 else None
+
+    gateway = settled(first_leader, f"one node leads every partition of {name}")
+    return Queue(client.sqs_of_users(cluster.endpoints[gateway]), url), gateway
+
+
+def has_messages_elsewhere(cluster: Cluster, queue: Queue, gateway: int) -> bool:
+    texts = [cluster.nodes[it].admin_get("/metrics", 20)[1] for it in cluster.others(gateway)]
+    lines = [it for it in "".join(texts).splitlines() if it.startswith("squorum_queue_messages{")]
+    return any(float(it.split()[-1]) > 0 for it in lines if f'queue="{queue.name}"' in it)
+
+
+def send_burst(cluster: Cluster, queue: Queue, gateway: int, **members: str) -> set[str]:
+    """Sends large batches concurrently until some have overflowed to the partitions of other nodes.
+    Returns the tags of the messages."""
+    tags: set[str] = set()
+    body, numbers = body_of("", BURST_BYTES), itertools.count()
+
+    def send(_worker: int) -> None:
+        batch = [f"old-{next(numbers)}" for _ in range(BATCH)]
+        entries = [{"Id": tag, "MessageBody": tag + body, **members} for tag in batch]
+        assert not queue.send_batch(entries).get("Failed")
+        tags.update(batch)
+
+    for _ in range(BURSTS_MAX):
+        in_parallel(send, BURST_BATCHES)
+        if has_messages_elsewhere(cluster, queue, gateway):
+            return tags
+    raise AssertionError("the bursts did not spread the queue over its partitions")
+
+
+def consume(
+    queue: Queue, old: set[str], bound: int, wait: int, between: Callable[[], object] = lambda: None
+) -> None:
+    """Replaces every received message with a new one, until all old messages have been received."""
+    left, overtaking = set(old), 0
+    while left:
+        messages = queue.receive(BATCH, wait)
+        received = left & set(map(tag_of, messages))
+        left -= received
+        overtaking = 0 if received else overtaking + 1
+        assert overtaking < TURNS_MAX * bound, f"{len(left)} of {len(old)} old messages starve"
+        queue.send_batch([{"Id": str(number), "MessageBody": "new"} for number in range(BATCH)])
+        between()
+
+
+def test_old_messages_are_received_despite_a_local_backlog(shared_cluster):
+    queue, gateway = create_queue(shared_cluster, "local")
+    old = send_burst(shared_cluster, queue, gateway)
+    send_all(shared_cluster.endpoints[gateway], queue, map(str, range(BACKLOG)))
+    consume(queue, old, TURN_RECEIVES, wait=1)
+
+
+def test_polls_of_another_queue_do_not_use_up_the_turns(shared_cluster):
+    queue, gateway = create_queue(shared_cluster, "interleaved")
+    other = Queue(queue.sqs, queue.sqs.create_queue(QueueName="other")["QueueUrl"])
+    old = send_burst(shared_cluster, queue, gateway)
+    send_all(shared_cluster.endpoints[gateway], queue, map(str, range(BACKLOG)))
+    consume(queue, old, TURN_RECEIVES, wait=0, between=other.receive)
+
+
+@pytest.mark.long("takes hundreds of receives, and the simulation covers the same case")
+def test_old_messages_of_a_noisy_tenant_are_received(shared_cluster):
+    queue, gateway = create_queue(shared_cluster, "noisy")
+    old = send_burst(shared_cluster, queue, gateway, MessageGroupId="noisy")
+    send_all(shared_cluster.endpoints[gateway], queue, map(str, range(BACKLOG)))
+    consume(queue, old, NOISY_TURN_RECEIVES, wait=1)
