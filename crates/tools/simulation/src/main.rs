@@ -63,6 +63,8 @@ enum Layer {
     Backups,
     /// Clusters with more nodes than replicas, which grow, shrink and rebalance
     Scale,
+    /// Consumers on one node that keep a backlog while old messages wait in other partitions
+    Backlog,
     /// The traffic between the nodes of a cluster without clients
     Idle,
 }
@@ -74,6 +76,7 @@ impl Layer {
             Layer::Queues => "queues",
             Layer::Backups => "backups",
             Layer::Scale => "scale",
+            Layer::Backlog => "backlog",
             Layer::Idle => "idle",
         }
     }
@@ -146,6 +149,7 @@ fn run(seed: u64, arguments: &Arguments) -> anyhow::Result<()> {
         Layer::Queues => queues::run(seed, trace),
         Layer::Backups => backups::run(seed, trace),
         Layer::Scale => scale::run(seed, arguments.nodes, trace),
+        Layer::Backlog => scale::backlog::run(seed, trace),
         Layer::Idle => scale::idle::run(seed, arguments.nodes.unwrap_or(MACHINES_MAX), trace),
     };
     report.violations.extend(threads::violation());

@@ -8,6 +8,7 @@ pub(crate) mod availability;
 mod delivery;
 mod existence;
 mod fifo;
+pub(crate) mod overtaking;
 mod rule;
 pub(crate) mod topics;
 mod visible;

@@ -19,6 +19,8 @@ pub enum Rule {
     Order,
     /// A receive does not return an empty response while a message is available
     Hidden,
+    /// Only a bounded number of receives overtake the oldest message of a queue
+    Overtaken,
     /// Message counts reflect all acknowledged operations
     Miscounted,
     /// A function that is only unavailable causes no dead letters, unless a fault affects its runner

@@ -9,7 +9,9 @@
 //! 3. The clients drain the queues, and the placement must settle.
 
 mod admin;
+pub mod backlog;
 mod control;
+mod fault_free;
 pub mod idle;
 mod members;
 mod moves;

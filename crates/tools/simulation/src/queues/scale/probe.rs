@@ -3,7 +3,7 @@
 use std::cell::Cell;
 use std::time::Duration;
 
-use squorum_types::service::ReceiveRequest;
+use squorum_types::service::{QueueInfo, ReceiveRequest};
 use squorum_types::{GroupId, QueueAttributes, QueueName};
 
 use super::operator::{Operator, Step, sleep_ms};
@@ -27,14 +27,13 @@ pub(super) struct Probe {
 }
 
 impl Operator {
-    pub(super) async fn create_probe(
+    pub(super) async fn create_queue(
         &mut self,
         name: &str,
         attributes: QueueAttributes,
-    ) -> Step<Probe> {
+    ) -> Step<QueueInfo> {
         let queue = QueuePlan {
-            name: QueueName::parse(&format!("{name}.fifo"))
-                .expect("the queue name should be valid"),
+            name: QueueName::parse(name).expect("the queue name should be valid"),
             attributes,
             source: None,
         };
@@ -45,8 +44,18 @@ impl Operator {
         };
         self.call(machine, make, |()| true).await?;
         let mut reader = self.fork();
-        let first = || reader.queue_info(&queue.name)?.partition(0, SHARDS);
-        let partition = self.wait(format!("{name} exists"), first).await?;
+        let info = || reader.queue_info(&queue.name);
+        self.wait(format!("{name} exists"), info).await
+    }
+
+    pub(super) async fn create_probe(
+        &mut self,
+        name: &str,
+        attributes: QueueAttributes,
+    ) -> Step<Probe> {
+        let name = format!("{name}.fifo");
+        let queue = self.create_queue(&name, attributes).await?;
+        let partition = queue.partition(0, SHARDS).expect("a queue has a partition");
         Ok(Probe {
             name: queue.name,
             group: GroupId::for_shard(partition.shard),
@@ -113,7 +122,7 @@ impl Operator {
     }
 
     /// Repeats a call until it returns a value that `accept` returns `true` for.
-    async fn call<T: std::fmt::Debug>(
+    pub(super) async fn call<T: std::fmt::Debug>(
         &self,
         machine: usize,
         make: impl Fn(ReplySender<T>) -> Call,
