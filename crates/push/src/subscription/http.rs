@@ -31,7 +31,7 @@ pub(crate) struct HttpDelivery {
     other_slots: Arc<Semaphore>,
 }
 
-/// What is known about the authentication that one subscription's endpoint requires. It is never
+/// The authentication that one subscription's endpoint is known to require. This state is never
 /// shared, because another path on the same server can belong to someone else.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) enum Authentication {

@@ -25,6 +25,7 @@ use squorum_proto::queue as proto;
 use squorum_proto::queue::command::Operation;
 use squorum_proto::queue::outcome::Kind;
 use squorum_queue::CommandOutcome;
+use squorum_types::Feature;
 use squorum_types::limits::DEDUPLICATION_WINDOW_MS;
 
 use self::message::MessageHistory;
@@ -54,6 +55,7 @@ pub(crate) struct History {
     partitions: BTreeMap<PartitionKey, PartitionHistory>,
     sessions: BTreeMap<u64, SessionHistory>,
     last_delivery_number: u64,
+    has_leases: bool,
 }
 
 impl History {
@@ -177,7 +179,11 @@ impl History {
                 self.released(session, release.receive_number);
                 Ok(())
             }
-            (Operation::OpenSession(_) | Operation::RaiseFeatureLevel(_), Kind::Done(_)) => Ok(()),
+            (Operation::OpenSession(_), Kind::Done(_)) => Ok(()),
+            (Operation::RaiseFeatureLevel(raise), Kind::Done(_)) => {
+                self.has_leases |= Feature::LeaseHandles.is_enabled_at(raise.level);
+                Ok(())
+            }
             (Operation::Tick(tick), Kind::Done(_)) => {
                 for partition in &tick.partitions {
                     let key = (partition.queue, partition.index);
@@ -388,7 +394,13 @@ impl History {
                     "P1: visibility changed with a stale handle: {message:?}"
                 ));
             }
-            message.changed(self.clock_ms + change.visibility_timeout_ms)?;
+            let deadline_ms = self.clock_ms + change.visibility_timeout_ms;
+            if self.has_leases {
+                let number = reference.delivery_number;
+                message.changed_with_leases(number, change.is_lease, deadline_ms)?;
+            } else {
+                message.changed(deadline_ms)?;
+            }
         }
         Ok(())
     }

@@ -141,5 +141,5 @@ fn render(
         ])
     });
     let members: Vec<_> = members.collect::<Result<_, SnsError>>()?;
-    Ok(list("Subscriptions", members.into_iter()))
+    Ok(list("Subscriptions", members))
 }

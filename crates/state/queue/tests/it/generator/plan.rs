@@ -250,7 +250,7 @@ impl Generator {
             .map(|handle| proto::VisibilityChange {
                 delivery: Some(handle.reference),
                 visibility_timeout_ms: visibility_timeout_ms(&mut self.random),
-                is_lease: false,
+                is_lease: self.random.once_in(3),
             })
             .collect();
         let partition = Some(partition);

@@ -10,7 +10,7 @@ impl Generator {
     /// Generates an action on messages in any state, some of which no longer exist.
     pub(super) fn act_on_messages(&mut self) -> Operation {
         if !self.model.has_message_actions() && self.random.once_in(2) {
-            let level = 9 + self.random.below(3) as u32;
+            let level = [9, 10, 11, 12, 12][self.random.below(5) as usize];
             return Operation::RaiseFeatureLevel(proto::RaiseFeatureLevel { level });
         }
         let partition = self.any_partition();

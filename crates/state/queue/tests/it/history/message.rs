@@ -30,6 +30,8 @@ pub(super) struct MessageHistory {
     /// Whether the checker is unable to tell if the delivery was undone. Even if it was not undone,
     /// no client holds the message.
     is_in_doubt: bool,
+    /// Whether the last delivery's receipt handle has changed the visibility timeout.
+    is_visibility_changed: bool,
     pub(super) removed: bool,
     pub(super) may_have_expired: bool,
 }
@@ -48,6 +50,7 @@ impl MessageHistory {
             delivery: None,
             receive_count: 0,
             is_in_doubt: false,
+            is_visibility_changed: false,
             removed: false,
             may_have_expired: false,
         }
@@ -57,9 +60,9 @@ impl MessageHistory {
         !self.removed && !self.may_have_expired
     }
 
-    /// Returns `true` if the message has at least one receive that was not undone.
+    /// Returns `true` if the message has at least one receive that was not undone completely.
     pub(super) fn was_received(&self) -> bool {
-        self.receive_count > 0
+        self.receive_count > 0 || self.is_visibility_changed
     }
 
     pub(super) fn is_in_doubt(&self) -> bool {
@@ -96,7 +99,7 @@ impl MessageHistory {
         if count != self.receive_count + 1 && !was_undone {
             return Err(format!("unexpected receive count {count}: {self:?}"));
         }
-        self.receive_count = count;
+        (self.receive_count, self.is_visibility_changed) = (count, false);
         self.delivery = Some(Delivery {
             number: delivered.delivery_number,
             holders: BTreeSet::from([receive]),
@@ -131,15 +134,35 @@ impl MessageHistory {
         Ok(())
     }
 
+    /// Records a successful `ChangeVisibility` on a shard that supports lease handles.
+    pub(super) fn changed_with_leases(
+        &mut self,
+        delivery_number: u64,
+        is_lease: bool,
+        deadline_ms: u64,
+    ) -> Result<(), String> {
+        let is_latest = self.delivery.as_ref().map(|it| it.number) == Some(delivery_number);
+        match (is_lease, is_latest) {
+            (true, false) => return Err(format!("a stale lease was changed: {self:?}")),
+            (true, true) if self.is_visibility_changed => return Ok(()),
+            _ => self.changed(deadline_ms)?,
+        }
+        // The handle was valid, so its delivery has not been undone.
+        self.is_in_doubt &= !is_latest;
+        self.is_visibility_changed |= is_latest && !is_lease;
+        Ok(())
+    }
+
     /// Records a visibility change. The message is now hidden until `deadline_ms`, no matter which
     /// consumer holds it.
     pub(super) fn changed(&mut self, deadline_ms: u64) -> Result<(), String> {
-        if self.removed || self.receive_count == 0 {
+        if self.removed || !self.was_received() {
             return Err(format!(
                 "visibility changed without a valid handle: {self:?}"
             ));
         }
-        self.is_in_doubt = false;
+        // A message with a changed timeout stays in flight even if its delivery is undone.
+        self.is_in_doubt &= self.is_visibility_changed;
         match &mut self.delivery {
             Some(delivery) => delivery.deadline_ms = deadline_ms,
             // The most recent receive was undone, so the message has no current delivery whose
@@ -166,8 +189,10 @@ impl MessageHistory {
             return;
         };
         let was_last_holder = delivery.holders.remove(&receive) && delivery.holders.is_empty();
-        // A delivery whose visibility timeout has expired is not undone.
-        if !was_last_holder || !self.is_current(delivery_number, clock_ms) {
+        let deadline_ms = delivery.deadline_ms;
+        let keeps_timeout = self.is_visibility_changed && delivery.number == delivery_number;
+        // A delivery whose visibility timeout has expired is not undone, unless it was changed.
+        if !was_last_holder || !(keeps_timeout || self.is_current(delivery_number, clock_ms)) {
             return;
         }
         if is_attempt {
@@ -175,6 +200,9 @@ impl MessageHistory {
         } else {
             self.receive_count -= 1;
             self.delivery = None;
+            if keeps_timeout {
+                self.visible_at_ms = deadline_ms;
+            }
         }
     }
 }

@@ -429,14 +429,11 @@ impl Model {
     }
 
     fn change_visibility(&mut self, change: &proto::ChangeVisibility) -> proto::Outcome {
-        let clock_ms = self.clock_ms();
+        let (clock_ms, has_leases) = (self.clock_ms(), self.feature_level >= 12);
         match self.partition(&change.partition, change.version) {
-            Ok((partition, queue, _)) => results(
-                change
-                    .changes
-                    .iter()
-                    .map(|one| partition.change_visibility(clock_ms, queue.settings.fifo, one)),
-            ),
+            Ok((partition, queue, _)) => results(change.changes.iter().map(|one| {
+                partition.change_visibility(clock_ms, queue.settings.fifo, has_leases, one)
+            })),
             Err(outcome) => outcome,
         }
     }

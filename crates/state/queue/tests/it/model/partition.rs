@@ -48,6 +48,9 @@ pub(crate) struct Message {
     pub(crate) receive_count: u64,
     pub(crate) first_received_at_ms: u64,
     pub(crate) received_at_ms: u64,
+    /// Whether the last delivery's receipt handle has changed the visibility timeout. Undoing that
+    /// delivery leaves this set, and the message then counts as delivered although its count is 0.
+    pub(crate) is_visibility_changed: bool,
     /// The partition that the message was transferred from, if any.
     pub(crate) source: Option<proto::Partition>,
 }
@@ -288,6 +291,7 @@ impl Partition {
             receive_count: 0,
             first_received_at_ms: 0,
             received_at_ms: 0,
+            is_visibility_changed: false,
             source: None,
         });
         proto::SentMessage {
@@ -424,6 +428,7 @@ impl Partition {
             message.first_received_at_ms = clock_ms;
         }
         message.receive_count += 1;
+        message.is_visibility_changed = false;
         message.received_at_ms = clock_ms;
         message.delivery_number = *context.next_number;
         *context.next_number += 1;
@@ -457,7 +462,7 @@ impl Partition {
             return proto::EntryResult::Ok;
         };
         let message = &self.messages[at];
-        if !fifo && message.receive_count == 0 {
+        if !fifo && message.receive_count == 0 && !message.is_visibility_changed {
             // A message that has never been received has no valid receipt handle.
             return proto::EntryResult::Ok;
         }
@@ -474,6 +479,7 @@ impl Partition {
         &mut self,
         clock_ms: u64,
         fifo: bool,
+        has_leases: bool,
         change: &proto::VisibilityChange,
     ) -> proto::EntryResult {
         let delivery = change.delivery.as_ref().unwrap();
@@ -482,14 +488,20 @@ impl Partition {
         };
         let message = &mut self.messages[at];
         let in_flight = matches!(message.state, State::InFlight(deadline) if deadline > clock_ms);
-        let current = in_flight && message.delivery_number == delivery.delivery_number;
-        if message.receive_count == 0 || (fifo && !current) {
+        let is_latest = message.delivery_number == delivery.delivery_number;
+        let is_delivered = message.receive_count > 0 || message.is_visibility_changed;
+        let is_lease = has_leases && change.is_lease;
+        if !is_delivered || (fifo && !in_flight) || ((fifo || is_lease) && !is_latest) {
             return proto::EntryResult::NotAvailable;
+        }
+        if is_lease && message.is_visibility_changed {
+            return proto::EntryResult::Ok;
         }
         let deadline_ms = clock_ms + change.visibility_timeout_ms;
         if deadline_ms > message.received_at_ms + VISIBILITY_TIMEOUT_MS_MAX {
             return proto::EntryResult::BeyondLimit;
         }
+        message.is_visibility_changed |= has_leases && is_latest && !is_lease;
         if change.visibility_timeout_ms > 0 {
             self.put_in_flight(at, deadline_ms);
         } else if in_flight {
@@ -498,7 +510,8 @@ impl Partition {
         proto::EntryResult::Ok
     }
 
-    /// Undoes a receive. Messages that are no longer in flight from that receive are left alone.
+    /// Undoes a receive. Messages that are no longer in flight from that receive are left alone. A
+    /// message whose visibility timeout has been changed keeps it, and only its count is restored.
     pub(super) fn release(&mut self, fifo: bool, received: &proto::Received) {
         if !received.attempt_hash.is_empty() {
             let same = |attempt: &&mut Attempt| {
@@ -522,11 +535,15 @@ impl Partition {
                 continue;
             };
             let message = &mut self.messages[at];
-            if message.delivery_number != number || !matches!(message.state, State::InFlight(_)) {
+            let in_flight = matches!(message.state, State::InFlight(_));
+            if message.delivery_number != number || !(in_flight || message.is_visibility_changed) {
                 continue;
             }
             message.delivery_number = 0;
             message.receive_count -= 1;
+            if message.is_visibility_changed {
+                continue;
+            }
             if message.receive_count == 0 {
                 message.first_received_at_ms = 0;
             }

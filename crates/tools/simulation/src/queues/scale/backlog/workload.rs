@@ -26,7 +26,7 @@ const SETTLE_MS: u64 = 600;
 /// Visibility timeout that outlasts the run, so that received messages need not be deleted.
 const HIDDEN_SECONDS: u32 = 600;
 /// The consumers give up once a message has been overtaken by this many times the bound.
-const PATIENCE: usize = 4;
+const GIVE_UP_FACTOR: usize = 4;
 
 pub(super) struct Workload {
     operator: Operator,
@@ -187,7 +187,7 @@ impl Workload {
         let is_received = |tag| receives.iter().any(|it| it.contains(tag));
         let furthest = overtaking::furthest(&self.old_messages, receives);
         self.old_messages.iter().all(is_received)
-            || furthest.is_some_and(|it| it.receives >= PATIENCE * self.bound)
+            || furthest.is_some_and(|it| it.receives >= GIVE_UP_FACTOR * self.bound)
     }
 
     async fn receive(&self, messages_max: usize, hidden_seconds: u32) -> Step<Vec<Tag>> {
