@@ -1,6 +1,7 @@
 """`squorum apply` against a node with authentication enabled."""
 
 import json
+import re
 import time
 
 import pytest
@@ -178,6 +179,25 @@ def test_an_unconfirmed_subscription_is_reported_and_requested_again(node, user,
     assert follow(route.wait_for(3)[-1].json()["SubscribeURL"])[0] == 200
     assert user.apply(changed) == [("update", f"t -> {url}", ["raw"])]
     assert len(route.requests) == 3
+
+
+@pytest.mark.parametrize("form", ["http://ana:{}@HOST", "http://HOST?token={}"])
+def test_a_new_secret_makes_a_new_subscription(user, web_server, form):
+    route = web_server.route(f"/hook/{user.region}")
+    url = form.replace("HOST", route.url.removeprefix("http://"))
+    old, new = (f"[[topics.t.subscriptions]]\nurl = '{url.format(it)}'" for it in ("s-1", "s-2"))
+    for count, file in enumerate((old, new), 1):
+        applied = user.try_apply(file)
+        assert "+ subscription" in applied.stdout
+        assert follow(route.wait_for(count)[-1].json()["SubscribeURL"])[0] == 200
+    assert user.apply(new) == []
+    assert "s-1" not in user.run("export").stderr != ""
+    arn = re.search(r"`squorum topic unsubscribe (\S+)`", applied.stderr)[1]
+    sns = user.client("sns")
+    attributes = sns.get_subscription_attributes(SubscriptionArn=arn)["Attributes"]
+    assert attributes["Endpoint"] == url.format("s-1")
+    sns.unsubscribe(SubscriptionArn=arn)
+    assert user.try_apply(new).stderr == ""
 
 
 @pytest.mark.parametrize("is_listening", [True, False])

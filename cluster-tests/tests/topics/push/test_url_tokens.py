@@ -76,3 +76,23 @@ def test_the_token_is_in_no_other_output_and_no_file(make_node, tmp_path_factory
     assert f"{made.url}?token=****" in (files / "audit").read_text()
     for directory in (files, node.directory):
         assert keys.files_with(directory, TOKEN.encode()) == []
+
+
+def test_an_error_in_a_file_or_a_flag_does_not_quote_the_token(tmp_path):
+    url, file = f"http://ana:{TOKEN}@127.0.0.1:1/?token={TOKEN}", tmp_path / "mistake.toml"
+    check, apply = (
+        ("config", "check", file),
+        ("apply", file, "--endpoint-url", "http://127.0.0.1:1"),
+    )
+    for text, command in (
+        (f'[functions.f]\nuri="{url}"', check),
+        (f'[functions.f]\nurl = "{url}', check),
+        (f"[functions]\nf = '{url}'", check),
+        (f'[[topics.t.subscriptions]]\nqueue = "{url}"', apply),
+        ("", ("config", "show", "--function", f"f={url},{TOKEN}")),
+        ("", ("config", "show", "--function", f"f={url},{TOKEN}&a=b")),
+    ):
+        file.write_text(text)
+        done = run_as_user(tmp_path, *command)
+        assert done.returncode != 0
+        assert TOKEN not in done.stdout + done.stderr

@@ -2,13 +2,16 @@
 
 use std::path::Path;
 
-use anyhow::Context;
+use anyhow::{Context, anyhow};
 use serde::de::DeserializeOwned;
+use squorum_functions::mask_urls;
 
 pub(super) fn read_file<T: DeserializeOwned>(path: &Path) -> anyhow::Result<T> {
     let text = squorum_encryption::secret_file::read_text(path)
         .with_context(|| format!("cannot read the configuration file {}", path.display()))?;
-    parse(&text).with_context(|| format!("invalid configuration file {}", path.display()))
+    // The parser's errors quote the file, in which a URL can have a secret.
+    let parsed = parse(&text).map_err(|error| anyhow!(mask_urls(&error.to_string())));
+    parsed.with_context(|| format!("invalid configuration file {}", path.display()))
 }
 
 fn parse<T: DeserializeOwned>(text: &str) -> anyhow::Result<T> {

@@ -34,6 +34,11 @@ impl ServeArguments {
             let parts = definition
                 .split_once('=')
                 .filter(|(name, _)| !name.contains('/'));
+            // The text may be the rest of a secret in the previous URL, so it is not repeated.
+            ensure!(
+                urls.is_empty() || definition.contains("://"),
+                "invalid value for function: expected NAME=URL; write a comma in a URL as %2C"
+            );
             let (name, url) = parts.with_context(|| {
                 format!(
                     "invalid value \"{}\" for function: expected NAME=URL, for example \

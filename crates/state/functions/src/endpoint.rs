@@ -139,6 +139,19 @@ pub fn mask_secrets(url: &str) -> String {
     format!("{path}?{}{fragment}", Vec::from_iter(parameters).join("&"))
 }
 
+/// Applies [`mask_secrets`] to each URL in a text, such as an error message that quotes its input.
+pub fn mask_urls(text: &str) -> String {
+    let is_delimiter = |it: char| it.is_whitespace() || matches!(it, '"' | '`');
+    let words = text.split_inclusive(is_delimiter).map(|part| {
+        let (word, delimiter) = part.split_at(part.trim_end_matches(is_delimiter).len());
+        match word.contains("://") {
+            true => mask_secrets(word) + delimiter,
+            false => part.to_owned(),
+        }
+    });
+    words.collect()
+}
+
 /// Splits a URL into its scheme, its credentials and the rest, which starts with `@`.
 fn split_credentials(url: &str) -> Option<(&str, &str, &str)> {
     let (scheme, rest) = url.split_once("://")?;
@@ -285,6 +298,10 @@ mod tests {
             assert_eq!(mask_secrets(url), masked);
             assert_eq!(mask_secrets(masked), masked);
         }
+        assert_eq!(
+            mask_urls("why?\n2 | a=\"http://u:s@h/?b=s\" is `http://h?s`"),
+            "why?\n2 | a=\"http://u:****@h/?b=****\" is `http://h?****`"
+        );
         assert_eq!(mask_password("http://u:p@h?a=b"), "http://u:****@h?a=b");
     }
 }

@@ -25,7 +25,9 @@ mod settings;
 
 pub use self::activity::{Activity, CallMetrics, CallResult, JobActivity, Subject, has_problem};
 pub use self::arn::{FunctionArn, MappingArn};
-pub use self::endpoint::{AllowedPrefix, EndpointUrl, UrlError, mask_password, mask_secrets};
+pub use self::endpoint::{
+    AllowedPrefix, EndpointUrl, UrlError, mask_password, mask_secrets, mask_urls,
+};
 pub use self::filter::{EventFilter, InvalidPattern};
 pub use self::service::{Assignment, EndpointError, PushHost, PushService};
 pub use self::settings::{Format, FunctionSettings, PushSettings};

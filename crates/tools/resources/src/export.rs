@@ -139,9 +139,18 @@ impl Export {
                     false,
                     "was left out, because the endpoint does not reveal its password".to_owned(),
                 ),
+                _ if it.arn.is_none() && mask_secrets(&it.endpoint) != it.endpoint => (
+                    true,
+                    "is not confirmed, so only its URL is exported, which may contain a secret"
+                        .to_owned(),
+                ),
                 _ if it.arn.is_none() => (
                     true,
                     "is not confirmed, so its settings cannot be read".to_owned(),
+                ),
+                _ if mask_secrets(&it.endpoint) != it.endpoint => (
+                    true,
+                    "is exported with its whole URL, which may contain a secret".to_owned(),
                 ),
                 _ => return true,
             };

@@ -49,8 +49,8 @@ fn job_findings(reports: &[(NodeId, &PushReport)]) -> Vec<Finding> {
         (
             FindingKind::PushIdle,
             "a mapping or subscription cannot deliver messages",
-            "Restore the missing queue or setting, or delete the mapping or subscription. \
-             `squorum function list` and `squorum topic show NAME` show the backlog.",
+            "Restore the missing queue, setting or permission, or delete the mapping or \
+             subscription. `squorum function list` and `squorum topic show NAME` show the backlog.",
         ),
     ];
     let findings = kinds.into_iter().filter_map(|(kind, what, next_step)| {

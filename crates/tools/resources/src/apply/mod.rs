@@ -27,6 +27,7 @@ pub struct Report {
     pub changes: Vec<Change>,
     /// The number of declared resources that already matched.
     pub unchanged: usize,
+    pub warnings: Vec<String>,
 }
 
 #[derive(Debug, thiserror::Error)]
@@ -88,5 +89,6 @@ pub async fn apply(
         unchanged: target.items.len() - changes.len(),
         scope: target.scope,
         changes,
+        warnings: target.warnings,
     })
 }

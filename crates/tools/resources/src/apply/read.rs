@@ -1,6 +1,6 @@
 //! Finds the counterparts of declared resources at an endpoint.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::Target;
 use crate::model::Kind;
@@ -115,14 +115,30 @@ impl Target {
         let mut listed = found(subscriptions::list(&self.client, &arn).await)?.unwrap_or_default();
         listed.sort_by_key(|it| it.arn.is_none());
         let (mut positions, mut reads) = (Vec::new(), Vec::new());
+        let (mut declared, mut similar) = (BTreeSet::new(), BTreeMap::new());
         for index in topic + 1..=topic + count {
             let desired = self.items[index].desired(scope);
-            if let Some(listed) = listed.iter().find(|it| it.matches(&desired)) {
-                positions.push(index);
-                reads.push(subscriptions::read(&self.client, listed));
+            for it in listed.iter().filter(|it| it.matches(&desired)) {
+                if !subscriptions::has_other_password(&self.client, it, &desired).await? {
+                    declared.extend(&it.arn);
+                    positions.push(index);
+                    reads.push(subscriptions::read(&self.client, it));
+                    break;
+                }
+            }
+            if desired.has("url") {
+                let arns = listed.iter().filter(|it| it.resembles(&desired));
+                similar.extend(arns.filter_map(|it| Some((it.arn.as_ref()?, index))));
             }
         }
         let found = read_all(reads).await?;
+        for (arn, index) in similar.into_iter().filter(|it| !declared.contains(it.0)) {
+            self.warnings.push(format!(
+                "the subscription {} also exists with another password or query, and both receive \
+                 messages; to remove the other one, run `squorum topic unsubscribe {arn}`",
+                self.items[index].name
+            ));
+        }
         self.store(&positions, found);
         Ok(())
     }

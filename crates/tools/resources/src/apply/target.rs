@@ -16,6 +16,7 @@ pub struct Target {
     pub(super) client: Client,
     pub(super) scope: Option<Scope>,
     pub(super) items: Vec<Item>,
+    pub(super) warnings: Vec<String>,
     /// The queues whose redrive policy waits for its dead-letter queue, which happens only in a cycle.
     waiting: Vec<usize>,
 }
@@ -32,6 +33,7 @@ impl Target {
             client: client.clone(),
             scope,
             items: plan::items(resources),
+            warnings: Vec::new(),
             waiting: Vec::new(),
         };
         Box::pin(target.read_queues()).await?;

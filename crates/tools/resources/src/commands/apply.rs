@@ -5,6 +5,7 @@ use std::process::ExitCode;
 
 use clap::{Args, ValueEnum};
 use serde_json::{Value, json};
+use squorum_cli::complain;
 use squorum_types::printable;
 
 use super::{Connection, fail, print};
@@ -56,9 +57,13 @@ pub(super) async fn run(arguments: Arguments) -> ExitCode {
         allow_shorter_retention: arguments.yes,
         request_confirmations: true,
     };
-    match Box::pin(apply(&client, &resources, options)).await {
+    let applied = Box::pin(apply(&client, &resources, options)).await;
+    for warning in applied.iter().flat_map(|report| &report.warnings) {
+        complain(format!("squorum: warning: {}", printable::line(warning)));
+    }
+    match applied {
         Ok(report) if arguments.output == Format::Text => print(&arguments.text(&report)),
-        Ok(Report { scope, changes, unchanged }) => {
+        Ok(Report { scope, changes, unchanged, .. }) => {
             let (account, region) = scope.map(|it| (it.account, it.region)).unzip();
             let (changes, unconfirmed) = separate(&changes);
             let report = json!({"dry_run": arguments.dry_run, "account": account, "region": region, "changes": changes, "unconfirmed": unconfirmed, "unchanged": unchanged});

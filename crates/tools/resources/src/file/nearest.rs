@@ -55,8 +55,9 @@ pub(super) fn key_suggestion(kind: Kind, given: &str) -> String {
 
 /// Shortens a user's text for a message.
 pub(crate) fn excerpt(text: &str) -> String {
+    let text = squorum_functions::mask_urls(text);
     match text.char_indices().nth(CHARACTERS_MAX) {
         Some((end, _)) => format!("{}…", &text[..end]),
-        None => text.to_owned(),
+        None => text,
     }
 }

@@ -1,9 +1,9 @@
 //! The SNS requests for subscriptions.
 
-use squorum_functions::mask_password;
+use squorum_functions::{mask_password, mask_secrets};
 
 use super::topics::Query;
-use super::{Existing, RequestFailed, attributes};
+use super::{Existing, RequestFailed, attributes, found};
 use crate::client::Client;
 use crate::model::{Kind, Settings};
 
@@ -27,6 +27,12 @@ impl Listed {
         }
     }
 
+    /// Returns `true` if this is the declared URL, or one that differs only in its secrets.
+    pub(crate) fn resembles(&self, declared: &Settings) -> bool {
+        mask_secrets(declared.text("url")) == mask_secrets(&self.endpoint)
+    }
+
+    /// Returns `true` if this is the declared endpoint, apart from its password.
     pub(crate) fn matches(&self, declared: &Settings) -> bool {
         self.key()
             .is_some_and(|key| mask_password(declared.text(key)) == mask_password(&self.endpoint))
@@ -45,6 +51,23 @@ pub(crate) async fn list(client: &Client, topic_arn: &str) -> Result<Vec<Listed>
         endpoint: it.text_of("Endpoint").to_owned(),
     });
     Ok(listed.collect())
+}
+
+/// Returns `true` if a matching subscription is known to have another password than the declared one.
+/// The list masks the password, and the attributes of an unconfirmed subscription cannot be read.
+pub(crate) async fn has_other_password(
+    client: &Client,
+    listed: &Listed,
+    declared: &Settings,
+) -> Result<bool, RequestFailed> {
+    let url = declared.text("url");
+    let Some(arn) = listed.arn.as_ref().filter(|_| mask_password(url) != url) else {
+        return Ok(false);
+    };
+    let query = Query::new("GetSubscriptionAttributes", "SubscriptionArn", arn);
+    let reported = found(query.attributes(client).await)?.unwrap_or_default();
+    let endpoint = reported.get("Endpoint");
+    Ok(endpoint.is_some_and(|it| *it != url && *it != listed.endpoint))
 }
 
 /// Reads a subscription. If it waits for confirmation, only its endpoint is known and its ID is empty.
