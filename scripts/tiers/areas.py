@@ -75,6 +75,7 @@ AREAS = {
             "admin",
             "admin-api",
             "cli",
+            "client",
             "cluster",
             "consensus",
             "node",

@@ -1,9 +1,9 @@
 //! Fills in missing arguments of `squorum bench` from the user's AWS profile and from `--queue`.
 
 use squorum_bench::Arguments;
-use squorum_cli::complain;
-use squorum_cli::credentials::{Signer, ca_bundle, endpoint_address, region};
-use squorum_cli::reference::{Kind, Reference, ReferenceError};
+use squorum_client::credentials::{Signer, ca_bundle, endpoint_address, region};
+use squorum_client::output::complain;
+use squorum_client::reference::{Kind, Reference, ReferenceError};
 
 pub(crate) fn complete(mut arguments: Arguments) -> Result<Arguments, ReferenceError> {
     let queue = arguments.queue.as_ref();

@@ -4,7 +4,8 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use clap::{ArgMatches, Args, Subcommand};
-use squorum_cli::{complain, say, table};
+use squorum_client::output::{complain, say};
+use squorum_client::table;
 
 use crate::configuration::{ServeArguments, Setting, settings};
 

@@ -71,7 +71,7 @@ enum Command {
     #[command(flatten)]
     Ask(Box<squorum_cli::Command>),
     /// Create, check and restore backups
-    Backup(Box<squorum_cli::backup::BackupArguments>),
+    Backup(Box<squorum_repository::commands::BackupArguments>),
     #[command(flatten)]
     Resources(Box<squorum_resources::Command>),
     /// List functions, or run a Lambda handler on a queue

@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use anyhow::Context;
-use squorum_cli::complain;
+use squorum_client::output::complain;
 use squorum_encryption::MasterKeys;
 use squorum_tls::{NodeIdentity, ServedCertificate};
 

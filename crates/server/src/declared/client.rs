@@ -1,4 +1,4 @@
-//! Connects the client of the resources crate to this node's own APIs.
+//! Connects the AWS client to this node's own APIs.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -9,10 +9,10 @@ use http::{Request, Response};
 use squorum_admin::Running;
 use squorum_audit::AuditLog;
 use squorum_aws::InternalClient;
+use squorum_client::aws::{CallError, Client, Service, Transport};
+use squorum_client::transport::TIMEOUT;
 use squorum_node::Gateway;
 use squorum_pipeline::Pipeline;
-use squorum_resources::client::{Service, Transport};
-use squorum_resources::{CallError, Client};
 use squorum_types::Region;
 
 use super::ResourcesFile;
@@ -63,11 +63,14 @@ impl Transport for Internal {
         &self,
         _: Service,
         request: Request<Bytes>,
+        wait: Duration,
     ) -> BoxFuture<'_, Result<Response<Bytes>, CallError>> {
         Box::pin(async move {
             // A request that needs no I/O would otherwise keep the thread from serving clients.
             tokio::task::yield_now().await;
-            Ok(self.0.respond(request).await)
+            let limit = wait + TIMEOUT;
+            let response = tokio::time::timeout(limit, self.0.respond(request)).await;
+            response.map_err(|_| CallError::TimedOut(limit))
         })
     }
 }

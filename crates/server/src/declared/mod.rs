@@ -19,7 +19,7 @@ use std::time::Duration;
 use squorum_admin::{AdminState, DeclaredResources, Running};
 use squorum_node::Finding;
 use squorum_records::Records;
-use squorum_resources::{Action, CallError, Change, Kind, RequestFailed, Scope, Target};
+use squorum_resources::{Action, Change, Kind, RequestFailed, Scope, Target};
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 
@@ -120,7 +120,7 @@ impl Reconciler {
                 findings,
                 (duration * PAUSE_FACTOR).clamp(CHECK_INTERVAL_MIN, CHECK_INTERVAL_MAX),
             ),
-            Err(failure) if matches!(failure.error, CallError::Unavailable(_)) => {
+            Err(failure) if failure.error.is_transient() => {
                 tracing::debug!(%failure, "cannot compare the declared resources yet");
                 let is_starting = state.borrow().is_pending;
                 return if is_starting {
@@ -200,7 +200,7 @@ impl Reconciler {
             };
             // If reading still works, the problem is specific to this resource and must not keep the
             // node from becoming ready.
-            if matches!(failure.error, CallError::Unavailable(_)) {
+            if failure.error.is_transient() {
                 self.read().await?;
                 target = target.through(&self.clients.writer.retrying_for(Duration::ZERO));
             }

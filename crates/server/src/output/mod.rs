@@ -6,7 +6,7 @@
 //!
 //! Server code must write all of its output through this module, because `println!` panics if the
 //! pipe is closed and blocks if it is full. Commands other than `serve` can afford to block, so
-//! they use [`squorum_cli::say`] instead.
+//! they use [`squorum_client::output::say`] instead.
 
 mod directives;
 mod fields;
@@ -21,7 +21,7 @@ use std::sync::OnceLock;
 use std::time::Duration;
 
 use squorum_admin::LostLines;
-use squorum_cli::{complain, say};
+use squorum_client::output::{complain, say};
 use squorum_types::printable;
 use tracing::Level;
 use tracing_subscriber::EnvFilter;

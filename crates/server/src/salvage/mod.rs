@@ -7,8 +7,8 @@ use std::collections::BTreeMap;
 
 use anyhow::{Context, bail};
 use bytes::Bytes;
-use squorum_cli::backup::{SalvageRequest, Salvaged, SalvagedGroup};
 use squorum_node::backup::salvage::salvage;
+use squorum_repository::commands::{SalvageRequest, Salvaged, SalvagedGroup};
 use squorum_repository::{Capture, ChunkPage, LocalSource, Progress, RepositoryError, Source};
 use squorum_store_rocksdb::RocksStore;
 use squorum_types::GroupId;

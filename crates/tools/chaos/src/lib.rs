@@ -25,7 +25,7 @@ mod workload;
 use std::io::Write;
 use std::process::ExitCode;
 
-use squorum_cli::{complain, say};
+use squorum_client::output::{complain, say};
 
 use crate::analysis::{Analysis, Verdict};
 pub use crate::arguments::Arguments;

@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use crate::client::RequestError;
+use squorum_client::RequestError;
 
 const RETRY_FOR: Duration = Duration::from_secs(30);
 const PAUSE_MIN: Duration = Duration::from_millis(100);

@@ -4,10 +4,9 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use clap::Args;
+use squorum_client::output::print_result;
 use squorum_tls::{CaError, CertificateAuthority};
 use time::OffsetDateTime;
-
-use crate::output::print_result;
 
 const AFTER_HELP: &str = "\
 Run this command once for each node, using the same --out directory each time:

@@ -3,10 +3,10 @@
 use std::io::{self, BufRead, IsTerminal, Read};
 
 use clap::Args;
+use squorum_client::RequestError;
+use squorum_client::output::{complain, prompt};
 
-use crate::client::RequestError;
-use crate::output::{complain, prompt};
-use crate::reference::Resource;
+use crate::resource::Resource;
 
 const ANSWER_BYTES_MAX: u64 = 1024;
 

@@ -4,13 +4,14 @@ use std::process::ExitCode;
 
 use clap::Args;
 use squorum_admin_api::functions::{Delivery, FunctionList, Trigger, TriggerKind};
+use squorum_client::admin::AdminClient;
+use squorum_client::output::{Output, OutputArguments, json_line, print_result, render};
+use squorum_client::transport::TIMEOUT;
+use squorum_client::{RequestError, table};
 use squorum_types::{AccountId, Region};
 
-use crate::client::{AdminClient, RequestError, TIMEOUT};
 use crate::node_names::NodeNames;
-use crate::output::{Output, OutputArguments, json_line, print_result, render};
 use crate::queue::duration;
-use crate::table;
 
 #[derive(Debug, Args)]
 pub struct FunctionListArguments {

@@ -4,9 +4,10 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use clap::Args;
-
-use crate::client::{AdminClient, NodeResponse, RequestError};
-use crate::output::say;
+use squorum_client::RequestError;
+use squorum_client::admin::AdminClient;
+use squorum_client::output::say;
+use squorum_client::transport::NodeResponse;
 
 const TIMEOUT: Duration = Duration::from_secs(2);
 
@@ -44,8 +45,9 @@ fn readiness(response: Result<NodeResponse, RequestError>) -> (bool, String) {
 #[cfg(test)]
 mod tests {
     #![allow(clippy::unwrap_used)]
+    use squorum_client::credentials::endpoint_address;
+
     use super::*;
-    use crate::credentials::endpoint_address;
 
     fn check(status: u16, body: &'static str) -> (bool, String) {
         let body = body.into();

@@ -5,9 +5,8 @@ use std::fs::File;
 use std::io::{self, Read};
 use std::path::Path;
 
+use squorum_client::RequestError;
 use squorum_types::limits::MESSAGE_BYTES_MAX;
-
-use crate::client::RequestError;
 
 /// Parses `NAME=VALUE`. The value may be empty or contain further equals signs.
 pub(crate) fn parse_pair(text: &str) -> Result<(String, String), String> {

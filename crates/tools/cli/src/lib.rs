@@ -1,17 +1,15 @@
 //! The `squorum` subcommands for operating a cluster.
 //!
 //! Most commands call a node's admin API. `squorum user` calls the IAM API on the SQS port instead. The
-//! `serve`, `config` and `bench` commands are implemented in other crates.
+//! clients and the output helpers are in `squorum-client`. Only `squorum-server` depends on this crate.
 
-mod aws;
 mod backoff;
-pub mod backup;
 mod certificates;
-mod client;
 mod cluster;
 mod confirm;
+mod connection;
 mod connection_flags;
-pub mod credentials;
+mod filter;
 mod function;
 mod health;
 mod input;
@@ -22,25 +20,21 @@ mod new_profile;
 mod node;
 mod node_names;
 mod outgoing;
-mod output;
-mod owner;
 mod policy;
 mod progress;
 mod queue;
 mod quorum;
-pub mod reference;
+mod reference;
+mod resource;
 mod secure;
 mod shard;
 mod shell;
 mod signals;
 mod status;
-pub mod table;
 mod top;
 mod topic;
-mod transport;
 mod upgrade;
 mod user;
-pub mod xml;
 
 use std::process::ExitCode;
 
@@ -48,7 +42,6 @@ use clap::Subcommand;
 
 pub use self::connection_flags::move_connection_flags;
 pub use self::function::FunctionListArguments;
-pub use self::output::{complain, say};
 pub use self::shell::ShellCommand;
 
 #[derive(Debug, Subcommand)]

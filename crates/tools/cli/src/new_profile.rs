@@ -63,5 +63,5 @@ pub(crate) fn print(text: &str) -> io::Result<()> {
         // If the file is empty or unreadable, the output defaults to UTF-8.
         let _ = File::open(path).and_then(|mut file| file.read_exact(&mut start));
     }
-    crate::output::write_encoded(&format!("{}\n", text.trim_end()), &start)
+    squorum_client::output::write_encoded(&format!("{}\n", text.trim_end()), &start)
 }

@@ -4,9 +4,8 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use squorum_admin_api::status::ClusterStatus;
+use squorum_client::admin::AdminClient;
 use squorum_types::printable;
-
-use crate::client::AdminClient;
 
 /// The timeout for looking up node names. We keep it short, because we can always fall back to
 /// showing node IDs.

@@ -5,10 +5,10 @@ use std::time::{SystemTime, UNIX_EPOCH};
 
 use clap::Args;
 use squorum_admin_api::messages::MessageAttribute;
+use squorum_client::RequestError;
 
-use crate::client::RequestError;
 use crate::input::parse_pair;
-use crate::reference::Resource;
+use crate::resource::Resource;
 
 #[derive(Debug, Args)]
 pub(crate) struct OutgoingArguments {

@@ -2,12 +2,12 @@
 
 use std::time::Duration;
 
-use crate::aws::Connection;
-use crate::client::{AdminClient, RequestError};
-use crate::output::complain;
+use squorum_client::RequestError;
+use squorum_client::admin::AdminClient;
+use squorum_client::output::complain;
 
-/// The next step of every AWS error with status 503. The codes of these errors vary.
-pub(crate) const CHECK_CLUSTER: &str = "check the cluster with `squorum status`";
+use crate::connection::{CHECK_CLUSTER, Connection};
+
 const TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Asks the readiness check, which is the only route that needs neither credentials nor a quorum.

@@ -8,15 +8,16 @@ use clap::Args;
 use squorum_admin_api::access::{
     AccessReport, AccessStep, Authentication, DeniedRequest, RootKeys,
 };
+use squorum_client::admin::{AdminClient, read_owner_token};
+use squorum_client::output::{
+    Output, OutputArguments, complain, json_pretty, print_result, render,
+};
+use squorum_client::transport::CONNECTION_HEADING;
+use squorum_client::{RequestError, table};
 use squorum_types::AccountId;
 
-use crate::client::{AdminClient, RequestError};
 use crate::new_profile::{ProfileNames, comment, print, section};
 use crate::node_names::NodeNames;
-use crate::output::{Output, OutputArguments, complain, json_pretty, print_result, render};
-use crate::owner::read_owner_token;
-use crate::table;
-use crate::transport::CONNECTION_HEADING;
 
 /// The request timeout for this command. It is longer than the default, because the node has to
 /// create a key for every account that has queues.

@@ -4,12 +4,13 @@ use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
 use squorum_admin_api::recovery::{RecoveryRequest, ShardRecoveryPlan};
+use squorum_client::admin::AdminClient;
+use squorum_client::output::{OutputArguments, complain, count, print_result, render};
+use squorum_client::transport::TIMEOUT;
+use squorum_client::{RequestError, table};
 
-use crate::client::{AdminClient, RequestError, TIMEOUT};
 use crate::confirm::ConfirmArguments;
 use crate::node_names::NodeNames;
-use crate::output::{OutputArguments, complain, count, print_result, render};
-use crate::table;
 
 const NOTHING_TO_DO: &str = "No shard has lost its majority.";
 

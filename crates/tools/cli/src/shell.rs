@@ -5,8 +5,7 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use clap::{Subcommand, ValueEnum};
-
-use crate::output::{print_result, write_unescaped};
+use squorum_client::output::{print_result, write_unescaped};
 
 const COMPLETIONS_HELP: &str = "\
 Examples:

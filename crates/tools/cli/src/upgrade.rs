@@ -5,9 +5,11 @@ use std::time::{Duration, Instant};
 
 use clap::{Args, Subcommand};
 use squorum_admin_api::{UpgradeStep, Upgraded};
+use squorum_client::RequestError;
+use squorum_client::admin::AdminClient;
+use squorum_client::output::print_result;
+use squorum_client::transport::TIMEOUT;
 
-use crate::client::{AdminClient, RequestError, TIMEOUT};
-use crate::output::print_result;
 use crate::status;
 
 /// Maximum time to wait for all shards to switch to the new feature level.

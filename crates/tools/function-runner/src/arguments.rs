@@ -4,17 +4,14 @@ use std::ffi::OsString;
 use std::path::PathBuf;
 
 use clap::{Args, value_parser};
-use squorum_aws_client::http_client::Address;
-use squorum_aws_client::{Profiles, variable};
-use squorum_cli::credentials::{ca_bundle, endpoint_address};
-use squorum_cli::reference::{Kind, Reference};
+use squorum_client::Address;
+use squorum_client::credentials::{ca_bundle, configured_endpoint, endpoint_address};
+use squorum_client::reference::{Kind, Reference};
+use squorum_client::transport::{CONNECTION_HEADING, DEFAULT_ENDPOINT};
 use squorum_functions::{EventFilter, FunctionArn};
 use squorum_types::limits::BATCH_ENTRIES_MAX;
 
 use crate::Error;
-
-const DEFAULT_ENDPOINT: &str = "http://localhost:9324";
-const CONNECTION_HEADING: &str = "Connection options";
 
 #[derive(Debug, Args)]
 pub struct Arguments {
@@ -95,12 +92,11 @@ impl Arguments {
         Err(Error::Usage(problem.to_owned()))
     }
 
+    /// Returns at least one endpoint.
     pub(crate) fn endpoints(&self) -> Result<Vec<Address>, Error> {
         let list = Some(self.endpoint_url.join(","))
             .filter(|list| !list.is_empty())
-            .or_else(|| variable("AWS_ENDPOINT_URL_SQS"))
-            .or_else(|| variable("AWS_ENDPOINT_URL"))
-            .or_else(|| Some(Profiles::load().ok()?.get("endpoint_url")?.to_owned()));
+            .or_else(|| configured_endpoint("AWS_ENDPOINT_URL_SQS"));
         let parse = |url: &str| {
             let problem =
                 || format!("the endpoint `{url}` must be a URL such as {DEFAULT_ENDPOINT}");

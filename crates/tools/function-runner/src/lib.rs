@@ -20,6 +20,9 @@ use std::process::ExitCode;
 use std::sync::Arc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
+use squorum_client::aws::{CallError, Client};
+use squorum_client::output::complain;
+use squorum_client::{block_on, credentials};
 use squorum_functions::{EventFilter, JobActivity};
 use squorum_push::{Budget, MappingConsumer, MappingOptions, Recorder, dispatch};
 use squorum_types::{Region, Timestamp, printable};
@@ -31,7 +34,7 @@ use tracing_subscriber::EnvFilter;
 
 pub use self::arguments::Arguments;
 use self::runtime::{Pool, Program, supervise};
-use self::sqs::{CallError, Client, Queue, QueueSource};
+use self::sqs::{Queue, QueueSource};
 
 /// The log filter that applies if `SQUORUM_LOG` is not set.
 const DEFAULT_LOG: &str = "warn,squorum_function_runner=info";
@@ -41,8 +44,8 @@ const DEFAULT_LOG: &str = "warn,squorum_function_runner=info";
 enum Error {
     #[error("{0}")]
     Usage(String),
-    #[error("cannot load the CA certificates: {0}")]
-    Certificate(Box<squorum_tls::CertificateError>),
+    #[error(transparent)]
+    Client(#[from] CallError),
     #[error("the queue {0} does not exist in the region {1}")]
     NoSuchQueue(String, Region),
     #[error("cannot open the queue {0}: {1}")]
@@ -68,7 +71,7 @@ pub fn run(arguments: &Arguments) -> ExitCode {
     match run_to_completion(arguments) {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
-            squorum_cli::complain(format!("squorum: {}", printable::line(&error.to_string())));
+            complain(format!("squorum: {}", printable::line(&error.to_string())));
             ExitCode::FAILURE
         }
     }
@@ -77,22 +80,17 @@ pub fn run(arguments: &Arguments) -> ExitCode {
 fn run_to_completion(arguments: &Arguments) -> Result<(), Error> {
     let filter = arguments.check()?;
     let region = arguments.queue.region.clone();
-    let region = region.unwrap_or_else(squorum_cli::credentials::region);
-    let client = Client::new(arguments.endpoints()?, arguments.ca_file(), region)?;
-    let runtime = tokio::runtime::Builder::new_current_thread()
-        .enable_all()
-        .build()?;
-    let result = runtime.block_on(Box::pin(async {
+    let region = region.unwrap_or_else(credentials::region);
+    let endpoints = arguments.endpoints()?;
+    let client = Client::with_failover(endpoints.clone(), arguments.ca_file(), region)?;
+    block_on(Box::pin(async {
         let mut signals = Signals::new()?;
         let queue = tokio::select! {
-            queue = Queue::open(client, &arguments.queue) => queue?,
+            queue = Queue::open(client, &endpoints[0], &arguments.queue) => queue?,
             () = signals.next() => return Ok(()),
         };
         serve(arguments, filter, Arc::new(queue), signals).await
-    }));
-    // Dropping the runtime would block if a DNS lookup is stuck.
-    runtime.shutdown_background();
-    result
+    }))?
 }
 
 async fn serve(

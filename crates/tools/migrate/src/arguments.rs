@@ -4,9 +4,10 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::{Args, ValueEnum, value_parser};
-use squorum_cli::reference::{Kind, Reference};
-use squorum_resources::ClientOptions;
-use squorum_resources::client::{Address, endpoint_address};
+use squorum_client::Address;
+use squorum_client::aws::ClientOptions;
+use squorum_client::credentials::endpoint_address;
+use squorum_client::reference::{Kind, Reference};
 use squorum_types::Region;
 
 /// A request is retried for this long, which allows for a failover or a restart of either endpoint.
@@ -151,7 +152,7 @@ impl MigrateArguments {
 }
 
 fn aws_region(address: &Address) -> Option<Region> {
-    squorum_resources::client::aws_region(address).map(|(region, _)| region)
+    squorum_client::aws::aws_region(address).map(|(region, _)| region)
 }
 
 fn address(url: &str) -> Result<Address, &'static str> {

@@ -2,8 +2,9 @@
 
 use std::collections::BTreeSet;
 
+use squorum_client::aws::Client;
 use squorum_resources::{
-    ApplyError, ApplyOptions, Change, Client, Export, ExportOptions, Resources, apply, export,
+    ApplyError, ApplyOptions, Change, Export, ExportOptions, Resources, apply, export,
 };
 
 use crate::arguments::MigrateArguments;

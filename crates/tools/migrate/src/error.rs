@@ -1,6 +1,7 @@
 //! The errors of a migration.
 
-use squorum_resources::{ApplyError, CallError, RequestFailed};
+use squorum_client::aws::CallError;
+use squorum_resources::{ApplyError, RequestFailed};
 use squorum_types::printable::line;
 
 /// One of the two endpoints.

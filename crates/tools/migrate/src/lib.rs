@@ -25,7 +25,8 @@ mod transfer;
 
 use std::process::ExitCode;
 
-use squorum_cli::{complain, say};
+use squorum_client::block_on;
+use squorum_client::output::{complain, say};
 
 pub use self::arguments::MigrateArguments;
 use self::arguments::Output;
@@ -34,13 +35,8 @@ use self::error::MigrateError;
 impl MigrateArguments {
     /// Runs the migration and returns the exit code for the process.
     pub fn run(&self) -> ExitCode {
-        let runtime = tokio::runtime::Builder::new_current_thread()
-            .enable_all()
-            .build();
-        let report = runtime
-            .map_err(MigrateError::Start)
-            .and_then(|runtime| runtime.block_on(Box::pin(migration::run(self))));
-        match report {
+        let report = block_on(Box::pin(migration::run(self)));
+        match report.unwrap_or_else(|error| Err(MigrateError::Start(error))) {
             Ok(report) => {
                 let is_printed = match self.output {
                     Output::Text => say(report.text()),

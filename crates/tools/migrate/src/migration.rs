@@ -5,8 +5,9 @@ use std::future::pending;
 use std::time::Duration;
 
 use futures::future::join_all;
-use squorum_cli::reference::{Kind, Reference};
-use squorum_resources::{Client, ClientOptions, queue_urls};
+use squorum_client::aws::{Client, ClientOptions};
+use squorum_client::reference::{Kind, Reference};
+use squorum_resources::queue_urls;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::time::sleep;
 

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use indicatif::{ProgressBar, ProgressStyle};
-use squorum_cli::complain;
+use squorum_client::output::complain;
 use squorum_types::printable::line;
 
 use crate::queue::Counts;

@@ -3,7 +3,7 @@
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use squorum_resources::Client;
+use squorum_client::aws::Client;
 
 use crate::error::{QueueError, Side};
 use crate::message::Message;

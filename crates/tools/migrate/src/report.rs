@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use serde::Serialize;
-use squorum_cli::table;
+use squorum_client::table;
 use squorum_resources::{Action, Change};
 use squorum_types::printable::line;
 

@@ -4,7 +4,7 @@ use std::cell::{Cell, RefCell};
 use std::collections::btree_map::Entry;
 use std::time::Duration;
 
-use squorum_resources::CallError;
+use squorum_client::aws::CallError;
 use tokio::time::sleep;
 
 use crate::batches::take_batch;
@@ -173,6 +173,7 @@ impl Transfer {
 fn is_caused_by_message(error: &CallError) -> bool {
     matches!(error, CallError::Rejected { code, .. } if is_validation_error(code))
         && !error.is_denied()
+        && !error.is_transient()
 }
 
 fn is_validation_error(code: &str) -> bool {

@@ -1,4 +1,4 @@
-//! Stores backups in a directory or an S3 bucket.
+//! Stores backups in a directory or an S3 bucket, and implements `squorum backup` in [`commands`].
 //!
 //! | Path | Contents |
 //! |---|---|
@@ -9,6 +9,7 @@
 //! Every function in this crate blocks. The repository transfers several objects at a time on its own
 //! runtime.
 
+pub mod commands;
 mod create;
 mod error;
 mod id;

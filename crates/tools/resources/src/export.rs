@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 
 use serde_json::Value;
+use squorum_client::aws::Client;
 use squorum_functions::mask_secrets;
 
-use crate::client::Client;
 use crate::model::{Kind, Resources, Settings, Topic, mapping_name, subscription_name};
 use crate::plan::topics_by_queue;
 use crate::policy;

@@ -12,12 +12,9 @@
 //! plan, policy     compare the model with an endpoint, without I/O
 //!    │
 //! remote           converts between the model and the requests of the APIs
-//!    │
-//! client           signs, sends and retries requests
 //! ```
 
 mod apply;
-pub mod client;
 mod commands;
 mod export;
 pub mod file;
@@ -28,7 +25,6 @@ mod remote;
 mod scope;
 
 pub use self::apply::{ApplyError, ApplyOptions, Report, Target, apply};
-pub use self::client::{CallError, Client, ClientOptions};
 pub use self::commands::Command;
 pub use self::export::{Export, ExportOptions, export};
 pub use self::model::{Kind, Resources, Settings, Topic};

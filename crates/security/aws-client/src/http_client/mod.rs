@@ -1,19 +1,21 @@
-//! A minimal HTTP client for infrequent requests. It opens a new connection for each request, and
-//! the caller is responsible for the timeout.
+//! A minimal HTTP client. The caller is responsible for timeouts and for reusing connections.
 
 mod dial;
 
 use std::fmt;
 use std::io;
+use std::net::SocketAddr;
 use std::sync::Arc;
 
 use bytes::Bytes;
+use http::header::CONNECTION;
 use http::{Request, Response, Uri};
 use http_body_util::{BodyExt, Full, Limited};
 use hyper::client::conn::http1;
 use hyper_util::rt::TokioIo;
 use thiserror::Error;
 use tokio::io::{AsyncRead, AsyncWrite};
+use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
 use tokio_rustls::rustls::ClientConfig;
 use tokio_rustls::rustls::pki_types::ServerName;
@@ -58,7 +60,7 @@ impl Address {
 
     /// Returns the host without the brackets around an IPv6 address. HTTP requires the brackets,
     /// but resolvers reject them.
-    fn name(&self) -> &str {
+    pub fn name(&self) -> &str {
         self.host.trim_matches(['[', ']'])
     }
 }
@@ -86,28 +88,20 @@ pub enum ExchangeError {
     InvalidResponse(String),
 }
 
-/// Sends a request and reads the entire response. Fails if the response body exceeds
-/// `response_bytes_max`. `tls` is required for an HTTPS address.
+/// Sends a request over a new connection and reads the entire response. Fails if the response body
+/// exceeds `response_bytes_max`. `tls` is required for an HTTPS address.
 pub async fn exchange(
     address: &Address,
     tls: Option<Arc<ClientConfig>>,
     request: Request<Bytes>,
     response_bytes_max: usize,
 ) -> Result<Response<Bytes>, ExchangeError> {
-    let stream = TokioIo::new(connect(address, tls).await?);
-    let (mut sender, connection) = http1::handshake(stream)
+    let stream = dial::dial(address.name(), address.port).await;
+    let stream = secure(stream.map_err(ExchangeError::Connect)?, address, tls).await?;
+    let (mut sender, connection) = http1::handshake(TokioIo::new(stream))
         .await
         .map_err(ExchangeError::ConnectionLost)?;
-    let round_trip = async {
-        let response = sender.send_request(request.map(Full::new)).await;
-        let (head, body) = response
-            .map_err(ExchangeError::ConnectionLost)?
-            .into_parts();
-        let body = Limited::new(body, response_bytes_max).collect().await;
-        let body = body.map_err(|error| ExchangeError::InvalidResponse(error.to_string()))?;
-        Ok(Response::from_parts(head, body.to_bytes()))
-    };
-    let mut round_trip = std::pin::pin!(round_trip);
+    let mut round_trip = std::pin::pin!(round_trip(&mut sender, request, response_bytes_max));
     tokio::select! {
         result = &mut round_trip => result,
         // The connection may close while the response is still buffered, so keep waiting until we
@@ -116,30 +110,85 @@ pub async fn exchange(
     }
 }
 
-/// Opens a connection that can carry several requests. A background task drives the connection until
-/// the returned sender is dropped.
-pub async fn open(
-    address: &Address,
-    tls: Option<Arc<ClientConfig>>,
-) -> Result<http1::SendRequest<Full<Bytes>>, ExchangeError> {
-    let stream = TokioIo::new(connect(address, tls).await?);
-    let (sender, connection) = http1::handshake(stream)
-        .await
-        .map_err(ExchangeError::ConnectionLost)?;
-    tokio::spawn(connection);
-    Ok(sender)
+/// A connection that can carry several requests. A background task drives it until it is dropped.
+#[derive(Debug)]
+pub struct Connection {
+    sender: http1::SendRequest<Full<Bytes>>,
+    is_closing: bool,
+}
+
+impl Connection {
+    /// Connects to `socket`, or else to whichever address of the host responds first.
+    pub async fn open(
+        address: &Address,
+        socket: Option<SocketAddr>,
+        tls: Option<Arc<ClientConfig>>,
+    ) -> Result<Connection, ExchangeError> {
+        let stream = match socket {
+            Some(socket) => TcpStream::connect(socket).await,
+            None => dial::dial(address.name(), address.port).await,
+        };
+        let stream = stream.map_err(ExchangeError::Connect)?;
+        stream.set_nodelay(true).map_err(ExchangeError::Connect)?;
+        let stream = TokioIo::new(secure(stream, address, tls).await?);
+        let (sender, connection) = http1::handshake(stream)
+            .await
+            .map_err(ExchangeError::ConnectionLost)?;
+        tokio::spawn(connection);
+        Ok(Connection {
+            sender,
+            is_closing: false,
+        })
+    }
+
+    /// Like [`exchange`], but over this connection.
+    pub async fn exchange(
+        &mut self,
+        request: Request<Bytes>,
+        response_bytes_max: usize,
+    ) -> Result<Response<Bytes>, ExchangeError> {
+        let sender = &mut self.sender;
+        sender
+            .ready()
+            .await
+            .map_err(ExchangeError::ConnectionLost)?;
+        let response = round_trip(sender, request, response_bytes_max).await?;
+        self.is_closing = response
+            .headers()
+            .get(CONNECTION)
+            .is_some_and(|it| it == "close");
+        Ok(response)
+    }
+
+    pub fn is_reusable(&self) -> bool {
+        !self.is_closing && !self.sender.is_closed()
+    }
+}
+
+async fn round_trip(
+    sender: &mut http1::SendRequest<Full<Bytes>>,
+    request: Request<Bytes>,
+    response_bytes_max: usize,
+) -> Result<Response<Bytes>, ExchangeError> {
+    let response = sender.send_request(request.map(Full::new)).await;
+    let (head, body) = response
+        .map_err(ExchangeError::ConnectionLost)?
+        .into_parts();
+    let body = Limited::new(body, response_bytes_max).collect().await;
+    let body = body.map_err(|error| ExchangeError::InvalidResponse(error.to_string()))?;
+    Ok(Response::from_parts(head, body.to_bytes()))
 }
 
 trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
 
 impl<T: AsyncRead + AsyncWrite + Send + Unpin> Stream for T {}
 
-async fn connect(
+/// Performs the TLS handshake if the address requires one.
+async fn secure(
+    stream: TcpStream,
     address: &Address,
     tls: Option<Arc<ClientConfig>>,
 ) -> Result<Box<dyn Stream>, ExchangeError> {
-    let stream = dial::dial(address.name(), address.port).await;
-    let stream = stream.map_err(ExchangeError::Connect)?;
     if !address.is_encrypted {
         return Ok(Box::new(stream));
     }

@@ -9,7 +9,7 @@ use std::{fs, io, thread};
 
 use clap::{Args, ValueEnum};
 use rustix::process::{self, Pid, Signal, WaitOptions};
-use squorum_cli::complain;
+use squorum_client::output::complain;
 
 /// The time limit for a command of a plan.
 const COMMAND_TIMEOUT: Duration = Duration::from_secs(600);

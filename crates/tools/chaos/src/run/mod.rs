@@ -21,7 +21,7 @@ use std::rc::Rc;
 use std::time::{Duration, SystemTime};
 
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
-use squorum_cli::complain;
+use squorum_client::output::complain;
 use tempfile::TempDir;
 use tokio::task::LocalSet;
 

@@ -3,7 +3,7 @@
 use std::cell::Cell;
 
 use indicatif::{ProgressBar, ProgressStyle};
-use squorum_cli::complain;
+use squorum_client::output::complain;
 
 use crate::analysis::Impact;
 use crate::history::{Action, History};

@@ -4,7 +4,7 @@ use std::net::SocketAddr;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use squorum_cli::credentials::{Signer, ca_bundle, endpoint_address, region};
+use squorum_client::credentials::{Signer, ca_bundle, endpoint_address, region};
 use squorum_load::{Client, Credentials, Endpoint};
 use tokio::time::sleep;
 

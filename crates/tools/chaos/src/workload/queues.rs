@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use serde_json::{Value, json};
-use squorum_cli::complain;
+use squorum_client::output::complain;
 use squorum_load::Action;
 
 use super::{Route, VISIBILITY_TIMEOUT, sqs};

@@ -7,12 +7,14 @@ use std::time::{Duration, Instant};
 
 use clap::{Args, Subcommand};
 use squorum_admin_api::rebalance::{ClusterChange, RebalanceStatus, RebalanceStep, parse_group};
+use squorum_client::RequestError;
+use squorum_client::admin::AdminClient;
+use squorum_client::output::{OutputArguments, complain, print_result, render};
+use squorum_client::transport::{TIMEOUT, percent_encode};
 use squorum_types::GroupId;
 
-use crate::client::{AdminClient, RequestError, TIMEOUT, percent_encode};
 use crate::confirm::ConfirmArguments;
 use crate::node_names::NodeNames;
-use crate::output::{OutputArguments, complain, print_result, render};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// Time for which `--wait` keeps trying after the node has stopped responding.

@@ -3,11 +3,11 @@
 use std::collections::BTreeSet;
 
 use squorum_admin_api::rebalance::{NodeShare, RebalanceStatus, ReplicaMove};
+use squorum_client::output::count;
+use squorum_client::table;
 
 use crate::node_names::NodeNames;
-use crate::output::count;
 use crate::status::format_bytes;
-use crate::table;
 
 pub(super) const FOLLOW: &str =
     "Run `squorum cluster rebalance status --wait` to follow the progress.";

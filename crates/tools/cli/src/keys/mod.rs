@@ -10,12 +10,15 @@ use clap::{Args, Subcommand, ValueEnum};
 use squorum_admin_api::keys::{
     ClusterKeyKind, ClusterKeysRotated, KeyReport, KeyRotated, KeyRotation,
 };
+use squorum_client::RequestError;
+use squorum_client::admin::AdminClient;
+use squorum_client::output::{
+    Output, OutputArguments, complain, json_pretty, print_result, render,
+};
+use squorum_client::transport::TIMEOUT;
 use squorum_encryption::{add_master_key, unused_master_key_id};
 use squorum_types::AccountId;
 use time::OffsetDateTime;
-
-use crate::client::{AdminClient, RequestError, TIMEOUT};
-use crate::output::{Output, OutputArguments, complain, json_pretty, print_result, render};
 
 /// The request timeout for rotating cluster keys. It is longer than the default, because a rotation
 /// may wait for the other members twice, and an unreachable member delays it both times.

@@ -1,9 +1,8 @@
 //! Formats the text output of `squorum keys`.
 
 use squorum_admin_api::keys::{ClusterKey, ClusterKeyKind, KeyExposure, KeyReport, Plaintext};
+use squorum_client::table;
 use squorum_types::Timestamp;
-
-use crate::table;
 
 pub(super) fn format(keys: &KeyReport) -> String {
     let mut nodes = table::plain(&["NODE", "ID", "MASTER KEYS", "CAN DECRYPT"]);

@@ -7,10 +7,9 @@ use hyper::body::Bytes;
 use hyper::header::{AUTHORIZATION, HOST};
 use serde_json::Value;
 use squorum_aws_client::variable;
-
-use crate::client::{RequestError, TIMEOUT, percent_encode};
-use crate::credentials::endpoint_address;
-use crate::transport::{Address, TlsArguments, exchange};
+use squorum_client::credentials::endpoint_address;
+use squorum_client::transport::{TIMEOUT, TlsArguments, exchange, percent_encode};
+use squorum_client::{Address, RequestError};
 
 const SERVICE_ACCOUNT: &str = "/var/run/secrets/kubernetes.io/serviceaccount";
 

@@ -18,10 +18,10 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use clap::{Args, Subcommand};
+use squorum_client::admin::AdminClient;
+use squorum_client::output::print_result;
 
 pub use self::volume::record_removal;
-use crate::client::AdminClient;
-use crate::output::print_result;
 
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// Maximum time to wait for a node's status. It is short because every caller retries.

@@ -5,11 +5,12 @@ use std::path::{Path, PathBuf};
 use clap::Args;
 use squorum_admin_api::status::{ClusterHealth, ClusterStatus};
 use squorum_aws_client::parse_ini;
+use squorum_client::RequestError;
+use squorum_client::admin::AdminClient;
+use squorum_client::credentials::Signer;
 use squorum_encryption::secret_file::read_text;
 
 use super::STATUS_TIMEOUT;
-use crate::client::{AdminClient, RequestError};
-use crate::credentials::Signer;
 
 /// Number of pods that every installation has.
 pub(super) const REPLICAS_MIN: u64 = 3;

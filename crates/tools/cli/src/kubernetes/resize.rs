@@ -4,12 +4,14 @@ use std::time::{Duration, Instant};
 
 use clap::Args;
 use squorum_admin_api::{NodeChange, NodeChanged};
+use squorum_client::RequestError;
+use squorum_client::admin::AdminClient;
+use squorum_client::output::{count, say};
+use squorum_client::transport::TIMEOUT;
 
 use super::membership::{Step, next_step};
 use super::pods::{Pods, REPLICAS_MIN};
 use super::{POLL_INTERVAL, api};
-use crate::client::{AdminClient, RequestError, TIMEOUT};
-use crate::output::{count, say};
 
 /// Maximum time to wait for a step that the upgrade can do without. A broken cluster must not block
 /// the upgrade that repairs it.

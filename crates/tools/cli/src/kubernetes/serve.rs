@@ -5,11 +5,12 @@ use std::fs;
 use std::path::PathBuf;
 
 use clap::Args;
+use squorum_client::RequestError;
+use squorum_client::admin::AdminClient;
 
 use super::pods::Pods;
 use super::startup::{PodState, Startup};
 use super::{api, volume};
-use crate::client::{AdminClient, RequestError};
 
 #[derive(Debug, Args)]
 pub(super) struct ServeArguments {

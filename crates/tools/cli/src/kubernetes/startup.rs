@@ -7,12 +7,14 @@ use std::time::{Duration, Instant};
 use clap::Args;
 use squorum_admin_api::status::ClusterStatus;
 use squorum_admin_api::{NodeChange, NodeChanged};
+use squorum_client::RequestError;
+use squorum_client::admin::AdminClient;
+use squorum_client::transport::TIMEOUT;
 
 use super::membership::addable;
 use super::pods::Pods;
 use super::redundancy::lagging_group;
 use super::{POLL_INTERVAL, STATUS_TIMEOUT};
-use crate::client::{AdminClient, RequestError, TIMEOUT};
 
 /// The file that says what the node is waiting for, or contains [`STARTED`].
 const PROGRESS: &str = "progress";

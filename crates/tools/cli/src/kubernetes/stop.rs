@@ -5,10 +5,11 @@ use std::time::{Duration, Instant};
 
 use clap::Args;
 use squorum_admin_api::status::ClusterStatus;
+use squorum_client::RequestError;
+use squorum_client::admin::AdminClient;
 
 use super::redundancy::dependent_group;
 use super::{POLL_INTERVAL, STATUS_TIMEOUT};
-use crate::client::{AdminClient, RequestError};
 
 /// Time that the proxies get to stop sending new connections to a terminating pod.
 const ENDPOINT_REMOVAL: Duration = Duration::from_secs(5);

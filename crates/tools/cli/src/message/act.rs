@@ -4,12 +4,14 @@ use serde::Serialize;
 use squorum_admin_api::message_actions::{
     MessageOutcome, MessageResults, MessageSelection, POSITIONS_MAX,
 };
+use squorum_client::RequestError;
+use squorum_client::admin::AdminClient;
+use squorum_client::transport::TIMEOUT;
 
 use super::select::{Selected, Selection};
 use crate::backoff::Backoff;
-use crate::client::{AdminClient, RequestError, TIMEOUT};
 use crate::progress::Progress;
-use crate::reference::Resource;
+use crate::resource::Resource;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Verb {

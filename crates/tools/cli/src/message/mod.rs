@@ -15,16 +15,17 @@ mod select;
 use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
+use squorum_client::RequestError;
+use squorum_client::admin::AdminClient;
+use squorum_client::output::{Output, OutputArguments, count, print_result};
 
 use self::act::{Action, Verb};
 use self::resend::ResendArguments;
 use self::select::SelectArguments;
-use crate::aws::Connection;
-use crate::client::{AdminClient, RequestError};
-use crate::output::{Output, OutputArguments, count, print_result};
-use crate::queue::{ContentFilter, StateFilter};
+use crate::connection::Connection;
+use crate::filter::{ContentFilter, StateFilter};
 use crate::quorum;
-use crate::reference::Resource;
+use crate::resource::Resource;
 
 const AFTER_HELP: &str = "\
 Find the IDs of messages with `squorum queue peek`. The exit code is 1 if any selected message was not handled.";

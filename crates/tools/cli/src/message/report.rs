@@ -2,11 +2,11 @@
 
 use serde_json::json;
 use squorum_admin_api::message_actions::MessageOutcome;
+use squorum_client::RequestError;
+use squorum_client::output::{Output, count, say};
 use squorum_types::printable::line;
 
 use super::act::{Action, Outcome, Outcomes};
-use crate::client::RequestError;
-use crate::output::{Output, count, say};
 
 /// Maximum number of unhandled messages that the text output lists.
 const FAILURES_SHOWN_MAX: usize = 20;

@@ -5,16 +5,17 @@ use std::ffi::OsString;
 use clap::Args;
 use serde_json::{Value, json};
 use squorum_admin_api::messages::Message;
+use squorum_client::RequestError;
+use squorum_client::output::{Output, say};
 
 use super::act::{Action, Verb};
 use super::select::{Selected, Selection};
 use super::{report, select};
-use crate::aws::Connection;
-use crate::client::RequestError;
+use crate::connection::Connection;
 use crate::input::text_or_stdin;
 use crate::outgoing::{OutgoingArguments, unique_id};
-use crate::output::{Output, say};
-use crate::reference::{QueueNameArguments, Resource};
+use crate::reference::QueueNameArguments;
+use crate::resource::Resource;
 
 const EXAMPLES: &str = "\
 Example:

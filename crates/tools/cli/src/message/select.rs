@@ -5,14 +5,17 @@ use std::ops::ControlFlow;
 
 use clap::Args;
 use squorum_admin_api::messages::{LIMIT, Message, MessagesPage};
+use squorum_client::RequestError;
+use squorum_client::admin::AdminClient;
+use squorum_client::output::count;
+use squorum_client::transport::{TIMEOUT, percent_encode};
 
 use crate::backoff::retry;
-use crate::client::{AdminClient, RequestError, TIMEOUT, percent_encode};
 use crate::confirm::ConfirmArguments;
-use crate::output::count;
+use crate::filter::{ContentFilter, StateFilter};
 use crate::progress::Progress;
-use crate::queue::{ContentFilter, StateFilter};
-use crate::reference::{QueueNameArguments, Resource};
+use crate::reference::QueueNameArguments;
+use crate::resource::Resource;
 
 /// Maximum number of messages that one command handles. Their positions are kept in memory.
 const SELECTED_MAX: usize = 1_000_000;

@@ -6,11 +6,13 @@ use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
 use squorum_admin_api::{NodeChange, NodeChanged, parse_node_id};
+use squorum_client::RequestError;
+use squorum_client::admin::AdminClient;
+use squorum_client::output::{OutputArguments, complain, print_result, render, say};
+use squorum_client::transport::TIMEOUT;
 use squorum_types::NodeId;
 
 use self::progress::Goal;
-use crate::client::{AdminClient, RequestError, TIMEOUT};
-use crate::output::{OutputArguments, complain, print_result, render, say};
 use crate::status;
 
 const AFTER_HELP: &str = "\

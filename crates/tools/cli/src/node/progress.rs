@@ -3,10 +3,11 @@
 use std::time::{Duration, Instant};
 
 use squorum_admin_api::status::{ClusterStatus, MembershipStatus, NodeStatus};
+use squorum_client::RequestError;
+use squorum_client::admin::AdminClient;
+use squorum_client::output::{count, say};
 use squorum_types::printable;
 
-use crate::client::{AdminClient, RequestError};
-use crate::output::{count, say};
 use crate::status;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(500);

@@ -5,11 +5,14 @@ use std::process::ExitCode;
 use clap::{ArgGroup, Args};
 use squorum_admin_api::access::Authentication;
 use squorum_admin_api::policy::{DecidingStatement, Decision, Explanation};
+use squorum_client::RequestError;
+use squorum_client::admin::AdminClient;
+use squorum_client::output::{Output, OutputArguments, complain, render, say};
+use squorum_client::reference::Kind;
+use squorum_client::transport::{TIMEOUT, percent_encode};
 use squorum_types::AccountId;
 
-use crate::client::{AdminClient, RequestError, TIMEOUT, percent_encode};
-use crate::output::{Output, OutputArguments, complain, render, say};
-use crate::reference::{Kind, ScopeArguments};
+use crate::reference::ScopeArguments;
 
 /// The exit code when the request could not be evaluated.
 const EXIT_ERROR: u8 = 2;
@@ -107,7 +110,7 @@ fn resource_parameters(arguments: &ExplainArguments) -> Result<String, RequestEr
             resource = format!("&{kind}={}", reference.name);
         }
     }
-    let region = region.unwrap_or_else(|| crate::credentials::region().to_string());
+    let region = region.unwrap_or_else(|| squorum_client::credentials::region().to_string());
     Ok(format!(
         "account={}&region={}{resource}",
         percent_encode(account.as_deref().unwrap_or(AccountId::DEFAULT)),

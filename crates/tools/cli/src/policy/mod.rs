@@ -5,9 +5,9 @@ mod explain;
 use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
+use squorum_client::admin::AdminClient;
 
 use self::explain::ExplainArguments;
-use crate::client::AdminClient;
 
 #[derive(Debug, Args)]
 pub struct PolicyArguments {

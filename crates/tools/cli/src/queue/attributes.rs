@@ -6,13 +6,13 @@ use std::path::PathBuf;
 use clap::Args;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
+use squorum_client::output::{Output, complain, count, json_pretty, render};
+use squorum_client::{RequestError, table};
 
-use crate::aws::Connection;
-use crate::client::RequestError;
+use crate::connection::Connection;
 use crate::input::{file_or_stdin, parse_pair};
-use crate::output::{Output, complain, count, json_pretty, render};
-use crate::reference::{QueueNameArguments, Resource};
-use crate::table;
+use crate::reference::QueueNameArguments;
+use crate::resource::Resource;
 
 const POLICY_EXAMPLES: &str = "\
 Examples:

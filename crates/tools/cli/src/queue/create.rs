@@ -4,13 +4,14 @@ use std::collections::BTreeMap;
 
 use clap::Args;
 use serde_json::{Value, json};
+use squorum_client::RequestError;
+use squorum_client::output::Output;
 
 use super::settings::SettingsArguments;
-use crate::aws::Connection;
-use crate::client::RequestError;
+use crate::connection::Connection;
 use crate::input::parse_pair;
-use crate::output::Output;
-use crate::reference::{QueueNameArguments, Resource};
+use crate::reference::QueueNameArguments;
+use crate::resource::Resource;
 
 const EXAMPLES: &str = "\
 Examples:

@@ -2,13 +2,15 @@
 
 use clap::{Args, value_parser};
 use squorum_admin_api::groups::{GroupsPage, LIMIT_DEFAULT, MessageGroup};
+use squorum_client::admin::AdminClient;
+use squorum_client::output::{Output, render};
+use squorum_client::transport::{TIMEOUT, percent_encode};
+use squorum_client::{RequestError, table};
 use squorum_types::Timestamp;
 
 use super::duration::{duration, now};
-use crate::client::{AdminClient, RequestError, TIMEOUT, percent_encode};
-use crate::output::{Output, render};
-use crate::reference::{QueueNameArguments, Resource};
-use crate::table;
+use crate::reference::QueueNameArguments;
+use crate::resource::Resource;
 
 /// Maximum number of pages to fetch. With `--locked`, most of them can be empty.
 const PAGES_MAX: usize = 1_000;

@@ -2,13 +2,15 @@
 
 use clap::Args;
 use squorum_admin_api::history::History;
+use squorum_client::admin::AdminClient;
+use squorum_client::output::Output;
+use squorum_client::reference::Kind;
+use squorum_client::transport::TIMEOUT;
+use squorum_client::{RequestError, table};
 
 use super::duration::duration;
-use crate::client::{AdminClient, RequestError, TIMEOUT};
-use crate::output::Output;
 use crate::quorum;
-use crate::reference::{Kind, ScopeArguments};
-use crate::table;
+use crate::reference::ScopeArguments;
 
 const COLUMNS_MAX: usize = 60;
 const BARS: [char; 8] = ['▁', '▂', '▃', '▄', '▅', '▆', '▇', '█'];

@@ -5,10 +5,11 @@
 
 use std::time::Duration;
 
+use squorum_client::RequestError;
+
 use super::attributes;
-use crate::aws::Connection;
-use crate::client::RequestError;
-use crate::reference::Resource;
+use crate::connection::Connection;
+use crate::resource::Resource;
 
 /// The shortest visibility timeout during the command, in seconds.
 const HOLD_SECONDS: u32 = 30;

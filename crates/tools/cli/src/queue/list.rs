@@ -3,15 +3,16 @@
 use clap::Args;
 use squorum_admin_api::problems::{Problem, ProblemList};
 use squorum_admin_api::queues::{LIMIT, LIMIT_DEFAULT, Order, QueueList, QueueSummary};
+use squorum_client::admin::AdminClient;
+use squorum_client::output::{Output, count, json_line, render};
+use squorum_client::transport::{TIMEOUT, percent_encode};
+use squorum_client::{RequestError, table};
 
 use super::duration::duration;
 use super::problem;
-use crate::client::{AdminClient, RequestError, TIMEOUT, percent_encode};
 use crate::node_names::NodeNames;
-use crate::output::{Output, count, json_line, render};
 use crate::quorum;
-use crate::reference::{defaults, display_name};
-use crate::table;
+use crate::resource::{defaults, display_name};
 
 /// Maximum number of queues, and of subscriptions, whose problems are explained below the table.
 const EXPLAINED_MAX: usize = 5;

@@ -1,10 +1,10 @@
 //! Formats peeked messages as a table with one row per message.
 
 use squorum_admin_api::messages::{Message, MessageState, MessagesPage};
+use squorum_client::table;
 use squorum_types::Timestamp;
 
 use super::duration::duration;
-use crate::table;
 
 /// Maximum number of body characters to show, so that each message fits on one line.
 const BODY_CHARACTERS_MAX: usize = 60;
@@ -131,7 +131,7 @@ To show the next page, add --token TOKEN
                 .map(|line| line.split_whitespace().map(str::to_owned).collect())
                 .collect()
         };
-        let output = crate::output::render(&page, |page| text(page, Timestamp(65_000)));
+        let output = squorum_client::output::render(&page, |page| text(page, Timestamp(65_000)));
         assert_eq!(words(&output), words(&expected));
         let empty = MessagesPage {
             scanned: 9,

@@ -3,7 +3,6 @@
 pub(crate) mod attributes;
 mod create;
 mod duration;
-mod filter;
 mod groups;
 mod history;
 mod hold;
@@ -22,15 +21,14 @@ mod show;
 use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
+use squorum_client::output::{OutputArguments, print_result};
 
 pub(crate) use self::duration::duration;
-pub(crate) use self::filter::{ContentFilter, StateFilter};
 use self::list::ListArguments;
 pub(crate) use self::list::uncounted_shards;
 use self::peek::PeekArguments;
 pub(crate) use self::problem::explain as explain_problem;
-use crate::aws::Connection;
-use crate::output::{OutputArguments, print_result};
+use crate::connection::Connection;
 use crate::quorum;
 use crate::reference::QueueNameArguments;
 

@@ -4,13 +4,13 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
+use squorum_client::RequestError;
+use squorum_client::output::{Output, complain, count, say};
 
-use crate::aws::Connection;
 use crate::backoff::retry;
-use crate::client::RequestError;
-use crate::output::{Output, complain, count, say};
+use crate::connection::Connection;
 use crate::progress::Progress;
-use crate::reference::Resource;
+use crate::resource::Resource;
 use crate::signals;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(250);

@@ -4,13 +4,15 @@ use std::time::{Duration, Instant};
 
 use clap::Args;
 use squorum_admin_api::messages::{LIMIT, LIMIT_DEFAULT, MessagesPage};
+use squorum_client::RequestError;
+use squorum_client::admin::AdminClient;
+use squorum_client::output::{Output, json_line, render};
+use squorum_client::transport::{TIMEOUT, percent_encode};
 
 use super::duration::now;
-use super::filter::{ContentFilter, StateFilter};
 use super::{QueueNameArguments, messages_table};
-use crate::client::{AdminClient, RequestError, TIMEOUT, percent_encode};
-use crate::output::{Output, json_line, render};
-use crate::reference::Resource;
+use crate::filter::{ContentFilter, StateFilter};
+use crate::resource::Resource;
 
 /// Maximum time to spend fetching pages in search of matching messages.
 const SCAN_TIME_MAX: Duration = Duration::from_secs(60);
@@ -122,10 +124,10 @@ mod tests {
     #![allow(clippy::unwrap_used)]
 
     use clap::Parser;
+    use squorum_client::admin::testing::{http, serve};
+    use squorum_client::reference::Kind;
 
     use super::*;
-    use crate::client::tests::{http, serve};
-    use crate::reference::Kind;
 
     #[derive(Parser)]
     struct Cli {

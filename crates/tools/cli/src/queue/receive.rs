@@ -7,15 +7,16 @@ use clap::{Args, value_parser};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use squorum_admin_api::messages::MessageAttribute;
+use squorum_client::RequestError;
+use squorum_client::output::{Output, complain, count, write};
 use squorum_types::limits::BATCH_ENTRIES_MAX;
 use squorum_types::printable::line;
 
 use super::hold::Hold;
-use crate::aws::Connection;
-use crate::client::RequestError;
+use crate::connection::Connection;
 use crate::input::parse_seconds;
-use crate::output::{Output, complain, count, write};
-use crate::reference::{QueueNameArguments, Resource};
+use crate::reference::QueueNameArguments;
+use crate::resource::Resource;
 
 const EXAMPLES: &str = "\
 Examples:

@@ -2,13 +2,15 @@
 
 use clap::{Args, value_parser};
 use serde_json::{Value, json};
+use squorum_client::RequestError;
+use squorum_client::output::{Output, complain};
+use squorum_client::reference::{Kind, Reference};
 
 use super::{attributes, move_task};
-use crate::aws::Connection;
-use crate::client::RequestError;
+use crate::connection::Connection;
 use crate::message;
-use crate::output::{Output, complain};
-use crate::reference::{Kind, QueueNameArguments, Reference, Resource};
+use crate::reference::QueueNameArguments;
+use crate::resource::Resource;
 
 const EXAMPLES: &str = "\
 Examples:

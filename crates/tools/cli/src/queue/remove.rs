@@ -2,13 +2,14 @@
 
 use clap::Args;
 use serde_json::{Value, json};
+use squorum_client::RequestError;
+use squorum_client::output::{Output, count};
 
 use super::{attributes, redrive};
-use crate::aws::Connection;
-use crate::client::RequestError;
 use crate::confirm::ConfirmArguments;
-use crate::output::{Output, count};
-use crate::reference::{QueueNameArguments, Resource};
+use crate::connection::Connection;
+use crate::reference::QueueNameArguments;
+use crate::resource::Resource;
 
 #[derive(Debug, Args)]
 pub(super) struct RemoveArguments {

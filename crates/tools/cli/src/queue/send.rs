@@ -4,12 +4,12 @@ use std::ffi::OsString;
 
 use clap::Args;
 use serde_json::{Value, json};
+use squorum_client::RequestError;
+use squorum_client::output::Output;
 
-use crate::aws::Connection;
-use crate::client::RequestError;
+use crate::connection::Connection;
 use crate::input::{parse_seconds, text_or_stdin};
 use crate::outgoing::OutgoingArguments;
-use crate::output::Output;
 use crate::reference::QueueNameArguments;
 
 const EXAMPLES: &str = "\

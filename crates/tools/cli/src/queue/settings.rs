@@ -5,13 +5,14 @@ use std::path::PathBuf;
 
 use clap::Args;
 use serde_json::{Value, json};
+use squorum_client::RequestError;
+use squorum_client::output::Output;
 
 use super::attributes;
-use crate::aws::Connection;
-use crate::client::RequestError;
+use crate::connection::Connection;
 use crate::input::{file_or_stdin, parse_pair, parse_seconds};
-use crate::output::Output;
-use crate::reference::{QueueNameArguments, Resource};
+use crate::reference::QueueNameArguments;
+use crate::resource::Resource;
 
 const HEADING: &str = "Attributes";
 const RECEIVES_MAX_DEFAULT: u32 = 5;

@@ -2,13 +2,15 @@
 
 use squorum_admin_api::functions::TriggerDetails;
 use squorum_admin_api::queues::{Activity, Client, QueueClients, QueueLinks, QueueSummary};
+use squorum_client::RequestError;
+use squorum_client::admin::AdminClient;
+use squorum_client::output::{Output, count, json_line, render};
+use squorum_client::transport::TIMEOUT;
 
 use super::duration::duration;
 use super::{QueueNameArguments, problem, uncounted_shards};
-use crate::client::{AdminClient, RequestError, TIMEOUT};
-use crate::output::{Output, count, json_line, render};
 use crate::quorum;
-use crate::reference::display_name;
+use crate::resource::display_name;
 
 pub(super) fn run(
     admin: &AdminClient,

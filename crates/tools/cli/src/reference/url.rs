@@ -4,11 +4,14 @@
 //! another queue of the same name.
 
 use squorum_admin_api::queues::{LIMIT, QueueList};
+use squorum_client::RequestError;
+use squorum_client::admin::AdminClient;
+use squorum_client::output::complain;
+use squorum_client::reference::Reference;
+use squorum_client::transport::TIMEOUT;
 
-use super::{Reference, Resource};
-use crate::aws::Connection;
-use crate::client::{AdminClient, RequestError, TIMEOUT};
-use crate::output::complain;
+use crate::connection::Connection;
+use crate::resource::Resource;
 
 /// Returns `true` if `text`, which was parsed into `reference`, is a URL of an unknown region.
 pub(super) fn lacks_region(text: &str, reference: &Reference) -> bool {

@@ -6,11 +6,11 @@ use squorum_admin_api::status::{
     ClusterStatus, Finding, GroupCondition, GroupStatus, MembershipStatus, NodeState, NodeStatus,
     Severity,
 };
+use squorum_client::output::count;
+use squorum_client::table;
 
 use super::{Condition, findings, placement};
 use crate::node_names::NodeNames;
-use crate::output::count;
-use crate::table;
 
 const UNKNOWN: &str = "-";
 pub(super) const METADATA_GROUP: &str = "meta";

@@ -11,13 +11,13 @@ use std::time::Duration;
 use clap::Args;
 use serde::de::DeserializeOwned;
 use squorum_admin_api::status::{ClusterHealth, ClusterStatus};
+use squorum_client::admin::AdminClient;
+use squorum_client::output::{Output, OutputArguments, render, write};
+use squorum_client::{CREDENTIALS_HINT, RequestError};
 
 pub(crate) use self::cluster_table::bytes as format_bytes;
 pub(crate) use self::cluster_table::{conclusion, dropped_notifications, format_nodes};
-use crate::client::{AdminClient, RequestError};
-use crate::output::{Output, OutputArguments, render, write};
 use crate::reference::ScopeArguments;
-use crate::transport::CREDENTIALS_HINT;
 
 const TIMEOUT: Duration = Duration::from_secs(5);
 

@@ -6,11 +6,11 @@ use std::collections::BTreeMap;
 use squorum_admin_api::status::{
     ClusterStatus, GroupCondition, GroupStatus, MembershipStatus, NodeState, NodeStatus,
 };
+use squorum_client::output::count;
+use squorum_client::table;
 
 use super::cluster_table::{METADATA_GROUP, align_right, bytes};
 use crate::node_names::NodeNames;
-use crate::output::count;
-use crate::table;
 
 /// Maximum number of rows in the table of nodes and in the table of groups.
 const ROWS_MAX: usize = 12;

@@ -1,13 +1,13 @@
 //! `squorum status --queue`: shows the shard and leader of each partition of a queue.
 
 use squorum_admin_api::QueueLocation;
+use squorum_client::output::{Output, complain, count, render};
+use squorum_client::reference::Kind;
+use squorum_client::{RequestError, table};
 
 use super::{Condition, StatusArguments, failure_report, get_with_body};
-use crate::client::RequestError;
 use crate::node_names::NodeNames;
-use crate::output::{Output, complain, count, render};
-use crate::reference::{Kind, Resource};
-use crate::table;
+use crate::resource::Resource;
 
 pub(super) fn report(arguments: &StatusArguments, name: &str) -> (String, Condition) {
     let admin = &arguments.admin;

@@ -3,9 +3,9 @@
 use serde_json::{Value, json};
 use squorum_admin_api::status::{Finding, NodeState};
 use squorum_admin_api::{PartitionLocation, QueueLocation};
+use squorum_client::admin::testing::{http, serve};
 
 use super::*;
-use crate::client::tests::{http, serve};
 use crate::node_names::NodeNames;
 
 pub(crate) const IDS: [&str; 3] = ["a100000000000000", "b200000000000000", "c300000000000000"];

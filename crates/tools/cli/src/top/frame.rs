@@ -7,14 +7,13 @@ use comfy_table::CellAlignment;
 use squorum_admin_api::problems::ProblemSeverity;
 use squorum_admin_api::queues::{QueueList, QueueSummary};
 use squorum_admin_api::status::{ClusterHealth, ClusterStatus, Severity};
+use squorum_client::{Address, RequestError, table};
 use squorum_types::printable;
 
 use super::snapshot::Snapshot;
-use crate::client::RequestError;
 use crate::queue::{duration, uncounted_shards};
-use crate::reference::display_name;
-use crate::transport::Address;
-use crate::{status, table};
+use crate::resource::display_name;
+use crate::status;
 
 const FINDINGS_MAX: usize = 3;
 

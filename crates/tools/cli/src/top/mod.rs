@@ -18,13 +18,14 @@ use std::time::{Duration, Instant};
 
 use clap::{Args, value_parser};
 use squorum_admin_api::queues::Order;
+use squorum_client::RequestError;
+use squorum_client::admin::AdminClient;
+use squorum_client::output::{Output, OutputArguments, is_terminal, print_result};
 
 use self::screen::Screen;
 use self::snapshot::Snapshot;
-use crate::client::{AdminClient, RequestError};
 use crate::input::parse_seconds;
-use crate::output::{Output, OutputArguments, is_terminal, print_result};
-use crate::reference::defaults;
+use crate::resource::defaults;
 use crate::signals;
 
 /// The screen is redrawn this often, so that it follows the size of the terminal.

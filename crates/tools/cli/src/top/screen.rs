@@ -5,9 +5,9 @@ use std::io;
 use nix::sys::termios::{
     LocalFlags, SetArg, SpecialCharacterIndices, Termios, tcgetattr, tcsetattr,
 };
+use squorum_client::output::write_unescaped;
 
 use super::frame::{Line, Tone};
-use crate::output::write_unescaped;
 
 /// Switches to the alternate screen, hides the cursor and turns off line wrapping.
 const ENTER: &str = "\x1b[?1049h\x1b[?25l\x1b[?7l";

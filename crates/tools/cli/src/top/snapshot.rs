@@ -6,8 +6,9 @@ use serde::Serialize;
 use serde_json::Value;
 use squorum_admin_api::queues::{Order, QueueList, QueueSummary};
 use squorum_admin_api::status::ClusterStatus;
+use squorum_client::RequestError;
+use squorum_client::admin::AdminClient;
 
-use crate::client::{AdminClient, RequestError};
 use crate::status;
 
 const TIMEOUT: Duration = Duration::from_secs(5);

@@ -4,13 +4,14 @@ use std::collections::BTreeMap;
 
 use clap::Args;
 use serde_json::json;
+use squorum_client::RequestError;
+use squorum_client::output::{Output, count};
 
-use crate::aws::Connection;
-use crate::client::RequestError;
 use crate::confirm::ConfirmArguments;
+use crate::connection::Connection;
 use crate::input::parse_pair;
-use crate::output::{Output, count};
-use crate::reference::{Resource, TopicNameArguments};
+use crate::reference::TopicNameArguments;
+use crate::resource::Resource;
 
 const EXAMPLES: &str = "\
 Examples:

@@ -10,14 +10,15 @@ use clap::{Args, Subcommand};
 use squorum_admin_api::topics::{
     SubscriptionDetails, SubscriptionProblem, TopicDetails, TopicList,
 };
+use squorum_client::admin::AdminClient;
+use squorum_client::output::{Output, OutputArguments, count, json_line, print_result, render};
+use squorum_client::transport::{TIMEOUT, percent_encode};
+use squorum_client::{RequestError, table};
 
-use crate::aws::Connection;
-use crate::client::{AdminClient, RequestError, TIMEOUT, percent_encode};
+use crate::connection::Connection;
 use crate::function::{last_error, oldest_age};
-use crate::output::{Output, OutputArguments, count, json_line, print_result, render};
 use crate::quorum;
 use crate::reference::TopicNameArguments;
-use crate::table;
 
 /// Maximum number of pages to fetch. Each page contains up to 100 topics.
 const PAGES_MAX: usize = 1_000;

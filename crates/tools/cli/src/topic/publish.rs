@@ -5,14 +5,16 @@ use std::ffi::OsString;
 use clap::Args;
 use serde_json::json;
 use squorum_admin_api::topic_match::TopicMatches;
+use squorum_client::admin::AdminClient;
+use squorum_client::output::{Output, complain, count, render};
+use squorum_client::transport::TIMEOUT;
+use squorum_client::{RequestError, table};
 
-use crate::aws::Connection;
-use crate::client::{AdminClient, RequestError, TIMEOUT};
+use crate::connection::Connection;
 use crate::input::text_or_stdin;
 use crate::outgoing::OutgoingArguments;
-use crate::output::{Output, complain, count, render};
-use crate::reference::{Resource, TopicNameArguments};
-use crate::table;
+use crate::reference::TopicNameArguments;
+use crate::resource::Resource;
 
 const EXAMPLES: &str = "\
 Examples:

@@ -6,14 +6,17 @@ use clap::builder::NonEmptyStringValueParser;
 use clap::{Args, ValueEnum};
 use serde_json::{Value, json};
 use squorum_admin_api::topics::{SubscriptionProblem, TopicDetails};
+use squorum_client::RequestError;
+use squorum_client::output::{Output, complain};
+use squorum_client::reference::{Kind, Reference};
+use squorum_client::transport::TIMEOUT;
 
 use super::manage::attribute_parameters;
-use crate::aws::Connection;
-use crate::client::{RequestError, TIMEOUT};
+use crate::connection::Connection;
 use crate::input::parse_pair;
-use crate::output::{Output, complain};
 use crate::queue::attributes::{document, set_policy};
-use crate::reference::{Kind, Reference, Resource, TopicNameArguments};
+use crate::reference::TopicNameArguments;
+use crate::resource::Resource;
 
 const EXAMPLES: &str = r#"Examples:
   squorum topic subscribe orders billing --raw --grant

@@ -1,11 +1,12 @@
 //! `squorum user add`: creates a user with an access key and, optionally, a policy.
 
 use clap::Args;
+use squorum_client::aws::Element;
+use squorum_client::output::OutputArguments;
 
 use super::grant::{GrantedAction, QueuePattern, policy};
-use super::iam::{Iam, IamError, text};
+use super::requests::{Iam, IamError, text};
 use super::{new_key, remove};
-use crate::output::OutputArguments;
 
 /// The name of the inline policy that `--allow` creates.
 const POLICY_NAME: &str = "queues";
@@ -37,18 +38,14 @@ pub(super) struct AddArguments {
 pub(super) fn add(iam: &Iam, arguments: &AddArguments) -> Result<(), IamError> {
     let name = arguments.name.as_str();
     let created = iam.call("CreateUser", &[("UserName", name)])?;
-    add_policy_and_key(iam, arguments, &created["User"]).inspect_err(|_| {
+    add_policy_and_key(iam, arguments, &created.into_child("User")).inspect_err(|_| {
         // Delete the partially created user so that the command can be retried. A failure here is
         // ignored because the original error is more useful.
         let _ = remove::remove(iam, name);
     })
 }
 
-fn add_policy_and_key(
-    iam: &Iam,
-    arguments: &AddArguments,
-    user: &serde_json::Value,
-) -> Result<(), IamError> {
+fn add_policy_and_key(iam: &Iam, arguments: &AddArguments, user: &Element) -> Result<(), IamError> {
     if let Some(pattern) = &arguments.queue {
         let arn = text(user, "Arn")?;
         let account = arn.split(':').nth(4).unwrap_or_default();

@@ -3,11 +3,10 @@
 use std::str::FromStr;
 
 use serde_json::{Value, json};
+use squorum_client::reference::{Kind, Reference};
 use squorum_policy::{QUEUE_PERMISSIONS, queue_permission};
 use squorum_types::{AccountId, Region};
 use thiserror::Error;
-
-use crate::reference::{Kind, Reference};
 
 /// Maximum length of a pattern, which equals the maximum length of a queue name.
 const PATTERN_BYTES_MAX: usize = 80;

@@ -1,6 +1,8 @@
 //! Disables, enables and deletes access keys.
 
-use super::iam::{Iam, IamError};
+use squorum_client::RequestError;
+
+use super::requests::{Iam, IamError};
 
 pub(super) fn disable(iam: &Iam, id: &str) -> Result<String, IamError> {
     change(iam, "UpdateAccessKey", id, Some("Inactive"))?;
@@ -26,15 +28,15 @@ fn change(iam: &Iam, action: &str, id: &str, status: Option<&str>) -> Result<(),
     // IAM returns "access denied" if the key does not exist. That would mislead the user, so
     // replace the message.
     let used = used.map_err(|error| match error {
-        IamError::Rejected { code, message } if message.ends_with(id) => IamError::Rejected {
-            code,
-            message: format!("this account has no access key {id}"),
-        },
+        IamError::Request(RequestError::Aws { code, message }) if message.ends_with(id) => {
+            let message = format!("this account has no access key {id}");
+            RequestError::Aws { code, message }.into()
+        }
         error => error,
     })?;
     let mut parameters = vec![("AccessKeyId", id)];
     // A key without a user name belongs to the account's root user.
-    parameters.extend(used["UserName"].as_str().map(|name| ("UserName", name)));
+    parameters.extend(used.child("UserName").map(|name| ("UserName", &*name.text)));
     parameters.extend(status.map(|status| ("Status", status)));
     iam.call(action, &parameters).map(drop)
 }

@@ -1,11 +1,11 @@
 //! `squorum user list`: lists users with their access keys and policies.
 
 use serde::Serialize;
-use serde_json::Value;
+use squorum_client::aws::Element;
+use squorum_client::output::{Output, json_pretty};
+use squorum_client::table;
 
-use super::iam::{Iam, IamError, text};
-use crate::output::{Output, json_pretty};
-use crate::table;
+use super::requests::{Iam, IamError, text};
 
 #[derive(Serialize)]
 struct UserSummary {
@@ -49,7 +49,7 @@ fn user_summary(iam: &Iam, name: &str) -> Result<UserSummary, IamError> {
     let keys = keys.iter().map(|key| key_summary(iam, key));
     let access_keys = keys.collect::<Result<_, _>>()?;
     let inline = iam.list("ListUserPolicies", &user, "PolicyNames")?;
-    let inline = inline.iter().filter_map(Value::as_str).map(str::to_owned);
+    let inline = inline.into_iter().map(|name| name.text);
     let mut policies: Vec<String> = inline.collect();
     for policy in iam.list("ListAttachedUserPolicies", &user, "AttachedPolicies")? {
         policies.push(text(&policy, "PolicyArn")?);
@@ -61,14 +61,14 @@ fn user_summary(iam: &Iam, name: &str) -> Result<UserSummary, IamError> {
     })
 }
 
-fn key_summary(iam: &Iam, key: &Value) -> Result<KeySummary, IamError> {
+fn key_summary(iam: &Iam, key: &Element) -> Result<KeySummary, IamError> {
     let id = text(key, "AccessKeyId")?;
     let used = iam.call("GetAccessKeyLastUsed", &[("AccessKeyId", &id)])?;
-    let last_used_at = used["AccessKeyLastUsed"]["LastUsedDate"].as_str();
+    let used = used.into_child("AccessKeyLastUsed");
     Ok(KeySummary {
         is_active: text(key, "Status")? == "Active",
         created_at: text(key, "CreateDate")?,
-        last_used_at: last_used_at.map(str::to_owned),
+        last_used_at: used.child("LastUsedDate").map(|it| it.text.clone()),
         id,
     })
 }

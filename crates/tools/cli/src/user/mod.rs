@@ -5,25 +5,28 @@
 //!    │
 //! grant      builds the policy for a new user
 //! new_key    creates and prints an access key
-//! iam        the IAM client
+//! requests   calls IAM
 //! ```
 
 mod add;
 mod grant;
-mod iam;
 mod keys;
 mod list;
 mod new_key;
 mod remove;
+mod requests;
 
 use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
+use squorum_client::Address;
+use squorum_client::output::{OutputArguments, print_result};
+use squorum_client::transport::{
+    CONNECTION_HEADING, DEFAULT_ENDPOINT, TlsArguments, parse_endpoint,
+};
 
 use self::add::AddArguments;
-use self::iam::{Endpoint, Iam, IamError};
-use crate::output::{OutputArguments, print_result};
-use crate::transport::{CONNECTION_HEADING, TlsArguments};
+use self::requests::{Iam, IamError};
 
 const AFTER_HELP: &str = "\
 These commands require an access key with IAM permissions, such as a root access key from `squorum secure`.
@@ -46,10 +49,11 @@ pub struct UserArguments {
         global = true,
         env = "AWS_ENDPOINT_URL",
         value_name = "URL",
-        default_value = Endpoint::DEFAULT,
-help_heading = CONNECTION_HEADING
+        default_value = DEFAULT_ENDPOINT,
+        value_parser = endpoint,
+        help_heading = CONNECTION_HEADING
     )]
-    endpoint_url: Endpoint,
+    endpoint_url: Address,
 
     #[command(flatten)]
     tls: TlsArguments,
@@ -97,6 +101,15 @@ enum UserCommand {
         /// Access key ID
         id: String,
     },
+}
+
+/// Parses `--endpoint-url`, and treats an empty environment variable as unset.
+fn endpoint(url: &str) -> Result<Address, &'static str> {
+    parse_endpoint(if url.is_empty() {
+        DEFAULT_ENDPOINT
+    } else {
+        url
+    })
 }
 
 pub(crate) fn run(arguments: &UserArguments) -> ExitCode {

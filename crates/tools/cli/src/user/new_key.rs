@@ -1,10 +1,10 @@
 //! Creates an access key and prints its secret.
 
 use serde::Serialize;
+use squorum_client::output::{Output, complain, json_pretty};
 
-use super::iam::{Iam, IamError, text};
+use super::requests::{Iam, IamError, text};
 use crate::new_profile::{ProfileNames, comment, print, section};
-use crate::output::{Output, complain, json_pretty};
 
 /// A newly created access key. Its secret cannot be retrieved again.
 #[derive(Serialize)]
@@ -35,7 +35,7 @@ fn create_access_key(iam: &Iam, user: &str) -> Result<NewKey, IamError> {
         true => IamError::KeyLimit(user.to_owned()),
         false => error,
     })?;
-    let key = &created["AccessKey"];
+    let key = &created.into_child("AccessKey");
     Ok(NewKey {
         user: text(key, "UserName")?,
         access_key_id: text(key, "AccessKeyId")?,

@@ -1,6 +1,6 @@
 //! `squorum user remove`: deletes a user.
 
-use super::iam::{Iam, IamError, text};
+use super::requests::{Iam, IamError, text};
 
 /// Deletes a user. IAM requires the user's access keys and policies to be removed first.
 pub(super) fn remove(iam: &Iam, name: &str) -> Result<String, IamError> {
@@ -12,8 +12,7 @@ pub(super) fn remove(iam: &Iam, name: &str) -> Result<String, IamError> {
         iam.call("DeleteAccessKey", &[user, ("AccessKeyId", &id)])?;
     }
     for policy in iam.list("ListUserPolicies", &[user], "PolicyNames")? {
-        let policy = policy.as_str().unwrap_or_default();
-        iam.call("DeleteUserPolicy", &[user, ("PolicyName", policy)])?;
+        iam.call("DeleteUserPolicy", &[user, ("PolicyName", &policy.text)])?;
     }
     for policy in iam.list("ListAttachedUserPolicies", &[user], "AttachedPolicies")? {
         let arn = text(&policy, "PolicyArn")?;

@@ -1,6 +1,5 @@
 //! Receives from a queue through the SQS API.
 
-mod client;
 mod message;
 
 use std::sync::Arc;
@@ -9,7 +8,9 @@ use std::time::Duration;
 use futures::{StreamExt, stream};
 use serde::Deserialize;
 use serde_json::{Value, json};
-use squorum_cli::reference::Reference;
+use squorum_client::Address;
+use squorum_client::aws::{CallError, Client};
+use squorum_client::reference::Reference;
 use squorum_push::Source;
 use squorum_types::service::{
     ChangeVisibilityEntry, Delivery, MessageError, PendingReceive, ReceiveRequest, ServiceError,
@@ -18,7 +19,6 @@ use squorum_types::{QueueArn, lease_handle};
 use tokio::sync::mpsc::{UnboundedSender, unbounded_channel};
 use tokio::time::{Instant, sleep};
 
-pub(crate) use self::client::{CallError, Client};
 use self::message::Message;
 use crate::Error;
 
@@ -41,12 +41,17 @@ pub(crate) struct Queue {
 }
 
 impl Queue {
-    pub(crate) async fn open(client: Client, queue: &Reference) -> Result<Queue, Error> {
+    /// `endpoint` is the base of the queue's URL if the reference includes an account.
+    pub(crate) async fn open(
+        client: Client,
+        endpoint: &Address,
+        queue: &Reference,
+    ) -> Result<Queue, Error> {
         let name = &queue.name;
         let deadline = Instant::now() + STARTUP_TIMEOUT;
         let mut has_warned = false;
         loop {
-            match describe(&client, queue).await {
+            match describe(&client, endpoint, queue).await {
                 Ok((url, arn, visibility_timeout, accepts_lease_handles)) => {
                     return Ok(Queue {
                         client,
@@ -62,7 +67,7 @@ impl Queue {
                     }
                     sleep(STARTUP_PAUSE).await;
                 }
-                Err(CallError::Rejected { code, .. }) if code == NO_SUCH_QUEUE => {
+                Err(error) if error.has_code(NO_SUCH_QUEUE) => {
                     return Err(Error::NoSuchQueue(name.to_owned(), client.region().clone()));
                 }
                 Err(error) => return Err(Error::OpenQueue(name.to_owned(), error)),
@@ -79,7 +84,7 @@ impl Queue {
         let input = json!({"QueueUrl": self.url, "Entries": entries});
         let output: Value = self
             .client
-            .call(action, &input)
+            .sqs(action, &input)
             .await
             .map_err(service_error)?;
         for list in ["Successful", "Failed"] {
@@ -122,19 +127,20 @@ impl Queue {
 /// handles.
 async fn describe(
     client: &Client,
+    endpoint: &Address,
     queue: &Reference,
 ) -> Result<(String, QueueArn, Duration, bool), CallError> {
     let url = match &queue.account {
         // This needs no permission for `GetQueueUrl`.
-        Some(account) => client.queue_url(account, &queue.name).into(),
+        Some(account) => format!("{endpoint}/{account}/{}", queue.name).into(),
         None => {
             let input = json!({"QueueName": queue.name});
-            let found: Value = client.call("GetQueueUrl", &input).await?;
+            let found: Value = client.sqs("GetQueueUrl", &input).await?;
             found["QueueUrl"].clone()
         }
     };
     let input = json!({"QueueUrl": url, "AttributeNames": ["QueueArn", "VisibilityTimeout"]});
-    let output: Value = client.call("GetQueueAttributes", &input).await?;
+    let output: Value = client.sqs("GetQueueAttributes", &input).await?;
     let attribute = |name: &str| output["Attributes"][name].as_str();
     let read = || {
         let arn = QueueArn::parse(attribute("QueueArn")?)?;
@@ -157,7 +163,7 @@ async fn probe_lease_handles(client: &Client, url: &str) -> Result<bool, CallErr
     ];
     let input = json!({"QueueUrl": url, "Entries": entries});
     match client
-        .call::<Value>("ChangeMessageVisibilityBatch", &input)
+        .sqs::<Value>("ChangeMessageVisibilityBatch", &input)
         .await
     {
         Ok(output) => {
@@ -168,7 +174,7 @@ async fn probe_lease_handles(client: &Client, url: &str) -> Result<bool, CallErr
         Err(CallError::Unavailable(_)) => {
             let input = json!({"QueueUrl": url, "AttributeNames": ["QueueArn"]});
             client
-                .call::<Value>("GetQueueAttributes", &input)
+                .sqs::<Value>("GetQueueAttributes", &input)
                 .await
                 .map(|_| false)
         }
@@ -219,9 +225,9 @@ impl Source for QueueSource {
             "MessageSystemAttributeNames": ["All"],
             "MessageAttributeNames": ["All"],
         });
-        let received: Received = match self.queue.client.call("ReceiveMessage", &input).await {
+        let received: Received = match self.queue.client.sqs("ReceiveMessage", &input).await {
             Ok(received) => received,
-            Err(CallError::Rejected { code, .. }) if code == NO_SUCH_QUEUE => {
+            Err(error) if error.has_code(NO_SUCH_QUEUE) => {
                 let arn = &self.queue.arn;
                 let _ = self
                     .fatal
@@ -301,9 +307,7 @@ fn service_error(error: CallError) -> ServiceError {
         CallError::Unavailable(_) => ServiceError::Unavailable {
             reason: "no node can serve the request",
         },
-        CallError::Rejected { code, .. } if code == NO_SUCH_QUEUE => {
-            ServiceError::QueueDoesNotExist
-        }
+        error if error.has_code(NO_SUCH_QUEUE) => ServiceError::QueueDoesNotExist,
         error => verbatim(&error),
     }
 }

@@ -3,8 +3,9 @@
 mod read;
 mod target;
 
+use squorum_client::aws::Client;
+
 pub use self::target::Target;
-use crate::client::Client;
 use crate::model::Resources;
 use crate::plan::{Action, Change};
 use crate::remote::RequestFailed;

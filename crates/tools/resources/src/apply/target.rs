@@ -2,7 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use crate::client::Client;
+use squorum_client::aws::Client;
+
 use crate::model::{Kind, Resources, Settings};
 use crate::plan::{self, Action, Change, Item};
 use crate::remote::{Existing, RequestFailed, mappings, queues, roles, subscriptions, topics};

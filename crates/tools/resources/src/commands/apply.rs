@@ -3,9 +3,9 @@
 use std::path::PathBuf;
 use std::process::ExitCode;
 
-use clap::{Args, ValueEnum};
+use clap::Args;
 use serde_json::{Value, json};
-use squorum_cli::complain;
+use squorum_client::output::{Output, complain};
 use squorum_types::printable;
 
 use super::{Connection, fail, print};
@@ -30,17 +30,10 @@ pub struct Arguments {
 
     /// Output format
     #[arg(short, long, value_enum, value_name = "FORMAT", default_value = "text")]
-    output: Format,
+    output: Output,
 
     #[command(flatten)]
     connection: Connection,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-enum Format {
-    #[value(alias = "table")]
-    Text,
-    Json,
 }
 
 pub(super) async fn run(arguments: Arguments) -> ExitCode {
@@ -62,7 +55,7 @@ pub(super) async fn run(arguments: Arguments) -> ExitCode {
         complain(format!("squorum: warning: {}", printable::line(warning)));
     }
     match applied {
-        Ok(report) if arguments.output == Format::Text => print(&arguments.text(&report)),
+        Ok(report) if arguments.output == Output::Text => print(&arguments.text(&report)),
         Ok(Report { scope, changes, unchanged, .. }) => {
             let (account, region) = scope.map(|it| (it.account, it.region)).unzip();
             let (changes, unconfirmed) = separate(&changes);
@@ -93,8 +86,8 @@ impl Arguments {
                 .collect();
         }
         match self.output {
-            Format::Text => print(&applied.iter().map(describe).collect::<String>()),
-            Format::Json => print(&format!("{report:#}")),
+            Output::Text => print(&applied.iter().map(describe).collect::<String>()),
+            Output::Json => print(&format!("{report:#}")),
         };
         fail(error)
     }

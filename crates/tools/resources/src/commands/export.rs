@@ -3,7 +3,7 @@
 use std::process::ExitCode;
 
 use clap::{Args, ValueEnum};
-use squorum_cli::complain;
+use squorum_client::output::complain;
 use squorum_types::printable;
 
 use super::{Connection, fail, print};

@@ -7,12 +7,11 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
-use squorum_cli::complain;
+use squorum_client::aws::{CallError, Client, ClientOptions};
+use squorum_client::output::{complain, say};
+use squorum_client::transport::{CONNECTION_HEADING, DEFAULT_ENDPOINT, parse_endpoint};
+use squorum_client::{Address, block_on};
 use squorum_types::Region;
-
-use crate::client::{Address, CallError, Client, ClientOptions, endpoint_address};
-
-const HEADING: &str = "Connection options";
 
 #[derive(Debug, Subcommand)]
 pub enum Command {
@@ -31,49 +30,40 @@ pub enum Command {
 impl Command {
     /// Runs the command and returns the exit code for the process.
     pub fn run(self) -> ExitCode {
-        let runtime = match tokio::runtime::Builder::new_current_thread()
-            .enable_all()
-            .build()
-        {
-            Ok(runtime) => runtime,
-            Err(error) => return fail(format!("cannot start the async runtime: {error}")),
-        };
         let code = match self {
-            Command::Apply(arguments) => runtime.block_on(Box::pin(apply::run(arguments))),
-            Command::Export(arguments) => runtime.block_on(Box::pin(export::run(arguments))),
+            Command::Apply(arguments) => block_on(Box::pin(apply::run(arguments))),
+            Command::Export(arguments) => block_on(Box::pin(export::run(arguments))),
         };
-        // Dropping the runtime would block if a DNS lookup is stuck.
-        runtime.shutdown_background();
-        code
+        code.unwrap_or_else(|error| fail(format!("cannot start the async runtime: {error}")))
     }
 }
 
 #[derive(Debug, Args)]
 struct Connection {
     /// URL of the SQS endpoint
-    #[arg(long, env = "AWS_ENDPOINT_URL", value_name = "URL", default_value = "http://localhost:9324", value_parser = address, help_heading = HEADING)]
+    #[arg(long, env = "AWS_ENDPOINT_URL", value_name = "URL", default_value = DEFAULT_ENDPOINT, value_parser = parse_endpoint, help_heading = CONNECTION_HEADING)]
     endpoint_url: Address,
 
     /// URL of the SNS endpoint [default: --endpoint-url or, for Amazon SQS, the SNS host of its region]
-    #[arg(long, value_name = "URL", value_parser = address, help_heading = HEADING)]
+    #[arg(long, value_name = "URL", value_parser = parse_endpoint, help_heading = CONNECTION_HEADING)]
     sns_endpoint_url: Option<Address>,
 
     /// URL of the Lambda endpoint [default: --endpoint-url or, for Amazon SQS, the Lambda host of its region]
-    #[arg(long, value_name = "URL", value_parser = address, help_heading = HEADING)]
+    #[arg(long, value_name = "URL", value_parser = parse_endpoint, help_heading = CONNECTION_HEADING)]
     lambda_endpoint_url: Option<Address>,
 
     /// Region of the resources [default: the region in the file, in the host name of Amazon SQS or in
     /// the AWS configuration]
-    #[arg(long, value_name = "REGION", value_parser = region, help_heading = HEADING)]
+    #[arg(long, value_name = "REGION", value_parser = region, help_heading = CONNECTION_HEADING)]
     region: Option<Region>,
 
     /// AWS profile with the credentials [default: the credentials in the environment, or AWS_PROFILE]
-    #[arg(long, value_name = "NAME", help_heading = HEADING)]
+    #[arg(long, value_name = "NAME", help_heading = CONNECTION_HEADING)]
     profile: Option<String>,
 
     /// PEM file of the CA that signed the endpoint's certificate [default: AWS_CA_BUNDLE, the profile's
     /// ca_bundle, or the system's CAs]
-    #[arg(long, env = "SQUORUM_CA", value_name = "FILE", help_heading = HEADING)]
+    #[arg(long, env = "SQUORUM_CA", value_name = "FILE", help_heading = CONNECTION_HEADING)]
     ca: Option<PathBuf>,
 }
 
@@ -91,10 +81,6 @@ impl Connection {
     }
 }
 
-fn address(url: &str) -> Result<Address, &'static str> {
-    endpoint_address(url).ok_or("must be a URL such as http://localhost:9324")
-}
-
 fn region(name: &str) -> Result<Region, &'static str> {
     Region::parse(name).ok_or("must be a region such as us-east-1")
 }
@@ -105,7 +91,7 @@ fn fail(error: impl std::fmt::Display) -> ExitCode {
 }
 
 fn print(text: &str) -> ExitCode {
-    match text.is_empty() || squorum_cli::say(text.trim_end()) {
+    match text.is_empty() || say(text.trim_end()) {
         true => ExitCode::SUCCESS,
         false => ExitCode::FAILURE,
     }

@@ -2,9 +2,10 @@
 
 use http::Method;
 use serde_json::{Value, json};
+use squorum_client::aws::{CallError, Client};
+use squorum_client::transport::percent_encode;
 
 use super::{Existing, PAGES_MAX, RequestFailed, attributes, failed, too_many_pages};
-use crate::client::{CallError, Client, encode};
 use crate::model::{Kind, Settings, is_empty, mapping_name};
 use crate::policy::one_or_more;
 use crate::scope::split;
@@ -33,7 +34,7 @@ pub(crate) async fn list(client: &Client) -> Result<Vec<Existing>, RequestFailed
         }
         match page["NextMarker"].as_str() {
             None | Some("") => return Ok(mappings),
-            Some(marker) => path = format!("{MAPPINGS}/?Marker={}", encode(marker)),
+            Some(marker) => path = format!("{MAPPINGS}/?Marker={}", percent_encode(marker)),
         }
     }
     Err(too_many_pages(ACTION))
@@ -47,12 +48,12 @@ pub(crate) async fn read(
 ) -> Result<Existing, RequestFailed> {
     // AWS does not list filters that are encrypted.
     if mapping.settings.has("kms-key-arn") {
-        let path = format!("{MAPPINGS}/{}", encode(&mapping.id));
+        let path = format!("{MAPPINGS}/{}", percent_encode(&mapping.id));
         let output = client.lambda(Method::GET, &path, &Value::Null).await;
         mapping = from_json(&output.map_err(failed("GetEventSourceMapping", &mapping.id))?);
     }
     if with_tags && !mapping.arn.is_empty() {
-        let path = format!("{TAGS}/{}", encode(&mapping.arn));
+        let path = format!("{TAGS}/{}", percent_encode(&mapping.arn));
         let output = client.lambda(Method::GET, &path, &Value::Null).await;
         attributes::set_tags(
             &mut mapping.settings,
@@ -65,7 +66,10 @@ pub(crate) async fn read(
 /// Returns `true` if the endpoint reports that a function does not exist. Any other error is ignored,
 /// because a user can be allowed to use a function without being allowed to read it.
 pub(crate) async fn lacks_function(client: &Client, function: &str) -> bool {
-    let path = format!("/2015-03-31/functions/{}/configuration", encode(function));
+    let path = format!(
+        "/2015-03-31/functions/{}/configuration",
+        percent_encode(function)
+    );
     let output = client.lambda(Method::GET, &path, &Value::Null).await;
     output.is_err_and(|error| error.is_not_found())
 }
@@ -96,13 +100,13 @@ pub(crate) async fn update(
 ) -> Result<(), RequestFailed> {
     let input = to_json(settings, keys);
     if !is_empty(&input) {
-        let path = format!("{MAPPINGS}/{}", encode(&existing.id));
+        let path = format!("{MAPPINGS}/{}", percent_encode(&existing.id));
         let output = client.lambda(Method::PUT, &path, &input).await;
         output.map_err(failed("UpdateEventSourceMapping", &existing.id))?;
     }
     if keys.contains(&"tags") {
         let (path, input) = (
-            format!("{TAGS}/{}", encode(&existing.arn)),
+            format!("{TAGS}/{}", percent_encode(&existing.arn)),
             json!({"Tags": settings.get("tags")}),
         );
         let output = client.lambda(Method::POST, &path, &input).await;

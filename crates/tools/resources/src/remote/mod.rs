@@ -8,9 +8,9 @@ pub(crate) mod subscriptions;
 pub(crate) mod topics;
 
 use futures::future::try_join_all;
+use squorum_client::aws::CallError;
 
 pub use self::queues::queue_urls;
-use crate::client::CallError;
 use crate::model::Settings;
 
 /// Maximum number of pages in a list. Pages hold at least 100 items.
@@ -26,7 +26,7 @@ pub(crate) struct Existing {
     pub(crate) settings: Settings,
 }
 
-#[derive(Clone, Debug, thiserror::Error)]
+#[derive(Debug, thiserror::Error)]
 #[error("{request} failed: {error}")]
 pub struct RequestFailed {
     /// The action, and the resource if the action has one.

@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 
 use serde_json::{Value, json};
+use squorum_client::aws::{CallError, Client};
 
 use super::attributes::{self, Attributes};
 use super::{Existing, PAGES_MAX, RequestFailed, failed, too_many_pages};
-use crate::client::{CallError, Client};
 use crate::model::{Kind, Settings, is_fifo};
 use crate::policy::one_or_more;
 

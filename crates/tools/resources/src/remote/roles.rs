@@ -2,10 +2,10 @@
 
 use percent_encoding::percent_decode_str;
 use serde_json::Value;
+use squorum_client::aws::{CallError, Client, Element, Service};
 use squorum_types::AccountId;
 
 use super::{Existing, RequestFailed, attributes, failed, found};
-use crate::client::{CallError, Client, Element, Service};
 use crate::model::{Kind, Settings, is_empty};
 use crate::scope::Scope;
 
@@ -17,7 +17,7 @@ const POLICY_NAME: &str = "declared";
 /// region, and a trust policy needs the account before the role exists.
 pub(crate) async fn scope(client: &Client) -> Result<Scope, RequestFailed> {
     const ACTION: &str = "GetCallerIdentity";
-    let identity = client.query(Service::Sts, ACTION, &[]).await;
+    let identity = client.caller_identity().await;
     let invalid = || CallError::InvalidResponse("the account is missing".to_owned());
     let account =
         identity.and_then(|it| AccountId::parse(it.text_of("Account")).ok_or_else(invalid));
@@ -132,11 +132,6 @@ async fn call(
     mut parameters: Vec<(&str, String)>,
 ) -> Result<Element, RequestFailed> {
     parameters.push(("RoleName", role.to_owned()));
-    let parameters = Vec::from_iter(
-        parameters
-            .into_iter()
-            .map(|(name, it)| (name.to_owned(), it)),
-    );
     let result = client.query(Service::Iam, action, &parameters).await;
     result.map_err(failed(action, role))
 }

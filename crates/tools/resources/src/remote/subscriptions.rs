@@ -1,10 +1,10 @@
 //! The SNS requests for subscriptions.
 
+use squorum_client::aws::Client;
 use squorum_functions::{mask_password, mask_secrets};
 
 use super::topics::Query;
 use super::{Existing, RequestFailed, attributes, found};
-use crate::client::Client;
 use crate::model::{Kind, Settings};
 
 /// A subscription as it appears in a topic's list.

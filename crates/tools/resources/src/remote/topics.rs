@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 
 use serde_json::Value;
+use squorum_client::aws::{Client, Element, Service};
 
 use super::attributes::{self, Attributes};
 use super::{Existing, PAGES_MAX, RequestFailed, failed, too_many_pages};
-use crate::client::{Client, Element};
 use crate::model::{Kind, Settings, is_empty, is_fifo};
 
 const DATA_PROTECTION: &str = "data-protection-policy";
@@ -56,7 +56,7 @@ impl Query {
 
     pub(super) async fn send(&self, client: &Client) -> Result<Element, RequestFailed> {
         client
-            .sns(self.action, &self.parameters)
+            .query(Service::Sns, self.action, &self.parameters)
             .await
             .map_err(failed(self.action, &self.resource))
     }

@@ -1,0 +1,396 @@
+//! The admin API client that the commands share.
+
+mod owner;
+pub mod testing;
+
+use std::str::FromStr;
+use std::time::Duration;
+
+use bytes::Bytes;
+use http::header::{CONTENT_TYPE, HOST, HeaderValue};
+use http::{Method, Request};
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use squorum_admin_api::session::Session;
+use squorum_admin_api::{OWNER_HEADER, SERVICE};
+use thiserror::Error;
+
+use self::owner::local_owner_token;
+pub use self::owner::read_owner_token;
+use crate::credentials::{CredentialsError, Signer, configured_endpoint, endpoint_address, sign};
+use crate::transport::{CONNECTION_HEADING, NodeResponse, TIMEOUT, TlsArguments, exchange};
+use crate::{Address, RequestError};
+
+const PORT_DEFAULT: u16 = 9325;
+const SQS_PORT_DEFAULT: u16 = 9324;
+
+/// A client for one node's admin port, configured by the connection flags.
+#[derive(Clone, Debug, clap::Args)]
+pub struct AdminClient {
+    /// URL of a node's admin port
+    #[arg(
+        long,
+        global = true,
+        env = "SQUORUM_ADMIN",
+        value_name = "URL",
+        default_value = "http://localhost:9325",
+        help_heading = CONNECTION_HEADING
+    )]
+    admin: AdminUrl,
+
+    #[command(flatten)]
+    tls: TlsArguments,
+
+    /// An owner token that overrides the token in the default data directory.
+    #[arg(skip)]
+    owner_token: Option<OwnerToken>,
+
+    #[arg(skip)]
+    signing: Signing,
+}
+
+#[derive(Clone, Debug, Default)]
+enum Signing {
+    /// Sign with the credentials from the environment or the AWS profile.
+    #[default]
+    User,
+    Fixed(Option<Signer>),
+}
+
+#[derive(Clone)]
+struct OwnerToken(String);
+
+impl std::fmt::Debug for OwnerToken {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("OwnerToken")
+    }
+}
+
+/// A URL of the form `http://host:port` or `https://host:port`. The port is optional.
+#[derive(Clone, Debug, PartialEq, Eq)]
+struct AdminUrl(Address);
+
+#[derive(Debug, Error)]
+#[error("must be a URL such as http://localhost:9325")]
+struct AdminUrlError;
+
+impl FromStr for AdminUrl {
+    type Err = AdminUrlError;
+
+    fn from_str(text: &str) -> Result<AdminUrl, AdminUrlError> {
+        let address = Address::parse(text, |_| PORT_DEFAULT);
+        address.map(AdminUrl).ok_or(AdminUrlError)
+    }
+}
+
+impl AdminClient {
+    pub fn address(&self) -> &Address {
+        &self.admin.0
+    }
+
+    pub fn tls(&self) -> &TlsArguments {
+        &self.tls
+    }
+
+    pub fn session(&self) -> Result<Session, RequestError> {
+        self.get("/session", TIMEOUT)
+    }
+
+    /// Replaces the error for an unknown route or parameter if the node is an older version, which
+    /// is the case if it lacks `GET /session`.
+    pub fn explain_older_node(&self, error: RequestError) -> RequestError {
+        let is_older = || {
+            self.get_raw("/session", TIMEOUT)
+                .is_ok_and(|it| it.status == 404)
+        };
+        match error {
+            RequestError::InvalidResponse(..) | RequestError::Rejected { status: 400, .. }
+                if is_older() =>
+            {
+                RequestError::OlderNode
+            }
+            other => other,
+        }
+    }
+
+    /// Returns a client that authenticates with the given owner token.
+    pub fn with_owner_token(&self, token: String) -> AdminClient {
+        AdminClient {
+            owner_token: Some(OwnerToken(token)),
+            ..self.clone()
+        }
+    }
+
+    /// Returns a client for the same port on `host`. It ignores the user's credentials, and signs
+    /// with `signer` if there is one.
+    pub fn for_host(&self, host: String, signer: Option<Signer>) -> AdminClient {
+        let mut client = self.clone();
+        client.admin.0.host = host;
+        client.signing = Signing::Fixed(signer);
+        client
+    }
+
+    /// Sends a GET request and parses the JSON response. `path` may include a query string.
+    pub fn get<T: DeserializeOwned>(
+        &self,
+        path: &str,
+        timeout: Duration,
+    ) -> Result<T, RequestError> {
+        self.parse(&self.get_raw(path, timeout)?)
+    }
+
+    /// Sends a GET request and returns the response without parsing it. An error status is returned
+    /// like any other response, except for 401 and 403.
+    pub fn get_raw(&self, path: &str, timeout: Duration) -> Result<NodeResponse, RequestError> {
+        self.send(Method::GET, path, None, timeout)
+    }
+
+    /// Sends a POST request with a JSON body and parses the JSON response.
+    pub fn post<T: DeserializeOwned>(
+        &self,
+        path: &str,
+        body: &impl Serialize,
+        timeout: Duration,
+    ) -> Result<T, RequestError> {
+        let body = serde_json::to_vec(body).map_err(RequestError::other)?;
+        self.post_bytes(path, "application/json", body.into(), timeout)
+    }
+
+    /// Sends a POST request with a body of any type and parses the JSON response.
+    pub fn post_bytes<T: DeserializeOwned>(
+        &self,
+        path: &str,
+        content_type: &str,
+        body: Bytes,
+        timeout: Duration,
+    ) -> Result<T, RequestError> {
+        self.parse(&self.send(Method::POST, path, Some((content_type, body)), timeout)?)
+    }
+
+    /// Parses the body of a successful response, or converts any other response into an error.
+    pub fn parse<T: DeserializeOwned>(&self, response: &NodeResponse) -> Result<T, RequestError> {
+        let body = self.successful(response.clone())?;
+        serde_json::from_slice(&body).map_err(|error| {
+            RequestError::InvalidResponse(self.address().clone(), error.to_string())
+        })
+    }
+
+    /// Returns the body of a successful response, or converts any other response into an error.
+    pub fn successful(&self, response: NodeResponse) -> Result<Bytes, RequestError> {
+        if response.status == 200 {
+            return Ok(response.body);
+        }
+        let (status, message) = (response.status, response.text().trim().to_owned());
+        Err(match message.is_empty() {
+            true => RequestError::InvalidResponse(
+                self.address().clone(),
+                format!("HTTP status {status}"),
+            ),
+            false => RequestError::Rejected { status, message },
+        })
+    }
+
+    fn send(
+        &self,
+        method: Method,
+        path: &str,
+        content: Option<(&str, Bytes)>,
+        timeout: Duration,
+    ) -> Result<NodeResponse, RequestError> {
+        let address = self.address();
+        let mut request = Request::builder()
+            .method(method)
+            .uri(path)
+            .header(HOST, address.authority());
+        let (content_type, body) = content.unzip();
+        if let Some(content_type) = content_type {
+            request = request.header(CONTENT_TYPE, content_type);
+        }
+        let body = body.unwrap_or_default();
+        let mut request = request.body(body).map_err(|error| {
+            RequestError::Other(format!("cannot build the request to {address}: {error}"))
+        })?;
+        // The node may not require authentication. If we can't load the credentials, save the error
+        // and report it only if the node responds with 401.
+        let mut credentials_error = None;
+        if !path.starts_with("/health/") {
+            let signer = self.signer().unwrap_or_else(|error| {
+                credentials_error = Some(error);
+                None
+            });
+            request = self.authenticate(request, signer.as_ref())?;
+        }
+        let response = exchange(address, &self.tls, request, timeout)?;
+        // Only check 4xx responses, because a proxy for the admin port may add the same header.
+        if response.has_request_id && (400..500).contains(&response.status) {
+            return Err(RequestError::NotAdminPort(address.clone()));
+        }
+        match (response.status, credentials_error) {
+            (401, None) => Err(RequestError::Unauthenticated(address.clone())),
+            (401, Some(error)) => Err(RequestError::AccessDenied(format!(
+                "{address} requires authentication, but the credentials could not be loaded: {error}"
+            ))),
+            (403, _) => Err(RequestError::AccessDenied(
+                response.text().trim().to_owned(),
+            )),
+            _ => Ok(response),
+        }
+    }
+
+    /// Loads the user's credentials.
+    ///
+    /// If the AWS profile specifies a role, we have to call STS to assume that role. The admin port
+    /// does not serve the STS API, so we use the configured STS endpoint. If none is configured, we
+    /// send the request to the default SQS port on the same host.
+    pub fn signer(&self) -> Result<Option<Signer>, CredentialsError> {
+        if let Signing::Fixed(signer) = &self.signing {
+            return Ok(signer.clone());
+        }
+        let sts =
+            configured_endpoint("AWS_ENDPOINT_URL_STS").and_then(|url| endpoint_address(&url));
+        let sts = sts.unwrap_or_else(|| Address {
+            port: SQS_PORT_DEFAULT,
+            ..self.address().clone()
+        });
+        Signer::load(&sts, self.tls.ca_file().as_deref())
+    }
+
+    /// Adds an owner token and a signature to the request, if they are available.
+    fn authenticate(
+        &self,
+        request: Request<Bytes>,
+        signer: Option<&Signer>,
+    ) -> Result<Request<Bytes>, RequestError> {
+        let (mut head, body) = request.into_parts();
+        // Only fall back to the token in the local data directory when connecting to localhost. We
+        // must not send it to another machine unless the user asked us to.
+        let is_local = matches!(
+            self.address().host.as_str(),
+            "localhost" | "127.0.0.1" | "[::1]"
+        );
+        let token = self.owner_token.clone().map(|OwnerToken(token)| token);
+        if let Some(token) = token.or_else(|| is_local.then(local_owner_token).flatten()) {
+            let token = HeaderValue::try_from(token)
+                .map_err(|_| RequestError::other("the owner token contains invalid characters"))?;
+            head.headers.insert(OWNER_HEADER, token);
+        }
+        if let Some(signer) = signer {
+            sign(
+                &mut head,
+                &body,
+                &signer.credentials,
+                &signer.region,
+                SERVICE,
+            );
+        }
+        Ok(Request::from_parts(head, body))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used)]
+    use std::net::TcpListener;
+    use std::time::Instant;
+
+    use super::testing::{client, http, serve};
+    use super::*;
+
+    /// Sends a request that must fail, and checks that the error message contains the address.
+    fn failure(admin: &AdminClient, timeout: Duration) -> RequestError {
+        let error = admin.get::<()>("/", timeout).unwrap_err();
+        assert!(
+            error.to_string().contains(&admin.address().to_string()),
+            "{error}"
+        );
+        error
+    }
+
+    #[test]
+    fn admin_urls_need_a_scheme_and_default_to_port_9325() {
+        let parse = |text: &str| text.parse::<AdminUrl>().map(|url| url.0.to_string());
+        assert_eq!(parse("http://a:1").unwrap(), "http://a:1");
+        assert_eq!(parse("http://a/").unwrap(), "http://a:9325");
+        assert_eq!(parse("http://[::1]:2").unwrap(), "http://[::1]:2");
+        assert_eq!(parse("https://a").unwrap(), "https://a:9325");
+        for invalid in [
+            "",
+            "a",
+            "a:9325",
+            "ftp://a:1",
+            "http://a:1/status",
+            "http://:1",
+        ] {
+            assert!(parse(invalid).is_err(), "{invalid}");
+        }
+    }
+
+    #[test]
+    fn get_raw_returns_error_responses() {
+        let (admin, server) = serve(&[&http("503 Service Unavailable", "not ready: why\n")]);
+        let response = admin
+            .get_raw("/health/ready", Duration::from_secs(60))
+            .unwrap();
+        assert_eq!(
+            (response.status, &*response.text()),
+            (503, "not ready: why\n")
+        );
+        assert_eq!(server.join().unwrap(), ["GET /health/ready HTTP/1.1"]);
+    }
+
+    #[test]
+    fn a_client_error_with_a_request_id_is_reported_as_the_wrong_port() {
+        for status in ["404 Not Found", "403 Forbidden"] {
+            let response = format!(
+                "HTTP/1.1 {status}\r\nx-amzn-requestid: 1\r\ncontent-length: 2\r\n\r\n{{}}"
+            );
+            let (admin, server) = serve(&[&response]);
+            let error = failure(&admin, Duration::from_secs(60));
+            assert!(matches!(error, RequestError::NotAdminPort(_)), "{error}");
+            server.join().unwrap();
+        }
+    }
+
+    #[test]
+    fn a_request_to_a_hung_node_times_out() {
+        // Simulate a suspended process. The kernel accepts the connection, but nothing ever
+        // responds.
+        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+        let admin = client(&format!("http://{}", listener.local_addr().unwrap()));
+        let start = Instant::now();
+        let error = failure(&admin, Duration::from_millis(200));
+        assert!(matches!(error, RequestError::TimedOut(..)), "{error}");
+        assert!(start.elapsed() >= Duration::from_millis(200));
+    }
+
+    #[test]
+    fn connection_errors_are_distinguished_and_include_the_address() {
+        let timeout = Duration::from_secs(60);
+        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+        let address = listener.local_addr().unwrap();
+        drop(listener);
+        let error = failure(&client(&format!("http://{address}")), timeout);
+        assert!(matches!(error, RequestError::Connect(..)), "{error}");
+
+        let mut admin = client(&format!("https://{address}"));
+        admin.tls.ca = Some("no-such-file.pem".into());
+        let error = failure(&admin, timeout);
+        assert!(matches!(error, RequestError::Certificate(..)), "{error}");
+
+        let (admin, server) = serve(&[
+            "HTTP/1.1 200 OK\r\ncontent-length: 9\r\n\r\nhalf",
+            &http("404 Not Found", ""),
+            "",
+        ]);
+        for _ in 0..2 {
+            let error = failure(&admin, timeout);
+            assert!(
+                matches!(error, RequestError::InvalidResponse(..)),
+                "{error}"
+            );
+        }
+        let error = failure(&admin, timeout);
+        assert!(matches!(error, RequestError::ConnectionLost(..)), "{error}");
+        server.join().unwrap();
+    }
+}

@@ -1,0 +1,30 @@
+//! Reads the owner token, which proves to a node that the caller has access to its data directory.
+
+use std::io::ErrorKind;
+use std::path::Path;
+
+const FILE: &str = "owner-token";
+
+/// Reads the owner token from a node's data directory. The error is a message for the user.
+pub fn read_owner_token(data_directory: &Path) -> Result<String, String> {
+    let file = data_directory.join(FILE);
+    match std::fs::read_to_string(&file) {
+        Ok(token) => Ok(token.trim().to_owned()),
+        Err(error) if error.kind() == ErrorKind::NotFound => Err(format!(
+            "{} does not exist; set --data-dir to the data directory of a running node",
+            file.display()
+        )),
+        Err(error) => Err(format!(
+            "cannot read the owner token {}: {error}; run the command as a user that can read the node's \
+             data directory",
+            file.display()
+        )),
+    }
+}
+
+/// Returns the owner token from `SQUORUM_DATA_DIR` or the default data directory, if it is readable.
+pub(super) fn local_owner_token() -> Option<String> {
+    let directory = std::env::var_os("SQUORUM_DATA_DIR").filter(|path| !path.is_empty());
+    let directory = directory.unwrap_or_else(|| "./squorum-data".into());
+    read_owner_token(Path::new(&directory)).ok()
+}

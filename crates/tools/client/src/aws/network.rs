@@ -1,0 +1,315 @@
+//! Chooses the node for a request, signs the request and sends it.
+
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+
+use bytes::Bytes;
+use futures::future::BoxFuture;
+use http::header::{HOST, USER_AGENT};
+use http::{HeaderValue, Request, Response, Uri};
+use squorum_aws_client::http_client::Connection;
+use squorum_types::Region;
+use tokio::task::spawn_blocking;
+use tokio::time::timeout;
+
+use super::identity::{Identity, LOG_TARGET, Profile};
+use super::pool::{Node, Pool};
+use super::{CallError, Client, Service, Transport, addresses, error};
+use crate::Address;
+use crate::credentials::{self, Signer};
+use crate::transport::{RESPONSE_BYTES_MAX, TIMEOUT};
+
+/// The endpoints and credentials for [`Client::connect`].
+#[derive(Clone, Debug)]
+pub struct ClientOptions {
+    pub sqs: Address,
+    /// The default is the SQS endpoint or, for Amazon SQS, the service's host in the same region.
+    pub sns: Option<Address>,
+    /// The default is chosen in the same way as for `sns`.
+    pub lambda: Option<Address>,
+    /// The default is the region in the host name of Amazon SQS, or else the user's configured region.
+    pub region: Option<Region>,
+    /// The AWS profile. The default is the credentials in the environment, or else `AWS_PROFILE`.
+    pub profile: Option<String>,
+    /// The default is `AWS_CA_BUNDLE`, the profile's `ca_bundle` or the system's CAs.
+    pub ca: Option<PathBuf>,
+    /// The time after which a call that keeps failing is no longer retried.
+    pub retry_for: Duration,
+}
+
+impl ClientOptions {
+    pub fn new(sqs: Address) -> ClientOptions {
+        ClientOptions {
+            sqs,
+            sns: None,
+            lambda: None,
+            region: None,
+            profile: None,
+            ca: None,
+            retry_for: Duration::from_secs(20),
+        }
+    }
+}
+
+impl Client {
+    /// Returns a client for Squorum, AWS or an emulator, which retries transient errors. This loads
+    /// the credentials and the CA certificates. Connections are opened when they are needed.
+    pub async fn connect(options: ClientOptions) -> Result<Client, CallError> {
+        let (sqs, ca) = (options.sqs, options.ca.or_else(credentials::ca_bundle));
+        let [sns, lambda] = [(options.sns, "sns"), (options.lambda, "lambda")]
+            .map(|(given, service)| given.unwrap_or_else(|| addresses::of_service(&sqs, service)));
+        let connect_timeout = Duration::from_secs(10);
+        let pool = Pool::new([&sqs, &sns, &lambda], ca.as_deref(), connect_timeout)?;
+        let source = Profile {
+            name: options.profile,
+            sqs: sqs.clone(),
+            ca,
+        };
+        let signer = source.load().await?;
+        let region = (options.region).or_else(|| Some(addresses::aws_region(&sqs)?.0));
+        let region = match region.or_else(|| Some(signer.as_ref()?.region.clone())) {
+            Some(region) => region,
+            None => (spawn_blocking(credentials::region).await).unwrap_or_default(),
+        };
+        let signer = signer.into();
+        let network = Network {
+            route: Route::ByService { sqs, sns, lambda },
+            identity: Identity::Profile { source, signer },
+            agent: Some(concat!("Squorum/", env!("CARGO_PKG_VERSION"), " resources")),
+            response_timeout: TIMEOUT,
+            may_be_misconfigured: true.into(),
+            region,
+            pool,
+        };
+        Ok(Client::with_transport(Arc::new(network), options.retry_for))
+    }
+
+    /// Returns a client that makes one attempt at `path` on one node, in the signer's region.
+    pub fn of_node(
+        address: &Address,
+        path: &'static str,
+        ca: Option<&Path>,
+        signer: Signer,
+    ) -> Result<Client, CallError> {
+        let network = Network {
+            route: Route::Node(address.clone(), Uri::from_static(path)),
+            identity: Identity::Fixed(signer.credentials),
+            agent: None,
+            response_timeout: TIMEOUT,
+            may_be_misconfigured: false.into(),
+            region: signer.region,
+            pool: Pool::new([address], ca, TIMEOUT)?,
+        };
+        Ok(Client::with_transport(Arc::new(network), Duration::ZERO))
+    }
+
+    /// Returns a client that tries every address of every endpoint once, and then fails with
+    /// [`CallError::Unavailable`]. It signs with the user's credentials.
+    pub fn with_failover(
+        endpoints: Vec<Address>,
+        ca: Option<PathBuf>,
+        region: Region,
+    ) -> Result<Client, CallError> {
+        let pool = Pool::new(&endpoints, ca.as_deref(), Duration::from_secs(3))?;
+        let checked = None.into();
+        let network = Network {
+            route: Route::Failover(endpoints),
+            identity: Identity::User { ca, checked },
+            agent: Some(concat!(
+                "Squorum/",
+                env!("CARGO_PKG_VERSION"),
+                " function-run"
+            )),
+            response_timeout: Duration::from_secs(5),
+            may_be_misconfigured: false.into(),
+            region,
+            pool,
+        };
+        Ok(Client::with_transport(Arc::new(network), Duration::ZERO))
+    }
+}
+
+#[derive(Debug)]
+enum Route {
+    ByService {
+        sqs: Address,
+        sns: Address,
+        lambda: Address,
+    },
+    /// One node that serves every API at the given path.
+    Node(Address, Uri),
+    /// The nodes of one cluster, in order of preference.
+    Failover(Vec<Address>),
+}
+
+#[derive(Debug)]
+struct Network {
+    route: Route,
+    identity: Identity,
+    region: Region,
+    agent: Option<&'static str>,
+    /// Maximum time for a response, in addition to the wait time of a long poll.
+    response_timeout: Duration,
+    /// While this is set, a failure to connect probably means a wrong URL and is not retried. The
+    /// first connection clears it.
+    may_be_misconfigured: AtomicBool,
+    pool: Pool,
+}
+
+struct Call {
+    service: Service,
+    request: Request<Bytes>,
+    timeout: Duration,
+}
+
+impl Transport for Network {
+    fn region(&self) -> &Region {
+        &self.region
+    }
+
+    fn send(
+        &self,
+        service: Service,
+        request: Request<Bytes>,
+        wait: Duration,
+    ) -> BoxFuture<'_, Result<Response<Bytes>, CallError>> {
+        Box::pin(self.route(Call {
+            service,
+            request,
+            timeout: wait + self.response_timeout,
+        }))
+    }
+}
+
+impl Network {
+    async fn route(&self, mut call: Call) -> Result<Response<Bytes>, CallError> {
+        let endpoint = match &self.route {
+            Route::Failover(endpoints) => return self.fail_over(endpoints, &call).await,
+            Route::Node(address, path) => {
+                *call.request.uri_mut() = path.clone();
+                address
+            }
+            Route::ByService { sqs, sns, lambda } => match call.service {
+                Service::Sns => sns,
+                Service::Lambda => lambda,
+                Service::Iam | Service::Sts if addresses::aws_region(sqs).is_some() => {
+                    let problem = "roles cannot be applied to AWS; move them to a separate file";
+                    return Err(CallError::Setup(problem.to_owned()));
+                }
+                Service::Sqs | Service::Iam | Service::Sts => sqs,
+            },
+        };
+        let node = Node {
+            endpoint: endpoint.clone(),
+            socket: None,
+        };
+        let idle = self.pool.take(|it| *it == node).map(|(_, idle)| idle);
+        self.attempt(&node, idle, &call).await
+    }
+
+    async fn fail_over(
+        &self,
+        endpoints: &[Address],
+        call: &Call,
+    ) -> Result<Response<Bytes>, CallError> {
+        if let Some((node, idle)) = self.pool.take(|_| true) {
+            let result = self.attempt(&node, Some(idle), call).await;
+            if self.note_failure(&node, &result).is_none() {
+                return result;
+            }
+        }
+        let (nodes, mut failures) = self.pool.nodes(endpoints).await;
+        for node in nodes {
+            let result = self.attempt(&node, None, call).await;
+            match self.note_failure(&node, &result) {
+                Some(failure) => failures.push(failure),
+                None => return result,
+            }
+        }
+        failures.dedup();
+        Err(CallError::Unavailable(failures.join("; ")))
+    }
+
+    /// If another node may serve a request that had this result, avoids `node` from now on and
+    /// returns a description of its failure.
+    fn note_failure(
+        &self,
+        node: &Node,
+        result: &Result<Response<Bytes>, CallError>,
+    ) -> Option<String> {
+        let reason = match result {
+            Ok(response) => error::reported_by(response)?.node_failure()?,
+            Err(error) => error.node_failure()?,
+        };
+        let address = node.socket.map(tracing::field::display);
+        tracing::debug!(target: LOG_TARGET, address, reason, "a request to a node failed");
+        self.pool.avoid(node);
+        Some(format!("{}: {reason}", node.endpoint))
+    }
+
+    async fn attempt(
+        &self,
+        node: &Node,
+        idle: Option<Connection>,
+        call: &Call,
+    ) -> Result<Response<Bytes>, CallError> {
+        let address = &node.endpoint;
+        let mut connection = match idle {
+            Some(connection) => connection,
+            None => self.open(node).await?,
+        };
+        let credentials = self.identity.credentials(address).await?;
+        let is_anonymous = credentials.is_none();
+        let (mut head, body) = call.request.clone().into_parts();
+        head.headers.insert(HOST, self.host(address)?);
+        if let Some(agent) = self.agent.map(HeaderValue::from_static) {
+            head.headers.insert(USER_AGENT, agent);
+        }
+        if let Some(key) = credentials.or_else(|| self.identity.placeholder(&self.region)) {
+            credentials::sign(&mut head, &body, &key, &self.region, call.service.name());
+        }
+        let response = connection.exchange(Request::from_parts(head, body), RESPONSE_BYTES_MAX);
+        let response = (timeout(call.timeout, response).await)
+            .map_err(|_| CallError::TimedOut(call.timeout))?
+            .map_err(|error| CallError::Exchange(address.clone(), error))?;
+        self.pool.put(node, connection);
+        // The endpoint's own message would be about the placeholder key.
+        if is_anonymous
+            && matches!(self.identity, Identity::Profile { .. })
+            && error::reported_by(&response)
+                .is_some_and(|it| it.is_denied() && !it.lacks_root_keys())
+        {
+            return Err(CallError::Setup(format!(
+                "{address} requires authentication; set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or select an AWS profile"
+            )));
+        }
+        Ok(response)
+    }
+
+    async fn open(&self, node: &Node) -> Result<Connection, CallError> {
+        match self.pool.open(node).await {
+            Ok(connection) => {
+                self.may_be_misconfigured.store(false, Ordering::Relaxed);
+                Ok(connection)
+            }
+            Err(error) if self.may_be_misconfigured.load(Ordering::Relaxed) => {
+                Err(CallError::Setup(error.to_string()))
+            }
+            Err(error) => Err(error),
+        }
+    }
+
+    /// Returns the `Host` header. Like the AWS SDKs, a client that may talk to AWS omits the
+    /// default port.
+    fn host(&self, address: &Address) -> Result<HeaderValue, CallError> {
+        let host = match (&self.route, address.is_encrypted, address.port) {
+            (Route::ByService { .. }, true, 443) | (Route::ByService { .. }, false, 80) => {
+                address.host.clone()
+            }
+            _ => address.authority(),
+        };
+        HeaderValue::try_from(host).map_err(|error| CallError::Setup(error.to_string()))
+    }
+}

@@ -1,0 +1,123 @@
+//! Sends one HTTP request over a new connection, with a single deadline for the whole exchange.
+//!
+//! The request runs on the calling thread. This keeps `squorum health` cheap, which matters because a
+//! container runtime starts it every few seconds.
+
+use std::path::PathBuf;
+use std::time::Duration;
+
+use bytes::Bytes;
+use http::Request;
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
+use squorum_aws_client::http_client as client;
+use squorum_tls::client_config;
+
+use crate::credentials::endpoint_address;
+use crate::{Address, RequestError, block_on};
+
+/// The SQS port of a node on this machine.
+pub const DEFAULT_ENDPOINT: &str = "http://localhost:9324";
+
+/// The default request timeout.
+///
+/// This is longer than a node waits for a leader to be elected. That way the node times out first,
+/// and the user sees its error message instead of a generic timeout.
+pub const TIMEOUT: Duration = Duration::from_secs(15);
+
+/// Maximum size of a response body. This allows for ten messages of the maximum size in which every
+/// character is escaped.
+pub(crate) const RESPONSE_BYTES_MAX: usize = 64 << 20;
+
+/// The help section that lists the connection flags.
+pub const CONNECTION_HEADING: &str = "Connection options";
+
+/// The flags that control how a node's certificate is verified.
+#[derive(Clone, Debug, Default, clap::Args)]
+pub struct TlsArguments {
+    /// PEM file of the CA that signed the node's certificate [default: AWS_CA_BUNDLE, the profile's
+    /// ca_bundle, or the system's CAs]
+    #[arg(long, global = true, env = "SQUORUM_CA", value_name = "FILE", help_heading = CONNECTION_HEADING)]
+    pub ca: Option<PathBuf>,
+}
+
+impl TlsArguments {
+    /// Returns the CA file to use, or `None` to use the system's CAs.
+    pub fn ca_file(&self) -> Option<PathBuf> {
+        let file = self.ca.clone().or_else(crate::credentials::ca_bundle);
+        file.filter(|file| !file.as_os_str().is_empty())
+    }
+}
+
+/// A complete HTTP response from a node.
+#[derive(Clone, Debug)]
+pub struct NodeResponse {
+    pub status: u16,
+    pub body: Bytes,
+    /// Whether the response has an AWS request ID. The SQS port sends one, and the admin port does
+    /// not.
+    pub has_request_id: bool,
+}
+
+impl NodeResponse {
+    /// Returns the body as text.
+    pub fn text(&self) -> String {
+        String::from_utf8_lossy(&self.body).into_owned()
+    }
+}
+
+/// Sends an HTTP request to a node and returns the response. The timeout applies even if the node
+/// or the DNS lookup hangs.
+pub fn exchange(
+    address: &Address,
+    tls: &TlsArguments,
+    request: Request<Bytes>,
+    timeout: Duration,
+) -> Result<NodeResponse, RequestError> {
+    let config = address
+        .is_encrypted
+        .then(|| client_config(tls.ca_file().as_deref()));
+    let config = config
+        .transpose()
+        .map_err(|error| RequestError::Certificate(address.clone(), Box::new(error)))?;
+    let result = block_on(async {
+        let response = client::exchange(address, config, request, RESPONSE_BYTES_MAX);
+        tokio::time::timeout(timeout, response).await
+    });
+    let address = address.clone();
+    match result {
+        Ok(Ok(Ok(response))) => Ok(NodeResponse {
+            status: response.status().as_u16(),
+            has_request_id: response.headers().contains_key("x-amzn-requestid"),
+            body: response.into_body(),
+        }),
+        Ok(Ok(Err(error))) => Err(RequestError::of_exchange(address, error)),
+        Ok(Err(_elapsed)) => Err(RequestError::TimedOut(address, timeout)),
+        Err(error) => Err(RequestError::Connect(address, error)),
+    }
+}
+
+/// Parses the value of an `--endpoint-url` flag.
+pub fn parse_endpoint(url: &str) -> Result<Address, &'static str> {
+    endpoint_address(url).ok_or("must be a URL such as http://localhost:9324")
+}
+
+/// Percent-encodes a path segment or a parameter value.
+pub fn percent_encode(text: &str) -> String {
+    const RESERVED: &AsciiSet = &NON_ALPHANUMERIC
+        .remove(b'-')
+        .remove(b'_')
+        .remove(b'.')
+        .remove(b'~');
+    utf8_percent_encode(text, RESERVED).to_string()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn reserved_characters_are_percent_encoded() {
+        assert_eq!(percent_encode("jobs-1.fifo"), "jobs-1.fifo");
+        assert_eq!(percent_encode("a b&c=é/"), "a%20b%26c%3D%C3%A9%2F");
+    }
+}

@@ -1,0 +1,58 @@
+//! A progress bar on standard error. It is drawn only if that is a terminal.
+
+use std::time::Duration;
+
+use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
+use squorum_client::output::complain;
+
+use crate::Progress;
+
+const REDRAW_INTERVAL: Duration = Duration::from_millis(200);
+
+pub(super) struct Bar(ProgressBar);
+
+impl Bar {
+    pub(super) fn of_bytes(action: &str) -> Bar {
+        Bar::new(
+            action,
+            "{binary_bytes}/{binary_total_bytes}, {binary_bytes_per_sec}",
+        )
+    }
+
+    /// Creates a bar that counts items. `unit` is their name in the plural.
+    pub(super) fn of_items(action: &str, unit: &str) -> Bar {
+        Bar::new(action, &format!("{{human_pos}}/{{human_len}} {unit}"))
+    }
+
+    fn new(action: &str, amounts: &str) -> Bar {
+        let bar = ProgressBar::hidden();
+        let template = format!("{action} {{wide_bar}} {amounts}, {{eta}} left");
+        if let Ok(style) = ProgressStyle::with_template(&template) {
+            bar.set_style(style);
+        }
+        Bar(bar)
+    }
+}
+
+impl Progress for Bar {
+    fn start(&self, total: u64) {
+        self.0.set_length(total);
+        self.0.reset();
+        self.0.set_draw_target(ProgressDrawTarget::stderr());
+        self.0.enable_steady_tick(REDRAW_INTERVAL);
+    }
+
+    fn advance(&self, amount: u64) {
+        self.0.inc(amount);
+    }
+
+    fn note(&self, message: &str) {
+        self.0.suspend(|| complain(message));
+    }
+}
+
+impl Drop for Bar {
+    fn drop(&mut self) {
+        self.0.finish_and_clear();
+    }
+}

@@ -1,0 +1,97 @@
+//! `squorum backup prune`.
+
+use std::num::{NonZeroU32, NonZeroUsize};
+use std::time::{SystemTime, UNIX_EPOCH};
+
+use clap::Args;
+use indicatif::HumanBytes;
+use serde::{Deserialize, Serialize};
+use squorum_types::Timestamp;
+
+use super::progress::Bar;
+use super::s3::S3Arguments;
+use super::summary::count;
+use super::{Failure, Report, existing_backups};
+use crate::{BackupId, Location, RepositoryError, Retention};
+
+const DAY_MS: u64 = 24 * 60 * 60 * 1000;
+
+#[derive(Debug, Args)]
+pub(super) struct PruneArguments {
+    /// A directory, or s3://BUCKET/PREFIX
+    target: Location,
+
+    /// Keep this many of the newest backups
+    #[arg(long, value_name = "COUNT")]
+    keep: Option<NonZeroUsize>,
+
+    /// Keep the backups of this many days
+    #[arg(long, value_name = "DAYS")]
+    keep_days: Option<NonZeroU32>,
+
+    /// Show what would be deleted, without deleting anything
+    #[arg(long)]
+    dry_run: bool,
+}
+
+#[derive(Debug, Serialize, Deserialize)]
+pub(super) struct PruneReport {
+    is_dry_run: bool,
+    kept: Vec<String>,
+    deleted: Vec<String>,
+    deleted_chunks: usize,
+    freed_bytes: u64,
+}
+
+pub(super) fn run(arguments: &PruneArguments, s3: &S3Arguments) -> Result<PruneReport, Failure> {
+    let now_ms = SystemTime::now().duration_since(UNIX_EPOCH)?.as_millis() as u64;
+    let since = |days: NonZeroU32| Timestamp(now_ms.saturating_sub(u64::from(days.get()) * DAY_MS));
+    let retention = Retention {
+        last: arguments.keep.map(NonZeroUsize::get),
+        since: arguments.keep_days.map(since),
+    };
+    let (repository, bar) = (
+        s3.open(&arguments.target)?,
+        Bar::of_items("Deleting", "chunks"),
+    );
+    if arguments.keep.is_some() || arguments.keep_days.is_some() {
+        // An empty target is probably a mistyped one.
+        existing_backups(&repository, None)?;
+    }
+    let pruned = crate::prune(&repository, retention, arguments.dry_run, &bar);
+    let pruned = pruned.map_err(|error| match error {
+        RepositoryError::Damaged { .. } => format!(
+            "{error}; nothing was deleted, because it is unknown which chunks that backup needs \
+             (delete the file to give the backup up)"
+        ),
+        error => error.to_string(),
+    })?;
+    let names = |ids: &[BackupId]| ids.iter().map(ToString::to_string).collect();
+    Ok(PruneReport {
+        is_dry_run: arguments.dry_run,
+        kept: names(&pruned.kept),
+        deleted: names(&pruned.deleted),
+        deleted_chunks: pruned.deleted_chunks,
+        freed_bytes: pruned.freed_bytes,
+    })
+}
+
+impl Report for PruneReport {
+    fn text(&self) -> String {
+        let (delete, keep) = match self.is_dry_run {
+            true => ("Would delete", "Would keep"),
+            false => ("Deleted", "Kept"),
+        };
+        let lines = self
+            .deleted
+            .iter()
+            .map(|id| format!("{delete} backup {id}.\n"));
+        format!(
+            "{}{delete} {} ({}). {keep} {}.",
+            lines.collect::<String>(),
+            count(self.deleted_chunks as u64, "unused chunk"),
+            HumanBytes(self.freed_bytes),
+            count(self.kept.len() as u64, "backup"),
+        )
+    }
+}

@@ -1,0 +1,86 @@
+//! The flags and variables that say how to reach an S3 service.
+
+use std::path::PathBuf;
+
+use clap::Args;
+use squorum_aws_client::{Transport, variable};
+use squorum_client::Address;
+use squorum_tls::client_config;
+
+use super::Failure;
+use crate::{Location, Repository, S3Keys, S3Options};
+
+const HEADING: &str = "S3 options";
+
+#[derive(Debug, Args)]
+pub(super) struct S3Arguments {
+    /// URL of an S3-compatible service [default: AWS_ENDPOINT_URL_S3, or Amazon S3]
+    ///
+    /// Requests are signed with SQUORUM_S3_ACCESS_KEY_ID and SQUORUM_S3_SECRET_ACCESS_KEY. If these are
+    /// not set, the standard AWS credential chain is used.
+    #[arg(long, global = true, env = "SQUORUM_S3_ENDPOINT", value_name = "URL", help_heading = HEADING)]
+    s3_endpoint: Option<String>,
+
+    /// Region of the bucket [default: AWS_REGION, or us-east-1]
+    #[arg(long, global = true, env = "SQUORUM_S3_REGION", value_name = "NAME", help_heading = HEADING)]
+    s3_region: Option<String>,
+
+    /// PEM file of the CA that signed the S3 service's certificate [default: the system's CAs]
+    #[arg(long, global = true, env = "SQUORUM_S3_CA", value_name = "FILE", help_heading = HEADING)]
+    s3_ca: Option<PathBuf>,
+}
+
+impl S3Arguments {
+    pub(super) fn open(&self, location: &Location) -> Result<Repository, Failure> {
+        Ok(Repository::open(location, &self.options()?)?)
+    }
+
+    pub(super) fn create(&self, location: &Location) -> Result<Repository, Failure> {
+        Ok(Repository::create(location, &self.options()?)?)
+    }
+
+    fn options(&self) -> Result<S3Options, Failure> {
+        // `AWS_ENDPOINT_URL` is ignored, because it usually points to Squorum's own SQS port.
+        let endpoint = self
+            .s3_endpoint
+            .clone()
+            .or_else(|| variable("AWS_ENDPOINT_URL_S3"));
+        if let Some(url) = endpoint
+            .as_ref()
+            .filter(|url| Address::parse(url, |_| 0).is_none())
+        {
+            return Err(format!(
+                "the S3 endpoint {url} is not a URL such as https://s3.example.com"
+            )
+            .into());
+        }
+        let region = self.s3_region.clone().or_else(|| variable("AWS_REGION"));
+        let region = region.or_else(|| variable("AWS_DEFAULT_REGION"));
+        let transport = match &self.s3_ca {
+            Some(file) => Transport::with_tls(client_config(Some(file))?),
+            None => Transport::default(),
+        };
+        Ok(S3Options {
+            endpoint,
+            region: region.unwrap_or_else(|| "us-east-1".to_owned()),
+            keys: keys()?,
+            transport,
+        })
+    }
+}
+
+/// Returns the keys that are meant only for S3. They are needed if `AWS_ACCESS_KEY_ID` holds a key for
+/// the cluster.
+fn keys() -> Result<Option<S3Keys>, Failure> {
+    const ID: &str = "SQUORUM_S3_ACCESS_KEY_ID";
+    const SECRET: &str = "SQUORUM_S3_SECRET_ACCESS_KEY";
+    match (variable(ID), variable(SECRET)) {
+        (Some(access_key_id), Some(secret_access_key)) => Ok(Some(S3Keys {
+            access_key_id,
+            secret_access_key,
+            session_token: variable("SQUORUM_S3_SESSION_TOKEN"),
+        })),
+        (None, None) => Ok(None),
+        _ => Err(format!("set both {ID} and {SECRET}, or neither").into()),
+    }
+}

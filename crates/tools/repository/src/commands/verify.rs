@@ -1,0 +1,91 @@
+//! `squorum backup verify`.
+
+use clap::Args;
+use serde::{Deserialize, Serialize};
+
+use super::progress::Bar;
+use super::s3::S3Arguments;
+use super::summary::{Summary, count};
+use super::{Failure, Report, existing_backups};
+use crate::{BackupId, Location, RepositoryError};
+
+#[derive(Debug, Args)]
+pub(super) struct VerifyArguments {
+    /// A directory, or s3://BUCKET/PREFIX
+    target: Location,
+
+    /// The backup to check [default: the newest one]
+    #[arg(long, value_name = "ID")]
+    id: Option<BackupId>,
+
+    /// Check every backup
+    #[arg(long, conflicts_with = "id")]
+    all: bool,
+}
+
+#[derive(Debug, Serialize, Deserialize)]
+pub(super) struct VerifyReport {
+    backups: Vec<Verified>,
+}
+
+#[derive(Debug, Serialize, Deserialize)]
+struct Verified {
+    id: String,
+    /// The backup's description, if it is intact.
+    backup: Option<Summary>,
+    error: Option<String>,
+}
+
+pub(super) fn run(arguments: &VerifyArguments, s3: &S3Arguments) -> Result<VerifyReport, Failure> {
+    let repository = s3.open(&arguments.target)?;
+    let mut ids = existing_backups(&repository, arguments.id.as_ref())?;
+    if !arguments.all {
+        ids = Vec::from_iter(arguments.id.clone().or_else(|| ids.pop()));
+    }
+    let verify = |id: &BackupId| {
+        let manifest = repository.manifest(id)?;
+        crate::verify(&repository, id, &manifest, &Bar::of_bytes("Verifying"))?;
+        Ok::<_, RepositoryError>(Summary::new(id, &manifest))
+    };
+    let backups = ids.iter().map(|id| {
+        let result = verify(id);
+        Verified {
+            id: id.to_string(),
+            error: result.as_ref().err().map(ToString::to_string),
+            backup: result.ok(),
+        }
+    });
+    Ok(VerifyReport {
+        backups: backups.collect(),
+    })
+}
+
+impl Report for VerifyReport {
+    fn text(&self) -> String {
+        let lines = self
+            .backups
+            .iter()
+            .map(|Verified { id, backup, error }| match backup {
+                Some(backup) => format!(
+                    "Backup {id} is intact and contains {}.\n",
+                    backup.contents()
+                ),
+                None => format!(
+                    "Backup {id} cannot be restored: {}.\n",
+                    error.as_deref().unwrap_or_default()
+                ),
+            });
+        lines.collect()
+    }
+
+    fn failure(&self) -> Option<String> {
+        let failed = self.backups.iter().filter(|it| it.error.is_some()).count() as u64;
+        (failed > 0).then(|| {
+            format!(
+                "{} failed verification; later backups may share the damaged data, so create the \
+                 next one with --full",
+                count(failed, "backup")
+            )
+        })
+    }
+}
