@@ -18,6 +18,8 @@ export PATH := $(HOME)/.cargo/bin:$(PATH):$(HOME)/.cache/squorum/tools/bin
 SELECTION := --release --locked --workspace
 PYTHON := $(SQUORUM_VENV)/bin/python
 PYTHON_SOURCES := cluster-tests examples scripts scripts/follow-readme scripts/free-ports crates/api/aws/codegen
+# The crates that only talk to a running cluster, and that must build without the consensus code.
+CLIENT_CRATES := admin-api bench chaos cli function-runner migrate resources
 RUST_CLIENT := cluster-tests/clients/rust/Cargo.toml
 RUST_HANDLER := cluster-tests/clients/lambda/rust/Cargo.toml
 PEER_LOAD_MANIFEST := scripts/bench-peers/peer-load/Cargo.toml
@@ -153,6 +155,8 @@ lint: ## check formatting, Python lints and types, the web console, CI workflows
 	@if command -v actionlint >/dev/null; then echo actionlint; actionlint .github/workflows/*.yml; \
 	else echo "Skipped the workflow check. Install actionlint or micromamba to enable it."; fi
 	cargo deny --locked check bans licenses sources
+	@cargo tree --locked --prefix none $(addprefix -p squorum-,$(CLIENT_CRATES)) | awk '/^openraft / { found = 1 } END { exit found }' \
+		|| { echo "These crates must not depend on openraft, even indirectly: $(CLIENT_CRATES)" >&2; exit 1; }
 	cd cluster-tests && $(SQUORUM_VENV)/bin/mypy
 	$(SQUORUM_VENV)/bin/mypy --strict scripts/tiers
 	$(SQUORUM_VENV)/bin/mypy --strict scripts/planted_bugs

@@ -82,6 +82,7 @@ AREAS = {
             "peer",
             "records",
             "server",
+            "status",
         ],
         tests=["cluster", "commands", "faults", "checker"],
     ),

@@ -60,7 +60,7 @@ pub enum Authentication {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct AccessReport {
     /// The cluster's authentication mode.
-    #[serde(flatten, with = "crate::renamed::authentication")]
+    #[serde(flatten, with = "authentication")]
     #[schemars(!flatten, with = "Authentication")]
     pub authentication: Authentication,
     /// Requests that succeeded but would be denied with authentication enabled, most recent first.
@@ -142,4 +142,51 @@ pub struct DeniedSubscription {
     pub queue: String,
     /// Whether `queue` is the subscription's dead-letter queue rather than its endpoint.
     pub is_dead_letter_queue: bool,
+}
+
+/// The adapter for the `authentication` field. Released versions call this field `access` and use
+/// different names for its values.
+pub(crate) mod authentication {
+    use serde::{Deserialize, Deserializer, Serialize, Serializer};
+
+    use super::Authentication;
+
+    #[derive(Serialize, Deserialize)]
+    #[serde(rename_all = "kebab-case")]
+    enum Access {
+        Open,
+        Prepared,
+        Closed,
+    }
+
+    #[derive(Serialize, Deserialize)]
+    struct Fields {
+        authentication: Option<Authentication>,
+        access: Access,
+    }
+
+    pub(crate) fn serialize<S: Serializer>(
+        value: &Authentication,
+        serializer: S,
+    ) -> Result<S::Ok, S::Error> {
+        let fields = Fields {
+            authentication: Some(*value),
+            access: match value {
+                Authentication::Disabled => Access::Open,
+                Authentication::Prepared => Access::Prepared,
+                Authentication::Enabled => Access::Closed,
+            },
+        };
+        fields.serialize(serializer)
+    }
+
+    pub(crate) fn deserialize<'de, D: Deserializer<'de>>(
+        deserializer: D,
+    ) -> Result<Authentication, D::Error> {
+        Ok(match Fields::deserialize(deserializer)?.access {
+            Access::Open => Authentication::Disabled,
+            Access::Prepared => Authentication::Prepared,
+            Access::Closed => Authentication::Enabled,
+        })
+    }
 }

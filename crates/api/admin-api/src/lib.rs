@@ -22,6 +22,8 @@ mod renamed;
 pub mod restore;
 pub mod session;
 pub mod status;
+#[cfg(test)]
+mod tests;
 pub mod topic_match;
 pub mod topics;
 mod upgrade;

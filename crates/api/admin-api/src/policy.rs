@@ -32,7 +32,7 @@ pub struct Explanation {
     /// Condition keys that were set in the simulated request but were not tested by any policy.
     pub unused_keys: Vec<String>,
     /// The cluster's authentication mode. Decisions are enforced only when it is `enabled`.
-    #[serde(flatten, with = "crate::renamed::authentication")]
+    #[serde(flatten, with = "crate::access::authentication")]
     #[schemars(!flatten, with = "Authentication")]
     pub authentication: Authentication,
 }

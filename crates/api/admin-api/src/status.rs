@@ -1,19 +1,23 @@
-//! The response of `GET /status`. Most types are defined in `squorum-cluster`, which computes them.
+//! The response of `GET /status`. Most types are defined in `squorum-status`.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-pub use squorum_cluster::{
+pub use squorum_status::{
     ClusterHealth, ClusterStatus, Finding, GroupCondition, GroupStatus, MembershipStatus,
     NodeState, NodeStatus, PlacementStatus, ReplicaStatus, Severity, WaitingNode,
 };
 
-/// The response to `GET /status`. A client that needs only the [`ClusterStatus`] can deserialize
-/// that type instead.
-#[derive(Clone, Debug, Serialize)]
+/// The response to `GET /status`.
+// A client that needs only the `ClusterStatus` can deserialize that type instead.
+#[derive(Clone, Debug, Serialize, JsonSchema)]
+#[schemars(rename = "ClusterStatus")]
 pub struct StatusReport {
     #[serde(flatten)]
     pub cluster: ClusterStatus,
+    /// The TLS certificates of the responding node.
     pub certificates: Vec<Certificate>,
+    /// The moment that the last complete backup captured, in milliseconds since the Unix epoch.
+    /// Null if the cluster has not been backed up.
     pub last_backup_at_ms: Option<u64>,
 }
 

@@ -59,7 +59,7 @@ pub use self::shutdown::stopped;
 pub use self::status::{
     ClusterHealth, ClusterStatus, FeatureLevels, Finding, FindingKind, GroupCondition, GroupStatus,
     MembershipStatus, NodeNames, NodeState, NodeStatus, PlacementStatus, ReplicaStatus, Severity,
-    StatusInput, WaitingNode, cluster_status, merge_drops,
+    StatusInput, WaitingNode, cluster_status, merge_drops, status_during_startup,
 };
 pub use self::stored_groups::StoredGroupsWriter;
 pub use self::stragglers::{Straggler, all_have_stored, straggler};

@@ -8,7 +8,6 @@ mod console;
 mod messages;
 mod routes;
 mod schema;
-mod status;
 mod typescript;
 
 use std::path::Path;

@@ -15,11 +15,11 @@ use squorum_admin_api::recovery::{RecoveryRequest, ShardRecoveryPlan};
 use squorum_admin_api::restore::{
     GroupProgress, RestoreFinished, RestoreNumber, RestoreStatus, RestoreStep,
 };
+use squorum_admin_api::status::StatusReport;
 use squorum_admin_api::topics::{TopicDetails, TopicList};
 use squorum_admin_api::{NodeChange, NodeChanged, QueueLocation, UpgradeStep, Upgraded};
 
 use super::schema::{definitions, schema};
-use super::status::Status;
 
 /// The name and description of a path or query parameter.
 pub(super) type Parameter = (&'static str, &'static str);
@@ -111,7 +111,7 @@ fn monitoring() -> Vec<RouteDoc> {
                  the standard metrics.")]),
         route("GET /status", "Returns the health of the cluster, as seen by this node.")
             .details("The HTTP status is 200 even if the cluster is unhealthy. `squorum status` uses this route.")
-            .response::<Status>(),
+            .response::<StatusReport>(),
         route("GET /status/queue", "Lists a queue's partitions, along with each partition's shard and leader.")
             .parameters(&[
                 ("name", "The name of the queue. Required."),

@@ -7,7 +7,9 @@ use axum::response::Response;
 use serde::Deserialize;
 use squorum_admin_api::status::{Certificate, CertificatePurpose, StatusReport};
 use squorum_admin_api::{PartitionLocation, QueueLocation};
-use squorum_node::{ClusterStatus, FindingKind, PartitionPlacement, certificate_finding};
+use squorum_node::{
+    ClusterStatus, FindingKind, PartitionPlacement, certificate_finding, status_during_startup,
+};
 use squorum_records::Records;
 use squorum_store::Store;
 use squorum_types::service::ServiceError;
@@ -23,7 +25,7 @@ pub(crate) async fn status<S: Store>(State(state): State<AdminState<S>>) -> Resp
             let check = || running.node.current_status();
             state.settled(check, awaits_election).await
         }
-        None => ClusterStatus::waiting(Some(state.startup_status())),
+        None => status_during_startup(state.startup_status()),
     };
     let certificate = state.certificate.as_ref();
     let expiry = certificate.and_then(|certificate| {

@@ -3,12 +3,22 @@
 use squorum_types::NodeId;
 
 use super::build::StatusInput;
-use super::{Finding, FindingKind};
+use super::{ClusterStatus, Finding, FindingKind};
 use crate::RejectedPeer;
 use crate::histories::{CHOICE, STOPPED};
 
+/// Returns the status of a node that has not finished starting because of `reason`.
+pub fn status_during_startup(reason: String) -> ClusterStatus {
+    let stopped = stopped_at_start(&reason);
+    let mut status = ClusterStatus::waiting(Some(reason));
+    if let Some(stopped) = stopped {
+        status.findings = vec![stopped];
+    }
+    status
+}
+
 /// Returns a finding if a starting node's `reason` for waiting is that it has stopped itself.
-pub(super) fn stopped_at_start(reason: &str) -> Option<Finding> {
+fn stopped_at_start(reason: &str) -> Option<Finding> {
     let explanation = reason.split_once(STOPPED)?.1.split_once(CHOICE)?.0;
     let why = format!("The node keeps its data{}", explanation.trim_end());
     Some(Finding::new(

@@ -1,38 +1,11 @@
 //! Evaluates each group of a cluster with a placement by the state of its own replicas.
 
-use serde::{Deserialize, Serialize};
 use squorum_meta::{ClusterMembership, GroupPlacement};
 use squorum_types::{GroupId, NodeId};
 
+use super::{GroupCondition, PlacementStatus};
 use crate::ObservedMember;
 use crate::view::majority;
-
-/// A summary of the placement of all shards.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct PlacementStatus {
-    pub replication_factor: u32,
-    /// Whether an operator has paused rebalancing.
-    pub is_paused: bool,
-    pub shard_count: u32,
-    /// Number of shards that have a majority, but too few running replicas.
-    pub under_replicated_shards: u32,
-    /// Number of shards that have no running majority.
-    pub unavailable_shards: u32,
-    /// Number of groups that are moving to other nodes.
-    pub moves_in_progress: u32,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum GroupCondition {
-    Healthy,
-    /// The shard has just been added, and is not used by any queue yet.
-    Starting,
-    /// A majority of the voters is running, but the group has fewer running replicas than it should.
-    UnderReplicated,
-    /// No majority of the voters is running.
-    Unavailable,
-}
 
 /// Returns `true` if `node` is alive and replicating `group`. A member in standby still replicates
 /// the metadata group.

@@ -8,8 +8,8 @@ use squorum_types::GroupId;
 
 use super::build::has_majority;
 use super::names::{counted, short_list};
-use super::placement::{GroupCondition, is_running, moving_groups, shards_in};
-use super::{Finding, FindingKind, StatusInput};
+use super::placement::{is_running, moving_groups, shards_in};
+use super::{Finding, FindingKind, GroupCondition, StatusInput};
 
 /// Returns the findings about shards that have too few running replicas.
 pub(super) fn redundancy(input: &StatusInput<'_>) -> Vec<Finding> {

@@ -8,8 +8,8 @@ use super::build::{StatusInput, address, alive_count, has_majority, voting_membe
 use super::findings::RESTORE_MAJORITY;
 use super::history_conflict::has_history_conflict;
 use super::names::short_list;
-use super::placement::{GroupCondition, running_voters, shards_in};
-use super::{Finding, FindingKind};
+use super::placement::{running_voters, shards_in};
+use super::{Finding, FindingKind, GroupCondition};
 use crate::ObservedMember;
 use crate::view::majority;
 

@@ -1,6 +1,18 @@
 //! The catalog of status findings. `docs/reference/findings.md` is generated from it.
 
-use super::Severity;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+/// The severity of a finding. The variants are ordered from least to most severe.
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
+)]
+#[serde(rename_all = "kebab-case")]
+pub enum Severity {
+    Info,
+    Warning,
+    Critical,
+}
 
 /// Defines [`FindingKind`] along with the documentation for each variant, so that it is impossible
 /// to add a variant without documenting it.
@@ -12,7 +24,7 @@ macro_rules! finding_kinds {
         action: $action:literal,
         page: ($title:literal, $path:literal),
     })+) => {
-        /// The condition that a [`Finding`](super::Finding) reports.
+        /// The condition that a finding reports.
         #[derive(Clone, Copy, Debug, PartialEq, Eq)]
         pub enum FindingKind {
             $(#[doc = $meaning] $kind,)+
@@ -36,7 +48,7 @@ macro_rules! finding_kinds {
             }
 
             /// Returns the severities that a finding of this kind can have, lowest first.
-            pub(super) fn severities(self) -> &'static [Severity] {
+            pub(crate) fn severities(self) -> &'static [Severity] {
                 match self {
                     $(FindingKind::$kind => &[$(Severity::$severity),+],)+
                 }
@@ -44,7 +56,7 @@ macro_rules! finding_kinds {
         }
 
         #[cfg(test)]
-        pub(super) const REFERENCE: &[ReferenceEntry] = &[$(ReferenceEntry {
+        pub(crate) const REFERENCE: &[ReferenceEntry] = &[$(ReferenceEntry {
             kind: FindingKind::$kind,
             meaning: $meaning,
             action: $action,
@@ -56,13 +68,13 @@ macro_rules! finding_kinds {
 
 /// The documentation of one kind of finding.
 #[cfg(test)]
-pub(super) struct ReferenceEntry {
-    pub(super) kind: FindingKind,
-    pub(super) meaning: &'static str,
-    pub(super) action: &'static str,
-    pub(super) page_title: &'static str,
+pub(crate) struct ReferenceEntry {
+    pub(crate) kind: FindingKind,
+    pub(crate) meaning: &'static str,
+    pub(crate) action: &'static str,
+    pub(crate) page_title: &'static str,
     /// The path of the related manual page, relative to `docs/`.
-    pub(super) page_path: &'static str,
+    pub(crate) page_path: &'static str,
 }
 
 finding_kinds! {

@@ -1,0 +1,21 @@
+//! The cluster status that `GET /status` returns and `squorum status` displays.
+//!
+//! `squorum-cluster` computes the status. The types have their own crate so that the command line
+//! can read them without depending on the consensus code.
+//!
+//! The doc comments on the types are also the source of the admin API reference. They describe the
+//! JSON representation, so they say "null" rather than `None`.
+
+mod cluster;
+mod finding;
+mod kind;
+#[cfg(test)]
+mod reference;
+mod renamed;
+
+pub use self::cluster::{
+    ClusterHealth, ClusterStatus, GroupCondition, GroupStatus, MembershipStatus, NodeState,
+    NodeStatus, PlacementStatus, ReplicaStatus, WaitingNode,
+};
+pub use self::finding::Finding;
+pub use self::kind::{FindingKind, Severity};
