@@ -57,7 +57,7 @@ pub struct QueueTotals {
 }
 
 /// The message counts and recent activity of a queue.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct QueueSummary {
     /// The name of the queue.
     pub name: String,
@@ -113,21 +113,7 @@ impl QueueSummary {
             name: name.to_owned(),
             account: account.to_owned(),
             region: region.to_owned(),
-            problem: None,
-            trouble: None,
-            problems: Vec::new(),
-            visible: 0,
-            in_flight: 0,
-            delayed: 0,
-            uncounted_shards: None,
-            oldest_age_seconds: None,
-            sent: Activity::default(),
-            received: Activity::default(),
-            deleted: Activity::default(),
-            dead_letters_last_hour: 0,
-            dead_letter_queue: None,
-            is_dead_letter_queue: false,
-            trend: None,
+            ..QueueSummary::default()
         }
     }
 

@@ -161,9 +161,7 @@ impl<S: Store> Gateway<S> {
             true => Vec::new(),
             false => read_statuses(&self.groups.store.snapshot(), shard).map_err(failed_read)?,
         };
-        let counts = statuses
-            .iter()
-            .map(|(_, it)| it.visible + it.in_flight + it.delayed);
+        let counts = statuses.iter().map(|(_, it)| it.messages());
         let voters = replica.group.newest_membership().0.voters;
         Ok(SurvivorState {
             has_data: true,

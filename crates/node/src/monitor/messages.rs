@@ -32,7 +32,7 @@ impl QueueMessages {
         self.visible + self.in_flight + self.delayed
     }
 
-    pub(super) fn add(&mut self, backlog: &Backlog) {
+    pub(crate) fn add(&mut self, backlog: &Backlog) {
         self.visible += backlog.visible;
         self.in_flight += backlog.in_flight;
         self.delayed += backlog.delayed;

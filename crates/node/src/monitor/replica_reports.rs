@@ -12,7 +12,7 @@ use crate::encryption::id_and_group;
 use crate::replicas::ReadinessTotals;
 use crate::shards::Replica;
 
-pub(super) fn backlog(queue: QueueId, totals: &ReadinessTotals, now: Timestamp) -> Backlog {
+pub(crate) fn backlog(queue: QueueId, totals: &ReadinessTotals, now: Timestamp) -> Backlog {
     Backlog {
         queue: queue.0,
         visible: totals.visible,

@@ -1,15 +1,15 @@
 //! Collects an [`Observation`] from the components of a node.
 
-use std::time::Duration;
-
 use squorum_consensus::Group;
 use squorum_store::Store;
+use squorum_types::QueueId;
 
 use super::observation::{
     EncryptionObservation, GroupObservation, LogObservation, MemberCounts, MessageTotals,
     Observation, ReplicaLag,
 };
 use crate::disk_budget::Budget;
+use crate::monitor::replica_reports::backlog;
 use crate::node::{Inner, Node};
 use crate::shards::{Replica, Shards};
 
@@ -110,15 +110,10 @@ fn message_totals(shards: &Shards) -> MessageTotals {
     for shard in led {
         let readiness = shard.readiness.totals();
         totals.in_transfer += *shard.transfers.borrow();
-        totals.visible += readiness.visible;
-        totals.in_flight += readiness.in_flight;
-        totals.delayed += readiness.delayed;
+        let all_queues = backlog(QueueId(0), &readiness, shard.log_clock.now());
+        totals.queued.add(&all_queues);
         totals.partitions += readiness.partitions;
         totals.noisy_tenants += readiness.noisy_tenants;
-        let age_ms = readiness
-            .oldest_sent_at
-            .map_or(0, |sent_at| shard.log_clock.now().ms_since(sent_at));
-        totals.oldest_age = totals.oldest_age.max(Duration::from_millis(age_ms));
     }
     totals
 }

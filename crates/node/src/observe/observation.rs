@@ -128,17 +128,14 @@ pub struct LogObservation {
 /// totals for the cluster.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct MessageTotals {
-    pub visible: u64,
-    pub in_flight: u64,
-    pub delayed: u64,
+    /// The messages of all queues together. After a restart, a partition does not contribute to the
+    /// age of the oldest message until a log entry has been applied to it.
+    pub queued: QueueMessages,
     /// Number of messages that are being transferred to other shards. They are not counted in any
     /// queue until they arrive.
     pub in_transfer: u64,
     /// Number of partitions that contain messages.
     pub partitions: u64,
-    /// Age of the oldest message that has not been deleted. After a restart, a partition's messages
-    /// are not taken into account until a log entry has been applied to that partition.
-    pub oldest_age: Duration,
     /// Number of tenants in standard queues that are considered noisy, meaning that their messages
     /// are delivered after those of other tenants. A tenant is counted once per partition.
     pub noisy_tenants: u64,

@@ -123,6 +123,6 @@ impl Replica {
     pub(crate) fn has_backlog(&self, partition: PartitionId) -> bool {
         let (status, now) = (self.readiness.status(partition), self.log_clock.now());
         let is_old = (status.oldest_sent_at).is_none_or(|at| now.ms_since(at) >= BACKLOG_AGE_MS);
-        is_old && status.visible + status.in_flight + status.delayed > 0
+        is_old && status.messages() > 0
     }
 }

@@ -47,10 +47,15 @@ fn node_metrics_add_up_to_cluster_totals() {
     let left = SENT - 1;
     until(&cluster, "every message is counted once", |nodes| {
         sum(nodes, |node| {
-            node.messages.visible + node.messages.in_flight
+            node.messages.queued.visible + node.messages.queued.in_flight
         }) == left
-            && sum(nodes, |node| node.messages.in_flight) > 0
-            && nodes.iter().any(|node| !node.messages.oldest_age.is_zero())
+            && sum(nodes, |node| node.messages.queued.in_flight) > 0
+            && nodes.iter().any(|node| {
+                node.messages
+                    .queued
+                    .oldest_age
+                    .is_some_and(|age| !age.is_zero())
+            })
     });
     until(&cluster, "every replica has applied everything", |nodes| {
         // More commands may have been proposed than applied. During bootstrap, nodes start

@@ -47,13 +47,7 @@ const COUNTERS: [Counter; 5] = [
 pub(super) fn write(encoder: &mut MetricsEncoder<'_>, queues: &QueuesByName) -> fmt::Result {
     let named = &queues.queues;
     let states = named.iter().flat_map(|queue| {
-        let messages = &queue.messages;
-        let states = [
-            ("visible", messages.visible),
-            ("in_flight", messages.in_flight),
-            ("delayed", messages.delayed),
-        ];
-        states.map(|(state, count)| {
+        super::queues::states(&queue.messages).map(|(state, count)| {
             let [account, region, queue] = labels(&queue.key);
             ([account, region, queue, ("state", state)], count)
         })

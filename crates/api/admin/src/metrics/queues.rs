@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use squorum_node::{CommandCounts, Observation};
+use squorum_node::{CommandCounts, Observation, QueueMessages};
 
 use super::encoder::MetricsEncoder;
 
@@ -43,16 +43,21 @@ pub(super) fn write(encoder: &mut MetricsEncoder<'_>, node: &Observation) -> fmt
     )
 }
 
+/// Returns each value of the `state` label with its number of messages.
+pub(super) fn states(messages: &QueueMessages) -> [(&'static str, u64); 3] {
+    [
+        ("visible", messages.visible),
+        ("in_flight", messages.in_flight),
+        ("delayed", messages.delayed),
+    ]
+}
+
 fn messages(encoder: &mut MetricsEncoder<'_>, node: &Observation) -> fmt::Result {
     let messages = &node.messages;
     encoder.gauges(
         "squorum_messages",
         "Number of messages in the partitions that this node leads",
-        [
-            ([("state", "visible")], messages.visible),
-            ([("state", "in_flight")], messages.in_flight),
-            ([("state", "delayed")], messages.delayed),
-        ],
+        states(&messages.queued).map(|(state, count)| ([("state", state)], count)),
     )?;
     encoder.gauge(
         "squorum_messages_in_transfer",
@@ -69,7 +74,7 @@ fn messages(encoder: &mut MetricsEncoder<'_>, node: &Observation) -> fmt::Result
         "squorum_oldest_message_age_seconds",
         "Age of the oldest message in the partitions that this node leads, or 0 if those \
          partitions are empty",
-        messages.oldest_age.as_secs_f64(),
+        messages.queued.oldest_age.unwrap_or_default().as_secs_f64(),
     )?;
     encoder.gauge(
         "squorum_noisy_tenants",

@@ -59,7 +59,10 @@ fn observation() -> Observation {
             ..AdmissionObservation::default()
         },
         messages: MessageTotals {
-            visible: 1_000_000,
+            queued: QueueMessages {
+                visible: 1_000_000,
+                ..QueueMessages::default()
+            },
             ..MessageTotals::default()
         },
         discards: Default::default(),

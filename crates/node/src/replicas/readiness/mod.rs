@@ -68,8 +68,7 @@ impl ReadinessTotals {
         self.visible += status.visible;
         self.in_flight += status.in_flight;
         self.delayed += status.delayed;
-        let messages = status.visible + status.in_flight + status.delayed;
-        self.partitions += u64::from(messages > 0);
+        self.partitions += u64::from(status.messages() > 0);
         self.noisy_tenants += status.noisy_tenants;
         let oldest = [self.oldest_sent_at, status.oldest_sent_at];
         self.oldest_sent_at = oldest.into_iter().flatten().min();
@@ -300,8 +299,7 @@ impl ReadinessIndex {
     pub(crate) fn largest(&self, count: usize) -> Vec<PartitionId> {
         let mut largest = BTreeSet::new();
         self.walk(|partition, status| {
-            let messages = status.visible + status.in_flight + status.delayed;
-            largest.insert((messages, partition));
+            largest.insert((status.messages(), partition));
             if largest.len() > count {
                 largest.pop_first();
             }

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use squorum_cluster::{MembershipWatch, stopped};
 use squorum_proto::cluster::{PartitionLoad, ShardLoad};
-use squorum_queue::{PartitionStatus, messages_range};
+use squorum_queue::messages_range;
 use squorum_store::Store;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
@@ -69,7 +69,7 @@ impl<S: Store> LoadSampler<S> {
             // reason to move a replica.
             if replica.has_backlog(partition) {
                 ranges.push(messages_range(replica.id, partition));
-                counts.push(message_count(&replica.readiness.status(partition)));
+                counts.push(replica.readiness.status(partition).messages());
             }
         }
         if ranges.is_empty() {
@@ -83,10 +83,6 @@ impl<S: Store> LoadSampler<S> {
     }
 }
 
-fn message_count(status: &PartitionStatus) -> u64 {
-    status.visible + status.in_flight + status.delayed
-}
-
 fn summarize(replica: &Replica, sample: LoadSample, elapsed: Duration) -> ShardLoad {
     let mut inflows = Vec::from_iter(sample.partitions);
     inflows.sort_by_key(|(_, inflow)| Reverse(inflow.messages));
@@ -94,7 +90,7 @@ fn summarize(replica: &Replica, sample: LoadSample, elapsed: Duration) -> ShardL
         .iter()
         .take(REPORTED_MAX)
         .map(|(partition, inflow)| {
-            let stored = message_count(&replica.readiness.status(*partition));
+            let stored = replica.readiness.status(*partition).messages();
             PartitionLoad {
                 queue: partition.queue.0,
                 share_percent: (inflow.messages * 100 / sample.messages.max(1)) as u32,

@@ -36,6 +36,11 @@ pub struct PartitionStatus {
 }
 
 impl PartitionStatus {
+    /// Returns the number of messages in any state.
+    pub fn messages(&self) -> u64 {
+        self.visible + self.in_flight + self.delayed
+    }
+
     fn of_row(row: &PartitionRow, settings: &QueueSettings) -> PartitionStatus {
         PartitionStatus {
             visible: row.visible,
@@ -179,9 +184,8 @@ fn stored_status<V: View>(
     let queue = crate::queues::read(view, keys, queue)?;
     let settings = queue.and_then(|queue| queue.settings).unwrap_or_default();
     let status = PartitionStatus::of_row(row, &settings);
-    let has_messages = status.visible + status.in_flight + status.delayed > 0;
     Ok(PartitionStatus {
-        next_due: has_messages.then_some(Timestamp(0)),
+        next_due: (status.messages() > 0).then_some(Timestamp(0)),
         ..status
     })
 }
