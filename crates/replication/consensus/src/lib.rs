@@ -40,7 +40,6 @@ mod options;
 mod raft_types;
 mod restart;
 mod rows;
-mod runtime;
 mod sleep_watch;
 mod snapshot;
 mod state_machine;

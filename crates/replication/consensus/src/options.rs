@@ -131,8 +131,8 @@ impl GroupOptions {
             // Heartbeats are driven by `transport::ticker`, so that all groups on a node send them
             // together.
             enable_heartbeat: false,
-            // Elections are driven by `group::elections` instead of openraft's timer.
             enable_tick: false,
+            // Elections are driven by `group::elections` instead of openraft's timer.
             enable_elect: false,
             heartbeat_interval: timings.election_timeout_min_ms * 2 / 3,
             election_timeout_min: timings.election_timeout_min_ms,
@@ -140,9 +140,8 @@ impl GroupOptions {
             // Pre-vote prevents a partitioned node from deposing a leader that the other members
             // can still reach.
             enable_pre_vote: Some(true),
-            // Don't let a leader resume its term after a restart. Applied entries are not flushed
-            // immediately, so the restarted leader's state may be missing some of them. The node
-            // must first win a new election and apply an entry from the new term.
+            // Don't let a former leader campaign as soon as it restarts, because that would bypass
+            // the pre-vote and the checks in `group::elections`.
             enable_leader_restore: Some(false),
             // A shard's replica can be deleted and created again without this leader noticing, for
             // example while the leader is partitioned. Its log then starts from the beginning.
@@ -161,10 +160,10 @@ impl GroupOptions {
             max_in_snapshot_log_to_keep: u64::MAX,
             // The default backoff is too slow, since it waits between 200 ms and 1 s after a single
             // failure.
-            backoff: "10ms 20ms ...250ms".to_string(),
+            backoff: Some("10ms 20ms ...250ms".to_string()),
             // Don't wait for more proposals before processing a batch. Even a 1 ms delay reduces
             // throughput by two thirds.
-            api_batch_linger_ms: 0,
+            api_batch_linger_ms: Some(0),
             api_channel_size: Some(API_CHANNEL_SIZE),
             install_snapshot_timeout: SNAPSHOT_TIMEOUT_MS,
             ..Config::default()

@@ -13,17 +13,21 @@ use openraft::impls::{BoxedErrorSource, InlineBatch};
 use openraft::raft::responder::Responder;
 use openraft::type_config::alias;
 use openraft::vote::{RaftLeaderId, leader_id_std};
-use openraft::{EmptyNode, Entry, EntryPayload, OptionalSend, RaftTypeConfig, Vote};
+use openraft::{ChangeMembers, EmptyNode, Entry, EntryPayload, OptionalSend, RaftTypeConfig, Vote};
 use parking_lot::Mutex;
 use tokio::sync::{OwnedSemaphorePermit, oneshot};
 
-use crate::runtime::Runtime;
+#[allow(
+    deprecated,
+    reason = "openraft re-exports its own runtime under a deprecated name"
+)]
+pub(crate) type Runtime = openraft::impls::TokioRuntime;
 
 /// The openraft type configuration used by all groups.
 ///
 /// It uses standard Raft leader IDs (at most one leader per term), so a log ID is a `(term, index)`
-/// pair. Node addresses are not stored in the membership, because addresses can change and openraft
-/// rejects a membership change that modifies an existing node.
+/// pair. Node addresses are not stored in the membership, because an address can change while
+/// the group has no quorum to record the change.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct TypeConfig;
 
@@ -35,7 +39,9 @@ impl RaftTypeConfig for TypeConfig {
     type Term = u64;
     type LeaderId = leader_id_std::LeaderId<u64, u64>;
     type Vote = Vote<Self::LeaderId>;
-    type Payload = EntryPayload<Command, u64, EmptyNode>;
+    type Membership = Membership;
+    type MembershipEdit = ChangeMembers<u64, EmptyNode>;
+    type Payload = EntryPayload<Command, Membership>;
     type Entry = Entry<<Self::LeaderId as RaftLeaderId>::Committed, Self::Payload>;
     type AsyncRuntime = Runtime;
     type Responder<T>
@@ -66,7 +72,18 @@ pub(crate) fn log_id(term: u64, index: u64) -> LogId {
     LogId::new(leader_id_std::CommittedLeaderId::new(term), index)
 }
 
+/// Returns the size of the proposal in `entry`, or zero if it is another kind of entry.
+pub(crate) fn command_bytes(entry: &RaftEntry) -> usize {
+    match &entry.payload {
+        EntryPayload::Normal(command) => command.0.len(),
+        EntryPayload::Blank | EntryPayload::Membership(_) => 0,
+    }
+}
+
 /// A client proposal, encoded as a complete log entry including the tag byte.
+///
+/// An empty command is a placeholder for a proposal that must be read from the log again (see
+/// [`LogReader`](crate::entry_log::LogReader)).
 #[derive(Clone, PartialEq, Eq)]
 pub(crate) struct Command(pub(crate) Bytes);
 

@@ -99,7 +99,7 @@ impl From<&Membership> for MembershipMessage {
                 .iter()
                 .map(voter_set)
                 .collect(),
-            learners: membership.learner_ids().collect(),
+            learners: membership.non_write_voter_ids().collect(),
         }
     }
 }

@@ -2,15 +2,18 @@ use std::fmt::Debug;
 use std::io;
 use std::ops::{Bound, Range, RangeBounds};
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 
+use bytes::Bytes;
 use futures::stream::{self, Stream};
+use openraft::EntryPayload;
 use openraft::storage::RaftLogReader;
 use squorum_types::GroupId;
 
 use super::{EntryLog, LogView};
 use crate::codec;
 use crate::options::ApplyOn;
-use crate::raft_types::{RaftEntry, RaftVote, TypeConfig};
+use crate::raft_types::{Command, RaftEntry, RaftVote, TypeConfig, command_bytes};
 
 /// Maximum total size of the entries read for one replication request or one apply batch. openraft
 /// only limits the number of entries.
@@ -20,6 +23,10 @@ pub(crate) const READ_BYTES_MAX: usize = 4 << 20;
 ///
 /// A read blocks on disk I/O if the entries are no longer cached in memory. This happens after a
 /// restart and when a follower is far behind.
+///
+/// openraft loads every committed entry into memory before it applies the first one, regardless of
+/// their size. Once [`READ_BYTES_MAX`] bytes are waiting, the reader therefore gives openraft empty
+/// placeholders, and the state machine replaces them with [`load`](Self::load).
 #[derive(Clone)]
 pub(crate) struct LogReader {
     pub(crate) log: Arc<dyn EntryLog>,
@@ -48,6 +55,50 @@ impl LogReader {
             true => self.apply_on.run_in_place(read),
             false => read(),
         }
+    }
+
+    /// Reads entries that will wait in openraft's memory until they are applied.
+    fn prefetch(&self, range: Range<u64>) -> io::Result<Vec<RaftEntry>> {
+        let mut entries = self.read(range)?;
+        let waiting = &self.view.prefetched_bytes;
+        if waiting.load(Ordering::Relaxed) < READ_BYTES_MAX {
+            waiting.fetch_add(entries.iter().map(command_bytes).sum(), Ordering::Relaxed);
+            return Ok(entries);
+        }
+        for entry in &mut entries {
+            if let EntryPayload::Normal(command) = &mut entry.payload {
+                *command = Command(Bytes::new());
+            }
+        }
+        Ok(entries)
+    }
+
+    /// Prepares a committed entry for `apply`, and reads it again if it is a placeholder. `ahead`
+    /// keeps the rest of that read for the entries that follow.
+    pub(crate) fn load(
+        &self,
+        entry: &mut RaftEntry,
+        ahead: &mut std::vec::IntoIter<RaftEntry>,
+    ) -> io::Result<()> {
+        let EntryPayload::Normal(Command(command)) = &entry.payload else {
+            return Ok(());
+        };
+        if !command.is_empty() {
+            // The entries that are applied at startup were not prefetched.
+            let release = |waiting: usize| waiting.checked_sub(command.len());
+            let waiting = &self.view.prefetched_bytes;
+            let _ = waiting.fetch_update(Ordering::Relaxed, Ordering::Relaxed, release);
+            return Ok(());
+        }
+        let id = entry.log_id;
+        let mut found = ahead.find(|stored| stored.log_id == id);
+        if found.is_none() {
+            *ahead = self.read(self.existing(&(id.index()..)))?.into_iter();
+            found = ahead.find(|stored| stored.log_id == id);
+        }
+        let missing = || io::Error::other(format!("committed entry {id} is not in the log"));
+        *entry = found.ok_or_else(missing)?;
+        Ok(())
     }
 
     /// Clamps `range` to the entries that are present in the log.
@@ -98,7 +149,7 @@ impl RaftLogReader<TypeConfig> for LogReader {
         Ok(self.view.vote())
     }
 
-    /// Returns a stream that reads entries lazily, up to [`READ_BYTES_MAX`] bytes at a time.
+    /// Returns the entries to apply, which may include placeholders.
     async fn entries_stream<RB>(
         &mut self,
         range: RB,
@@ -112,7 +163,7 @@ impl RaftLogReader<TypeConfig> for LogReader {
                 if rest.is_empty() {
                     return None;
                 }
-                let piece = reader.read(rest.clone());
+                let piece = reader.prefetch(rest.clone());
                 rest.start = match piece.as_ref().map(|entries| entries.last()) {
                     Ok(Some(last)) => last.log_id.index() + 1,
                     Ok(None) | Err(_) => rest.end,

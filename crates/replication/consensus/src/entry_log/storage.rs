@@ -1,6 +1,7 @@
 use std::fmt;
 use std::io;
 use std::sync::Arc;
+use std::sync::atomic::AtomicUsize;
 
 use openraft::storage::{IOFlushed, LogState, RaftLogStorage};
 use parking_lot::Mutex;
@@ -13,7 +14,6 @@ use super::flush::Flush;
 use super::{EntryLog, Holds, LogReader, SyncProgress};
 use crate::campaign::Campaign;
 use crate::codec::{self, CodecError};
-use crate::options::ApplyOn;
 use crate::raft_types::{self, LogId, RaftEntry, RaftVote, TypeConfig};
 
 /// Log state that is shared between a group's log storage and its state machine.
@@ -27,6 +27,8 @@ pub(crate) struct LogView {
     pub(crate) appended: AppendedBytes,
     pub(crate) holds: Arc<Holds>,
     durable: Mutex<Option<LogId>>,
+    /// The size of the proposals that wait in openraft's memory to be applied.
+    pub(super) prefetched_bytes: AtomicUsize,
 }
 
 impl LogView {
@@ -45,6 +47,7 @@ impl LogView {
             appended: AppendedBytes::default(),
             holds: Arc::default(),
             durable: Mutex::new(durable),
+            prefetched_bytes: AtomicUsize::new(0),
         })
     }
 
@@ -76,20 +79,9 @@ pub(crate) struct LogStorage {
 }
 
 impl LogStorage {
-    pub(crate) fn new(
-        log: Arc<dyn EntryLog>,
-        group: GroupId,
-        view: Arc<LogView>,
-        apply_on: ApplyOn,
-        campaign: Campaign,
-    ) -> LogStorage {
+    pub(crate) fn new(reader: LogReader, campaign: Campaign) -> LogStorage {
         LogStorage {
-            reader: LogReader {
-                log,
-                group,
-                view,
-                apply_on,
-            },
+            reader,
             campaign: Arc::new(campaign),
         }
     }

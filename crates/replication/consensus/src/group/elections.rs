@@ -20,8 +20,7 @@ use tokio::time::Instant;
 
 use crate::core_state::core_state;
 use crate::election_fence::ElectionFence;
-use crate::raft_types::TypeConfig;
-use crate::runtime::Runtime;
+use crate::raft_types::{Runtime, TypeConfig};
 use crate::state_machine::StateMachine;
 use crate::transport::Ballots;
 

@@ -1,11 +1,12 @@
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use openraft::async_runtime::watch::WatchReceiver;
 use openraft::errors::Fatal;
 use openraft::metrics::RaftServerMetrics;
 use openraft::type_config::alias::WatchReceiverOf;
-use openraft::{Raft, RaftMetrics, ServerState};
+use openraft::{Instant as _, Raft, RaftMetrics, ServerState};
 use squorum_types::{GroupId, NodeId};
 use tokio::sync::watch;
 
@@ -79,9 +80,7 @@ impl<O: Send + 'static> Group<O> {
         let lease = self.inner.lease - self.inner.lease / 10;
         let woke_at = self.inner.sleep.as_ref().and_then(SleepWatch::woke_at);
         let awake_for = woke_at.map_or(Duration::MAX, |woke_at| woke_at.elapsed());
-        let leader = (self.inner.node, metrics.current_term);
-        let configs = membership.membership().get_joint_config();
-        let lease_start = self.inner.lease_acks.quorum_ack_time(leader, configs);
+        let lease_start = metrics.last_quorum_acked;
         lease_start.is_some_and(|since| since.elapsed() < lease.min(awake_for))
     }
 }
@@ -98,6 +97,8 @@ pub(super) struct LeadershipWatch {
     pub(super) registration: Option<Registration>,
     pub(super) leadership: watch::Sender<Leadership>,
     pub(super) on_fatal: FatalHook,
+    /// Whether [`Group::shutdown`] has been called.
+    pub(super) is_stopping: Arc<AtomicBool>,
 }
 
 /// Maximum time to wait for the Raft core to report why it stopped.
@@ -122,6 +123,7 @@ impl LeadershipWatch {
             registration: Some(registration),
             leadership,
             on_fatal,
+            is_stopping: Arc::default(),
         };
         (watch, receiver)
     }
@@ -181,7 +183,9 @@ impl LeadershipWatch {
         };
         let _ = tokio::time::timeout(CORE_EXIT_TIMEOUT, stopped).await;
         let reason = match &self.raft_metrics.borrow_watched().running_state {
-            Err(Fatal::Stopped) => return,
+            Err(Fatal::Stopped) if self.is_stopping.load(Ordering::Acquire) => return,
+            // The core reports the loss of its state machine worker like a normal shutdown.
+            Err(Fatal::Stopped) => "the state machine worker stopped".to_string(),
             Err(fatal) => fatal.to_string(),
             Ok(()) => "the Raft core stopped without reporting a reason".to_string(),
         };

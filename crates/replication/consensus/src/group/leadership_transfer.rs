@@ -1,9 +1,10 @@
 //! Leadership transfer.
 //!
 //! A leader gives up its lease when it starts a transfer, so the target does not have to wait for
-//! the lease to expire. openraft does not expose whether a transfer is in progress, and it never
-//! cancels one, so the transfer remains in effect until a higher term starts. This module therefore
-//! tracks the *fenced* terms, in which this node must not serve reads from its local state.
+//! the lease to expire. openraft's metrics do not show whether a transfer is in progress, and it
+//! never cancels one, so the transfer remains in effect until a higher term starts. This module
+//! therefore tracks the *fenced* terms, in which this node must not serve reads from its local
+//! state.
 //!
 //! Invariants:
 //! 1. All terms are fenced before the transfer request is sent to openraft.

@@ -1,8 +1,11 @@
 //! Group membership and membership changes.
 //!
-//! The set of voters is changed in two steps, using joint consensus. If the leader fails between
-//! the steps, the group remains in the joint configuration and the next leader must repeat the
-//! change.
+//! The set of voters is changed in one step if every old quorum overlaps every new one, as when a
+//! single voter is added. Any other change takes two steps, using joint consensus. If the leader
+//! fails between the steps, the group remains in the joint configuration and the next leader must
+//! repeat the change.
+//!
+//! A change is rejected until the leader has committed an entry of its own term.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -79,7 +82,7 @@ impl<O: Send + 'static> Group<O> {
 fn group_membership(membership: &Membership) -> GroupMembership {
     GroupMembership {
         voters: membership.voter_ids().map(NodeId).collect(),
-        learners: membership.learner_ids().map(NodeId).collect(),
+        learners: membership.non_write_voter_ids().map(NodeId).collect(),
         is_joint: membership.get_joint_config().len() > 1,
     }
 }

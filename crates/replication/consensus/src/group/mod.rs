@@ -19,6 +19,7 @@ use std::collections::BTreeSet;
 use std::fmt;
 use std::marker::PhantomData;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use openraft::errors::{InitializeError as RaftInitializeError, RaftError};
 use openraft::type_config::alias::WatchReceiverOf;
@@ -40,7 +41,6 @@ use crate::error::InitializeError;
 use crate::raft_types::{TypeConfig, term_index};
 use crate::sleep_watch::SleepWatch;
 use crate::state_machine::{PublishedState, StateMachine};
-use crate::transport::LeaseAcks;
 
 /// A handle to a Raft group running on this node. `O` is the outcome returned to the proposer of an
 /// entry.
@@ -68,8 +68,8 @@ struct Inner {
     entry_bytes_max: usize,
     log_bytes_kept: u64,
     lease: std::time::Duration,
-    lease_acks: Arc<LeaseAcks>,
     sleep: Option<SleepWatch>,
+    is_stopping: Arc<AtomicBool>,
     /// The task that runs the election timer.
     elections: tokio::sync::Mutex<Option<JoinHandle<()>>>,
     /// Resolves when the apply thread has exited.
@@ -115,9 +115,11 @@ impl<O: Send + 'static> Group<O> {
                 RaftError::APIError(RaftInitializeError::NotAllowed(_)) => {
                     InitializeError::AlreadyInitialized
                 }
-                RaftError::APIError(RaftInitializeError::NotInMembers(_)) => {
-                    InitializeError::NotAMember(self.inner.node)
-                }
+                // A set of voters that includes this node is always a valid membership.
+                RaftError::APIError(
+                    RaftInitializeError::NotInMembers(_)
+                    | RaftInitializeError::InvalidMembership(_),
+                ) => InitializeError::NotAMember(self.inner.node),
                 RaftError::Fatal(_) => InitializeError::Stopped,
             })
     }
@@ -144,6 +146,7 @@ impl<O: Send + 'static> Group<O> {
     ///
     /// Pending proposals fail with [`OutcomeUnknown`](crate::ProposeError::OutcomeUnknown).
     pub async fn shutdown(self) {
+        self.inner.is_stopping.store(true, Ordering::Release);
         // Stop the election timer first, because openraft logs an error if the core is queried
         // after shutdown.
         if let Some(elections) = self.inner.elections.lock().await.take() {

@@ -18,14 +18,14 @@ use super::{Group, Inner};
 use crate::campaign::Campaign;
 use crate::deletion::recreate;
 use crate::election_fence::ElectionFence;
-use crate::entry_log::{EntryLog, LogStorage, LogView, from_log};
+use crate::entry_log::{EntryLog, LogReader, LogStorage, LogView, from_log};
 use crate::error::{FatalHook, StartError};
 use crate::options::{ApplyOn, GroupOptions};
 use crate::raft_types::LogId;
 use crate::rows::StoredState;
 use crate::snapshot::{GroupStore, SnapshotStore};
 use crate::state_machine::{Applier, Jobs, PublishedState, ReplicatedState, StateMachine, Worker};
-use crate::transport::{Ballots, Learners, LeaseAcks, Network, RaftTransport, RunningGroup};
+use crate::transport::{Ballots, Learners, Network, RaftTransport, RunningGroup};
 
 impl<O: Send + 'static> Group<O> {
     /// Starts a Raft group on this node. Returns once all entries known to be committed have been
@@ -64,18 +64,16 @@ impl<O: Send + 'static> Group<O> {
         let parts = Parts::new(&options, log, store, state, stored)?;
         let flushed = Arc::clone(&parts.machine.flushed);
         let published_state = Arc::clone(&parts.machine.published_state);
-        let view = Arc::clone(&parts.machine.log);
+        let view = Arc::clone(&parts.machine.log.view);
         let snapshots = Arc::clone(&parts.machine.store);
         let may_have_granted_lease = view.vote().is_some_and(|v| v.leader_id.voted_for != node.0);
         let ballots = Ballots::new(node, Arc::clone(&parts.storage.campaign));
-        let lease_acks = Arc::<LeaseAcks>::default();
         let learners = Arc::<Learners>::default();
         let network = Network {
             transport: Arc::clone(&transport),
             group,
             holds: Arc::clone(&view.holds),
             ballots: Arc::clone(&ballots),
-            lease_acks: Arc::clone(&lease_acks),
             learners: Arc::clone(&learners),
             apply_on: options.apply_on,
             heartbeat_interval,
@@ -87,8 +85,9 @@ impl<O: Send + 'static> Group<O> {
                 group,
                 reason: error.to_string(),
             })?;
-        // This node may have granted a lease to its leader before the restart. openraft does not
-        // persist leases, so wait for one lease period before voting.
+        // This node may have granted a lease to its leader before the restart. openraft only
+        // renews the lease of a vote that is stored as committed, and `save_vote` usually skips that
+        // write, so wait for one lease period before voting.
         let vote_delay = if may_have_granted_lease {
             lease
         } else {
@@ -108,7 +107,6 @@ impl<O: Send + 'static> Group<O> {
             fence,
             lease,
             ballots,
-            lease_acks: Arc::clone(&lease_acks),
             learners,
             leader_term: Mutex::new(None),
             incoming: AtomicU64::new(0),
@@ -122,6 +120,7 @@ impl<O: Send + 'static> Group<O> {
             &transfer_fence,
             (registration, on_fatal),
         );
+        let is_stopping = Arc::clone(&watch.is_stopping);
         tokio::spawn(watch.run());
         let inner = Inner {
             group,
@@ -138,8 +137,8 @@ impl<O: Send + 'static> Group<O> {
             entry_bytes_max: options.entry_bytes_max,
             log_bytes_kept: options.log_bytes_kept,
             lease,
-            lease_acks,
             sleep: options.sleep,
+            is_stopping,
             elections: tokio::sync::Mutex::new(Some(elections)),
             applier_exited: tokio::sync::Mutex::new(Some(parts.applier_exited)),
         };
@@ -196,17 +195,22 @@ impl Parts {
                 _ended: ended,
             },
         };
+        let reader = LogReader {
+            log,
+            group,
+            view,
+            apply_on: options.apply_on,
+        };
         let machine = StateMachine {
             jobs,
-            apply_on: options.apply_on,
             published_state,
-            log: Arc::clone(&view),
+            log: reader.clone(),
             store: snapshots,
             flushed: Arc::new(Mutex::new(None)),
             current: Arc::new(Mutex::new(current)),
         };
         let campaign = Campaign::new(options.node);
-        let storage = LogStorage::new(log, group, view, options.apply_on, campaign);
+        let storage = LogStorage::new(reader, campaign);
         Ok(Parts {
             storage,
             machine,

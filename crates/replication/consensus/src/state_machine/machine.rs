@@ -3,7 +3,6 @@ use std::io;
 use std::sync::Arc;
 
 use futures::{Stream, StreamExt};
-use openraft::EntryPayload;
 use openraft::storage::{EntryResponder, RaftStateMachine, Snapshot};
 use openraft::type_config::alias::SnapshotOf;
 use parking_lot::Mutex;
@@ -11,9 +10,8 @@ use tokio::sync::oneshot;
 
 use super::{Committed, Job, Jobs, PublishedState};
 use crate::codec::AppliedState;
-use crate::entry_log::{LogView, READ_BYTES_MAX};
-use crate::options::ApplyOn;
-use crate::raft_types::{LogId, SnapshotMeta, StoredMembership, TypeConfig};
+use crate::entry_log::{LogReader, READ_BYTES_MAX};
+use crate::raft_types::{LogId, SnapshotMeta, StoredMembership, TypeConfig, command_bytes};
 use crate::snapshot::{SnapshotBuilder, SnapshotData, SnapshotStore};
 
 /// Maximum number of entries that are applied in one batch, and therefore in one store commit.
@@ -31,9 +29,8 @@ pub(crate) type Flushed = Arc<Mutex<Option<AppliedState>>>;
 ///    flushed state. This holds because a checkpoint takes its mark before it starts the flush.
 pub(crate) struct StateMachine {
     pub(crate) jobs: Jobs,
-    pub(crate) apply_on: ApplyOn,
     pub(crate) published_state: Arc<PublishedState>,
-    pub(crate) log: Arc<LogView>,
+    pub(crate) log: LogReader,
     pub(crate) store: Arc<dyn SnapshotStore>,
     pub(crate) flushed: Flushed,
     pub(crate) current: Arc<Mutex<Option<AppliedState>>>,
@@ -45,7 +42,7 @@ impl StateMachine {
         let Some((last, _)) = batch.last() else {
             return Ok(());
         };
-        self.log.progress.synced(last.log_id.index()).await?;
+        self.log.view.progress.synced(last.log_id.index()).await?;
         let (done, result) = oneshot::channel();
         self.jobs.submit(Job::Apply { batch, done });
         result
@@ -78,11 +75,11 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
     {
         let mut batch: Vec<Committed> = Vec::new();
         let mut bytes = 0;
+        let mut ahead = Vec::new().into_iter();
         while let Some(committed) = entries.next().await {
-            let committed = committed?;
-            if let EntryPayload::Normal(command) = &committed.0.payload {
-                bytes += command.0.len();
-            }
+            let mut committed = committed?;
+            self.log.load(&mut committed.0, &mut ahead)?;
+            bytes += command_bytes(&committed.0);
             batch.push(committed);
             if batch.len() >= BATCH_ENTRIES_MAX || bytes >= READ_BYTES_MAX {
                 self.apply_batch(std::mem::take(&mut batch)).await?;
@@ -97,8 +94,8 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
             // Read the applied state before the builder flushes, so that the flush covers it.
             applied: self.published_state.applied(),
             flushed: self.flushed.lock().take(),
-            apply_on: self.apply_on,
-            log: Arc::clone(&self.log),
+            apply_on: self.log.apply_on,
+            log: Arc::clone(&self.log.view),
             store: Arc::clone(&self.store),
             current: Arc::clone(&self.current),
         }
@@ -125,7 +122,7 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
             membership: meta.last_membership.clone(),
         };
         if let Some(id) = applied.log_id {
-            self.log.set_durable(id);
+            self.log.view.set_durable(id);
         }
         *self.flushed.lock() = None;
         *self.current.lock() = Some(applied);

@@ -3,9 +3,11 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures::FutureExt;
+use futures::{FutureExt, TryStreamExt};
 use openraft::EntryPayload;
-use openraft::storage::{IOFlushed, RaftLogStorage, RaftSnapshotBuilder, RaftStateMachine};
+use openraft::storage::{
+    IOFlushed, RaftLogReader, RaftLogStorage, RaftSnapshotBuilder, RaftStateMachine,
+};
 use squorum_log::LogError;
 use squorum_store::Store;
 use squorum_store::memory::MemoryStore;
@@ -13,9 +15,10 @@ use squorum_types::{GroupId, NodeId};
 use tempfile::TempDir;
 
 use crate::entry_buffer::EntryBuffer;
+use crate::entry_log::READ_BYTES_MAX;
 use crate::group::Parts;
 use crate::options::GroupOptions;
-use crate::raft_types::{Membership, RaftEntry, log_id};
+use crate::raft_types::{Membership, RaftEntry, command_bytes, log_id};
 use crate::rows::StoredState;
 use crate::testing::{HeldLog, Ledger, small_log};
 
@@ -100,6 +103,50 @@ async fn nothing_is_applied_after_a_failed_sync() {
     node.append(1..2).await;
     assert!(node.apply(1).await.is_err());
     assert_eq!(node.applied(), None);
+}
+
+/// openraft collects the whole stream of committed entries before it calls `apply`.
+#[tokio::test]
+async fn a_backlog_is_applied_without_being_held_in_memory() {
+    const ENTRIES: u64 = 64;
+    let large = |index: u64| {
+        let body = bytes::Bytes::from(index.to_le_bytes().repeat(32 << 10));
+        RaftEntry {
+            log_id: log_id(1, index),
+            payload: EntryPayload::Normal(EntryBuffer::from(body).into_command()),
+        }
+    };
+    let (mut node, mut reference) = (adapters(), adapters());
+    for index in 0..ENTRIES {
+        for storage in [&mut node.parts.storage, &mut reference.parts.storage] {
+            storage
+                .append([large(index)], IOFlushed::noop())
+                .await
+                .unwrap();
+        }
+    }
+    let mut reader = node.parts.storage.get_log_reader().await;
+    let mut prefetch = async |range: std::ops::Range<u64>| -> Vec<RaftEntry> {
+        reader
+            .entries_stream(range)
+            .await
+            .try_collect()
+            .await
+            .unwrap()
+    };
+    let committed = |entry| Ok((entry, None));
+    let backlog = prefetch(0..ENTRIES - 1).await;
+    assert!(backlog.iter().map(command_bytes).sum::<usize>() <= 2 * READ_BYTES_MAX);
+    let backlog = futures::stream::iter(backlog.into_iter().map(committed));
+    node.parts.machine.apply(backlog).await.unwrap();
+    let all = futures::stream::iter((0..ENTRIES - 1).map(large).map(committed));
+    reference.parts.machine.apply(all).await.unwrap();
+    let summary = |node: &Adapters| Ledger::open(&node.store, GroupId(1)).unwrap().summary();
+    assert_eq!(summary(&node), summary(&reference));
+
+    // Once the backlog is gone, entries are read only once again.
+    let next = prefetch(ENTRIES - 1..ENTRIES).await;
+    assert_eq!(command_bytes(&next[0]), command_bytes(&large(0)));
 }
 
 /// A checkpoint records its log position first and then flushes the store. An entry may be applied

@@ -79,7 +79,11 @@ impl<S: Store, F: Fn() -> S + Send + Sync + 'static>
         let parts = Parts::new(&options, Arc::new(log), store, ledger, stored)
             .expect("failed to start the apply thread");
         // The suite purges entries that were never applied, so disable the durability check.
-        parts.machine.log.set_durable(log_id(u64::MAX, u64::MAX));
+        parts
+            .machine
+            .log
+            .view
+            .set_durable(log_id(u64::MAX, u64::MAX));
         Ok((directory, parts.storage, parts.machine))
     }
 }

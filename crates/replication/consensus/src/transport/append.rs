@@ -5,8 +5,8 @@
 //!    the same order.
 //! 2. The number and total size of in-flight requests are bounded. While the limit is reached, no
 //!    further entries are read from the log.
-//! 3. Entries are only read while the stream is being polled, so reading stops as soon as openraft
-//!    drops the stream.
+//! 3. Once openraft ends the input, the stream ends as soon as the requests in flight have received
+//!    their responses or have timed out. openraft does not drop the stream before then.
 
 use std::collections::VecDeque;
 use std::future;
@@ -14,9 +14,8 @@ use std::time::Duration;
 
 use futures::future::BoxFuture;
 use futures::stream::{Stream, StreamExt};
-use openraft::EntryPayload;
 use openraft::errors::{NetworkError, RPCError};
-use openraft::raft::{AppendEntriesRequest, StreamAppendResult};
+use openraft::raft::{AppendEntriesRequest, AppendResult};
 use squorum_peer::{CallError, Connection};
 use squorum_proto::raft as wire;
 use squorum_types::GroupId;
@@ -28,7 +27,7 @@ use tonic::{Response, Status, Streaming};
 use super::client::{raft_client, rpc_error};
 use super::commit_coalescer::CommitCoalescer;
 use super::messages;
-use crate::raft_types::TypeConfig;
+use crate::raft_types::{TypeConfig, command_bytes};
 
 /// Maximum number of in-flight requests.
 const REQUESTS_MAX: usize = 64;
@@ -41,25 +40,23 @@ const BYTES_MAX: usize = 8 << 20;
 /// that the peer needs to sync its log.
 const PROGRESS_TIMEOUT: Duration = Duration::from_secs(5);
 
-type AppendResult = Result<StreamAppendResult<TypeConfig>, RPCError<TypeConfig>>;
+type Outcome = Result<AppendResult<TypeConfig>, RPCError<TypeConfig>>;
 type Request = AppendEntriesRequest<TypeConfig>;
 type Responses = Streaming<wire::AppendResponse>;
 
 /// Sends the requests from `input` to the peer and yields the responses.
 ///
 /// The stream ends after the first error or rejection, or when every request has received a
-/// response. For each request that the peer accepts, `on_ack` is called with the term of the
-/// request and the time at which it was sent.
+/// response.
 pub(super) fn stream<S>(
     connection: Connection,
     group: GroupId,
     input: S,
-    on_ack: impl Fn(u64, Instant) + Send + 'static,
-) -> impl Stream<Item = AppendResult> + Send + 'static
+) -> impl Stream<Item = Outcome> + Send + 'static
 where
     S: Stream<Item = Request> + Send + Unpin + 'static,
 {
-    let session = AppendStream::open(connection, group, input, on_ack);
+    let session = AppendStream::open(connection, group, input);
     futures::stream::unfold(Some(session), async |session| {
         let mut session = session?;
         let item = session.next().await?;
@@ -68,7 +65,7 @@ where
     })
 }
 
-struct AppendStream<S, T> {
+struct AppendStream<S> {
     connection: Connection,
     generation: u64,
     input: S,
@@ -79,19 +76,11 @@ struct AppendStream<S, T> {
     responses: Inbound,
     /// Whether we are still waiting for openraft to produce the first request.
     is_new: bool,
-    /// Requests that are awaiting a response, oldest first.
-    in_flight: VecDeque<InFlight>,
+    /// The size in bytes of each request that is awaiting a response, oldest first.
+    in_flight: VecDeque<usize>,
     /// The deadline for the response to the oldest in-flight request.
     response_deadline: Instant,
     commits: CommitCoalescer,
-    on_ack: T,
-}
-
-/// A request that has been sent and is awaiting a response.
-struct InFlight {
-    term: u64,
-    bytes: usize,
-    sent_at: Instant,
 }
 
 enum Inbound {
@@ -124,12 +113,11 @@ enum Event {
     Overdue,
 }
 
-impl<S, T> AppendStream<S, T>
+impl<S> AppendStream<S>
 where
     S: Stream<Item = Request> + Send + Unpin,
-    T: Fn(u64, Instant),
 {
-    fn open(connection: Connection, group: GroupId, input: S, on_ack: T) -> AppendStream<S, T> {
+    fn open(connection: Connection, group: GroupId, input: S) -> AppendStream<S> {
         // Reserve two extra slots, for the opening message and for a delayed commit notification.
         let (requests, outgoing) = mpsc::channel(REQUESTS_MAX + 2);
         let opening = wire::AppendRequest {
@@ -151,12 +139,11 @@ where
             in_flight: VecDeque::new(),
             response_deadline: Instant::now(),
             commits: CommitCoalescer::default(),
-            on_ack,
         }
     }
 
     /// Waits for the next response, sending further requests as they become available.
-    async fn next(&mut self) -> Option<AppendResult> {
+    async fn next(&mut self) -> Option<Outcome> {
         // This loop terminates because each iteration either returns or consumes a request, and
         // only a limited number of requests can be in flight.
         loop {
@@ -201,7 +188,7 @@ where
     async fn event(&mut self) -> Event {
         let has_capacity = self.requests.is_some()
             && self.in_flight.len() < REQUESTS_MAX
-            && self.in_flight.iter().map(|r| r.bytes).sum::<usize>() < BYTES_MAX;
+            && self.in_flight.iter().sum::<usize>() < BYTES_MAX;
         let overdue = async {
             if self.in_flight.is_empty() {
                 future::pending().await
@@ -209,9 +196,8 @@ where
                 tokio::time::sleep_until(self.response_deadline).await;
             }
         };
-        // After a failure, openraft backs off by delaying the first request of the next stream. We
-        // must wait for that request before we report any error. Otherwise, openraft would retry
-        // without backing off.
+        // The stream is only opened for its first request. Otherwise, an idle group would keep
+        // reconnecting to a peer that is down.
         if self.is_new && has_capacity {
             self.is_new = false;
             return Event::Request(self.input.next().await);
@@ -229,40 +215,24 @@ where
         let (Some(request), Some(requests)) = (request, &self.requests) else {
             return;
         };
-        let sent_at = Instant::now();
         if self.in_flight.is_empty() {
-            self.response_deadline = sent_at + PROGRESS_TIMEOUT;
+            self.response_deadline = Instant::now() + PROGRESS_TIMEOUT;
         }
-        self.in_flight.push_back(InFlight {
-            term: request.vote.leader_id.term,
-            bytes: bytes(&request),
-            sent_at,
-        });
+        self.in_flight
+            .push_back(request.entries.iter().map(command_bytes).sum());
         // Sending only fails if the stream is broken. We can ignore the error here, because we will
         // see it when we read the next response.
         let _ = requests.try_send(messages::append(&request));
     }
 
-    fn handle_response(&mut self, response: wire::AppendResponse) -> AppendResult {
-        let completed = self.in_flight.pop_front();
+    fn handle_response(&mut self, response: wire::AppendResponse) -> Outcome {
+        self.in_flight.pop_front();
         self.response_deadline = Instant::now() + PROGRESS_TIMEOUT;
-        let result = messages::to_append_result(response.result)
-            .map_err(|status| network_error(status.message()))?;
-        if let (Some(request), Ok(_)) = (completed, &result) {
-            (self.on_ack)(request.term, request.sent_at);
-        }
-        Ok(result)
+        messages::to_append_result(response.result)
+            .map_err(|status| network_error(status.message()))
     }
 }
 
 fn network_error(reason: &str) -> RPCError<TypeConfig> {
     NetworkError::from_string(reason).into()
-}
-
-fn bytes(request: &Request) -> usize {
-    let payload = |payload: &EntryPayload<_, _, _>| match payload {
-        EntryPayload::Normal(crate::raft_types::Command(bytes)) => bytes.len(),
-        EntryPayload::Blank | EntryPayload::Membership(_) => 0,
-    };
-    request.entries.iter().map(|e| payload(&e.payload)).sum()
 }

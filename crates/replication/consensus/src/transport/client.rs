@@ -9,8 +9,8 @@ use openraft::EmptyNode;
 use openraft::errors::{NetworkError, RPCError, ReplicationClosed, StreamingError, Unreachable};
 use openraft::network::{RPCOption, RaftNetworkFactory, RaftNetworkV2};
 use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, StreamAppendResult,
-    TransferLeaderRequest, TransferLeaderResponse, VoteRequest, VoteResponse,
+    AppendEntriesRequest, AppendResult, SnapshotResponse, TransferLeaderRequest,
+    TransferLeaderResponse, VoteRequest, VoteResponse,
 };
 use openraft::type_config::alias::SnapshotOf;
 use squorum_peer::{CallError, Connection, Lane, MESSAGE_BYTES_MAX, call};
@@ -22,7 +22,7 @@ use tonic::{Code, Response, Status};
 use super::ballots::{Ballots, RequestKind};
 use super::learners::{Learners, SentHeartbeat};
 use super::snapshot_throttle::SendPermit;
-use super::{LeaseAcks, RaftTransport, append, heartbeat, messages, snapshot};
+use super::{RaftTransport, append, heartbeat, messages, snapshot};
 use crate::entry_log::Holds;
 use crate::options::ApplyOn;
 use crate::raft_types::{RaftVote, TypeConfig};
@@ -34,7 +34,6 @@ pub(crate) struct Network {
     pub(crate) group: GroupId,
     pub(crate) holds: Arc<Holds>,
     pub(crate) ballots: Arc<Ballots>,
-    pub(crate) lease_acks: Arc<LeaseAcks>,
     pub(crate) learners: Arc<Learners>,
     pub(crate) apply_on: ApplyOn,
     pub(crate) heartbeat_interval: Duration,
@@ -46,7 +45,6 @@ pub(crate) struct PeerClient {
     group: GroupId,
     holds: Arc<Holds>,
     ballots: Arc<Ballots>,
-    lease_acks: Arc<LeaseAcks>,
     learners: Arc<Learners>,
     node: NodeId,
     apply_on: ApplyOn,
@@ -110,7 +108,6 @@ impl Network {
             group: self.group,
             holds: Arc::clone(&self.holds),
             ballots: Arc::clone(&self.ballots),
-            lease_acks: Arc::clone(&self.lease_acks),
             learners: Arc::clone(&self.learners),
             node: NodeId(target),
             apply_on: self.apply_on,
@@ -175,14 +172,13 @@ impl RaftNetworkV2<TypeConfig> for PeerClient {
         &mut self,
         request: AppendEntriesRequest<TypeConfig>,
         _option: RPCOption,
-    ) -> Result<AppendEntriesResponse<TypeConfig>, RPCError<TypeConfig>> {
+    ) -> Result<AppendResult<TypeConfig>, RPCError<TypeConfig>> {
         assert!(
             request.entries.is_empty(),
             "entries must be sent through the append stream"
         );
-        let sent_at = Instant::now();
         let interval = self.heartbeat_interval * self.transport.registry.intervals_per_heartbeat();
-        let sent = SentHeartbeat::new(&request, sent_at);
+        let sent = SentHeartbeat::new(&request, Instant::now());
         if self.learners.is_redundant(self.node, sent, interval) {
             // openraft ignores a failed heartbeat, whereas a success would count as a response.
             return Err(NetworkError::from_string("the learner needs no heartbeat yet").into());
@@ -195,11 +191,9 @@ impl RaftNetworkV2<TypeConfig> for PeerClient {
         let timeout = self.heartbeat_interval * 9 / 10 + grace;
         let result = heartbeat::send(transport, self.node, message, timeout).await?;
         if result.is_ok() {
-            let term = request.vote.leader_id.term;
-            self.lease_acks.record_ack(self.node, term, sent_at);
             self.learners.record_ack(self.node, sent);
         }
-        Ok(result.into())
+        Ok(result)
     }
 
     fn stream_append<'s, S>(
@@ -209,7 +203,7 @@ impl RaftNetworkV2<TypeConfig> for PeerClient {
     ) -> BoxFuture<
         's,
         Result<
-            BoxStream<'s, Result<StreamAppendResult<TypeConfig>, RPCError<TypeConfig>>>,
+            BoxStream<'s, Result<AppendResult<TypeConfig>, RPCError<TypeConfig>>>,
             RPCError<TypeConfig>,
         >,
     >
@@ -219,17 +213,9 @@ impl RaftNetworkV2<TypeConfig> for PeerClient {
         if self.for_heartbeats {
             return openraft::network::stream_append_sequential(self, input, option);
         }
-        let node = self.node;
         Box::pin(async move {
-            let connection = match self.transport.connection(node, Lane::Append) {
-                Ok(connection) => connection,
-                // A removed member has no address, but is a learner until the next configuration
-                // change. openraft backs off by delaying the first request, so wait for that.
-                Err(error) => return Ok(input.take(1).map(move |_| Err(error.clone())).boxed()),
-            };
-            let lease_acks = Arc::clone(&self.lease_acks);
-            let on_ack = move |term, sent_at| lease_acks.record_ack(node, term, sent_at);
-            Ok(append::stream(connection, self.group, input, on_ack).boxed())
+            let connection = self.transport.connection(self.node, Lane::Append)?;
+            Ok(append::stream(connection, self.group, input).boxed())
         })
     }
 

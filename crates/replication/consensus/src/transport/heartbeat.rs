@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use openraft::errors::{RPCError, Unreachable};
-use openraft::raft::StreamAppendResult;
+use openraft::raft::AppendResult;
 use parking_lot::Mutex;
 use squorum_peer::{Connection, Lane};
 use squorum_proto::raft as wire;
@@ -27,7 +27,7 @@ const WINDOW: Duration = Duration::from_millis(3);
 /// connection with TLS this takes three round trips, and a round trip may take 100 ms.
 const DELIVERY_TIMEOUT: Duration = Duration::from_millis(400);
 
-type HeartbeatResult = Result<StreamAppendResult<TypeConfig>, RPCError<TypeConfig>>;
+type HeartbeatResult = Result<AppendResult<TypeConfig>, RPCError<TypeConfig>>;
 
 /// The heartbeats waiting to be sent to each peer. A group has at most one pending heartbeat per
 /// peer, so the size of a batch is bounded by the number of groups.

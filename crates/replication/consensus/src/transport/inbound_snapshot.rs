@@ -7,7 +7,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use openraft::raft::{AppendEntriesRequest, AppendEntriesResponse};
+use openraft::raft::AppendEntriesRequest;
 use openraft::storage::Snapshot;
 use squorum_proto::raft as wire;
 use squorum_proto::raft::install_snapshot_request::Part;
@@ -69,8 +69,8 @@ pub(super) async fn install(
 /// that the snapshot covers.
 ///
 /// This can happen because entries and snapshots are sent over separate connections, so entries may
-/// arrive before a snapshot that was sent earlier. The snapshot is then redundant. It must not be
-/// installed, because openraft would assume that the log ends at the snapshot's last entry.
+/// arrive before a snapshot that was sent earlier. The snapshot is then redundant, but openraft
+/// would install it unless it already knows that those entries are committed.
 ///
 /// To perform the check, we send openraft an empty AppendEntries request with the leader's vote. As
 /// a side effect, this renews the leader's lease, just as installing the snapshot would have.
@@ -87,8 +87,7 @@ async fn is_in_log(
         leader_commit: last,
     };
     let response = group.raft.append_entries(probe).await;
-    let response = response.map_err(service::stopped)?;
-    Ok(matches!(response, AppendEntriesResponse::Success))
+    Ok(response.map_err(service::stopped)?.is_ok())
 }
 
 /// Receives all chunks of a snapshot. Returns the prepared snapshot and the number of bytes

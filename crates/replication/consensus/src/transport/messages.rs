@@ -2,8 +2,8 @@
 //! validated during the conversion.
 
 use openraft::raft::{
-    AppendEntriesRequest, StreamAppendError, StreamAppendResult, TransferLeaderRequest,
-    VoteRequest, VoteResponse,
+    AppendEntriesRequest, AppendError, AppendResult, TransferLeaderRequest, VoteRequest,
+    VoteResponse,
 };
 use squorum_proto::raft as wire;
 use squorum_types::GroupId;
@@ -104,28 +104,29 @@ fn to_entry(entry: wire::Entry) -> Result<RaftEntry, Status> {
     .map_err(|error| Status::invalid_argument(error.to_string()))
 }
 
-pub(super) fn append_result(result: &StreamAppendResult<TypeConfig>) -> wire::AppendResult {
+pub(super) fn append_result(result: &AppendResult<TypeConfig>) -> wire::AppendResult {
     use wire::append_result::Result as Kind;
     let kind = match result {
         Ok(last) => Kind::Matching(wire::Matching {
             last: last.as_ref().map(log_id),
         }),
-        Err(StreamAppendError::Conflict(at)) => Kind::Conflict(log_id(at)),
-        Err(StreamAppendError::HigherVote(higher)) => Kind::HigherVote(vote(higher)),
+        Err(AppendError::Conflict { log_id: at, .. }) => Kind::Conflict(log_id(at)),
+        Err(AppendError::HigherVote(higher)) => Kind::HigherVote(vote(higher)),
     };
     wire::AppendResult { result: Some(kind) }
 }
 
 pub(super) fn to_append_result(
     message: Option<wire::AppendResult>,
-) -> Result<StreamAppendResult<TypeConfig>, Status> {
+) -> Result<AppendResult<TypeConfig>, Status> {
     use wire::append_result::Result as Kind;
     match message.and_then(|message| message.result) {
         Some(Kind::Matching(matching)) => Ok(Ok(matching.last.map(to_log_id))),
-        Some(Kind::Conflict(at)) => Ok(Err(StreamAppendError::Conflict(to_log_id(at)))),
-        Some(Kind::HigherVote(vote)) => {
-            Ok(Err(StreamAppendError::HigherVote(to_vote(Some(vote))?)))
-        }
+        Some(Kind::Conflict(at)) => Ok(Err(AppendError::Conflict {
+            log_id: to_log_id(at),
+            hint: None,
+        })),
+        Some(Kind::HigherVote(vote)) => Ok(Err(AppendError::HigherVote(to_vote(Some(vote))?))),
         None => Err(malformed("the response has no result")),
     }
 }
@@ -135,18 +136,16 @@ pub(super) fn vote_request(group: GroupId, request: &VoteRequest<TypeConfig>) ->
         group: group.0,
         vote: Some(vote(&request.vote)),
         last: request.last_log_id.as_ref().map(log_id),
-        leadership_transfer: request.leadership_transfer,
+        leadership_transfer: request.leadership_transfer_from.is_some(),
     }
 }
 
+/// Converts a vote request without its leadership transfer flag, which the caller must interpret.
 pub(super) fn to_vote_request(
     message: &wire::VoteRequest,
 ) -> Result<VoteRequest<TypeConfig>, Status> {
-    Ok(VoteRequest {
-        vote: to_vote(message.vote)?,
-        last_log_id: message.last.map(to_log_id),
-        leadership_transfer: message.leadership_transfer,
-    })
+    let last = message.last.map(to_log_id);
+    Ok(VoteRequest::new(to_vote(message.vote)?, last))
 }
 
 pub(super) fn vote_response(response: &VoteResponse<TypeConfig>) -> wire::VoteResponse {

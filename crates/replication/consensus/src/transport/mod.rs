@@ -18,16 +18,14 @@
 //!    request was rejected or was definitely not delivered. Any other failure is a network error,
 //!    which openraft retries.
 //! 2. Every wait is bounded. Each RPC has its own deadline, and each stream must keep making
-//!    progress. openraft's timeouts are meant for single messages and must not terminate a stream.
+//!    progress. openraft only logs its own timeouts, and keeps waiting for the transport.
 //! 3. A group that is not running on this node responds with "unavailable". It neither grants nor
 //!    rejects votes.
-//! 4. After a restart, a node does not vote until any lease that it may have granted has expired,
-//!    because openraft does not persist leases (see [`Registry`]).
+//! 4. After a restart, a node does not vote until any lease that it may have granted has expired
+//!    (see [`RunningGroup`]).
 //! 5. Vote timeouts are long enough for a slow disk (see [`ballots`]).
-//! 6. A leader's lease starts at the send time of the messages that a quorum acknowledged (see
-//!    [`lease_acks`]).
-//! 7. Entries are only read for a peer while openraft is waiting for its responses, so a failed
-//!    stream never reads entries that have since been purged.
+//! 6. Every stream ends soon after its input does, because openraft polls a closed stream to its
+//!    end.
 
 mod append;
 mod ballots;
@@ -39,7 +37,6 @@ mod inbound_append;
 mod inbound_snapshot;
 mod leader_gate;
 mod learners;
-mod lease_acks;
 mod messages;
 mod registry;
 mod service;
@@ -61,7 +58,6 @@ pub(crate) use self::client::Network;
 use self::heartbeat::Heartbeats;
 pub use self::leader_gate::LeaderGate;
 pub(crate) use self::learners::Learners;
-pub(crate) use self::lease_acks::LeaseAcks;
 pub(crate) use self::registry::{Registration, Registry, RunningGroup};
 pub use self::service::RaftService;
 pub use self::snapshot_metrics::SnapshotCounts;

@@ -13,7 +13,6 @@ use super::ballots::Ballots;
 use super::contacts::Contacts;
 use super::leader_gate::LeaderGate;
 use super::learners::Learners;
-use super::lease_acks::LeaseAcks;
 use super::snapshot_metrics::SnapshotMetrics;
 use super::ticker;
 use crate::election_fence::ElectionFence;
@@ -54,7 +53,6 @@ pub(crate) struct RunningGroup {
     pub(crate) fence: ElectionFence,
     pub(crate) lease: Duration,
     pub(crate) ballots: Arc<Ballots>,
-    pub(crate) lease_acks: Arc<LeaseAcks>,
     pub(crate) learners: Arc<Learners>,
     /// The term in which this node is the leader, and the time at which the heartbeat ticker first
     /// saw the node leading in that term. `None` if this node is not the leader.

@@ -1,15 +1,10 @@
 use std::fmt;
-use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures::FutureExt;
 use futures::stream::{BoxStream, FuturesUnordered, StreamExt};
 use openraft::async_runtime::watch::WatchReceiver;
-use openraft::raft::{
-    AppendEntriesRequest, StreamAppendResult, TransferLeaderError, TransferLeaderRequest,
-    VoteRequest,
-};
+use openraft::raft::{TransferLeaderError, TransferLeaderRequest, VoteRequest};
 use squorum_log::LogId;
 use squorum_peer::caller;
 use squorum_proto::raft as wire;
@@ -51,7 +46,7 @@ impl RaftService {
             {
                 return Err(refusal);
             }
-            handle_heartbeat(&group, heartbeat).await
+            group.raft.append_entries(heartbeat).await.map_err(stopped)
         };
         wire::HeartbeatResult {
             // A batch never contains anywhere near `u32::MAX` heartbeats.
@@ -90,50 +85,6 @@ fn check_fence(group: &RunningGroup) -> Result<(), Status> {
             "this replica was recreated and has not caught up yet",
         )),
     }
-}
-
-/// If a heartbeat response takes longer than this, we assume that it is waiting for a disk sync.
-const SLOW_RESPONSE_THRESHOLD: Duration = Duration::from_millis(5);
-
-/// Handles a heartbeat. A successful response extends the leader's lease.
-///
-/// openraft does not respond to a heartbeat until all earlier writes have been synced. On a slow
-/// disk, the leader's lease could expire in the meantime, and the leader could then neither serve
-/// local reads nor accept proposals. Granting a lease does not actually require any disk I/O, so if
-/// openraft is slow to respond, this function responds without waiting for the sync.
-async fn handle_heartbeat(
-    group: &RunningGroup,
-    heartbeat: AppendEntriesRequest<TypeConfig>,
-) -> Result<StreamAppendResult<TypeConfig>, Status> {
-    let (leader, previous) = (heartbeat.vote, heartbeat.prev_log_id);
-    let mut response = pin!(append(group, heartbeat));
-    if let Ok(response) = tokio::time::timeout(SLOW_RESPONSE_THRESHOLD, response.as_mut()).await {
-        return response;
-    }
-    // The core processes messages in order, so it has handled the heartbeat by the time this query
-    // returns.
-    let vote = core_state(&group.raft, |state| *state.vote_ref()).await;
-    let is_acknowledged = vote.map_err(stopped)? == leader;
-    match response.as_mut().now_or_never() {
-        Some(response) => response,
-        None if is_acknowledged => Ok(Ok(previous)),
-        None => response.await,
-    }
-}
-
-/// Submits a single AppendEntries request to the core and waits for the response.
-async fn append(
-    group: &RunningGroup,
-    request: AppendEntriesRequest<TypeConfig>,
-) -> Result<StreamAppendResult<TypeConfig>, Status> {
-    let previous = request.prev_log_id;
-    let response = group.raft.append_entries(request).await.map_err(stopped)?;
-    if response.is_conflict() && previous.is_none() {
-        return Err(Status::internal(
-            "unexpected conflict at the start of the log",
-        ));
-    }
-    Ok(response.into_stream_result(previous, previous))
 }
 
 /// Maximum time for this node to sync the old leader's entries during a leadership transfer.
@@ -225,10 +176,16 @@ impl Raft for RaftService {
         &self,
         request: Request<wire::VoteRequest>,
     ) -> Result<Response<wire::VoteResponse>, Status> {
-        let request = request.into_inner();
-        let group = self.group_for_vote(&request)?;
-        let request = messages::to_vote_request(&request)?;
+        let message = request.into_inner();
+        let group = self.group_for_vote(&message)?;
+        let mut request = messages::to_vote_request(&message)?;
         let _voting = group.ballots.begin_vote();
+        if message.leadership_transfer {
+            // openraft only waives the lease of the leader that authorized the transfer. The message
+            // does not name that leader, so we assume that it is the one that this node follows.
+            let followed = core_state(&group.raft, |state| *state.vote_ref()).await;
+            request.leadership_transfer_from = Some(followed.map_err(stopped)?);
+        }
         let response = group.raft.vote(request).await.map_err(stopped)?;
         Ok(Response::new(messages::vote_response(&response)))
     }

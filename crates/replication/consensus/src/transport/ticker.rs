@@ -9,8 +9,8 @@ use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use futures::FutureExt;
-use openraft::ServerState;
 use openraft::async_runtime::watch::WatchReceiver;
+use openraft::{Instant as _, ServerState};
 use squorum_types::{GroupId, NodeId};
 use tokio::time::{Instant, MissedTickBehavior, interval};
 
@@ -39,14 +39,18 @@ pub(super) async fn run(registry: Weak<Registry>, period: Duration) {
     }
 }
 
-/// Returns `true` unless this node has a lease of which more than half remains.
+/// Returns `true` unless this node is the only voter or has a lease of which more than half remains.
 fn is_lease_at_risk(group: &RunningGroup) -> bool {
     let metrics = group.raft.metrics();
     let metrics = metrics.borrow_watched();
-    let leader = (NodeId(metrics.id), metrics.current_term);
-    let configs = metrics.membership_config.membership().get_joint_config();
-    let since = group.lease_acks.quorum_ack_time(leader, configs);
-    since.is_none_or(|since| since.elapsed() > group.lease / 2)
+    let mut voters = metrics
+        .membership_config
+        .get_joint_config()
+        .iter()
+        .flatten();
+    let since = metrics.last_quorum_acked;
+    voters.any(|voter| *voter != metrics.id)
+        && since.is_none_or(|since| since.elapsed() > group.lease / 2)
 }
 
 fn trigger_heartbeat(group: &Arc<RunningGroup>, contacts: &Contacts, grace: Duration) {
@@ -69,7 +73,7 @@ fn leads_and_may_send(group: &RunningGroup, contacts: &Contacts, grace: Duration
         return false;
     };
     if group.id == GroupId::META {
-        let learners = metrics.membership_config.membership().learner_ids();
+        let learners = metrics.membership_config.membership().non_write_voter_ids();
         group.learners.set(learners.map(NodeId));
     }
     let voters = metrics.membership_config.voter_ids();

@@ -48,7 +48,7 @@ pub fn group_step(
         learners,
         is_joint,
     } = &group.membership;
-    // Any other change would complete a joint configuration, even one that has no quorum.
+    // Any other change would need a quorum of both sets of voters, which may not exist.
     if *is_joint {
         return None;
     }

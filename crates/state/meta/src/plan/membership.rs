@@ -36,8 +36,7 @@ pub struct ObservedGroup {
 pub enum MembershipChange {
     AddLearners(BTreeSet<NodeId>),
     RemoveLearners(BTreeSet<NodeId>),
-    /// Replaces the set of voters using joint consensus. Current voters that are not in the new set
-    /// leave the group.
+    /// Replaces the set of voters. Current voters that are not in the new set leave the group.
     SetVoters(BTreeSet<NodeId>),
 }
 
@@ -78,8 +77,7 @@ pub fn membership_change(
         return Some(MembershipChange::SetVoters(target));
     }
     // If the group is in joint consensus, a change of voters is still in progress. Any other
-    // membership change would complete that change as a side effect, even if the new voters have no
-    // quorum, so we must wait.
+    // membership change needs a quorum of the new voters as well, so we must wait.
     if group.membership.is_joint {
         return None;
     }
