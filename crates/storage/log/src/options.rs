@@ -4,6 +4,7 @@ use std::fmt;
 use std::sync::Arc;
 
 use crate::error::{LogError, OpenError};
+use crate::format;
 
 /// A callback that is invoked when an I/O failure poisons the log. It is called once, on the writer
 /// thread, before any completion receives the error.
@@ -87,9 +88,9 @@ impl Options {
     /// Maximum segment size, in bytes. The limit ensures that record lengths fit in 32 bits.
     pub const SEGMENT_BYTES_MAX: u64 = 1 << 30;
     /// Maximum number of groups in one log.
-    pub const GROUPS_MAX: usize = 1024;
+    pub const GROUPS_MAX: usize = format::GROUPS_MAX;
     /// Maximum size of a vote, in bytes.
-    pub const VOTE_BYTES_MAX: usize = 128;
+    pub const VOTE_BYTES_MAX: usize = format::VOTE_BYTES_MAX;
 
     /// Returns the maximum payload size of an entry, in bytes. The limit is half a segment, which
     /// leaves the other half for the group state that is written at the start of every segment.
@@ -101,7 +102,7 @@ impl Options {
     /// state of all groups, and that state must fit into half a segment.
     pub(crate) fn groups_max(&self) -> usize {
         let head_bytes = self.segment_bytes as usize / 2 - 1024;
-        (head_bytes / crate::format::head::GROUP_BYTES_MAX).clamp(1, Self::GROUPS_MAX)
+        (head_bytes / format::head::GROUP_BYTES_MAX).clamp(1, Self::GROUPS_MAX)
     }
 
     pub(crate) fn check(&self) -> Result<(), OpenError> {

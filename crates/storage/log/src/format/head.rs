@@ -20,7 +20,7 @@ use crate::group::GroupRecord;
 /// Maximum number of bytes needed to encode the state of one group, whether in a segment's first
 /// record or in the marker file.
 pub(crate) const GROUP_BYTES_MAX: usize =
-    4 + 1 + 8 + 2 + crate::Options::VOTE_BYTES_MAX + 3 * 16 + tombstone::BYTES_MAX;
+    4 + 1 + 8 + 2 + super::VOTE_BYTES_MAX + 3 * 16 + tombstone::BYTES_MAX;
 
 const VOTE: u8 = 1;
 const COMMITTED: u8 = 2;

@@ -31,8 +31,7 @@ const VERSION: u8 = 1;
 const MAGIC: &[u8; 8] = b"SQUOMARK";
 
 // Check that a slot is large enough to hold a vote for every group, even at the group limit.
-const _: () =
-    assert!(crate::Options::GROUPS_MAX * (6 + crate::Options::VOTE_BYTES_MAX) + 64 < SLOT_BYTES);
+const _: () = assert!(super::GROUPS_MAX * (6 + super::VOTE_BYTES_MAX) + 64 < SLOT_BYTES);
 
 /// The contents of a marker slot. It identifies the last record that is known to be synced, and
 /// stores each group's vote at that point.

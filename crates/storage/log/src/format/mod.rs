@@ -21,6 +21,11 @@ pub(crate) mod tombstone;
 
 use crate::entry::LogId;
 
+/// Maximum number of groups in one log.
+pub(crate) const GROUPS_MAX: usize = 1024;
+/// Maximum size of a vote, in bytes.
+pub(crate) const VOTE_BYTES_MAX: usize = 128;
+
 /// Error returned when bytes do not match the expected format. Only recovery has enough context to
 /// decide whether the cause is a torn write or corruption.
 #[derive(Debug)]
