@@ -29,9 +29,10 @@ use squorum_client::output::{complain, say};
 
 use crate::analysis::{Analysis, Verdict};
 pub use crate::arguments::Arguments;
-pub use crate::child::{NodeArguments, SupervisorArguments};
+pub use crate::child::SupervisorArguments;
 use crate::error::Error;
 use crate::history::History;
+pub use crate::local::NodeArguments;
 
 /// The exit code for an error that prevents a verdict. Clap uses the same code for usage errors.
 const EXIT_ERROR: u8 = 2;

@@ -1,10 +1,9 @@
-//! The hidden subcommands with which the binary runs as a child of `squorum chaos`.
+//! Starts the children of `squorum chaos`, and supervises the user's commands.
 //!
 //! No child may outlive the command, even if it receives SIGKILL. A node asks the kernel for a
 //! parent-death signal, which also ends a paused process. That signal does not reach grandchildren,
 //! so the user's commands run under a supervisor that watches a pipe from the parent instead.
 
-mod node;
 mod supervised;
 mod supervisor;
 
@@ -12,7 +11,6 @@ use std::{env, io};
 
 use tokio::process::Command;
 
-pub use self::node::NodeArguments;
 pub(crate) use self::supervised::Supervised;
 pub use self::supervisor::SupervisorArguments;
 

@@ -4,6 +4,7 @@ mod client_proxy;
 mod fault;
 mod network;
 mod node;
+mod node_arguments;
 mod peer_proxy;
 
 use std::cell::RefCell;
@@ -21,7 +22,7 @@ pub(crate) use self::client_proxy::ClientProxy;
 pub(crate) use self::fault::FaultKind;
 use self::network::{Conditions, Port};
 use self::node::Node;
-pub(crate) use self::peer_proxy::ProxyDialer;
+pub use self::node_arguments::NodeArguments;
 use crate::history::{Crash, Record, Recorder};
 
 pub(crate) const NODES: usize = 3;

@@ -22,7 +22,7 @@ const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(10);
 const CHUNKS_MAX: usize = 1024;
 
 #[derive(Debug)]
-pub(crate) struct ProxyDialer(pub(crate) SocketAddr);
+pub(super) struct ProxyDialer(pub(super) SocketAddr);
 
 impl Dialer for ProxyDialer {
     fn dial(&self, address: &str) -> BoxFuture<'static, io::Result<BoxedIo>> {

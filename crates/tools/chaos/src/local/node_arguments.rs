@@ -5,7 +5,7 @@ use std::sync::Arc;
 use rustix::process::{Signal, set_parent_process_death_signal};
 use squorum_peer::Dialer;
 
-use crate::local::ProxyDialer;
+use super::peer_proxy::ProxyDialer;
 
 /// The arguments that `squorum chaos-node` takes in addition to those of `squorum serve`.
 #[derive(Debug, clap::Args)]
