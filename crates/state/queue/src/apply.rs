@@ -9,7 +9,7 @@ use squorum_types::{Feature, PartitionId, QueueId, Timestamp, log_clock_after};
 use crate::commands::{self, rejected};
 use crate::discards::Discards;
 use crate::partition::PartitionStatus;
-use crate::restore::RestoreState;
+use crate::restore_state::RestoreState;
 use crate::rows;
 use crate::session::CommandStatus;
 use crate::shard::{CommandResult, Shard};

@@ -47,6 +47,7 @@ mod publications;
 mod queues;
 mod recovery;
 mod restore;
+mod restore_state;
 mod rows;
 mod session;
 mod sessions;

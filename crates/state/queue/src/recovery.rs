@@ -15,7 +15,8 @@ use squorum_proto::queue::{RestoreProgress, RestoreRow, RestoreStage};
 use squorum_store::{Overlay, StoreError, View};
 use squorum_types::{ShardId, Timestamp};
 
-use crate::restore::{RestoreState, floors_after};
+use crate::restore::floors_after;
+use crate::restore_state::RestoreState;
 use crate::shard::Shard;
 
 /// The state of the cluster at the time of a recovery.

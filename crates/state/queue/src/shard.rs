@@ -10,7 +10,7 @@ use crate::outbox::Outbox;
 use crate::partition::Partition;
 use crate::partitions::Partitions;
 use crate::queues::{LiveQueue, Queues};
-use crate::restore::RestoreState;
+use crate::restore_state::RestoreState;
 use crate::rows::{self, corrupt};
 use crate::session::Session;
 use crate::sessions::Sessions;

@@ -29,7 +29,8 @@ use squorum_types::{Feature, PartitionId};
 
 use crate::partition::Partition;
 use crate::queues::LiveQueue;
-use crate::restore::{self, RestoreState};
+use crate::restore;
+use crate::restore_state::RestoreState;
 use crate::shard::{CommandResult, Shard};
 use crate::step::Step;
 
@@ -50,7 +51,10 @@ pub(crate) fn run<T: Txn>(
             raise_feature_level::run(shard, raise).map(CommandResult::from)
         }
         Some(Operation::Restore(step)) if Feature::Restore.is_enabled_at(shard.feature_level()) => {
-            restore::run(shard, txn, step).map(CommandResult::from)
+            let outcome = restore::run(shard, txn, step)?;
+            Ok(outcome
+                .unwrap_or_else(|| rejected(RejectionReason::Malformed))
+                .into())
         }
         _ if !shard.row.accepts(command.restore_number) => {
             Ok(rejected(RejectionReason::Restoring).into())

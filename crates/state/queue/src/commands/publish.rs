@@ -11,7 +11,7 @@ use squorum_types::{Feature, PartitionId, QueueId, ShardId};
 use super::accept_transfers::deliver;
 use super::rejected;
 use crate::publications;
-use crate::restore::RestoreState;
+use crate::restore_state::RestoreState;
 use crate::shard::Shard;
 
 /// Delivers published messages to the subscribed queues, either directly or through the outbox. The

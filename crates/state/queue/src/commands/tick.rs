@@ -4,7 +4,7 @@ use squorum_types::PartitionId;
 
 use super::{done, rejected};
 use crate::publications;
-use crate::restore::RestoreState;
+use crate::restore_state::RestoreState;
 use crate::shard::Shard;
 
 /// Maximum number of partitions that a single `Tick` command may list.

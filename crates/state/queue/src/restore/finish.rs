@@ -5,7 +5,7 @@ use squorum_proto::queue::{
 };
 use squorum_store::{StoreError, Txn};
 
-use super::RestoreState;
+use crate::restore_state::RestoreState;
 use crate::rows;
 use crate::shard::Shard;
 use crate::step::EntryTime;

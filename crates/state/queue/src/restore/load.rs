@@ -7,9 +7,9 @@ use squorum_proto::queue::{LoadRows, OutboxRow, QueueRow, ShardRow};
 use squorum_store::Txn;
 use squorum_types::restored_version;
 
-use super::RestoreState;
 use crate::keys::Table;
 use crate::outbox::convert_times;
+use crate::restore_state::RestoreState;
 use crate::shard::Shard;
 use crate::step::EntryTime;
 

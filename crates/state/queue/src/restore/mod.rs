@@ -7,33 +7,31 @@
 
 mod finish;
 mod load;
-mod state;
 
 use squorum_proto::queue::outcome::Kind;
 use squorum_proto::queue::restore::Step;
 use squorum_proto::queue::{
-    CloseShard, Outcome, PartitionRow, RejectionReason, Restore, RestoreProgress, RestoreStage,
+    CloseShard, Outcome, PartitionRow, Restore, RestoreProgress, RestoreStage,
 };
 use squorum_store::{Cursor, Key, StoreError, Txn, View};
 
 pub(crate) use self::finish::floors_after;
-pub(crate) use self::state::RestoreState;
-use crate::commands::rejected;
 use crate::garbage::keys_of;
 use crate::keys::{Table, shard_range};
+use crate::restore_state::RestoreState;
 use crate::rows;
 use crate::shard::Shard;
 
 /// A `Clear` step deletes this many times the step budget of rows.
 const CLEAR_BUDGETS: usize = 16;
 
-/// Runs one step and returns the shard's progress. A step that does not match the current stage has
-/// no effect, so the caller must check the progress.
+/// Runs one step and returns the shard's progress, or `None` if the step is malformed. A step that
+/// does not match the current stage has no effect, so the caller must check the progress.
 pub(crate) fn run<T: Txn>(
     shard: &mut Shard,
     txn: &mut T,
     restore: &Restore,
-) -> Result<Outcome, StoreError> {
+) -> Result<Option<Outcome>, StoreError> {
     let (number, before) = (restore.number, shard.row.progress());
     let stage = (before.number == number).then(|| before.stage());
     let is_newer = number > before.number;
@@ -63,12 +61,8 @@ pub(crate) fn run<T: Txn>(
         }
         (step, _) => step.is_some(),
     };
-    Ok(match is_valid {
-        true => Outcome {
-            kind: Some(Kind::Restore(shard.row.progress())),
-        },
-        false => rejected(RejectionReason::Malformed),
-    })
+    let kind = Some(Kind::Restore(shard.row.progress()));
+    Ok(is_valid.then_some(Outcome { kind }))
 }
 
 fn enter(shard: &mut Shard, number: u32, stage: RestoreStage) {
