@@ -10,7 +10,6 @@ use squorum_proto::push::PushReport;
 use squorum_types::{Clock, GroupId, GroupMembership, NodeId, Timestamp};
 
 use super::disk::DiskSpace;
-use super::incarnations::RejectedPeer;
 
 /// Maximum length of [`GroupReport::fixed_digests`] in a report that is sent or received.
 const FIXED_DIGESTS_MAX: usize = 16;
@@ -63,6 +62,17 @@ pub struct NodeReport {
     pub shard_sizes: Vec<proto::ShardSize>,
     /// The state of the node's outgoing calls. `None` if the node runs an older version.
     pub push: Option<PushReport>,
+}
+
+/// A process that claimed to be the member `node` and was rejected.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct RejectedPeer {
+    pub node: NodeId,
+    /// The advertised address of the rejected process.
+    pub address: String,
+    pub reason: String,
+    /// Whether the process and other members have committed different entries.
+    pub has_history_conflict: bool,
 }
 
 impl NodeReport {
@@ -347,5 +357,27 @@ impl From<DigestAt> for proto::DigestAt {
 impl From<proto::DigestAt> for DigestAt {
     fn from(proto::DigestAt { index, digest }: proto::DigestAt) -> Self {
         DigestAt { index, digest }
+    }
+}
+
+impl From<RejectedPeer> for proto::RejectedNode {
+    fn from(rejected: RejectedPeer) -> Self {
+        proto::RejectedNode {
+            node: rejected.node.0,
+            address: rejected.address,
+            reason: rejected.reason,
+            has_history_conflict: rejected.has_history_conflict,
+        }
+    }
+}
+
+impl From<proto::RejectedNode> for RejectedPeer {
+    fn from(rejected: proto::RejectedNode) -> Self {
+        RejectedPeer {
+            node: NodeId(rejected.node),
+            address: rejected.address,
+            reason: rejected.reason,
+            has_history_conflict: rejected.has_history_conflict,
+        }
     }
 }

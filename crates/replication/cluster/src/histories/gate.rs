@@ -30,7 +30,7 @@ impl LeaderGate for Histories {
         };
         if !is_confirmed {
             state.blocked_leaders.insert(leader);
-            self.claims.wake();
+            self.poll_now.notify_waiters();
         }
         is_confirmed
     }

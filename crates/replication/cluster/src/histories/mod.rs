@@ -29,6 +29,7 @@ use squorum_peer::{Incarnation, Peers};
 use squorum_proto::cluster as proto;
 use squorum_store::Store;
 use squorum_types::{GroupId, NodeId};
+use tokio::sync::Notify;
 use tokio::time::Instant;
 
 #[cfg(test)]
@@ -37,8 +38,7 @@ use self::own::{OwnHistory, StoredHistory};
 use self::peer::PeerHistory;
 pub(crate) use self::state::{CHOICE, STOPPED};
 use self::state::{State, StoppedPeer};
-use crate::incarnations::{Claims, RejectedPeer};
-use crate::report::NodeReport;
+use crate::report::{NodeReport, RejectedPeer};
 
 /// A stopped peer is reported for this long after its last response.
 const STOPPED_PEER_EXPIRY: Duration = Duration::from_secs(5);
@@ -47,7 +47,8 @@ const STOPPED_PEER_EXPIRY: Duration = Duration::from_secs(5);
 #[derive(Clone)]
 pub struct Histories {
     peers: Peers,
-    claims: Claims,
+    /// Wakes the gossip task so that it polls the members immediately.
+    poll_now: Arc<Notify>,
     own: Arc<dyn OwnHistory>,
     apply_on: ApplyOn,
     state: Arc<Mutex<State>>,
@@ -61,12 +62,12 @@ impl Histories {
     pub(crate) fn new(
         own: Arc<dyn OwnHistory>,
         peers: &Peers,
-        claims: &Claims,
+        poll_now: &Arc<Notify>,
         apply_on: ApplyOn,
     ) -> Histories {
         Histories {
             peers: peers.clone(),
-            claims: claims.clone(),
+            poll_now: Arc::clone(poll_now),
             own,
             apply_on,
             state: Arc::default(),

@@ -7,12 +7,12 @@ use std::time::Duration;
 use parking_lot::Mutex;
 use squorum_meta::MEMBERS_MAX;
 use squorum_peer::Incarnation;
-use squorum_proto::cluster as proto;
 use squorum_types::NodeId;
 use tokio::sync::Notify;
 use tokio::time::Instant;
 
 use super::{Admission, Announcement, IdentityConflict};
+use crate::report::RejectedPeer;
 
 /// Time after which a claim expires if the claimant sends no further requests.
 const CLAIM_EXPIRY: Duration = Duration::from_secs(5);
@@ -20,17 +20,6 @@ const CLAIM_EXPIRY: Duration = Duration::from_secs(5);
 const REJECTED_MAX: usize = 16;
 /// Maximum number of claims to track. All members may restart at the same time.
 const COUNT_MAX: usize = MEMBERS_MAX + REJECTED_MAX;
-
-/// A process that claimed to be the member `node` and was rejected.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct RejectedPeer {
-    pub node: NodeId,
-    /// The advertised address of the rejected process.
-    pub address: String,
-    pub reason: String,
-    /// Whether the process and other members have committed different entries.
-    pub has_history_conflict: bool,
-}
 
 #[derive(Debug)]
 struct IdentityClaim {
@@ -50,7 +39,8 @@ struct IdentityClaim {
 #[derive(Clone, Debug, Default)]
 pub struct Claims {
     claims: Arc<Mutex<BTreeMap<(NodeId, u64), IdentityClaim>>>,
-    notified: Arc<Notify>,
+    /// Wakes the gossip task.
+    pub(super) notified: Arc<Notify>,
 }
 
 impl Claims {
@@ -95,7 +85,7 @@ impl Claims {
     }
 
     /// Wakes the gossip task so that it polls the members immediately.
-    pub(crate) fn wake(&self) {
+    pub(super) fn wake(&self) {
         self.notified.notify_waiters();
     }
 
@@ -181,28 +171,6 @@ impl Claims {
             })
         });
         rejected.take(REJECTED_MAX).collect()
-    }
-}
-
-impl From<RejectedPeer> for proto::RejectedNode {
-    fn from(rejected: RejectedPeer) -> Self {
-        proto::RejectedNode {
-            node: rejected.node.0,
-            address: rejected.address,
-            reason: rejected.reason,
-            has_history_conflict: rejected.has_history_conflict,
-        }
-    }
-}
-
-impl From<proto::RejectedNode> for RejectedPeer {
-    fn from(rejected: proto::RejectedNode) -> Self {
-        RejectedPeer {
-            node: NodeId(rejected.node),
-            address: rejected.address,
-            reason: rejected.reason,
-            has_history_conflict: rejected.has_history_conflict,
-        }
     }
 }
 

@@ -49,7 +49,6 @@ use tokio::sync::watch;
 pub(crate) use self::admission::{Admission, Admissions};
 pub(crate) use self::announcement::Announcement;
 pub(crate) use self::claims::Claims;
-pub use self::claims::RejectedPeer;
 use self::members::PeerIncarnations;
 use self::notes::{Notes, read_notes};
 pub use self::notes_writer::NotesWriter;
@@ -59,7 +58,7 @@ use self::rejection::verify;
 #[cfg(test)]
 pub(crate) use self::testing::DiskState;
 use super::histories::Histories;
-use super::report::NodeReport;
+use super::report::{NodeReport, RejectedPeer};
 
 /// Tracks and verifies the incarnations of all members, including this node. Cheap to clone.
 #[derive(Clone)]
@@ -85,7 +84,12 @@ impl Incarnations {
     ) -> Result<Incarnations, StoreError> {
         let claims = Claims::default();
         Ok(Incarnations {
-            histories: Histories::new(Histories::stored(log, store), peers, &claims, apply_on),
+            histories: Histories::new(
+                Histories::stored(log, store),
+                peers,
+                &claims.notified,
+                apply_on,
+            ),
             peers: peers.clone(),
             members: PeerIncarnations::new(peers.clone(), read_notes(store)?),
             own_log: OwnLog::open(log, store, apply_on),

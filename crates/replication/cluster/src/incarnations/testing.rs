@@ -33,7 +33,12 @@ impl Incarnations {
         let holds = Arc::new(move |_, _| !disk_state.is_old);
         let claims = Claims::default();
         Incarnations {
-            histories: Histories::new(Arc::new(EmptyHistory), peers, &claims, ApplyOn::Caller),
+            histories: Histories::new(
+                Arc::new(EmptyHistory),
+                peers,
+                &claims.notified,
+                ApplyOn::Caller,
+            ),
             peers: peers.clone(),
             members: PeerIncarnations::new(peers.clone(), disk_state.notes),
             own_log: OwnLog::new(holds, ApplyOn::Caller, ends),
