@@ -4,8 +4,8 @@ use squorum_proto::{MalformedError, meta as proto};
 use squorum_store::View;
 
 use crate::calls::Origin;
+use crate::command::context::Context;
 use crate::command::{self, Command};
-use crate::context::Context;
 use crate::restore_state::RestoreState;
 use crate::{MetaError, MetaRejection, Outcome};
 

@@ -7,8 +7,8 @@ use bytes::Bytes;
 use squorum_store::{StoreError, View};
 use squorum_types::{QueueAttributes, QueueId, ShardId};
 
+use crate::command::context::Context;
 use crate::command::{self, Command, CreateQueue, DeleteQueue, RequestId};
-use crate::context::Context;
 use crate::error::MetaError;
 use crate::keys;
 use crate::queue_record::QueueKey;
@@ -17,13 +17,9 @@ use crate::work::WorkKind;
 /// Returns the key ranges that a backup contains, in ascending order. The membership and the
 /// outcomes of recent calls are left out, because they belong to the running nodes.
 pub fn ranges() -> Vec<Range<Bytes>> {
-    let tables = (0..u8::MAX).filter(|table| has_table(*table));
+    let tables = (0..u8::MAX).filter(|table| keys::is_backed_up(*table));
     let ranges = tables.map(keys::table);
     ranges.map(|it| it.start.into()..it.end.into()).collect()
-}
-
-pub(crate) fn has_table(table: u8) -> bool {
-    keys::DEFINITION_TABLES.contains(&table) || keys::MERGED_TABLES.contains(&table)
 }
 
 /// A change that makes salvaged metadata consistent with the shards.

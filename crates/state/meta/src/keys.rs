@@ -72,6 +72,11 @@ pub(crate) const MERGED_TABLES: [u8; 4] = [STATE, CLUSTER, RECORD_REVISION, REST
 /// The tables that a restore empties, because they refer to the replaced queues.
 pub(crate) const DISCARDED_TABLES: [u8; 2] = [DELETED_NAMES, DELETED_TIMES];
 
+/// Returns `true` if a backup contains the rows of `table`.
+pub(crate) fn is_backed_up(table: u8) -> bool {
+    DEFINITION_TABLES.contains(&table) || MERGED_TABLES.contains(&table)
+}
+
 /// Separator between variable-length strings in a key. This byte cannot occur in an account ID, a
 /// region or a queue name.
 const SEPARATOR: u8 = 0;

@@ -21,8 +21,6 @@ pub mod backup;
 mod calls;
 mod cluster;
 pub mod command;
-mod context;
-mod deleted_names;
 mod error;
 mod feature_level;
 #[cfg(any(test, fuzzing))]
@@ -30,7 +28,6 @@ pub mod fuzzing;
 mod keys;
 mod machine;
 mod membership;
-mod outcome;
 mod placement;
 pub mod plan;
 mod policy;
@@ -44,12 +41,12 @@ mod work;
 pub use calls::{ATTEMPT_RETENTION_MS, ATTEMPTS_MAX, CALL_RETENTION_MS, CALLS_MAX};
 pub use cluster::{Cluster, ClusterId, ClusterSettings};
 pub use command::Command;
+pub use command::outcome::{MetaApplyResult, MetaRejection, Outcome, QueueChange};
 pub use error::MetaError;
 pub use feature_level::{FeatureLevel, FeatureLevelError};
 pub use keys::key_range;
 pub use machine::Meta;
 pub use membership::{ACTIVE_MAX, ClusterMembership, Member, MemberState};
-pub use outcome::{MetaApplyResult, MetaRejection, Outcome, QueueChange};
 pub use placement::{
     GroupPlacement, InvalidReplicationFactor, MEMBERS_MAX, PARTITIONS_MAX, Placement,
     ReplicationFactor, SHARDS_MAX,

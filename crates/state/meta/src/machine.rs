@@ -18,13 +18,9 @@ use squorum_store::{Overlay, Txn, View, chain_digest};
 use squorum_types::{Feature, Timestamp, log_clock_after};
 
 use crate::backup::Repair;
-use crate::context::{Context, State};
-use crate::{
-    Cluster, FEATURE_LEVEL, MetaApplyResult, MetaError, apply, calls, deleted_names, keys, rows,
-};
-
-/// Version of the row format. [`Meta::open`] fails if the stored version is different.
-const FORMAT: u32 = 1;
+use crate::command::context::{Context, State};
+use crate::command::deleted_names;
+use crate::{Cluster, FEATURE_LEVEL, MetaApplyResult, MetaError, apply, calls, keys, rows};
 
 /// The state machine of the metadata group.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -37,40 +33,14 @@ pub struct Meta {
 impl Meta {
     /// Loads the state from `view`. An empty view yields the initial state.
     pub fn open<V: View>(view: &V) -> Result<Meta, MetaError> {
-        let state: Option<proto::StateRow> = rows::get(view, &keys::state())?;
-        let state = state.unwrap_or(proto::StateRow {
-            format: FORMAT,
-            clock_ms: 0,
-            next_queue_id: 1,
-            deleted_floor_ms: 0,
-            first_call: 0,
-            next_call: 0,
-            wall_ahead_ms: 0,
-            first_attempt: 0,
-            next_attempt: 0,
-        });
-        if state.format != FORMAT {
-            return Err(MetaError::UnknownFormat {
-                format: state.format,
-                known: FORMAT,
-            });
-        }
+        let state = State::read(view)?;
         let cluster = rows::get_cluster(view)?;
         if let Some(cluster) = &cluster {
             cluster.feature_level.check(FEATURE_LEVEL)?;
         }
         let digest: Option<proto::DigestRow> = rows::get(view, &keys::digest())?;
         Ok(Meta {
-            state: State {
-                clock: Timestamp(state.clock_ms),
-                wall_ahead_ms: state.wall_ahead_ms,
-                next_queue_id: state.next_queue_id,
-                deleted_floor: Timestamp(state.deleted_floor_ms),
-                first_call: state.first_call,
-                next_call: state.next_call,
-                first_attempt: state.first_attempt,
-                next_attempt: state.next_attempt,
-            },
+            state,
             cluster,
             digest: digest.unwrap_or_default().digest,
         })
@@ -141,18 +111,7 @@ impl Meta {
     /// Writes the state row and the digest row, and returns the new in-memory state.
     fn finish<V: View>(&self, context: &mut Context<'_, V>) -> Meta {
         let state = context.state;
-        let row = proto::StateRow {
-            format: FORMAT,
-            clock_ms: state.clock.0,
-            next_queue_id: state.next_queue_id,
-            deleted_floor_ms: state.deleted_floor.0,
-            first_call: state.first_call,
-            next_call: state.next_call,
-            wall_ahead_ms: state.wall_ahead_ms,
-            first_attempt: state.first_attempt,
-            next_attempt: state.next_attempt,
-        };
-        rows::put(&mut context.txn, keys::state(), &row);
+        state.write(&mut context.txn);
         let digest = chain_digest(self.digest, context.txn.take_entry_digest());
         rows::put(
             &mut context.txn,

@@ -24,8 +24,8 @@ use squorum_store::{StoreError, Txn, View};
 use squorum_types::{Attempt, Timestamp};
 
 use super::{replay_outcome, stored};
+use crate::command::context::Context;
 use crate::command::{Command, CreateQueueOutcome, DeleteQueueOutcome, RequestId};
-use crate::context::Context;
 use crate::{MetaRejection, Outcome, keys, rows};
 
 /// How long we remember a client's call after its latest attempt, as measured by the log clock.

@@ -25,8 +25,8 @@ use squorum_types::{QueueId, Timestamp};
 
 pub use self::attempts::{ATTEMPT_RETENTION_MS, ATTEMPTS_MAX};
 pub(crate) use self::origin::Origin;
+use crate::command::context::Context;
 use crate::command::{Command, CreateQueueOutcome, DeleteQueueOutcome, RequestId};
-use crate::context::Context;
 use crate::{MetaRejection, Outcome, keys, rows};
 
 /// How long we keep the outcome of a call, as measured by the log clock. An outcome may be evicted

@@ -3,8 +3,8 @@ use squorum_store::View;
 use squorum_types::{Attempt, Feature};
 
 use super::{attempts, stored};
+use crate::command::context::Context;
 use crate::command::{Command, RequestId, attempt};
-use crate::context::Context;
 use crate::{MetaError, MetaRejection, Outcome};
 
 /// The IDs that are used to detect whether a command is a duplicate. Both are optional.

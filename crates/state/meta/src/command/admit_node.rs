@@ -2,8 +2,8 @@ use squorum_proto::meta as proto;
 use squorum_store::{StoreError, View};
 use squorum_types::{Feature, NodeId};
 
+use super::context::Context;
 use crate::MEMBERS_MAX;
-use crate::context::Context;
 use crate::membership::{ACTIVE_MAX, ClusterMembership, Member, MemberState};
 
 /// Admits a node to the cluster, either as an additional member or as a replacement for an existing

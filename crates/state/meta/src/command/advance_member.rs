@@ -2,7 +2,7 @@ use squorum_proto::{MalformedError, meta as proto};
 use squorum_store::{StoreError, View};
 use squorum_types::NodeId;
 
-use crate::context::Context;
+use super::context::Context;
 use crate::membership::{self, ClusterMembership, MemberState};
 
 /// Moves a joining or leaving member to its next state.

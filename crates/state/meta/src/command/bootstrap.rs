@@ -4,7 +4,7 @@ use squorum_store::View;
 use squorum_types::{Feature, NodeId, ReceiptHandleKey};
 
 use super::ChangeRecords;
-use crate::context::Context;
+use super::context::Context;
 use crate::{
     Cluster, ClusterId, ClusterMembership, ClusterSettings, FEATURE_LEVEL, FeatureLevel, Member,
     MetaError, Placement, ReplicationFactor, cluster, keys, rows,

@@ -1,7 +1,7 @@
 use squorum_store::View;
 
 use super::bootstrap::put_cluster;
-use crate::context::Context;
+use super::context::Context;
 use crate::{Cluster, ClusterSettings};
 
 pub(super) fn apply<V: View>(

@@ -10,7 +10,7 @@ use squorum_proto::{MalformedError, meta as proto};
 use squorum_store::{StoreError, Txn, View};
 use squorum_types::Feature;
 
-use crate::context::Context;
+use super::context::Context;
 use crate::{Cluster, keys, rows};
 
 /// Maximum length of each of the `expected`, `puts` and `deletes` lists in a [`ChangeRecords`]

@@ -7,14 +7,13 @@ use squorum_types::{
 };
 
 use super::attributes::{first_difference, first_fifo_only};
+use super::context::Context;
+use super::deleted_names;
 use super::placement::are_open;
 use super::redrive;
 use super::tags::decode_tags;
-use crate::context::Context;
 use crate::request_id::RequestId;
-use crate::{
-    Cluster, MetaRejection, Outcome, QueueKey, QueueRecord, WorkKind, deleted_names, keys, rows,
-};
+use crate::{Cluster, MetaRejection, Outcome, QueueKey, QueueRecord, WorkKind, keys, rows};
 
 /// Creates a queue. If a queue with the same name and matching attributes already exists, that
 /// queue is returned instead.

@@ -2,9 +2,10 @@ use squorum_proto::meta as proto;
 use squorum_store::{StoreError, Txn, View};
 use squorum_types::{QueueId, QueueTags};
 
+use super::context::Context;
+use super::deleted_names;
 use super::redrive;
-use crate::context::Context;
-use crate::{Cluster, QueueKey, WorkKind, deleted_names, keys, rows};
+use crate::{Cluster, QueueKey, WorkKind, keys, rows};
 
 /// Deletes a queue. The name is removed immediately, and the shards drop the messages afterwards.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

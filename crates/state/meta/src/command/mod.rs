@@ -1,5 +1,5 @@
-//! The commands of the metadata group. Each submodule defines a command's type, its outcome and how
-//! it is applied.
+//! The commands of the metadata group. Most submodules define one command's type, its outcome and
+//! how it is applied.
 
 mod admit_node;
 mod advance_member;
@@ -8,10 +8,13 @@ mod attributes;
 pub(crate) mod bootstrap;
 mod change_cluster_settings;
 mod change_records;
+pub(crate) mod context;
 mod create_queue;
 mod delete_queue;
+pub(crate) mod deleted_names;
 mod move_tasks;
 mod name_members;
+pub(crate) mod outcome;
 mod permissions;
 mod placement;
 mod purge;
@@ -55,7 +58,7 @@ use squorum_proto::{MalformedError, meta as proto};
 use squorum_store::View;
 use squorum_types::{Attempt, NodeId};
 
-use crate::context::Context;
+use self::context::Context;
 use crate::{Cluster, ClusterSettings, FeatureLevel, MetaError, Outcome, cluster};
 
 /// A command that can be proposed to the metadata group.

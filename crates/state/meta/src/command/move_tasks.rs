@@ -6,7 +6,7 @@ use squorum_store::{Cursor, StoreError, View};
 use squorum_types::service::{MoveStatus, MoveTask};
 use squorum_types::{QueueArn, QueueId};
 
-use crate::context::Context;
+use super::context::Context;
 use crate::request_id::RequestId;
 use crate::{QueueKey, QueueRecord, keys, rows};
 

@@ -4,7 +4,7 @@ use squorum_proto::{MalformedError, meta as proto};
 use squorum_store::{StoreError, View};
 use squorum_types::{Feature, NodeId};
 
-use crate::context::Context;
+use super::context::Context;
 use crate::{Cluster, ClusterMembership};
 
 const NAME_BYTES_MAX: usize = 63;

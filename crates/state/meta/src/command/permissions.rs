@@ -8,7 +8,7 @@ use squorum_types::limits::{
 };
 use squorum_types::{AccountId, Permission, PermissionError, QueueId};
 
-use crate::context::Context;
+use super::context::Context;
 use crate::request_id::RequestId;
 use crate::{Cluster, QueueRecord, policy};
 

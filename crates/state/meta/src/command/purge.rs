@@ -3,7 +3,7 @@ use squorum_store::{StoreError, View};
 use squorum_types::QueueId;
 use squorum_types::limits::PURGE_INTERVAL_MS;
 
-use crate::context::Context;
+use super::context::Context;
 use crate::request_id::RequestId;
 use crate::{Cluster, WorkKind};
 

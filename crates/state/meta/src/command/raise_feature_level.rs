@@ -2,8 +2,8 @@ use squorum_store::View;
 use squorum_types::Feature;
 
 use super::bootstrap::put_cluster;
+use super::context::Context;
 use super::redrive::{self};
-use crate::context::Context;
 use crate::{Cluster, FEATURE_LEVEL, FeatureLevel, MetaError};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

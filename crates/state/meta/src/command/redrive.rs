@@ -7,7 +7,7 @@ use squorum_proto::meta as proto;
 use squorum_store::{Cursor, StoreError, Txn, View};
 use squorum_types::{Feature, QueueArn, QueueAttributes, QueueId, RedriveError, RedrivePolicy};
 
-use crate::context::Context;
+use super::context::Context;
 use crate::{Cluster, QueueKey, QueueRecord, WorkKind, keys, read, rows};
 
 /// Validates the redrive policy in `attributes`. Returns `None` if the policy is valid or absent.

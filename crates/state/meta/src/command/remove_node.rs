@@ -1,7 +1,7 @@
 use squorum_store::{StoreError, View};
 use squorum_types::NodeId;
 
-use crate::context::Context;
+use super::context::Context;
 use crate::membership::{ClusterMembership, MemberState};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]

@@ -3,8 +3,8 @@ use squorum_store::{StoreError, View};
 use squorum_types::{AttributeChanges, AttributeConflict, QueueId, RedriveError};
 
 use super::attributes::first_fifo_only;
+use super::context::Context;
 use super::redrive;
-use crate::context::Context;
 use crate::request_id::RequestId;
 use crate::{Cluster, MetaRejection, Outcome, QueueKey};
 

@@ -5,7 +5,7 @@ use squorum_store::{StoreError, View};
 use squorum_types::limits::TAGS_MAX;
 use squorum_types::{QueueId, QueueTags};
 
-use crate::context::Context;
+use super::context::Context;
 use crate::rows::{self, encode_tags};
 
 /// Adds tags to a queue, overwriting existing tags that have the same keys.

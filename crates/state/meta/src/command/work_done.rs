@@ -5,7 +5,7 @@ use squorum_proto::{MalformedError, meta as proto};
 use squorum_store::{StoreError, Txn, View};
 use squorum_types::{QueueId, ShardId};
 
-use crate::context::Context;
+use super::context::Context;
 use crate::{WorkKind, keys, rows};
 
 /// Records that one or more shards have applied a work item. The controller proposes this command.

@@ -13,7 +13,7 @@ use squorum_types::{Feature, GroupId, NodeId, QueueId, ShardId};
 pub(super) use self::partitions::are_open;
 pub use self::recover::{RecoverShards, ShardRestart};
 use super::bootstrap::put_cluster;
-use crate::context::Context;
+use crate::command::context::Context;
 use crate::{Cluster, MetaRejection, Outcome, ReplicationFactor};
 
 /// Maximum length of the name of a zone.

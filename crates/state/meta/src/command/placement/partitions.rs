@@ -10,7 +10,7 @@ use squorum_store::{StoreError, View};
 use squorum_types::ShardId;
 
 use super::{PlacementRejection, SetPartitions};
-use crate::context::Context;
+use crate::command::context::Context;
 use crate::{Cluster, ClusterMembership, PARTITIONS_MAX};
 
 /// Returns `true` if `shards` are distinct and may all store partitions.

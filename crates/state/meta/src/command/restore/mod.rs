@@ -14,10 +14,10 @@ use squorum_store::{StoreError, Txn, View};
 use squorum_types::Feature;
 
 use crate::cluster::Cluster;
-use crate::context::Context;
-use crate::outcome::{MetaRejection, Outcome};
+use crate::command::context::Context;
+use crate::command::outcome::{MetaRejection, Outcome};
+use crate::keys;
 use crate::restore_state::RestoreState;
-use crate::{backup, keys};
 
 /// Maximum size of a backup's metadata. It bounds the work and memory of the final entry.
 pub const RESTORED_BYTES_MAX: u64 = 512 << 20;
@@ -86,7 +86,7 @@ impl From<&Restore> for proto::Restore {
 
 impl Restore {
     pub(super) fn decode(restore: &proto::Restore) -> Result<Restore, MalformedError> {
-        let is_valid = |row: &Row| row.key.first().is_some_and(|it| backup::has_table(*it));
+        let is_valid = |row: &Row| row.key.first().is_some_and(|it| keys::is_backed_up(*it));
         match restore.step.clone() {
             Some(Step::Begin(begin)) if !begin.backup.is_empty() => Ok(Restore::Begin {
                 backup: begin.backup,

@@ -6,12 +6,11 @@ use bytes::Bytes;
 use squorum_proto::meta as proto;
 use squorum_store::memory::MemoryStore;
 use squorum_store::{Cursor, Overlay, StoreError, Txn, View};
-use squorum_types::{Feature, restored_version};
+use squorum_types::{FEATURE_LEVEL, Feature, restored_version};
 
 use crate::cluster::Cluster;
+use crate::command::context::{Context, State};
 use crate::command::{bootstrap, redrive};
-use crate::context::Context;
-use crate::machine::Meta;
 use crate::restore_state::RestoreState;
 use crate::work::WorkKind;
 use crate::{keys, read, rows};
@@ -79,7 +78,9 @@ fn decode(staged: Vec<(Vec<u8>, Bytes)>, number: u32, clock_ms: u64) -> Option<R
     for (key, value) in staged {
         backup.put_bytes(keys::unstaged(&key), value);
     }
-    let cluster = Meta::open(&backup).ok()?.cluster()?.clone();
+    State::read(&backup).ok()?;
+    let cluster = rows::get_cluster(&backup).ok()??;
+    cluster.feature_level.check(FEATURE_LEVEL).ok()?;
     for (key, value) in read_range(&backup, keys::queues_after(None)).ok()? {
         rows::queue_record(&value).ok()?;
         let mut row: proto::QueueRow = rows::decode(value).ok()?;

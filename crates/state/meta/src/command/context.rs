@@ -1,11 +1,14 @@
 use squorum_proto::meta as proto;
-use squorum_store::{Overlay, StoreError, View};
+use squorum_store::{Overlay, StoreError, Txn, View};
 use squorum_types::{QueueId, ShardId, Timestamp};
 
 use crate::{
-    Cluster, ClusterMembership, MetaApplyResult, QueueChange, QueueKey, QueueRecord, RequestId,
-    WorkItem, WorkKind, keys, rows, work,
+    Cluster, ClusterMembership, MetaApplyResult, MetaError, QueueChange, QueueKey, QueueRecord,
+    RequestId, WorkItem, WorkKind, keys, rows, work,
 };
+
+/// Version of the row format. Metadata with another version cannot be opened.
+const FORMAT: u32 = 1;
 
 /// The state machine's clocks and counters. They are saved after every log entry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -29,6 +32,47 @@ pub(crate) struct State {
 }
 
 impl State {
+    /// Reads the state row. An empty view yields the initial state.
+    pub(crate) fn read<V: View>(view: &V) -> Result<State, MetaError> {
+        let row: Option<proto::StateRow> = rows::get(view, &keys::state())?;
+        let row = row.unwrap_or(proto::StateRow {
+            format: FORMAT,
+            next_queue_id: 1,
+            ..Default::default()
+        });
+        if row.format != FORMAT {
+            return Err(MetaError::UnknownFormat {
+                format: row.format,
+                known: FORMAT,
+            });
+        }
+        Ok(State {
+            clock: Timestamp(row.clock_ms),
+            wall_ahead_ms: row.wall_ahead_ms,
+            next_queue_id: row.next_queue_id,
+            deleted_floor: Timestamp(row.deleted_floor_ms),
+            first_call: row.first_call,
+            next_call: row.next_call,
+            first_attempt: row.first_attempt,
+            next_attempt: row.next_attempt,
+        })
+    }
+
+    pub(crate) fn write<T: Txn>(self, txn: &mut T) {
+        let row = proto::StateRow {
+            format: FORMAT,
+            clock_ms: self.clock.0,
+            next_queue_id: self.next_queue_id,
+            deleted_floor_ms: self.deleted_floor.0,
+            first_call: self.first_call,
+            next_call: self.next_call,
+            wall_ahead_ms: self.wall_ahead_ms,
+            first_attempt: self.first_attempt,
+            next_attempt: self.next_attempt,
+        };
+        rows::put(txn, keys::state(), &row);
+    }
+
     /// Returns the current wall-clock time, for timestamps that users can see.
     pub(crate) fn wall(self) -> Timestamp {
         Timestamp(self.clock.0.saturating_add_signed(self.wall_ahead_ms))
@@ -110,7 +154,7 @@ impl<'v, V: View> Context<'v, V> {
     /// for it.
     pub(crate) fn end_work(&mut self, item: &WorkItem) {
         let WorkItem { queue, kind, .. } = *item;
-        squorum_store::Txn::delete(&mut self.txn, keys::work(queue, kind));
+        self.txn.delete(keys::work(queue, kind));
         self.applied.ended_work.push((queue, kind, item.number));
     }
 

@@ -1,6 +1,6 @@
 use squorum_types::QueueId;
 
-use crate::command::{
+use super::{
     AdmitRejection, BootstrapOutcome, CancelMoveOutcome, CreateQueueOutcome, DeleteQueueOutcome,
     PermissionOutcome, PlacementRejection, PurgeOutcome, RaiseFeatureLevelOutcome, RecordsOutcome,
     RemoveRejection, SetAttributesOutcome, StartMoveOutcome, TagsOutcome, WorkDoneOutcome,

@@ -13,7 +13,7 @@ use squorum_store::{Cursor, StoreError, Txn, View};
 use squorum_types::Timestamp;
 use squorum_types::limits::QUEUE_DELETED_BLOCK_MS;
 
-use crate::context::Context;
+use super::context::Context;
 use crate::{QueueKey, QueueRecord, keys, rows};
 
 /// Maximum number of expired names to delete while applying a single log entry.
