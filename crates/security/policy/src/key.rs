@@ -3,8 +3,48 @@
 
 use std::borrow::Cow;
 
+use crate::caller::{Caller, Identity};
 use crate::values::{Date, equal_ignoring_case, folding_steps};
-use crate::{Identity, KeyValue, Keys, Principal};
+
+/// Supplies the values of the condition keys that are not derived from the principal.
+pub trait Keys {
+    /// Returns the value of a condition key, or `None` if the key is absent from the request.
+    /// `name` is lowercase and includes the prefix, as in `aws:sourceip` or `aws:requesttag/team`.
+    fn value(&self, name: &str) -> Option<KeyValue<'_>>;
+
+    /// Returns `true` if it is not known whether the key has a value. A statement that tests such a
+    /// key neither allows nor denies the request.
+    fn is_unknown(&self, _name: &str) -> bool {
+        false
+    }
+
+    /// Returns the value of a condition key that can differ between sessions of the same principal.
+    ///
+    /// The default implementation returns the principal's actual value, which is passed in as
+    /// `own`. The policy simulator overrides this method to substitute other values.
+    fn session_value<'a>(
+        &'a self,
+        _name: std::fmt::Arguments<'_>,
+        own: Option<KeyValue<'a>>,
+    ) -> Option<KeyValue<'a>> {
+        own
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum KeyValue<'a> {
+    One(Cow<'a, str>),
+    /// The values of a multivalued key, such as `aws:TagKeys`. This variant is used even if there
+    /// is only one value.
+    Set(Vec<Cow<'a, str>>),
+}
+
+/// An empty set of condition keys.
+impl Keys for () {
+    fn value(&self, _name: &str) -> Option<KeyValue<'_>> {
+        None
+    }
+}
 
 /// A condition key. Key names are case-insensitive.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -55,7 +95,7 @@ impl Key {
     /// is treated as absent.
     pub(crate) fn value<'a>(
         &self,
-        principal: &'a Principal,
+        principal: Caller<'a>,
         keys: &'a dyn Keys,
     ) -> Option<KeyValue<'a>> {
         if let Some(claims) = self.claims(principal) {
@@ -81,8 +121,8 @@ impl Key {
     }
 
     /// Returns the values of each claim of a web identity token that this key refers to.
-    pub(crate) fn claims<'a>(&self, principal: &'a Principal) -> Option<Vec<&'a [String]>> {
-        match (self, &principal.identity) {
+    pub(crate) fn claims<'a>(&self, principal: Caller<'a>) -> Option<Vec<&'a [String]>> {
+        match (self, principal.identity) {
             (Key::Other(name), Identity::WebUser(user)) => user.claims_for(name),
             _ => None,
         }
@@ -90,7 +130,7 @@ impl Key {
 
     /// Returns the number of budget steps to charge for looking up this key in the principal's
     /// tags.
-    pub(crate) fn search_steps(&self, principal: &Principal) -> usize {
+    pub(crate) fn search_steps(&self, principal: Caller<'_>) -> usize {
         let Key::PrincipalTag(tag) = self else {
             return 0;
         };
@@ -98,15 +138,15 @@ impl Key {
         names.map(|(name, _)| folding_steps(name, tag)).sum()
     }
 
-    fn principal_value<'a>(&self, principal: &'a Principal) -> Option<Cow<'a, str>> {
-        let identity = &principal.identity;
+    fn principal_value<'a>(&self, principal: Caller<'a>) -> Option<Cow<'a, str>> {
+        let identity = principal.identity;
         let is_service = matches!(identity, Identity::Service { .. });
         let has_signed = !matches!(identity, Identity::Anonymous | Identity::WebUser(_));
         let value: Cow<'_, str> = match (self, identity) {
             (Key::PrincipalArn, Identity::User { arn, .. }) => arn.into(),
             (Key::PrincipalArn, Identity::Session { role_arn, .. }) => role_arn.into(),
             (Key::PrincipalArn, Identity::Root) => principal.arn().into(),
-            (Key::PrincipalAccount, _) if has_signed && !is_service => (&principal.account).into(),
+            (Key::PrincipalAccount, _) if has_signed && !is_service => principal.account.into(),
             (Key::PrincipalIsAwsService, _) if has_signed => bool_text(is_service).into(),
             (Key::PrincipalServiceName, Identity::Service { name, .. }) => name.into(),
             (Key::PrincipalTag(tag), _) => {
@@ -119,7 +159,7 @@ impl Key {
             (Key::SourceAccount, Identity::Service { source_account, .. }) => {
                 present(source_account)?
             }
-            (Key::SourceIdentity, _) => principal.source_identity.as_ref()?.into(),
+            (Key::SourceIdentity, _) => principal.source_identity?.into(),
             (Key::TokenIssueTime, _) => Date::from_unix_ms(principal.token_issued_at_ms?)
                 .to_string()
                 .into(),

@@ -13,7 +13,8 @@
 //! json, error  raw policy documents and validation errors
 //!
 //! principal    the caller and its attached policies
-//! request      the requested action and resource, and the condition keys
+//! request      the requested action and resource
+//! context      the parts of a request that statements can test: its caller and condition keys
 //! budget       the limit on the cost of an evaluation
 //! decision     the result of an evaluation and its access denied message
 //! ```
@@ -23,6 +24,7 @@
 
 mod action;
 mod budget;
+mod caller;
 mod condition;
 mod context;
 mod decision;
@@ -41,11 +43,13 @@ mod values;
 mod web_user;
 
 pub use self::budget::{Budget, OverBudget};
+pub use self::caller::Identity;
 pub use self::decision::{PolicyDecision, PolicyType, Reason};
 pub use self::error::PolicyError;
 pub use self::evaluate::{evaluate, evaluate_within};
+pub use self::key::{KeyValue, Keys};
 pub use self::policy::{Policy, PolicyKind};
-pub use self::principal::{AttachedPolicy, Identity, Principal};
+pub use self::principal::{AttachedPolicy, Principal};
 pub use self::queue_permissions::{QUEUE_PERMISSIONS, queue_permission};
-pub use self::request::{KeyValue, Keys, Request};
+pub use self::request::Request;
 pub use self::web_user::{Claims, WebUser};

@@ -1,7 +1,8 @@
 use std::sync::Arc;
 
-use crate::policy::Effect;
-use crate::{Policy, WebUser};
+use crate::Policy;
+use crate::caller::{Caller, Identity};
+use crate::condition::Effect;
 
 /// The caller of a request, together with all of its attached policies.
 #[derive(Clone, Debug)]
@@ -25,38 +26,6 @@ pub struct Principal {
     /// The session policies that were passed when the session was created. If this is `None`, the
     /// session is not restricted. An empty list, by contrast, allows nothing.
     pub session_policies: Option<Vec<AttachedPolicy>>,
-}
-
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Identity {
-    /// The caller of an unsigned request.
-    Anonymous,
-    /// The root user of the account.
-    Root,
-    User {
-        name: String,
-        arn: String,
-        /// The user's unique ID (`AIDA…`). A user that is deleted and recreated gets a new ID.
-        id: String,
-    },
-    /// A session of an assumed role.
-    Session {
-        /// The session ARN, in the form `arn:aws:sts::<account>:assumed-role/<role>/<session>`.
-        arn: String,
-        role_arn: String,
-        /// The role's unique ID (`AROA…`).
-        role_id: String,
-        session: String,
-    },
-    /// A service principal that acts on behalf of a resource, such as `sns.amazonaws.com` for a
-    /// topic.
-    Service {
-        name: String,
-        source_arn: String,
-        source_account: String,
-    },
-    /// The caller of `AssumeRoleWithWebIdentity`. Its account is that of the requested role.
-    WebUser(Box<WebUser>),
 }
 
 #[derive(Clone, Debug)]
@@ -90,16 +59,21 @@ impl Principal {
         }
     }
 
+    pub(crate) fn caller(&self) -> Caller<'_> {
+        Caller {
+            account: &self.account,
+            identity: &self.identity,
+            tags: &self.tags,
+            source_identity: self.source_identity.as_deref(),
+            token_issued_at_ms: self.token_issued_at_ms,
+            has_boundary: self.boundary.is_some(),
+        }
+    }
+
     /// Returns the name used in access denied messages. This is the principal's ARN, a service
     /// name, or `anonymous`.
     pub fn arn(&self) -> String {
-        match &self.identity {
-            Identity::Anonymous => "anonymous".to_owned(),
-            Identity::Root => format!("arn:aws:iam::{}:root", self.account),
-            Identity::User { arn, .. } | Identity::Session { arn, .. } => arn.clone(),
-            Identity::WebUser(_) => self.unique_id(),
-            Identity::Service { name, .. } => name.clone(),
-        }
+        self.caller().arn()
     }
 
     /// Returns `true` if any of the principal's own policies has a `Deny` statement.
@@ -124,18 +98,6 @@ impl Principal {
     /// Returns the value of `aws:userid`. For a role session, this is the role ID and the session
     /// name, separated by a colon.
     pub fn unique_id(&self) -> String {
-        match &self.identity {
-            Identity::Anonymous => "anonymous".to_owned(),
-            Identity::Root => self.account.clone(),
-            Identity::User { id, .. } => id.clone(),
-            Identity::Session {
-                role_id, session, ..
-            } => format!("{role_id}:{session}"),
-            Identity::WebUser(user) => {
-                let provider = user.provider_arn(&self.account);
-                format!("{provider}:{}:{}", user.audience, user.subject)
-            }
-            Identity::Service { name, .. } => name.clone(),
-        }
+        self.caller().unique_id()
     }
 }

@@ -10,7 +10,13 @@ use crate::context::Context;
 use crate::error::Malformed;
 use crate::json::Json;
 use crate::key::Key;
-use crate::policy::Effect;
+
+/// The effect of the statement that a condition belongs to.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Effect {
+    Allow,
+    Deny,
+}
 
 /// A condition operator applied to one condition key.
 #[derive(Clone, Debug)]
@@ -42,7 +48,7 @@ impl Condition {
     }
 
     pub(crate) fn holds(&self, context: &Context<'_>, effect: Effect) -> bool {
-        if context.request.keys.is_unknown(&self.key_name) {
+        if context.keys.is_unknown(&self.key_name) {
             return false;
         }
         let value = context.value(&self.key);
@@ -53,7 +59,7 @@ impl Condition {
             let matches = self.expected.matches(value, context);
             matches.is_some_and(|matches| matches != self.operator.is_negated)
         };
-        if let Some(claims) = self.key.claims(context.request.principal) {
+        if let Some(claims) = self.key.claims(context.caller) {
             return self.holds_for_claims(&claims, effect, holds);
         }
         match (value, self.operator.quantifier) {

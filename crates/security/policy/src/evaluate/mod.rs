@@ -21,9 +21,11 @@ use std::slice;
 
 use self::decision::{DecisionRef, MatchedStatement};
 use self::required::Required;
-use crate::action::accesses_resource_policy;
+use crate::action::{accesses_resource_policy, permission};
+use crate::condition::Effect;
 use crate::context::Context;
-use crate::policy::{AppliesTo, Effect, PrincipalMatch, is_owner};
+use crate::policy::{AppliesTo, PrincipalMatch, is_owner};
+use crate::values::Arn;
 use crate::{AttachedPolicy, Budget, Identity, OverBudget, PolicyDecision, PolicyType, Request};
 
 /// Evaluates all policies that apply to a request. The request is denied if the evaluation exceeds
@@ -39,16 +41,27 @@ pub fn evaluate_within(
     request: &Request<'_>,
     budget: &Budget,
 ) -> Result<PolicyDecision, OverBudget> {
-    let decision = decide(&Context::new(request, budget)).unwrap_or_else(DecisionRef::Denied);
+    let context = Context {
+        caller: request.principal.caller(),
+        keys: request.keys,
+        action: permission(request.action),
+        resource: Arn::parse(request.resource),
+        resource_account: request.resource_account,
+        budget,
+    };
+    let decision = decide(request, &context).unwrap_or_else(DecisionRef::Denied);
     budget.check()?;
     Ok(decision.into())
 }
 
 /// Checks every policy for an explicit deny, then checks that all required policies allow the
 /// request. An explicit deny is returned as `Err`.
-fn decide<'a>(context: &Context<'a>) -> Result<DecisionRef<'a>, MatchedStatement<'a>> {
-    let caller = context.request.principal;
-    let granted = evaluate_resource_policy(context)?;
+fn decide<'a>(
+    request: &Request<'a>,
+    context: &Context<'a>,
+) -> Result<DecisionRef<'a>, MatchedStatement<'a>> {
+    let caller = request.principal;
+    let granted = evaluate_resource_policy(request, context)?;
     let identity_allow = evaluate_attached(PolicyType::Identity, &caller.policies, context)?;
     let is_within_boundary = match &caller.boundary {
         Some(boundary) => {
@@ -81,11 +94,11 @@ fn decide<'a>(context: &Context<'a>) -> Result<DecisionRef<'a>, MatchedStatement
 /// If a `Deny` statement matches, it is returned as `Err`. If several `Allow` statements match,
 /// this returns the one that identifies the caller most specifically.
 fn evaluate_resource_policy<'a>(
+    request: &Request<'a>,
     context: &Context<'a>,
 ) -> Result<Option<(PrincipalMatch, MatchedStatement<'a>)>, MatchedStatement<'a>> {
-    let request = context.request;
     let mut found: Option<(PrincipalMatch, MatchedStatement<'a>)> = None;
-    let can_be_denied = !(is_owner(request) && accesses_resource_policy(context.action));
+    let can_be_denied = !(is_owner(context) && accesses_resource_policy(context.action));
     for statement in request
         .resource_policy
         .map(|policy| policy.statements())
@@ -99,7 +112,7 @@ fn evaluate_resource_policy<'a>(
         match statement.effect {
             Effect::Deny => {
                 if can_be_denied
-                    && statement.applies_to.denies(request)
+                    && statement.applies_to.denies(context)
                     && statement.matches(context)
                 {
                     return Err(matched);
@@ -107,7 +120,7 @@ fn evaluate_resource_policy<'a>(
             }
             Effect::Allow => {
                 let best = found.as_ref().map(|(principal_match, _)| *principal_match);
-                let principal_match = statement.applies_to.allows(request);
+                let principal_match = statement.applies_to.allows(context);
                 if principal_match > best && statement.matches(context) {
                     found = principal_match.map(|principal_match| (principal_match, matched));
                 }

@@ -25,13 +25,12 @@ impl Required {
     /// example, this happens if the request needs a grant in the resource-based policy and there is
     /// none.
     pub(super) fn new(context: &Context<'_>, granted: Option<PrincipalMatch>) -> Option<Required> {
-        let request = context.request;
-        let caller = request.principal;
+        let caller = context.caller;
         let has_policies = !matches!(
             caller.identity,
             Identity::Anonymous | Identity::Service { .. } | Identity::WebUser(_)
         );
-        let is_same_account = has_policies && caller.account == request.resource_account;
+        let is_same_account = has_policies && caller.account == context.resource_account;
         let assumes_role = assumes_role(context.action);
         let cannot_assume = matches!(caller.identity, Identity::Root | Identity::Anonymous);
         let cannot_be_allowed = (!is_same_account && !allows_cross_account(context.action))

@@ -1,8 +1,9 @@
 use super::PolicyKind;
 use super::principals::{PrincipalMatch, Principals};
+use crate::Identity;
+use crate::context::Context;
 use crate::error::Malformed;
 use crate::json::ObjectFields;
-use crate::{Identity, Request};
 
 /// The principals that a statement applies to.
 #[derive(Clone, Debug)]
@@ -38,22 +39,20 @@ impl AppliesTo {
 
     /// Checks whether an `Allow` statement in a resource-based policy applies to the caller. If it
     /// does, returns whether it matched the caller itself, its role or its account.
-    pub(crate) fn allows(&self, request: &Request<'_>) -> Option<PrincipalMatch> {
-        let is_web_user = matches!(request.principal.identity, Identity::WebUser(_));
+    pub(crate) fn allows(&self, context: &Context<'_>) -> Option<PrincipalMatch> {
+        let is_web_user = matches!(context.caller.identity, Identity::WebUser(_));
         match self {
             // The statement must name the provider. Otherwise, configuring an issuer would open
             // every role that trusts `*` to all users of that issuer.
-            AppliesTo::Only(principals) if is_web_user => {
-                principals.find_provider(request.principal)
-            }
+            AppliesTo::Only(principals) if is_web_user => principals.find_provider(context.caller),
             _ if is_web_user => None,
             // A statement without a `Principal` element cannot grant access to a resource.
             AppliesTo::AttachedIdentity | AppliesTo::EveryoneExceptRoot => None,
-            AppliesTo::Only(principals) => principals.find(request.principal),
+            AppliesTo::Only(principals) => principals.find(context.caller),
             // The statement does not apply if `NotPrincipal` matches the caller in any way, even if
             // it only lists the caller's account. This ensures that the statement never grants more
             // than was intended.
-            AppliesTo::AllExcept(principals) => match principals.find(request.principal) {
+            AppliesTo::AllExcept(principals) => match principals.find(context.caller) {
                 Some(_) => None,
                 None => Some(PrincipalMatch::Caller),
             },
@@ -61,22 +60,20 @@ impl AppliesTo {
     }
 
     /// Returns `true` if a `Deny` statement in a resource-based policy applies to the caller.
-    pub(crate) fn denies(&self, request: &Request<'_>) -> bool {
-        let caller = request.principal;
+    pub(crate) fn denies(&self, context: &Context<'_>) -> bool {
+        let caller = context.caller;
         match self {
             AppliesTo::AttachedIdentity => true,
             AppliesTo::Only(principals) => principals.find(caller).is_some(),
             // `NotPrincipal` never exempts a principal that has a permissions boundary.
-            AppliesTo::AllExcept(principals) => {
-                caller.boundary.is_some() || !principals.exempts(caller)
-            }
-            AppliesTo::EveryoneExceptRoot => !is_owner(request),
+            AppliesTo::AllExcept(principals) => caller.has_boundary || !principals.exempts(caller),
+            AppliesTo::EveryoneExceptRoot => !is_owner(context),
         }
     }
 }
 
 /// Returns `true` if the caller is the root user of the account that owns the resource.
-pub(crate) fn is_owner(request: &Request<'_>) -> bool {
-    let caller = request.principal;
-    matches!(caller.identity, Identity::Root) && caller.account == request.resource_account
+pub(crate) fn is_owner(context: &Context<'_>) -> bool {
+    let caller = context.caller;
+    matches!(caller.identity, Identity::Root) && caller.account == context.resource_account
 }

@@ -15,8 +15,8 @@ use std::collections::BTreeSet;
 
 pub(crate) use self::applies_to::{AppliesTo, is_owner};
 pub(crate) use self::principals::PrincipalMatch;
+pub(crate) use self::statement::Statement;
 use self::statement::parse_sid;
-pub(crate) use self::statement::{Effect, Statement};
 use crate::PolicyError;
 use crate::error::Malformed;
 use crate::json::{Json, ObjectFields};

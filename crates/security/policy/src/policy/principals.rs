@@ -1,9 +1,9 @@
 //! The `Principal` and `NotPrincipal` elements.
 
 use super::principal_name::PrincipalName;
+use crate::caller::{Caller, Identity};
 use crate::error::Malformed;
 use crate::json::Json;
-use crate::{Identity, Principal};
 
 /// Describes how a statement matched the caller. This determines which other policies must also
 /// allow the request. The variants are ordered from least to most specific.
@@ -64,11 +64,11 @@ impl Principals {
 
     /// Checks whether this element matches the caller. If it matches in more than one way, returns
     /// the most specific match.
-    pub(super) fn find(&self, caller: &Principal) -> Option<PrincipalMatch> {
+    pub(super) fn find(&self, caller: Caller<'_>) -> Option<PrincipalMatch> {
         if self.everyone {
             return Some(PrincipalMatch::Caller);
         }
-        let named = match &caller.identity {
+        let named = match caller.identity {
             Identity::Anonymous => return None,
             Identity::WebUser(_) => return self.find_provider(caller),
             Identity::Service { name, .. } => self
@@ -97,11 +97,11 @@ impl Principals {
     ///
     /// To exempt a user, the element must list both the user and the user's account. To exempt a
     /// role session, it must list the session, the role and the account.
-    pub(super) fn exempts(&self, caller: &Principal) -> bool {
+    pub(super) fn exempts(&self, caller: Caller<'_>) -> bool {
         if self.everyone {
             return true;
         }
-        match &caller.identity {
+        match caller.identity {
             Identity::Anonymous => false,
             Identity::WebUser(_) => self.find_provider(caller).is_some(),
             Identity::Service { name, .. } => self.services.contains(name),
@@ -117,11 +117,11 @@ impl Principals {
     }
 
     /// Checks whether `Federated` lists the provider of the caller's token.
-    pub(super) fn find_provider(&self, caller: &Principal) -> Option<PrincipalMatch> {
-        let Identity::WebUser(user) = &caller.identity else {
+    pub(super) fn find_provider(&self, caller: Caller<'_>) -> Option<PrincipalMatch> {
+        let Identity::WebUser(user) = caller.identity else {
             return None;
         };
-        let is_match = |arn: &String| user.has_provider(arn, &caller.account);
+        let is_match = |arn: &String| user.has_provider(arn, caller.account);
         self.providers
             .iter()
             .any(is_match)
@@ -132,10 +132,10 @@ impl Principals {
         self.names.iter().any(|name| name.is(arn, id))
     }
 
-    fn has_account(&self, caller: &Principal) -> bool {
+    fn has_account(&self, caller: Caller<'_>) -> bool {
         self.names
             .iter()
-            .any(|name| name.is_account(&caller.account))
+            .any(|name| name.is_account(caller.account))
     }
 
     pub(super) fn includes_everyone(&self) -> bool {

@@ -1,4 +1,5 @@
-use super::{AppliesTo, Effect, Policy, Statement};
+use super::{AppliesTo, Policy, Statement};
+use crate::condition::Effect;
 
 impl Policy {
     /// Returns the statements that grant public access. A statement is public if it allows all

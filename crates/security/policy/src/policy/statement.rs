@@ -3,7 +3,7 @@ use super::action::ActionPattern;
 use super::applies_to::AppliesTo;
 use super::pattern_list::PatternList;
 use super::resource::ResourcePattern;
-use crate::condition::Condition;
+use crate::condition::{Condition, Effect};
 use crate::context::Context;
 use crate::error::Malformed;
 use crate::json::Json;
@@ -32,12 +32,6 @@ pub(crate) struct Statement {
     /// attached to.
     resources: Option<PatternList<ResourcePattern>>,
     pub(super) conditions: Vec<Condition>,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Effect {
-    Allow,
-    Deny,
 }
 
 impl Statement {
