@@ -5,11 +5,11 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use indicatif::{ProgressBar, ProgressStyle};
-use squorum_client::output::complain;
+use squorum_client::output::{complain, count};
 use squorum_types::printable::line;
 
 use crate::queue::Counts;
-use crate::report::{QueueReport, State, count};
+use crate::report::{QueueReport, State};
 
 const TEMPLATE: &str =
     "{spinner} [{bar:30}] {human_pos}/{human_len} messages, {elapsed} {wide_msg}";
@@ -75,7 +75,7 @@ impl Progress {
     }
 
     pub(crate) fn finished(&self, report: &QueueReport) {
-        let (name, moved) = (&report.name, count(report.moved, "message"));
+        let (name, moved) = (&report.name, count(report.moved as usize, "message"));
         match (&report.error, report.state) {
             (Some(error), _) => self.note(&format!("{name}: {error}")),
             (None, State::Empty) => {

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use serde::Serialize;
+use squorum_client::output::count;
 use squorum_client::table;
 use squorum_resources::{Action, Change};
 use squorum_types::printable::line;
@@ -103,7 +104,7 @@ impl QueueReport {
             ));
         }
         if self.not_deleted > 0 {
-            let messages = count(self.not_deleted, "message");
+            let messages = count(self.not_deleted as usize, "message");
             problems.push(format!(
                 "the source did not delete {messages}, so the target may get duplicates"
             ));
@@ -176,8 +177,8 @@ impl Report {
 
     fn conclusion(&self) -> String {
         let totals = self.queues.iter().map(|it| it.remaining.total());
-        let remaining = count(totals.fold(0, u64::saturating_add), "message");
-        let moved = count(self.moved, "message");
+        let remaining = count(totals.fold(0, u64::saturating_add) as usize, "message");
+        let moved = count(self.moved as usize, "message");
         if self.queues.is_empty() {
             "The source has no queues. If you expected some, check the account and --from-region."
                 .to_owned()
@@ -199,9 +200,4 @@ impl Report {
 
 fn escaped(lines: impl Iterator<Item = String>) -> String {
     lines.fold(String::new(), |text, it| text + &line(&it) + "\n")
-}
-
-/// Formats a count with a noun, adding a plural "s" unless the count is 1.
-pub(crate) fn count(count: u64, noun: &str) -> String {
-    format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
 }

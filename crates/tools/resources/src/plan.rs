@@ -7,7 +7,7 @@ use serde_json::Value;
 
 use crate::model::{
     Document, ENDPOINT_KEYS, Field, Kind, Resources, Settings, Type, is_empty, mapping_name,
-    subscription_name,
+    subscription_name, without_defaults,
 };
 use crate::policy;
 use crate::remote::Existing;
@@ -240,18 +240,4 @@ fn is_satisfied(field: &Field, desired: &Value, current: &Value) -> bool {
         }
         _ => desired == current,
     }
-}
-
-/// Removes the null and false members that SNS adds to a delivery policy.
-pub(crate) fn without_defaults(policy: &Value) -> Value {
-    let Value::Object(members) = policy else {
-        return policy.clone();
-    };
-    let members = members
-        .iter()
-        .map(|(key, it)| (key.clone(), without_defaults(it)));
-    let kept: Value = members
-        .filter(|(_, it)| !it.is_null() && *it != false)
-        .collect();
-    if is_empty(&kept) { Value::Null } else { kept }
 }

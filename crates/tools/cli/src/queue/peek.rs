@@ -6,7 +6,7 @@ use clap::Args;
 use squorum_admin_api::messages::{LIMIT, LIMIT_DEFAULT, MessagesPage};
 use squorum_client::RequestError;
 use squorum_client::admin::AdminClient;
-use squorum_client::output::{Output, json_line, render};
+use squorum_client::output::{Output, render};
 use squorum_client::transport::{TIMEOUT, percent_encode};
 
 use super::duration::now;
@@ -66,10 +66,9 @@ pub(super) fn run(
         true => admin.explain_older_node(error),
         false => error,
     })?;
-    match output {
-        Output::Text => Ok(render(&page, |page| messages_table::text(page, now()))),
-        Output::Json => json_line(&page).map_err(RequestError::other),
-    }
+    output.choose(&page, || {
+        render(&page, |page| messages_table::text(page, now()))
+    })
 }
 
 /// Fetches pages until we have enough messages, reach the end of the queue, or run out of time. A

@@ -85,11 +85,10 @@ fn list(admin: &AdminClient, output: Output) -> Result<String, RequestError> {
     }
     all.topics
         .sort_by_key(|topic| (topic.dropped.is_none(), topic.failing_subscriptions == 0));
-    match output {
-        Output::Json => json_line(&all).map_err(RequestError::other),
-        Output::Text if all.topics.is_empty() => Ok("There are no topics.".to_owned()),
-        Output::Text => Ok(render(&all, topics_table)),
-    }
+    output.choose(&all, || match all.topics.is_empty() {
+        true => "There are no topics.".to_owned(),
+        false => render(&all, topics_table),
+    })
 }
 
 fn topics_table(all: &TopicList) -> String {

@@ -8,7 +8,7 @@ use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
 use squorum_client::aws::{CallError, Client, ClientOptions};
-use squorum_client::output::{complain, say};
+use squorum_client::output::print_result;
 use squorum_client::transport::{CONNECTION_HEADING, DEFAULT_ENDPOINT, parse_endpoint};
 use squorum_client::{Address, block_on};
 use squorum_types::Region;
@@ -86,13 +86,9 @@ fn region(name: &str) -> Result<Region, &'static str> {
 }
 
 fn fail(error: impl std::fmt::Display) -> ExitCode {
-    complain(format!("squorum: {error}"));
-    ExitCode::FAILURE
+    print_result(Err(error))
 }
 
 fn print(text: &str) -> ExitCode {
-    match text.is_empty() || say(text.trim_end()) {
-        true => ExitCode::SUCCESS,
-        false => ExitCode::FAILURE,
-    }
+    print_result(Ok::<_, CallError>(text.to_owned()))
 }

@@ -150,3 +150,17 @@ pub(crate) fn is_empty(value: &Value) -> bool {
         Value::Bool(_) | Value::Number(_) => false,
     }
 }
+
+/// Removes the null and false members that SNS adds to a delivery policy.
+pub(crate) fn without_defaults(policy: &Value) -> Value {
+    let Value::Object(members) = policy else {
+        return policy.clone();
+    };
+    let members = members
+        .iter()
+        .map(|(key, it)| (key.clone(), without_defaults(it)));
+    let kept: Value = members
+        .filter(|(_, it)| !it.is_null() && *it != false)
+        .collect();
+    if is_empty(&kept) { Value::Null } else { kept }
+}

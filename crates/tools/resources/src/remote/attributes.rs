@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde_json::{Map, Value};
 
-use crate::model::{Document, Kind, Settings, Type, is_empty};
+use crate::model::{Document, Kind, Settings, Type, is_empty, without_defaults};
 
 pub(super) type Attributes = BTreeMap<String, String>;
 
@@ -30,7 +30,7 @@ pub(super) fn to_settings(kind: Kind, is_fifo: bool, attributes: &Attributes) ->
             },
         };
         if field.value == Type::Document(Document::DeliveryPolicy) {
-            value = crate::plan::without_defaults(&value);
+            value = without_defaults(&value);
         }
         if !is_empty(&value) {
             settings.set(field.key, value);
