@@ -144,7 +144,7 @@ bench: build ## benchmark the send and pipeline modes on temporary nodes, in bat
 verify: lint clippy ## run `make lint` and `make clippy` without changing any files
 
 .PHONY: lint
-lint: ## check formatting, Python lints and types, the web console, CI workflows, dependencies and licenses
+lint: ## check formatting, Python lints and types, the web console, CI workflows, import cycles, dependencies and licenses
 	cargo fmt --all --check
 	cargo fmt --manifest-path $(RUST_CLIENT) --check
 	cargo fmt --manifest-path $(RUST_HANDLER) --check
@@ -157,7 +157,9 @@ lint: ## check formatting, Python lints and types, the web console, CI workflows
 	cargo deny --locked check bans licenses sources
 	@cargo tree --locked --prefix none $(addprefix -p squorum-,$(CLIENT_CRATES)) | awk '/^openraft / { found = 1 } END { exit found }' \
 		|| { echo "These crates must not depend on openraft, even indirectly: $(CLIENT_CRATES)" >&2; exit 1; }
+	$(SQUORUM_VENV)/bin/python scripts/folder_cycles.py
 	cd cluster-tests && $(SQUORUM_VENV)/bin/mypy
+	$(SQUORUM_VENV)/bin/mypy --strict scripts/folder_cycles.py
 	$(SQUORUM_VENV)/bin/mypy --strict scripts/tiers
 	$(SQUORUM_VENV)/bin/mypy --strict scripts/planted_bugs
 	$(SQUORUM_VENV)/bin/mypy --strict scripts/bench-peers/comparison
