@@ -102,17 +102,11 @@ reliability: build ## run the tests in docs/evidence/reliability.md at full size
 	$(MAKE) reliability-page; exit $${status:-0}
 
 .PHONY: reliability-page
-reliability-page: ## regenerate docs/evidence/reliability.md from the results in docs/evidence/reliability
+reliability-page: ## update the tables of docs/evidence/reliability.md from the results in docs/evidence/reliability
 	PYTHONPATH=cluster-tests $(PYTHON) -m squorum_tests.reports.reliability
 
-.PHONY: compare-servers
-compare-servers: build ## compare Squorum's responses with moto, ministack and LocalStack (ARGS=--write saves the differences)
-	@scripts/install-test-tools
-	@scripts/install-peer-servers
-	PYTHONPATH=cluster-tests $(PYTHON) -m squorum_tests.differential $(ARGS)
-
 .PHONY: compatibility-page
-compatibility-page: ## regenerate docs/reference/sqs-compatibility.md from the code, the tests and the comparison
+compatibility-page: ## update the tables of docs/reference/sqs-compatibility.md from the code and the tests
 	PYTHONPATH=cluster-tests $(PYTHON) -m squorum_tests.reports.compatibility
 
 .PHONY: failover-picture

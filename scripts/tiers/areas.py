@@ -27,10 +27,9 @@ class Area:
 
 AREAS = {
     "api": Area(
-        "the SQS and SNS APIs, and the comparison with moto",
+        "the SQS and SNS APIs",
         crates=["aws", "http", "proto", "topics", "types"],
-        tests=["acceptance", "topics", "differential"],
-        steps=[Step("install moto", ["scripts/install-peer-servers", "moto"])],
+        tests=["acceptance", "topics"],
         runs=[["--numprocesses=4"], ["--numprocesses=2", "--squorum-nodes=6"]],
     ),
     "functions": Area(
@@ -43,14 +42,12 @@ AREAS = {
         "resources files, and the commands that apply and export them",
         crates=["resources"],
         tests=["resources"],
-        steps=[Step("install moto", ["scripts/install-peer-servers", "moto"])],
         runs=[["--numprocesses=2"]],
     ),
     "migration": Area(
         "migration from moto and from another cluster",
         crates=["migrate"],
         tests=["migration"],
-        steps=[Step("install moto", ["scripts/install-peer-servers", "moto"])],
         runs=[["--numprocesses=2"]],
     ),
     "state": Area(

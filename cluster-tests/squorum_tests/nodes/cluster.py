@@ -10,6 +10,7 @@ import os
 import shutil
 import subprocess
 import time
+from collections.abc import Iterator
 from pathlib import Path
 
 from squorum_tests.machines.network import Network
@@ -151,11 +152,11 @@ class Cluster:
 
     def wait_until_well(self, deadline_seconds: float = READY_DEADLINE_SECONDS) -> float:
         """Until every node says that all is well; returns the seconds that took."""
-        started = time.monotonic()
-        while time.monotonic() - started < deadline_seconds:
+        began = time.monotonic()
+        while time.monotonic() - began < deadline_seconds:
             verdicts = [verdict_of(node) for node in self.nodes]
             if set(verdicts) == {"well"}:
-                return time.monotonic() - started
+                return time.monotonic() - began
             time.sleep(POLL_SECONDS)
         findings = sorted({finding for node in self.nodes for finding in describe_findings(node)})
         summary = f"the cluster is not healthy after {deadline_seconds} s: {verdicts}"
@@ -164,6 +165,24 @@ class Cluster:
     def _links(self) -> Network:
         assert self._network is not None, "links can be cut between namespaces only"
         return self._network
+
+
+@contextlib.contextmanager
+def started(*nodes: Node) -> Iterator[list[Node]]:
+    """Runs nodes that several tests share, and removes them afterwards."""
+    try:
+        Cluster(list(nodes)).start()
+        yield list(nodes)
+    finally:
+        for node in nodes:
+            node.remove()
+
+
+def output_of(node: Node, *arguments: str) -> str:
+    """Runs a command that must succeed through the node's admin port."""
+    done = Cluster([node]).command(0, *arguments)
+    assert done.returncode == 0, done.stdout + done.stderr
+    return done.stdout
 
 
 def verdict_of(node: Node) -> str:

@@ -1,1 +1,1 @@
-"""The pages that are written from what tests measured and from what the code says."""
+"""The tables and screenshots of the manual that are generated from the tests and the code."""

@@ -26,13 +26,12 @@ class Column:
 
 @dataclass(frozen=True)
 class Section:
-    """One scenario. Blank lines separate the paragraphs of `text`.
+    """The table of one scenario. `title` is the heading of its section in the page.
 
     `pause` is the column whose largest value appears in the summary as the worst pause.
     """
 
     title: str
-    text: str
     columns: tuple[Column, ...]
     rows: tuple[Row, ...]
     pause: Column | None = None

@@ -21,13 +21,6 @@ WITHOUT_LEADER = highest("Time without a leader", "seconds_without_leader")
 SECTIONS_OF_MACHINES = (
     Section(
         "Full disks",
-        """In each round, producers send messages until the cluster rejects them for lack of space.
-        Consumers then receive and delete the messages. In two variants, another program fills one,
-        two or three of the disks, and the test also restarts nodes.
-
-        No accepted message may be lost, and no node may exit. The cluster must accept sends again
-        within 5 seconds after the consumers have freed space. The summary reports this delay as the
-        pause.""",
         (total("Rounds", "rounds"), MESSAGES, SENDS_RESUMED),
         (
             Row("Single node", "faults-full-disk-a-full-disk-refuses-sends-and-nothing-else"),
@@ -49,13 +42,6 @@ SECTIONS_OF_MACHINES = (
     ),
     Section(
         "Slow disks",
-        """The test delays every disk sync on one, two or all three nodes, and kills a leader halfway
-        through the run. The slow disks alone must not cause an election, so the Raft terms must not
-        change before the crash or after the failover.
-
-        Every Raft group must have a leader again within 1 second plus 20 times the sync delay. The
-        target therefore ranges from 1.2 seconds for a delay of 10 ms to 11 seconds for a delay of
-        500 ms. The summary reports the time without a leader as the pause.""",
         (WITHOUT_LEADER, ACKNOWLEDGED, VIOLATIONS),
         tuple(
             Row(
@@ -69,10 +55,6 @@ SECTIONS_OF_MACHINES = (
     ),
     Section(
         "Wrong clocks",
-        """The test gives a node an incorrect system clock and uses queues on every leader. It checks
-        delays, visibility timeouts, `SentTimestamp`, retention and deduplication against an
-        independent clock. The target is a timing error of at most 1 second. Because a busy machine
-        can also make a message late, a measurement that is late is attempted up to three times.""",
         (
             Column(
                 "Largest timing error",
@@ -109,10 +91,6 @@ SECTIONS_OF_MACHINES = (
     ),
     Section(
         "KMS failures",
-        """Clients send and publish messages to queues that are encrypted with KMS keys. A mock KMS
-        returns every kind of error or hangs, and the test also kills nodes. No message may be lost
-        or wrongly dead-lettered. Afterwards, the test searches the data directories and fails if it
-        finds a message in plaintext.""",
         (total("Acknowledged messages", "acknowledged"), total("KMS faults", "faults"), KILLS),
         (
             Row(
@@ -123,11 +101,6 @@ SECTIONS_OF_MACHINES = (
     ),
     Section(
         "Cloned nodes",
-        """The test copies the data directories of all three members, as cloning a virtual machine or
-        restoring a backup would. While the standard workload runs, it kills one member and starts
-        the three clones alongside the other two. The cluster must reject every clone and identify it
-        in `squorum status`. The targets are a pause of at most 2 seconds and no client
-        exceptions.""",
         STANDARD_WORKLOAD,
         tuple(
             Row(
@@ -140,11 +113,6 @@ SECTIONS_OF_MACHINES = (
     ),
     Section(
         "Rolling upgrade and rollback",
-        """The cluster starts with a released version on all nodes and is upgraded one node at a time
-        while clients send and receive messages. The test kills leaders while both versions are
-        running, and again after the upgrade. The rollback variants return to the released version
-        before `squorum upgrade finish` is run. Clients must not get any exceptions, and the replicas
-        must remain identical throughout.""",
         STANDARD_WORKLOAD,
         tuple(
             Row(
@@ -161,9 +129,6 @@ SECTIONS_OF_MACHINES = (
     ),
     Section(
         "Debug logging",
-        """This test checks that debug logging does not destabilize a cluster. While a probe sends
-        messages, no election may take place and every send must succeed. Each node may write at most
-        1 MiB of log output per minute.""",
         (
             total("Sends", "sends"),
             highest("Log output per minute", "bytes_a_minute", "{:,.0f} bytes"),

@@ -7,6 +7,9 @@ from collections.abc import Callable
 import pytest
 from botocore.exceptions import ClientError
 
+from squorum_tests.nodes.node import Node
+from squorum_tests.sqs import client
+
 
 class Queue:
     def __init__(self, sqs, url: str):
@@ -90,6 +93,12 @@ class Queue:
 
     def delete_queue(self):
         return self.sqs.delete_queue(QueueUrl=self.url)
+
+
+def queue_on(node: Node, name: str, **attributes: str) -> Queue:
+    """Creates a queue through a node, with a client that does not retry."""
+    sqs = client.sqs(node.endpoint)
+    return Queue(sqs, sqs.create_queue(QueueName=name, Attributes=attributes)["QueueUrl"])
 
 
 @contextlib.contextmanager

@@ -106,6 +106,7 @@ def test_delete_batch(queue):
     (failed,) = again["Failed"]
     assert (failed["Id"], failed["SenderFault"]) == ("1", True)
     assert failed["Code"] == "ReceiptHandleIsInvalid"
+    assert '"garbage"' in failed["Message"]
     assert "Successful" not in delete("garbage")
     assert made.counters() == (0, 0, 0)
 
@@ -127,6 +128,7 @@ def test_change_visibility_batch(queue):
     assert {entry["Id"] for entry in answer["Successful"]} == {"back", "longer"}
     failed = {entry["Id"]: entry["Code"] for entry in answer["Failed"]}
     assert failed == {"bad": "ReceiptHandleIsInvalid", "range": "InvalidParameterValue"}
+    assert any('"garbage"' in entry["Message"] for entry in answer["Failed"])
     assert made.bodies() == ["m0"]
 
 

@@ -177,6 +177,8 @@ def test_sources_are_listed(queue, sqs):
     assert [len(page["queueUrls"]) for page in pages] == [2, 1]
     assert sorted(url for page in pages for url in page["queueUrls"]) == sources
     assert "queueUrls" not in sqs.list_dead_letter_source_queues(QueueUrl=sources[0])
+    sqs.set_queue_attributes(QueueUrl=sources[0], Attributes={"RedrivePolicy": ""})
+    assert sorted(sqs.list_dead_letter_source_queues(QueueUrl=dead.url)["queueUrls"]) == sources[1:]
 
 
 def test_messages_stay_when_the_dead_letter_queue_is_gone(queue, sqs):
@@ -223,6 +225,8 @@ def test_messages_go_back_to_where_they_came_from(dead_one, sqs):
     assert task["ApproximateNumberOfMessagesToMove"] == 1
     assert "TaskHandle" not in task
     assert "DestinationArn" not in task
+    with refused("InvalidParameterValue", "Only active tasks can be cancelled."):
+        sqs.cancel_message_move_task(TaskHandle=handle)
     attributes = source.receive_one()["Attributes"]
     assert attributes["ApproximateReceiveCount"] == "1"
     assert "DeadLetterQueueSourceArn" not in attributes

@@ -6,9 +6,9 @@ import time
 
 import pytest
 
-from squorum_tests.nodes.cluster import Cluster, on_loopback
+from squorum_tests.nodes.cluster import output_of
 from squorum_tests.programs.background import wait_for
-from squorum_tests.programs.web_endpoint import Response, WebEndpoint
+from squorum_tests.programs.web_endpoint import Response
 from squorum_tests.sqs.mapping import Mapping, lambda_at
 from squorum_tests.sqs.topic import Topic, queue_at, sns_at
 from squorum_tests.sqs.web_subscriber import function_arn, subscribe
@@ -19,20 +19,13 @@ PROCESSING_SECONDS = 60
 
 
 @pytest.fixture(scope="module")
-def web():
-    with WebEndpoint() as endpoint:
-        yield endpoint
+def node_arguments(web):
+    return ("--function", f"resize={web.url}/resize", "--function", f"audit={web.url}/audit")
 
 
 @pytest.fixture(scope="module")
-def shared_nodes(tmp_path_factory, web):
-    arguments = ("--function", f"resize={web.url}/resize", "--function", f"audit={web.url}/audit")
-    cluster = on_loopback(tmp_path_factory.mktemp("diagnosis"), arguments)
-    cluster.start()
-    cluster.wait_until_well()
-    yield cluster.nodes
-    for node in cluster.nodes:
-        node.remove()
+def shared_nodes(healthy_cluster):
+    return healthy_cluster.nodes
 
 
 def problems(node, resource):
@@ -56,14 +49,8 @@ def resolved(nodes, resource):
     wait_for(lambda: not any(problems(node, resource) for node in nodes))
 
 
-def run(node, *arguments):
-    done = Cluster([node]).command(0, *arguments)
-    assert done.returncode == 0, done.stdout + done.stderr
-    return done.stdout
-
-
 def listed_as(node, queue):
-    row = run(node, "queue", "list", "--search", queue.name).splitlines()[1]
+    row = output_of(node, "queue", "list", "--search", queue.name).splitlines()[1]
     return re.split(r"\s{2,}", row.strip())[1]
 
 
@@ -84,10 +71,10 @@ def test_a_poison_message_is_found_behind_an_older_message(node, shared_nodes):
     assert poison in diagnosed(shared_nodes, queue.arn, "poison-message", began)["cause"]
     wait_for(lambda: "66 times" in problems(node, queue.arn)["poison-message"]["cause"])
     assert listed_as(node, queue) == "poison message"
-    assert f"/poisoned --id {poison}" in run(node, "queue", "show", queue.name)
+    assert f"/poisoned --id {poison}" in output_of(node, "queue", "show", queue.name)
     assert exported(node, 'queue="poisoned"', 'problem="poison-message"')
     # Programs that were written for version 0.2 fail on values that they do not know.
-    assert json.loads(run(node, "queue", "show", queue.name, "-o", "json"))["trouble"] is None
+    assert json.loads(output_of(node, "queue", "show", queue.name, "-o", "json"))["trouble"] is None
     queue.delete(message)
     resolved(shared_nodes, queue.arn)
 
@@ -136,7 +123,7 @@ def test_a_failing_function_is_a_problem_of_its_queue(node, shared_nodes, web):
     found = diagnosed(shared_nodes, queue.arn, "failing-function", began)
     assert "the function resize" in found["cause"]
     assert "429" in found["cause"]
-    assert function_arn("resize") in run(node, "queue", "show", queue.name)
+    assert function_arn("resize") in output_of(node, "queue", "show", queue.name)
     queue.purge()
     resolved(shared_nodes, queue.arn)
 
@@ -145,7 +132,7 @@ def test_failing_subscriptions_are_reported(node, shared_nodes, web):
     web.route("/audit", lambda _request: Response(429))
     topic, queue = Topic(sns_at(node.endpoint), "orders"), queue_at(node.endpoint, "subscriber")
     to_queue, to_function = topic.subscribe(queue), subscribe(topic, function_arn("audit"))
-    assert f"Topics:          {topic.arn}" in run(node, "queue", "show", queue.name)
+    assert f"Topics:          {topic.arn}" in output_of(node, "queue", "show", queue.name)
     began = time.time()
     for _ in range(3):
         topic.publish("order")
@@ -153,8 +140,8 @@ def test_failing_subscriptions_are_reported(node, shared_nodes, web):
     found = diagnosed(shared_nodes, to_queue.arn, "failing-subscription", began)
     assert found["cause"].endswith(":subscriber, because the queue does not exist.")
     assert "429" in diagnosed(shared_nodes, to_function.arn, "failing-subscription", began)["cause"]
-    assert run(node, "topic", "show", "orders").count("failing subscription since") == 2
-    assert f"{to_queue.arn}: failing subscription" in run(node, "queue", "list")
+    assert output_of(node, "topic", "show", "orders").count("failing subscription since") == 2
+    assert f"{to_queue.arn}: failing subscription" in output_of(node, "queue", "list")
     assert exported(node, 'topic="orders"', to_queue.arn.rsplit(":", 1)[1])
     to_queue.end()
     resolved(shared_nodes, to_queue.arn)

@@ -1,12 +1,12 @@
 """A dropped notification is the first problem that every node reports, with the number dropped."""
 
 import json
-import time
 
 import pytest
 
-from squorum_tests.nodes.cluster import Cluster, on_loopback
-from squorum_tests.programs.web_endpoint import Response, WebEndpoint
+from squorum_tests.nodes.cluster import output_of
+from squorum_tests.programs.background import wait_for
+from squorum_tests.programs.web_endpoint import Response
 from squorum_tests.sqs import client
 from squorum_tests.sqs.access_keys import ROOT
 from squorum_tests.sqs.queue import Queue
@@ -20,29 +20,22 @@ from squorum_tests.sqs.web_subscriber import (
     subscribe,
 )
 
-DEADLINE_SECONDS = 30
+
+@pytest.fixture(scope="module")
+def node_arguments(web):
+    return ("--function", f"audit={web.url}/audit", "--push-allow", web.url)
 
 
 @pytest.fixture(scope="module")
-def web():
-    with WebEndpoint() as endpoint:
-        yield endpoint
-
-
-@pytest.fixture(scope="module")
-def shared_nodes(tmp_path_factory, web):
-    arguments = ("--function", f"audit={web.url}/audit", "--push-allow", web.url)
-    cluster = on_loopback(tmp_path_factory.mktemp("drops"), arguments)
-    cluster.start()
-    cluster.wait_until_well()
+def shared_nodes(healthy_cluster):
     # This problem is otherwise the most serious one.
-    queue, dead = (queue_at(cluster.nodes[0].endpoint, name) for name in ("jobs", "deleted"))
+    queue, dead = (
+        queue_at(healthy_cluster.nodes[0].endpoint, name) for name in ("jobs", "deleted")
+    )
     policy = json.dumps({"deadLetterTargetArn": dead.arn, "maxReceiveCount": 1})
     queue.sqs.set_queue_attributes(QueueUrl=queue.url, Attributes={"RedrivePolicy": policy})
     dead.sqs.delete_queue(QueueUrl=dead.url)
-    yield cluster.nodes
-    for node in cluster.nodes:
-        node.remove()
+    return healthy_cluster.nodes
 
 
 @pytest.fixture
@@ -54,13 +47,6 @@ def topic(node, shared_nodes, unique):
     wait_for(
         lambda: not any(first_problem(it).get("dropped") or finding(it) for it in shared_nodes)
     )
-
-
-def wait_for(condition) -> None:
-    deadline = time.monotonic() + DEADLINE_SECONDS
-    while not condition():
-        assert time.monotonic() < deadline
-        time.sleep(0.1)
 
 
 def first_problem(node) -> dict:
@@ -84,12 +70,6 @@ def reported(nodes, subscription, count: int) -> str:
     return found["cause"]
 
 
-def run(node, *arguments) -> str:
-    done = Cluster([node]).command(0, *arguments)
-    assert done.returncode == 0, done.stdout + done.stderr
-    return done.stdout
-
-
 def test_a_webhook_that_starts_to_answer_401(node, shared_nodes, topic, web):
     hook = WebSubscriber(topic, web.route("/unauthorized")).confirm()
     hook.answer(Response(401))
@@ -97,13 +77,13 @@ def test_a_webhook_that_starts_to_answer_401(node, shared_nodes, topic, web):
     assert "401" in reported(shared_nodes, hook.subscription, 7)
 
     dropped = "7 notifications were dropped"
-    assert dropped in run(node, "status").splitlines()[0]
-    assert dropped in run(node, "top", "--once").splitlines()[0]
-    title, cause = run(node, "queue", "list").splitlines()[:2]
+    assert dropped in output_of(node, "status").splitlines()[0]
+    assert dropped in output_of(node, "top", "--once").splitlines()[0]
+    title, cause = output_of(node, "queue", "list").splitlines()[:2]
     assert title.startswith(f"{hook.subscription.arn}: dropped notifications")
     assert dropped in cause
-    assert run(node, "topic", "list").startswith(f"{topic.arn} has dropped 7 notifications")
-    assert dropped in run(node, "topic", "show", topic.name)
+    assert output_of(node, "topic", "list").startswith(f"{topic.arn} has dropped 7 notifications")
+    assert dropped in output_of(node, "topic", "show", topic.name)
     lines = [line for it in shared_nodes for line in it.log_path.read_text().splitlines()]
     warnings = [it for it in lines if "dropped a notification" in it and topic.arn in it]
     assert "401" in warnings[0]

@@ -4,9 +4,9 @@ import json
 
 import pytest
 
-from squorum_tests.nodes.cluster import Cluster, on_loopback
+from squorum_tests.nodes.cluster import Cluster, output_of
 from squorum_tests.programs.background import wait_for
-from squorum_tests.programs.web_endpoint import Response, WebEndpoint
+from squorum_tests.programs.web_endpoint import Response
 from squorum_tests.sqs.mapping import Mapping, lambda_at
 from squorum_tests.sqs.topic import Topic, queue_at, sns_at
 from squorum_tests.sqs.web_subscriber import (
@@ -23,24 +23,18 @@ PASSWORD = "hunter2"
 
 
 @pytest.fixture(scope="module")
-def web():
-    with WebEndpoint() as endpoint:
-        yield endpoint
-
-
-@pytest.fixture(scope="module")
-def shared_nodes(tmp_path_factory, web):
+def node_arguments(web):
     arguments = ["--push-allow", web.url]
     for name in FUNCTIONS:
         arguments += ["--function", f"{name}={with_password(web.url)}/{name}"]
-    cluster = on_loopback(tmp_path_factory.mktemp("functions"), tuple(arguments))
-    cluster.start()
-    cluster.wait_until_well()
+    return arguments
+
+
+@pytest.fixture(scope="module")
+def shared_nodes(healthy_cluster):
     # A runner's counts are reset when its shard's leadership moves.
-    wait_for(cluster.is_balanced)
-    yield cluster.nodes
-    for node in cluster.nodes:
-        node.remove()
+    wait_for(healthy_cluster.is_balanced)
+    return healthy_cluster.nodes
 
 
 def with_password(url, password=PASSWORD):
@@ -48,10 +42,9 @@ def with_password(url, password=PASSWORD):
 
 
 def run(node, *arguments):
-    done = Cluster([node]).command(0, *arguments)
-    assert done.returncode == 0, done.stdout + done.stderr
-    assert PASSWORD not in done.stdout
-    return done.stdout
+    output = output_of(node, *arguments)
+    assert PASSWORD not in output
+    return output
 
 
 def functions(node):

@@ -9,7 +9,7 @@ from collections.abc import Callable, Iterator
 
 import pytest
 
-from squorum_tests.nodes.cluster import NODES, Cluster, on_loopback
+from squorum_tests.nodes.cluster import NODES, Cluster, on_loopback, started
 from squorum_tests.nodes.leaders import settled, wait_for_leaders
 from squorum_tests.nodes.node import Node
 from squorum_tests.programs.background import wait_for
@@ -37,13 +37,9 @@ TURNS_MAX = 3
 @pytest.fixture(scope="module")
 def shared_cluster(tmp_path_factory) -> Iterator[Cluster]:
     cluster = on_loopback(tmp_path_factory.mktemp("starvation"), ("--shards", str(NODES)))
-    try:
-        cluster.start()
+    with started(*cluster.nodes):
         wait_for(cluster.is_balanced)
         yield cluster
-    finally:
-        for node in cluster.nodes:
-            node.remove()
 
 
 @pytest.fixture(scope="module")

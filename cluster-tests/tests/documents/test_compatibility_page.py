@@ -1,6 +1,5 @@
-"""docs/reference/sqs-compatibility.md matches its sources, and every difference has a verdict."""
+"""docs/reference/sqs-compatibility.md matches its sources."""
 
-from squorum_tests.differential import verdicts
 from squorum_tests.reports import compatibility
 
 
@@ -14,14 +13,3 @@ def test_page_shows_what_the_code_has():
         assert f"| `{action}` | Yes |" in text
     for promise in ("Once the cluster has a master key", "The rate quotas of AWS do not apply"):
         assert promise in text
-
-
-def test_every_difference_has_a_verdict():
-    rows = verdicts.read()
-    assert rows
-    assert [step for step, row in rows.items() if row["verdict"] not in verdicts.KINDS] == []
-    needs_reason = {"open", "exact"}
-    unexplained = [
-        step for step, row in rows.items() if row["verdict"] in needs_reason and not row.get("why")
-    ]
-    assert unexplained == []

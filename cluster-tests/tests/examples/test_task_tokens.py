@@ -2,11 +2,10 @@
 
 import json
 import sys
-from pathlib import Path
 
 import pytest
 
-from squorum_tests.programs import clients
+from squorum_tests.programs import clients, moto
 from squorum_tests.programs.background import ended_by_a_signal, wait_for
 from squorum_tests.programs.documents import blocks
 from squorum_tests.programs.web_endpoint import Response, WebEndpoint
@@ -14,15 +13,13 @@ from squorum_tests.repository import ROOT
 from squorum_tests.sqs import access_keys, encryption
 
 EXAMPLE = ROOT / "examples/task_tokens"
-# scripts/install-test-tools installs moto here.
-MOTO = Path(sys.prefix).parent / "key-service/bin/moto_server"
 
 
 @pytest.mark.long("moto takes several seconds to load its Step Functions interpreter")
 def test_executions_wait_for_the_worker(node, tmp_path):
     if access_keys.is_secured or encryption.scheme() == "https":
         pytest.skip("moto sends plain HTTP with made-up credentials")
-    command = [sys.executable, str(EXAMPLE / "demo.py"), "--moto", str(MOTO)]
+    command = [sys.executable, str(EXAMPLE / "demo.py"), "--moto", str(moto.SERVER)]
     printed = clients.run(command, node.endpoint, tmp_path, AWS_EC2_METADATA_DISABLED="true")
     assert [printed] == blocks("examples/task_tokens/README.md", "text")
 

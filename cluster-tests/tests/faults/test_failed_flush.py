@@ -1,14 +1,12 @@
 """A disk that refuses the state of a node that has nothing to do."""
 
 import re
-import time
 
 from squorum_tests.faults.slow_disk import syncs_of_state_fail
+from squorum_tests.programs.background import wait_for
 from squorum_tests.sqs import client
 from squorum_tests.workloads.dead_letters import make
 
-DEADLINE_SECONDS = 60.0
-POLL_SECONDS = 0.05
 KIB = 1 << 10
 
 
@@ -17,26 +15,19 @@ def checkpoints(node) -> int:
     return int(re.search(r"^squorum_checkpoint_duration_seconds_count (\d+)", text, re.M)[1])
 
 
-def wait_until(condition) -> None:
-    deadline = time.monotonic() + DEADLINE_SECONDS
-    while not condition():
-        assert time.monotonic() < deadline
-        time.sleep(POLL_SECONDS)
-
-
 def test_a_node_whose_state_cannot_be_written_is_not_ready(make_node):
     node = make_node(arguments=("--checkpoint-mib", "1"))
     node.start()
     queue = make(client.sqs(node.endpoint), "orders")
     queue.send("x" * 1024 * KIB)
-    wait_until(lambda: checkpoints(node) > 0)
+    wait_for(lambda: checkpoints(node) > 0)
 
     # Not enough for a checkpoint: that comes with the next message, and then nothing more is written.
     queue.send("x" * 900 * KIB)
     node.expected_errors.append(re.compile("checkpoint failed"))
     with syncs_of_state_fail(node):
         queue.send("x" * 200 * KIB)
-        wait_until(lambda: node.admin_get("/health/ready")[0] == 503)
+        wait_for(lambda: node.admin_get("/health/ready")[0] == 503)
     reason = node.admin_get("/health/ready")[1]
     assert re.search("could not write to the state store: .*Input/output error", reason), reason
     assert node.metric("squorum_ready") == 0

@@ -5,7 +5,7 @@ import contextlib
 
 import pytest
 
-from squorum_tests.nodes.cluster import on_loopback
+from squorum_tests.nodes.cluster import on_loopback, started
 from squorum_tests.nodes.keys import make_certificates
 from squorum_tests.nodes.node import Node
 from squorum_tests.programs.function import Function, write_configuration
@@ -59,14 +59,8 @@ def shared_nodes(request, tmp_path_factory, stock, authority):
     for node in nodes:
         node.environment["SSL_CERT_FILE"] = str(authority / "ca.pem")
         node.environment["SQUORUM_IMMEDIATE_RECREATE_AND_PURGE"] = "1"
-        node.spawn()
-    try:
-        for node in nodes:
-            node.wait_until_ready()
+    with started(*nodes):
         yield nodes
-    finally:
-        for node in nodes:
-            node.remove()
 
 
 @pytest.fixture

@@ -6,6 +6,7 @@ from datetime import UTC, datetime
 
 import pytest
 
+from squorum_tests.nodes.cluster import started
 from squorum_tests.nodes.node import Node
 from squorum_tests.programs.background import wait_for
 from squorum_tests.programs.function import Function, write_configuration
@@ -28,11 +29,8 @@ def shared_nodes(tmp_path_factory):
         arguments = write_configuration(directory / "c.toml", [work, other])
         node = Node(directory, arguments=(*arguments, "--immediate-recreate-and-purge"))
         node.found_closed()
-        try:
-            node.start()
-            yield [node]
-        finally:
-            node.remove()
+        with started(node) as nodes:
+            yield nodes
 
 
 @pytest.fixture

@@ -7,6 +7,7 @@ import json
 
 import pytest
 
+from squorum_tests.nodes.cluster import started
 from squorum_tests.nodes.leaders import settled
 from squorum_tests.nodes.node import Node
 from squorum_tests.programs.background import wait_for
@@ -39,11 +40,8 @@ def shared_nodes(tmp_path_factory, functions):
     arguments = write_configuration(directory / "squorum.toml", functions)
     node = Node(directory, arguments=(*arguments, "--audit-log", str(directory / "audit.json")))
     node.found_closed()
-    try:
-        node.start()
-        yield [node]
-    finally:
-        node.remove()
+    with started(node) as nodes:
+        yield nodes
 
 
 @pytest.fixture

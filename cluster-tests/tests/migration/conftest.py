@@ -2,7 +2,7 @@
 
 import pytest
 
-from squorum_tests.differential import peers
+from squorum_tests.programs import moto
 from squorum_tests.sqs import client
 
 
@@ -17,15 +17,13 @@ def start_node(make_node):
 
 
 @pytest.fixture
-def source(request, start_node, tmp_path):
+def source(request, start_node):
     """The source's URL. It is a Squorum node unless the test is parametrized with `moto`."""
     if getattr(request, "param", "squorum") == "squorum":
         yield start_node()
         return
-    if not peers.is_installed("moto"):
-        pytest.skip("moto is installed only by `make test-long AREA=migration`")
-    with peers.running("moto", tmp_path) as endpoint:
-        yield endpoint
+    with moto.running() as server:
+        yield server.endpoint
 
 
 @pytest.fixture

@@ -51,7 +51,12 @@ def interrupt(source: str, target: str, action: str, sent: signal.Signals):
 
 
 @pytest.mark.parametrize(
-    ("source", "redelivers_in_order"), [("squorum", True), ("moto", False)], indirect=["source"]
+    ("source", "redelivers_in_order"),
+    [
+        ("squorum", True),
+        pytest.param("moto", False, marks=pytest.mark.long("repeats the test with moto")),
+    ],
+    indirect=["source"],
 )
 def test_a_kill_loses_nothing(source, redelivers_in_order, target, old, new):
     """If the visibility timeouts of several messages of a group expire together, moto skips all but

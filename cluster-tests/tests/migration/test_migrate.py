@@ -19,7 +19,11 @@ from squorum_tests.sqs import access_keys, client
 from squorum_tests.sqs.access_keys import OTHER_ACCOUNTS, ROOT, root_of
 from squorum_tests.sqs.topic import sns_at
 
-both_sources = pytest.mark.parametrize("source", ["squorum", "moto"], indirect=True)
+both_sources = pytest.mark.parametrize(
+    "source",
+    ["squorum", pytest.param("moto", marks=pytest.mark.long("repeats the test with moto"))],
+    indirect=True,
+)
 ATTRIBUTES = {
     "text": {"DataType": "String.custom", "StringValue": 'grüße "\\\n😀'},
     "number": {"DataType": "Number", "StringValue": "-1.5"},

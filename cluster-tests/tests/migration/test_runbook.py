@@ -19,7 +19,11 @@ PAGE = "docs/operate/migration.md"
 KEY = "aws_access_key_id = anything\naws_secret_access_key = anything\n"
 
 
-@pytest.mark.parametrize("source", ["squorum", "moto"], indirect=True)
+@pytest.mark.parametrize(
+    "source",
+    ["squorum", pytest.param("moto", marks=pytest.mark.long("repeats the test with moto"))],
+    indirect=True,
+)
 def test_the_commands_print_what_the_page_shows(source, target, tmp_path: Path):
     old = client.sqs(source, region="eu-west-1")
     migration.fill(migration.create(old, "jobs"), 120)

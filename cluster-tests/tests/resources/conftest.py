@@ -4,6 +4,7 @@ import itertools
 
 import pytest
 
+from squorum_tests.nodes.cluster import started
 from squorum_tests.nodes.node import Node
 from squorum_tests.programs.resources import User
 from squorum_tests.programs.web_endpoint import WebEndpoint
@@ -33,9 +34,8 @@ def function(web):
 def shared_nodes(tmp_path_factory, web, function):
     node = Node(tmp_path_factory.mktemp("shared"), arguments=(*function, "--push-allow", web.url))
     node.found_closed()
-    node.start()
-    yield [node]
-    node.remove()
+    with started(node) as nodes:
+        yield nodes
 
 
 @pytest.fixture

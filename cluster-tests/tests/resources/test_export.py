@@ -5,7 +5,7 @@ import tomllib
 
 import pytest
 
-from squorum_tests.differential import peers
+from squorum_tests.programs import moto
 from squorum_tests.programs.resources import EVERYTHING, EXAMPLE, User
 from squorum_tests.programs.web_endpoint import Response, WebEndpoint
 from squorum_tests.repository import ROOT
@@ -94,15 +94,13 @@ def test_an_endpoint_without_sns_and_lambda_exports_its_queues(tmp_path):
     assert "the Lambda API" in result.stderr
 
 
-@pytest.mark.skipif(
-    not peers.is_installed("moto"), reason="moto is installed by `make test-long AREA=resources`"
-)
+@pytest.mark.long("starts moto")
 def test_definitions_move_between_moto_and_squorum(user, tmp_path):
-    with peers.running("moto", tmp_path) as endpoint:
-        moto = User(tmp_path, endpoint, access_keys.ANY)
+    with moto.running() as server:
+        other = User(tmp_path, server.endpoint, access_keys.ANY)
         file = EXAMPLE + "filter-policy.kind = ['a']\n[queues.'b.fifo']\ntags.team = 'shop'"
-        assert len(moto.apply(file)) == 5
-        assert moto.apply(file) == []
-        exported = moto.export()
+        assert len(other.apply(file)) == 5
+        assert other.apply(file) == []
+        exported = other.export()
     user.apply(exported)
     assert user.apply(file) == []

@@ -2,6 +2,7 @@
 
 import pytest
 
+from squorum_tests.nodes.cluster import started
 from squorum_tests.nodes.node import Node
 from squorum_tests.sqs import access_keys, client
 from squorum_tests.sqs.access_keys import ROOT, AccessKey
@@ -18,10 +19,8 @@ def whatever_the_option_says(monkeypatch):
 def shared_nodes(tmp_path_factory):
     node = Node(tmp_path_factory.mktemp("closed"))
     node.found_closed()
-    node.start()
-    yield [node]
-    node.stop()
-    node.remove()
+    with started(node) as nodes:
+        yield nodes
 
 
 @pytest.fixture

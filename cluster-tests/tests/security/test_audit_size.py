@@ -7,6 +7,7 @@ from urllib.parse import quote
 import pytest
 from botocore.serialize import create_serializer
 
+from squorum_tests.nodes.cluster import started
 from squorum_tests.nodes.node import Node
 from squorum_tests.programs.background import wait_for
 from squorum_tests.sqs import client
@@ -36,9 +37,8 @@ def shared_nodes(tmp_path_factory):
     directory = tmp_path_factory.mktemp("audit-size")
     node = Node(directory, arguments=("--audit-log", str(directory / "audit.json")))
     node.found_closed()
-    node.start()
-    yield [node]
-    node.remove()
+    with started(node) as nodes:
+        yield nodes
 
 
 @pytest.fixture

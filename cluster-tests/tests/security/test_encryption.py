@@ -12,12 +12,7 @@ from botocore.exceptions import ClientError
 from squorum_tests.nodes import keys
 from squorum_tests.sqs import client
 from squorum_tests.sqs.access_keys import ROOT, AccessKey
-from squorum_tests.sqs.queue import Queue, code_of
-
-
-def queue_at(node, name: str, **attributes: str) -> Queue:
-    sqs = client.sqs(node.endpoint)
-    return Queue(sqs, sqs.create_queue(QueueName=name, Attributes=attributes)["QueueUrl"])
+from squorum_tests.sqs.queue import Queue, code_of, queue_on
 
 
 def send_marked(queue: Queue, marker: str) -> None:
@@ -38,13 +33,13 @@ def test_nothing_of_a_message_is_readable_on_any_disk(make_cluster):
     cluster = make_cluster()
     cluster.start()
     before, after = secrets.token_hex(32), secrets.token_hex(32)
-    send_marked(queue_at(cluster.nodes[0], "jobs.fifo", FifoQueue="true"), before)
+    send_marked(queue_on(cluster.nodes[0], "jobs.fifo", FifoQueue="true"), before)
     for index, node in enumerate(cluster.nodes):
         assert node.stop() == 0
         keys.use_master_keys(node, "one")
         cluster.start_node(index)
     keys.wait_until_sealed(cluster.nodes[0], "one")
-    queue = queue_at(cluster.nodes[1], "jobs.fifo", FifoQueue="true")
+    queue = queue_on(cluster.nodes[1], "jobs.fifo", FifoQueue="true")
     send_marked(queue, after)
     received = queue.receive(maximum=10, wait=5)
     assert [message["Body"] for message in received] == [before, after]
@@ -80,7 +75,7 @@ def test_secrets_of_users_are_sealed_too(make_node):
 
 
 def test_a_node_without_the_key_takes_no_message_and_loses_none(sealed_node):
-    queue = queue_at(sealed_node, "jobs")
+    queue = queue_on(sealed_node, "jobs")
     queue.send("before")
     assert sealed_node.stop() == 0
     del sealed_node.environment["SQUORUM_MASTER_KEY_FILE"]
@@ -104,7 +99,7 @@ def test_a_node_without_the_key_does_not_call_a_queue_empty(make_cluster):
         keys.use_master_keys(node, "one")
     cluster.start()
     keys.wait_until_sealed(cluster.nodes[0], "one")
-    queue = queue_at(cluster.nodes[0], "jobs")
+    queue = queue_on(cluster.nodes[0], "jobs")
     queue.send("a")
     keyless = cluster.nodes[2]
     assert keyless.stop() == 0
@@ -116,7 +111,7 @@ def test_a_node_without_the_key_does_not_call_a_queue_empty(make_cluster):
 
 
 def test_a_wrong_master_key_never_seals(sealed_node):
-    queue = queue_at(sealed_node, "jobs")
+    queue = queue_on(sealed_node, "jobs")
     queue.send("before")
     assert sealed_node.stop() == 0
     keys.use_master_keys(sealed_node, "wrong")
@@ -134,7 +129,7 @@ def test_a_wrong_master_key_never_seals(sealed_node):
 
 
 def test_a_reload_does_not_drop_the_key_in_use(sealed_node):
-    queue = queue_at(sealed_node, "jobs")
+    queue = queue_on(sealed_node, "jobs")
     queue.send("before")
     # The node checks every second which keys are in use.
     time.sleep(2)
@@ -146,7 +141,7 @@ def test_a_reload_does_not_drop_the_key_in_use(sealed_node):
 
 
 def test_a_new_master_key_takes_the_place_of_the_old_one(sealed_node):
-    queue = queue_at(sealed_node, "jobs")
+    queue = queue_on(sealed_node, "jobs")
     queue.send("old")
     keys.write_master_keys(sealed_node.directory / "master-keys", "one", "two")
     sealed_node.process.send_signal(signal.SIGHUP)
@@ -159,7 +154,7 @@ def test_a_new_master_key_takes_the_place_of_the_old_one(sealed_node):
 
 
 def test_a_new_key_of_an_account_opens_what_the_old_one_sealed(sealed_node):
-    queue = queue_at(sealed_node, "jobs")
+    queue = queue_on(sealed_node, "jobs")
     queue.send("old")
     status, text = sealed_node.admin_post("/keys", {"account": client.ACCOUNT})
     assert (status, json.loads(text)) == (200, {"account_key": f"{client.ACCOUNT}/2"})
@@ -168,9 +163,9 @@ def test_a_new_key_of_an_account_opens_what_the_old_one_sealed(sealed_node):
 
 
 def test_sealed_messages_go_where_others_go(sealed_node):
-    dead = queue_at(sealed_node, "dead")
+    dead = queue_on(sealed_node, "dead")
     policy = {"deadLetterTargetArn": dead.attributes("QueueArn")["QueueArn"], "maxReceiveCount": 1}
-    queue = queue_at(sealed_node, "jobs", RedrivePolicy=json.dumps(policy))
+    queue = queue_on(sealed_node, "jobs", RedrivePolicy=json.dumps(policy))
     queue.send("poison", MessageAttributes={"a": {"DataType": "Number", "StringValue": "1"}})
     queue.receive_one(VisibilityTimeout=0)
     assert queue.bodies(wait=1) == []
@@ -185,7 +180,7 @@ def test_sealed_messages_go_where_others_go(sealed_node):
 
 
 def test_sealed_messages_are_deduplicated(sealed_node):
-    queue = queue_at(sealed_node, "jobs.fifo", FifoQueue="true", ContentBasedDeduplication="true")
+    queue = queue_on(sealed_node, "jobs.fifo", FifoQueue="true", ContentBasedDeduplication="true")
     for body in "aab":
         queue.sqs.send_message(QueueUrl=queue.url, MessageBody=body, MessageGroupId="g")
     for body in "cd":

@@ -7,12 +7,12 @@ import re
 import shlex
 import ssl
 import subprocess
-import time
 
 import pytest
 
 from squorum_tests.nodes import keys
 from squorum_tests.nodes.commands import run_as_user
+from squorum_tests.programs.background import wait_for
 from squorum_tests.sqs import access_keys, client
 from squorum_tests.sqs.access_keys import ROOT
 
@@ -53,13 +53,6 @@ def start_with(make_node, certificate, key):
 def health(node, ca, host="localhost") -> str:
     admin = f"https://{host}:{node.admin_port}"
     return run_as_user(node.directory, "health", "--admin", admin, "--ca", ca).stdout.strip()
-
-
-def wait_for(condition) -> None:
-    deadline = time.monotonic() + DEADLINE_SECONDS
-    while not condition():
-        assert time.monotonic() < deadline
-        time.sleep(0.1)
 
 
 @pytest.mark.parametrize("form", SAVED_AS)

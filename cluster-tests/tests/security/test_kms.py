@@ -4,37 +4,24 @@ import base64
 import http.server
 import json
 import signal
-import subprocess
-import sys
 import threading
-from pathlib import Path
 from typing import ClassVar
 
-import boto3
 import pytest
-from botocore.config import Config
 from botocore.exceptions import ClientError
 
 from squorum_tests.nodes import keys
-from squorum_tests.nodes.node import free_port
-from squorum_tests.sqs import client
-from squorum_tests.sqs.queue import Queue, refused
+from squorum_tests.programs import moto
+from squorum_tests.sqs import access_keys, client
+from squorum_tests.sqs.queue import queue_on, refused
 from squorum_tests.sqs.topic import RAW, Topic, sns_at
-
-# `scripts/install-test-tools` puts it beside this environment.
-SERVER = Path(sys.prefix).parent / "key-service/bin/moto_server"
 
 
 class KeyService:
     """Keeps its keys while it does not answer."""
 
-    def __init__(self):
-        port = free_port()
-        self.endpoint = f"http://127.0.0.1:{port}"
-        command = [str(SERVER), "-H", "127.0.0.1", "-p", str(port)]
-        self.process = subprocess.Popen(
-            command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL
-        )
+    def __init__(self, server: moto.Moto):
+        self.endpoint, self.process = server.endpoint, server.process
 
     def pause(self) -> None:
         self.process.send_signal(signal.SIGSTOP)
@@ -42,31 +29,22 @@ class KeyService:
     def resume(self) -> None:
         self.process.send_signal(signal.SIGCONT)
 
-    def end(self) -> None:
-        self.process.kill()
-        self.process.wait()
-
-    @property
-    def client(self):
-        return boto3.client(
-            "kms",
-            endpoint_url=self.endpoint,
-            region_name=client.REGION,
-            # It may not listen yet.
-            config=Config(retries={"total_max_attempts": 12, "mode": "standard"}),
-            aws_access_key_id="a",
-            aws_secret_access_key="b",
-        )
-
     def make_key(self) -> str:
-        return self.client.create_key()["KeyMetadata"]["KeyId"]
+        kms = client.of_service("kms", self.endpoint, access_keys.ANY)
+        return kms.create_key()["KeyMetadata"]["KeyId"]
+
+
+@pytest.fixture(scope="module")
+def server():
+    with moto.running() as server:
+        yield server
 
 
 @pytest.fixture
-def service():
-    service = KeyService()
+def service(server):
+    service = KeyService(server)
     yield service
-    service.end()
+    service.resume()
 
 
 @pytest.fixture
@@ -86,13 +64,8 @@ def start_with(node, endpoint: str, key: str):
     return node
 
 
-def queue_at(node, name: str, **attributes: str) -> Queue:
-    sqs = client.sqs(node.endpoint)
-    return Queue(sqs, sqs.create_queue(QueueName=name, Attributes=attributes)["QueueUrl"])
-
-
 def test_the_master_key_comes_from_the_service(node, service):
-    queue = queue_at(node, "jobs")
+    queue = queue_on(node, "jobs")
     queue.send("a")
     assert node.stop() == 0
     service.pause()
@@ -108,7 +81,7 @@ def test_the_master_key_comes_from_the_service(node, service):
 
 def test_a_queue_names_a_key_of_the_service(node, service):
     key = service.make_key()
-    queue = queue_at(node, "jobs", KmsMasterKeyId=key, KmsDataKeyReusePeriodSeconds="60")
+    queue = queue_on(node, "jobs", KmsMasterKeyId=key, KmsDataKeyReusePeriodSeconds="60")
     queue.send("a", MessageAttributes={"n": {"DataType": "Number", "StringValue": "7"}})
     service.pause()
     # A data key that is known goes on to work.
@@ -118,9 +91,9 @@ def test_a_queue_names_a_key_of_the_service(node, service):
 
 
 def test_a_topic_seals_each_copy_by_the_key_of_its_queue(node, service):
-    topic, dead = Topic(sns_at(node.endpoint), "t"), queue_at(node, "dead")
-    keyed = queue_at(node, "keyed", KmsMasterKeyId=service.make_key())
-    for queue in (keyed, queue_at(node, "locked", KmsMasterKeyId="alias/unknown")):
+    topic, dead = Topic(sns_at(node.endpoint), "t"), queue_on(node, "dead")
+    keyed = queue_on(node, "keyed", KmsMasterKeyId=service.make_key())
+    for queue in (keyed, queue_on(node, "locked", KmsMasterKeyId="alias/unknown")):
         topic.subscribe(queue, RedrivePolicy={"deadLetterTargetArn": dead.arn}, **RAW)
     topic.publish()
     assert keyed.bodies() == dead.bodies() == ["m"]
@@ -176,7 +149,7 @@ def refusing():
 @pytest.mark.fact("error.kms")
 def test_what_the_service_says_is_passed_on(make_node, refusing):
     node = start_with(make_node(), f"http://127.0.0.1:{refusing.server_port}", "master")
-    queue = queue_at(node, "jobs")
+    queue = queue_on(node, "jobs")
     for fault, (code, shape, status) in FAULTS.items():
         queue.set(KmsMasterKeyId=f"fault/{fault}")
         with refused(code, f"{fault} of the service", status=status, shape=shape):
@@ -198,7 +171,7 @@ def test_what_the_service_says_is_passed_on(make_node, refusing):
 
 def test_a_replaced_key_of_the_service_can_be_retired(make_node, refusing):
     node = start_with(make_node(), f"http://127.0.0.1:{refusing.server_port}", "old")
-    queue = queue_at(node, "jobs")
+    queue = queue_on(node, "jobs")
     queue.send("a")
     node.environment["SQUORUM_KMS_KEY"] = "new"
     for faults in ({}, {"old": "DisabledException"}):
@@ -210,7 +183,7 @@ def test_a_replaced_key_of_the_service_can_be_retired(make_node, refusing):
 
 
 def test_a_key_id_from_before_the_service_stops_no_send(own_node, refusing):
-    queue = queue_at(own_node, "jobs", KmsMasterKeyId="fault/NotFoundException")
+    queue = queue_on(own_node, "jobs", KmsMasterKeyId="fault/NotFoundException")
     assert own_node.stop() == 0
     start_with(own_node, f"http://127.0.0.1:{refusing.server_port}", "master")
     queue.set(VisibilityTimeout=60)

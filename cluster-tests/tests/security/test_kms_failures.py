@@ -15,7 +15,7 @@ from squorum_tests.nodes.node import binary
 from squorum_tests.programs.background import wait_for
 from squorum_tests.sqs import client
 from squorum_tests.sqs.access_keys import ROOT
-from squorum_tests.sqs.queue import Queue, code_of
+from squorum_tests.sqs.queue import Queue, code_of, queue_on
 from squorum_tests.sqs.topic import RAW, Topic, sns_at
 
 
@@ -30,11 +30,6 @@ def node(kms, make_node):
     node = kms.configure(make_node())
     node.start()
     return node
-
-
-def queue_at(node, name, **attributes):
-    sqs = client.sqs(node.endpoint)
-    return Queue(sqs, sqs.create_queue(QueueName=name, Attributes=attributes)["QueueUrl"])
 
 
 def restart(node):
@@ -58,8 +53,8 @@ def keys_command(node, *arguments):
 
 
 def test_transient_errors_fail_a_publish_so_that_it_is_retried(node, kms):
-    topic, dead = Topic(sns_at(node.endpoint), "t"), queue_at(node, "dead")
-    queue = queue_at(node, "jobs", KmsMasterKeyId="jobs")
+    topic, dead = Topic(sns_at(node.endpoint), "t"), queue_on(node, "dead")
+    queue = queue_on(node, "jobs", KmsMasterKeyId="jobs")
     topic.subscribe(queue, RedrivePolicy={"deadLetterTargetArn": dead.arn}, **RAW)
     for fault in TRANSIENT_FAULTS:
         kms.faults["jobs"] = fault
@@ -72,10 +67,10 @@ def test_transient_errors_fail_a_publish_so_that_it_is_retried(node, kms):
 
 
 def test_a_rejected_key_needs_a_usable_dead_letter_queue(node, kms):
-    topic, other = Topic(sns_at(node.endpoint), "t"), queue_at(node, "other")
-    dead = queue_at(node, "dead", KmsMasterKeyId="dead")
+    topic, other = Topic(sns_at(node.endpoint), "t"), queue_on(node, "other")
+    dead = queue_on(node, "dead", KmsMasterKeyId="dead")
     topic.subscribe(other, **RAW)
-    subscription = topic.subscribe(queue_at(node, "jobs", KmsMasterKeyId="jobs"), **RAW)
+    subscription = topic.subscribe(queue_on(node, "jobs", KmsMasterKeyId="jobs"), **RAW)
     kms.faults |= {"jobs": "DisabledException", "dead": "AccessDeniedException"}
     assert code_of(topic.publish) == "KMSDisabled"
     subscription.set(RedrivePolicy={"deadLetterTargetArn": dead.arn})
@@ -105,7 +100,7 @@ def test_expired_credentials_are_loaded_again(kms, make_node, tmp_path, source):
 
     issue("first")
     node.start()
-    queue = queue_at(node, "jobs", KmsMasterKeyId="jobs")
+    queue = queue_on(node, "jobs", KmsMasterKeyId="jobs")
     kms.faults["first"] = "ExpiredTokenException"
     assert code_of(queue.send) == "ServiceUnavailable"
     assert "ExpiredTokenException" in findings(node)
@@ -151,7 +146,7 @@ def test_a_new_cluster_is_not_ready_until_it_can_encrypt(kms, make_node):
 
 
 def test_turning_encryption_on_is_pending_until_the_kms_works(kms, own_node):
-    queue = queue_at(own_node, "jobs")
+    queue = queue_on(own_node, "jobs")
     kms.faults["*"] = "AccessDeniedException"
     restart(kms.configure(own_node))
     queue.send()
@@ -164,9 +159,9 @@ def test_turning_encryption_on_is_pending_until_the_kms_works(kms, own_node):
 
 @pytest.mark.parametrize("visibility", [0, 30])
 def test_one_unreadable_message_holds_up_no_other(node, kms, visibility):
-    dead = queue_at(node, "dead")
+    dead = queue_on(node, "dead")
     redrive = json.dumps({"deadLetterTargetArn": dead.arn, "maxReceiveCount": 1})
-    queue = queue_at(node, "jobs", KmsMasterKeyId="bad", RedrivePolicy=redrive)
+    queue = queue_on(node, "jobs", KmsMasterKeyId="bad", RedrivePolicy=redrive)
     unreadable = queue.send("unreadable")["MessageId"]
     queue.set(KmsMasterKeyId="good")
     readable = {queue.send(str(n))["MessageId"] for n in range(20)}
@@ -194,7 +189,7 @@ def test_one_unreadable_message_holds_up_no_other(node, kms, visibility):
 
 
 def test_in_a_fifo_queue_only_the_group_of_an_unreadable_message_waits(node, kms):
-    queue = queue_at(node, "jobs.fifo", FifoQueue="true", KmsMasterKeyId="bad")
+    queue = queue_on(node, "jobs.fifo", FifoQueue="true", KmsMasterKeyId="bad")
     queue.send("a1", group="a", id="a1")
     queue.set(KmsMasterKeyId="good")
     for body in ("a2", "b1", "b2"):
@@ -207,7 +202,7 @@ def test_in_a_fifo_queue_only_the_group_of_an_unreadable_message_waits(node, kms
 
 
 def test_a_data_key_that_cannot_be_decrypted_is_not_used(node, kms):
-    queue = queue_at(node, "jobs", KmsMasterKeyId="jobs")
+    queue = queue_on(node, "jobs", KmsMasterKeyId="jobs")
     kms.faults["Decrypt"] = "AccessDeniedException"
     assert code_of(queue.send) == "KMS.AccessDeniedException"
     assert queue.counters() == (0, 0, 0)
@@ -220,7 +215,7 @@ def test_an_alias_that_moves_makes_the_old_key_unnecessary(kms, make_node, resta
     kms.aliases["alias/squorum"] = "old"
     node = kms.configure(make_node(), "alias/squorum")
     node.start()
-    plain, keyed = queue_at(node, "plain"), queue_at(node, "keyed", KmsMasterKeyId="alias/squorum")
+    plain, keyed = queue_on(node, "plain"), queue_on(node, "keyed", KmsMasterKeyId="alias/squorum")
     plain.send("a")
     keyed.send("b")
     kms.aliases["alias/squorum"] = "new"

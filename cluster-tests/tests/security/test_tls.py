@@ -17,10 +17,9 @@ from botocore.exceptions import ClientError, SSLError
 
 from squorum_tests.nodes.keys import make_certificates
 from squorum_tests.nodes.node import Node, binary
+from squorum_tests.programs.background import wait_for
 from squorum_tests.sqs import access_keys, client
 from squorum_tests.sqs.signatures import Request
-
-DEADLINE_SECONDS = 30.0
 
 
 def run(*arguments: str, **environment: str) -> subprocess.CompletedProcess:
@@ -156,13 +155,6 @@ def test_a_new_certificate_is_taken_without_a_restart(node, certificates):
     key.write_bytes(new)
     node.process.send_signal(signal.SIGHUP)
     wait_for(lambda: "DNS:sqs.test" in names_in_certificate(node, ca))
-
-
-def wait_for(condition) -> None:
-    deadline = time.monotonic() + DEADLINE_SECONDS
-    while not condition():
-        assert time.monotonic() < deadline
-        time.sleep(0.05)
 
 
 def names_in_certificate(node: Node, ca) -> list[str]:

@@ -8,6 +8,7 @@ import time
 
 import pytest
 
+from squorum_tests.nodes.cluster import started
 from squorum_tests.nodes.commands import environment_of_user, run_as_user
 from squorum_tests.nodes.node import Node
 from squorum_tests.programs.documents import blocks
@@ -43,9 +44,8 @@ def shared_nodes(tmp_path_factory, issuer):
     arguments = ("--oidc-issuers", issuer.url, "--oidc-audiences", f"{AUDIENCE},second")
     node = Node(tmp_path_factory.mktemp("web"), arguments=arguments)
     node.found_closed()
-    node.start()
-    yield [node]
-    node.remove()
+    with started(node) as nodes:
+        yield nodes
 
 
 @pytest.fixture

@@ -5,7 +5,7 @@ import contextlib
 import pytest
 
 from squorum_tests.nodes import keys
-from squorum_tests.nodes.cluster import Cluster, on_loopback
+from squorum_tests.nodes.cluster import Cluster, on_loopback, started
 from squorum_tests.nodes.node import Node
 from squorum_tests.programs.web_endpoint import WebEndpoint
 from squorum_tests.sqs.web_subscriber import WebSubscriber, function_arn
@@ -60,10 +60,8 @@ def shared_nodes(request, tmp_path_factory, web, stoppable_web, tls_servers, tru
     }
     for node in cluster.nodes:
         node.environment |= environment
-    cluster.start()
-    yield cluster.nodes
-    for node in cluster.nodes:
-        node.remove()
+    with started(*cluster.nodes) as nodes:
+        yield nodes
 
 
 @pytest.fixture

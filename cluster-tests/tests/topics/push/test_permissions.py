@@ -5,6 +5,7 @@ import json
 
 import pytest
 
+from squorum_tests.nodes.cluster import started
 from squorum_tests.nodes.node import Node
 from squorum_tests.programs.background import wait_for
 from squorum_tests.programs.web_endpoint import Response
@@ -42,9 +43,8 @@ def shared_nodes(tmp_path_factory, web):
     (directory / "squorum.toml").write_text(CONFIGURATION.format(url=web.url, account=OTHER))
     node = Node(directory, arguments=("--config", str(directory / "squorum.toml")))
     node.found_closed()
-    node.start()
-    yield [node]
-    node.remove()
+    with started(node) as nodes:
+        yield nodes
 
 
 @pytest.fixture
