@@ -36,9 +36,17 @@ def pytest_addoption(parser):
     )
 
 
+def uses_a_module_fixture(item: pytest.Function) -> bool:
+    definitions = item._fixtureinfo.name2fixturedefs.values()
+    return any(overrides[-1].scope == "module" for overrides in definitions)
+
+
 def pytest_collection_modifyitems(config, items):
-    """Skips the tests of the long tier, with reasons for the summary of `make test`."""
+    """Gives tests that share a module's fixture to one worker, so that the fixture is set up once.
+    Skips the tests of the long tier, with reasons for the summary of `make test`."""
     for item in items:
+        if uses_a_module_fixture(item) and not item.get_closest_marker("xdist_group"):
+            item.add_marker(pytest.mark.xdist_group(f"{item.path.parent.name}-{item.path.stem}"))
         if item.get_closest_marker("every_client") and not config.option.squorum_every_client:
             reason = "the client is installed only by `make test-long AREA=clients`"
             item.add_marker(pytest.mark.skip(reason=reason))

@@ -19,7 +19,7 @@ def build(release: Release, directory: Path) -> Path:
         CONSOLE_LICENSES.name: CONSOLE_LICENSES,
         **{str(document): ROOT / document for document in documents()},
     }
-    with tarfile.open(archive, "w:gz") as tar:
+    with tarfile.open(archive, "w:gz", compresslevel=6) as tar:
         for path, source in files.items():
             mode = 0o755 if path == "squorum" else 0o644
             tar.add(source, f"{name}/{path}", filter=functools.partial(owned, mode=mode))

@@ -1,6 +1,7 @@
 """The Debian package: binary, settings, a systemd unit, completions, man pages and the manual."""
 
 import gzip
+import os
 import shutil
 import subprocess
 import tempfile
@@ -42,7 +43,9 @@ def build(release: Release, directory: Path) -> Path:
         shutil.copytree(SOURCES / "debian", scripts)
         (scripts / "control").write_text(control)
         (scripts / "conffiles").write_text("/etc/squorum/squorum.toml\n")
-        command = ["dpkg-deb", "--root-owner-group", "-Zxz", "--build", str(root), str(package)]
+        # Ubuntu's default is zstd, so the format is always named.
+        compressor = f"-Z{os.environ.get('DPKG_DEB_COMPRESSOR_TYPE', 'xz')}"
+        command = ["dpkg-deb", "--root-owner-group", compressor, "--build", str(root), str(package)]
         subprocess.run(command, check=True, stdout=subprocess.DEVNULL)
     return package
 

@@ -22,11 +22,12 @@ from squorum_tests.nodes.node import (
     binary,
     free_port,
 )
+from squorum_tests.size import size
 
 PORT, ADMIN_PORT, CLUSTER_PORT = 9324, 9325, 9326
 NODES = 3
 READY_DEADLINE_SECONDS = 60.0
-POLL_SECONDS = 0.02
+POLL_SECONDS = size(0.1, 0.02)
 COMMAND_DEADLINE_SECONDS = 300.0
 
 

@@ -16,10 +16,11 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from squorum_tests.machines.machine import DiskWaits, scheduled_seconds, synced_writes_seconds
-from squorum_tests.size import LONG
+from squorum_tests.size import LONG, size
 from squorum_tests.sqs import access_keys, encryption
 
-READY_POLL_SECONDS = 0.005
+# Only the long tier measures times precisely. In the short form, polling competes with other tests.
+READY_POLL_SECONDS = size(0.04, 0.005)
 START_DEADLINE_SECONDS = 60.0
 # Of what is asked once and must be answered, on a busy machine too.
 ADMIN_DEADLINE_SECONDS = 30.0

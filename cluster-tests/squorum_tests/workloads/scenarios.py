@@ -1,9 +1,9 @@
 """What happens to clusters in the hands of users, under the load of users, and the bars that hold.
 
 A scenario takes any `Breakable`: processes in namespaces, or containers. The load is eight producers
-of twenty messages a second each and eight consumers, half on standard and half on FIFO queues, with
-boto3's own settings. After the fault the queues are drained and judged by the checker (P1-P6), and
-by what clients noticed.
+of twenty messages a second each (ten in the short form) and eight consumers, half on standard and half
+on FIFO queues, with boto3's own settings. After the fault the queues are drained and judged by the
+checker (P1-P6), and by what clients noticed.
 """
 
 import contextlib
@@ -36,6 +36,7 @@ from squorum_tests.workloads.profile import Profile
 from squorum_tests.workloads.workload import Workload, judge, running
 
 NAME = "squorum.test"
+SEND_PERIOD_SECONDS = size(0.1, 0.05)
 KILL_ROUNDS = size(1, 3)
 # Three rounds of three nodes in 60 s.
 KILL_PERIOD_SECONDS = 60 / 9
@@ -75,7 +76,9 @@ def profiles() -> list[Profile]:
     each time, because deduplication remembers what earlier loads sent."""
     run = uuid.uuid4().hex[:8]
     common = Profile(
-        "", send_period_seconds=0.05, visibility_timeout_seconds=VISIBILITY_TIMEOUT_SECONDS
+        "",
+        send_period_seconds=SEND_PERIOD_SECONDS,
+        visibility_timeout_seconds=VISIBILITY_TIMEOUT_SECONDS,
     )
     return [
         replace(common, queue_name=f"orders-{run}"),

@@ -5,7 +5,7 @@ import pytest
 from squorum_tests.nodes.load import load
 from squorum_tests.size import size
 
-SECONDS = size(3, 60)
+SECONDS = size(1, 60)
 ACCOUNTS = ("lost", "duplicates", "disordered", "damaged", "foreign", "errors")
 
 

@@ -10,11 +10,7 @@ from squorum_tests.backup.seaweedfs import BUCKET, KEY
 from squorum_tests.nodes.node import binary
 from squorum_tests.programs.documents import blocks
 
-# The tests share one server, so they run in the same worker.
-pytestmark = [
-    pytest.mark.xdist_group("s3"),
-    pytest.mark.skipif(not seaweedfs.PROGRAM.exists(), reason="run scripts/install-seaweedfs"),
-]
+pytestmark = pytest.mark.skipif(not seaweedfs.PROGRAM.exists(), reason="run scripts/install-seaweedfs")
 
 
 @pytest.fixture(scope="module")

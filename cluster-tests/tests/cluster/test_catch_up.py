@@ -22,7 +22,7 @@ RETENTION_ARGUMENTS = (
 # What is sent is consumed, so that the backlog, which has its price, stays the same.
 LOAD = "pipeline"
 WARM_UP_SECONDS = 2.0
-BASELINE_SECONDS = size(4, 20)
+BASELINE_SECONDS = size(2, 20)
 LOST_SHARE_MAX = 0.10
 # Of what three nodes can send, in the two runs. The bar is for the first. Whoever sends all that can
 # be sent loses to every hiccup of the disk that the nodes here share, by more than the bar has room

@@ -8,8 +8,6 @@ from squorum_tests.programs.background import wait_for
 from squorum_tests.sqs import access_keys, client
 from squorum_tests.sqs.identities import new_user
 
-pytestmark = pytest.mark.xdist_group("commands-with-authentication")
-
 
 @pytest.fixture(scope="module")
 def anonymous(tmp_path_factory):

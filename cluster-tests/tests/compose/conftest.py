@@ -11,6 +11,11 @@ LOG_LINES_SHOWN = 40
 CLUSTER: pytest.StashKey[ComposeCluster] = pytest.StashKey()
 
 
+def pytest_itemcollected(item):
+    """One worker runs all of these tests, so that the image is built once."""
+    item.add_marker(pytest.mark.xdist_group("containers"))
+
+
 @pytest.hookimpl(wrapper=True)
 def pytest_runtest_makereport(item, call):
     """A failed test shows what its containers logged last."""

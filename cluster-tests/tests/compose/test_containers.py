@@ -24,9 +24,6 @@ OF_THE_IMAGE = re.compile(
 LISTENING, ESTABLISHED = "0A", "01"
 RESTART_DEADLINE_SECONDS = 60.0
 
-# One process runs all of these tests, so that they share one cluster.
-pytestmark = pytest.mark.xdist_group("containers")
-
 
 @pytest.fixture
 def cluster(shared_cluster):

@@ -42,7 +42,7 @@ def packages(tmp_path_factory) -> Path:
     if LONG:
         packaged = packaged.parents[1] / "distribution/squorum"
     else:
-        environment["DPKG_DEB_COMPRESSOR_LEVEL"] = "0"
+        environment["DPKG_DEB_COMPRESSOR_TYPE"] = "none"
     environment["SQUORUM_BINARY"] = str(packaged)
     run([sys.executable, ROOT / "scripts/package", directory], env=environment)
     return directory

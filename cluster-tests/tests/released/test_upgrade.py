@@ -31,7 +31,12 @@ from squorum_tests.sqs.queue import code_of
 from squorum_tests.sqs.topic import Topic, sns_at
 from squorum_tests.workloads.continuity import Period
 from squorum_tests.workloads.profile import Profile
-from squorum_tests.workloads.scenarios import assert_unnoticed, one_name, wait_for_sends
+from squorum_tests.workloads.scenarios import (
+    SEND_PERIOD_SECONDS,
+    assert_unnoticed,
+    one_name,
+    wait_for_sends,
+)
 from squorum_tests.workloads.workload import Workload, running
 
 pytestmark = [
@@ -44,7 +49,6 @@ pytestmark = [
 KILLS = size(1, 6)
 # How long the long form keeps both versions running together.
 MIXED_SECONDS = size(0.0, 60.0)
-SEND_PERIOD_SECONDS = size(0.1, 0.05)
 VISIBILITY_TIMEOUT_SECONDS = size(4, 10)
 COMPARED_MIN = 10
 # As the binary of a node, this selects the build under test.
