@@ -48,7 +48,7 @@ def pytest_collection_modifyitems(config, items):
         if uses_a_module_fixture(item) and not item.get_closest_marker("xdist_group"):
             item.add_marker(pytest.mark.xdist_group(f"{item.path.parent.name}-{item.path.stem}"))
         if item.get_closest_marker("every_client") and not config.option.squorum_every_client:
-            reason = "the client is installed only by `make test-long AREA=clients`"
+            reason = "`make test-clients` and `make test-long AREA=clients` run this"
             item.add_marker(pytest.mark.skip(reason=reason))
         elif (mark := item.get_closest_marker("long")) and not LONG:
             item.add_marker(pytest.mark.skip(reason=f"{mark.args[0]}; `make test-long` runs this"))

@@ -1,5 +1,6 @@
 """The facts of `facts.toml`, and the tests that name them, found in the sources without running."""
 
+import functools
 import tomllib
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -30,6 +31,7 @@ def all_facts() -> list[Fact]:
     return [Fact(**{**row, "tests": tuple(row.get("tests", ()))}) for row in rows]
 
 
+@functools.cache
 def naming_tests() -> dict[str, list[str]]:
     """`file::test` by the fact that it names; the table of cases is one test."""
     found: dict[str, set[str]] = {}

@@ -10,7 +10,9 @@ from squorum_tests.backup.seaweedfs import BUCKET, KEY
 from squorum_tests.nodes.node import binary
 from squorum_tests.programs.documents import blocks
 
-pytestmark = pytest.mark.skipif(not seaweedfs.PROGRAM.exists(), reason="run scripts/install-seaweedfs")
+pytestmark = pytest.mark.skipif(
+    not seaweedfs.PROGRAM.exists(), reason="run scripts/install-seaweedfs"
+)
 
 
 @pytest.fixture(scope="module")

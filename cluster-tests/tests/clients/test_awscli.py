@@ -8,7 +8,7 @@ import pytest
 from squorum_tests.programs import clients, tour
 
 # Each call is a process that loads all of it.
-pytestmark = pytest.mark.timeout(900)
+pytestmark = [pytest.mark.timeout(900), pytest.mark.every_client]
 COMMANDS = {
     "version-1": [str(clients.INSTALLED / "awscli/bin/aws")],
     "version-2": [clients.SYSTEM_PYTHON, "/usr/bin/aws"],

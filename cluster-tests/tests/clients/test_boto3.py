@@ -19,7 +19,9 @@ def test_tour(node, unique, which):
     tour.judge(printed, node.endpoint, name)
 
 
-@pytest.mark.parametrize("which", PYTHONS)
+@pytest.mark.parametrize(
+    "which", ["current", pytest.param("debian", marks=pytest.mark.every_client)]
+)
 def test_two_deaths(cluster, which):
     survives_two_deaths(cluster, [PYTHONS[which], "stream.py", "stream"], DIRECTORY)
 

@@ -36,9 +36,11 @@ def test_sqs_consumer_by_batches(node, queue):
     assert made.counters() == (0, 0, 0)
 
 
+@pytest.mark.every_client
 def test_two_deaths(cluster):
     survives_two_deaths(cluster, ["node", "stream.js", "stream"], DIRECTORY)
 
 
+@pytest.mark.every_client
 def test_hang(cluster):
     leaves_a_node_that_hangs(cluster, ["node", "stream.js", "hang"], DIRECTORY)

@@ -12,6 +12,7 @@ from squorum_tests.nodes.node import Place
 from squorum_tests.nodes.replicas import wait_until_equal
 from squorum_tests.programs.background import wait_for
 from squorum_tests.size import size
+from squorum_tests.variants import long_variant
 from squorum_tests.workloads.continuity import Period
 from squorum_tests.workloads.scenarios import (
     assert_unnoticed,
@@ -63,7 +64,7 @@ def reason(node) -> str:
     return node.admin_get("/health/ready")[1]
 
 
-@pytest.mark.parametrize("copied", ["running", "stopped"])
+@pytest.mark.parametrize("copied", ["running", long_variant("stopped")])
 def test_copies_of_all_members_beside_two_of_them(cluster, make_node, figures, copied):
     if copied == "stopped":
         assert [node.stop() for node in cluster.nodes] == [0, 0, 0]

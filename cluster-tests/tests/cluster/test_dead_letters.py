@@ -9,6 +9,7 @@ from squorum_tests.nodes.leaders import wait_for_leader
 from squorum_tests.size import seed, size
 from squorum_tests.sqs import client
 from squorum_tests.sqs.bulk import drain, wait_until_empty
+from squorum_tests.variants import long_variant
 from squorum_tests.workloads.dead_letters import (
     Pair,
     in_transfer,
@@ -63,7 +64,7 @@ def kill_leaders(cluster, pair: Pair, load: PoisonLoad) -> dict[str, int]:
 
 
 @pytest.mark.timeout(3600)
-@pytest.mark.parametrize("kind", ["fifo", "standard"])
+@pytest.mark.parametrize("kind", ["fifo", long_variant("standard")])
 def test_leaders_killed(cluster, figures, kind):
     cluster.wait_until_well()
     run_seed = seed()

@@ -8,6 +8,7 @@ import pytest
 from squorum_tests.size import size
 from squorum_tests.sqs import client
 from squorum_tests.sqs.queue import Queue
+from squorum_tests.variants import long_variant
 
 LATE_SECONDS = size(5, 120)
 REFUSAL_DEADLINE_SECONDS = 20
@@ -30,7 +31,9 @@ def url(endpoint: str, queue: str) -> str:
 
 
 @pytest.mark.timeout(900)
-@pytest.mark.parametrize("order", [(0, 1, 2), (2, 0, 1), (1, 2, 0)], ids=str)
+@pytest.mark.parametrize(
+    "order", [long_variant((0, 1, 2)), (2, 0, 1), long_variant((1, 2, 0))], ids=str
+)
 def test_any_order_with_the_last_one_late(make_cluster, order):
     cluster = make_cluster()
     *early, late = (cluster.nodes[index] for index in order)

@@ -11,6 +11,7 @@ from squorum_tests.nodes.cluster import Cluster
 from squorum_tests.size import size
 from squorum_tests.sqs import client
 from squorum_tests.sqs.queue import Queue
+from squorum_tests.variants import long_variant
 
 ROUNDS = size(1, 20)
 SMALL_BYTES, LARGE_BYTES = 160 << 20, 8 << 30
@@ -41,7 +42,9 @@ def make_cluster_on_disks(tmp_path, make_cluster):
             cluster.kill(0, 1, 2)
 
 
-@pytest.mark.parametrize("sizes", [[SMALL_BYTES] * 3, [SMALL_BYTES, LARGE_BYTES, LARGE_BYTES]])
+@pytest.mark.parametrize(
+    "sizes", [long_variant([SMALL_BYTES] * 3), [SMALL_BYTES, LARGE_BYTES, LARGE_BYTES]]
+)
 def test_full_disks_refuse_sends_and_nothing_else(make_cluster_on_disks, figures, sizes):
     cluster = make_cluster_on_disks(sizes)
     sqs = client.impatient_sqs(cluster.endpoints[1])

@@ -93,6 +93,7 @@ def test_every_shard_is_handed_over_without_an_error(cluster, queue_per_shard, f
         assert max(max(found) for found in gaps.values()) <= HAND_OVER_SECONDS_MAX
 
 
+@pytest.mark.long("the rolling upgrades also restart every node under load")
 @pytest.mark.timeout(900)
 def test_rolling_restart_under_the_load_of_users(cluster, figures):
     with one_name(cluster) as endpoint, load_of_users(endpoint, figures) as workloads:

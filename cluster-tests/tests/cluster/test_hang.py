@@ -10,6 +10,7 @@ from botocore.exceptions import BotoCoreError, ClientError
 
 from squorum_tests.faults.slow_disk import syncs_take
 from squorum_tests.sqs import client
+from squorum_tests.variants import long_variant
 from squorum_tests.workloads.scenarios import survive_hang
 
 pytestmark = pytest.mark.timeout(900)
@@ -25,7 +26,7 @@ def test_paused_node(cluster, figures):
 
 @pytest.mark.parametrize(
     ("index", "cut"),
-    [(1, "isolate"), (2, "deafen"), (0, "mute")],
+    [(1, "isolate"), long_variant(2, "deafen"), long_variant(0, "mute")],
     ids=["both directions", "hears nobody", "is not heard"],
 )
 def test_cut_off_node(cluster, index, cut, figures):

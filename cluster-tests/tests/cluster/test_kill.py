@@ -11,5 +11,6 @@ def test_each_node_in_turn(cluster, figures):
     survive_kills_in_turn(cluster, figures)
 
 
+@pytest.mark.long("test_power_cut.py also kills all nodes under this load")
 def test_all_nodes_at_once(cluster, figures):
     survive_loss_of_all(cluster, lambda: cluster.kill(0, 1, 2), figures)

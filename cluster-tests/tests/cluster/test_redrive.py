@@ -10,6 +10,7 @@ from squorum_tests.nodes.leaders import wait_for_leader, wait_for_meta_leader
 from squorum_tests.size import size
 from squorum_tests.sqs import client
 from squorum_tests.sqs.bulk import drain, send_all, tag_of
+from squorum_tests.variants import long_variant
 from squorum_tests.workloads.dead_letters import (
     Pair,
     arn,
@@ -30,7 +31,6 @@ TASK_DEADLINE_SECONDS = 900.0
 
 pytestmark = [
     pytest.mark.timeout(3600),
-    pytest.mark.parametrize("kind", ["fifo", "standard"]),
 ]
 
 
@@ -124,6 +124,7 @@ def leaders(cluster, pair: Pair) -> list:
     ]
 
 
+@pytest.mark.parametrize("kind", ["fifo", long_variant("standard")])
 def test_leaders_killed(cluster, endpoint, figures, kind):
     filled = Filled(cluster, endpoint, kind, figures)
     began = time.monotonic()
@@ -139,6 +140,7 @@ def test_leaders_killed(cluster, endpoint, figures, kind):
     filled.judge(cluster, endpoint, task, figures)
 
 
+@pytest.mark.parametrize("kind", [long_variant("fifo"), "standard"])
 def test_cancelled(cluster, endpoint, figures, kind):
     """Half-way, and a leader is killed right after."""
     filled = Filled(cluster, endpoint, kind, figures)

@@ -14,6 +14,7 @@ from squorum_tests.size import seed, size
 from squorum_tests.sqs import client
 from squorum_tests.sqs.bulk import send_all, tag_of
 from squorum_tests.sqs.selected import Browser, outcomes_in
+from squorum_tests.variants import long_variant
 from squorum_tests.workloads.dead_letters import (
     bury_all,
     kill_and_start,
@@ -99,7 +100,7 @@ def redrive_during_kills(cluster, pair, groups: list[list[dict]], run_seed: int)
     return redrive
 
 
-@pytest.mark.parametrize("kind", ["fifo", "standard"])
+@pytest.mark.parametrize("kind", [long_variant("fifo"), "standard"])
 def test_leaders_killed(cluster, figures, kind):
     """The first two thirds of every group are selected."""
     cluster.wait_until_well()

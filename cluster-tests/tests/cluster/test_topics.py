@@ -19,6 +19,7 @@ from squorum_tests.sqs.bulk import handles, in_parallel
 from squorum_tests.sqs.queue import Queue
 from squorum_tests.sqs.raw_http import RawConnection
 from squorum_tests.sqs.topic import RAW, Topic, queue_arn, queue_at, sns_at, typed
+from squorum_tests.variants import long_variant
 from squorum_tests.workloads.scenarios import one_name
 
 pytestmark = pytest.mark.timeout(3600)
@@ -160,7 +161,7 @@ def wait_until_nothing_is_on_its_way(cluster) -> None:
 
 @pytest.mark.sns("11.10")
 @pytest.mark.parametrize(
-    ("suffix", "messages"), [(".fifo", size(300, 100_000)), ("", size(300, 10_000))]
+    ("suffix", "messages"), [(".fifo", size(300, 100_000)), long_variant("", size(300, 10_000))]
 )
 def test_each_queue_gets_each_message_once_while_nodes_die(cluster, suffix, messages):
     with one_name(cluster) as endpoint:

@@ -72,7 +72,7 @@ def test_node_is_taken_off_the_network_and_put_back(cluster):
     assert docker.run(*as_here(cluster, status), **cluster.environment).startswith("HEALTHY")
 
 
-@pytest.mark.long("takes a minute; test_faults.py injects the same faults")
+@pytest.mark.long("repeats the faults of tests/cluster in containers")
 def test_the_chaos_plan_passes(tmp_path, image):
     line = shown("docs/develop/chaos-testing.md", "squorum chaos --plan")
     line = line.replace("deploy/", f"{ROOT}/deploy/")

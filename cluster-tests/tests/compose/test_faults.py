@@ -9,7 +9,10 @@ from squorum_tests.workloads.scenarios import (
     survive_loss_of_all,
 )
 
-pytestmark = pytest.mark.timeout(900)
+pytestmark = [
+    pytest.mark.timeout(900),
+    pytest.mark.long("repeats the faults of tests/cluster in containers"),
+]
 
 
 def test_each_node_in_turn(cluster, figures):

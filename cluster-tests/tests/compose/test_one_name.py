@@ -57,6 +57,7 @@ def test_name_has_three_addresses(cluster):
     assert answers == [{place.host for place in cluster.places}] * 20
 
 
+@pytest.mark.long("repeats the faults of tests/cluster in containers")
 def test_client_in_a_container_notices_no_death(cluster):
     """SIGKILL of each node in turn."""
     with client_in_a_container(cluster) as sent:

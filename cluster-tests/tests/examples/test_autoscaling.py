@@ -17,6 +17,7 @@ LINE = re.compile(
 )
 
 
+@pytest.mark.long("the short form runs this example without faults")
 def test_workers_go_up_and_come_back_down(cluster, tmp_path):
     arguments = ("autoscaling/autoscaling.py", "--jobs", str(JOBS))
     with kills_in_turn(cluster) as kills:

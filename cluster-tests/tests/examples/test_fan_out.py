@@ -12,6 +12,7 @@ pytestmark = pytest.mark.timeout(900)
 EVENTS = size(60, 600)
 
 
+@pytest.mark.long("the short form runs this example without faults")
 def test_each_event_has_its_effect_at_both_once(cluster, tmp_path):
     arguments = ("fan_out/fan_out.py", "--events", str(EVENTS))
     with kills_in_turn(cluster) as kills:

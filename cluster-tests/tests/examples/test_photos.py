@@ -42,6 +42,7 @@ def assert_resized(directory) -> None:
             assert all(abs(one - other) <= COLOUR_TOLERANCE for one, other in colours), photo
 
 
+@pytest.mark.long("the short form runs this example without faults")
 def test_every_photo_is_resized_by_one_process_at_a_time(cluster, tmp_path):
     arguments = ("photos/photos.py", "--photos", str(PHOTOS))
     arguments += ("--squorum", str(binary("squorum", "SQUORUM_BINARY")))

@@ -26,6 +26,7 @@ def queues(cluster, lines: list[str]) -> list[Queue]:
     return [Queue(sqs, f"{cluster.endpoints[0]}/{client.ACCOUNT}/{name}") for name in names]
 
 
+@pytest.mark.long("the short form runs this example without faults")
 def test_poison_is_set_aside_once_and_handled_when_fixed(cluster, tmp_path):
     arguments = ("retry/retry.py", "--jobs", str(JOBS), "--rate", "4", "--keep")
     judged = []

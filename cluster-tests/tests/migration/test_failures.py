@@ -22,6 +22,7 @@ from squorum_tests.programs.migration import (
 )
 from squorum_tests.size import size
 from squorum_tests.sqs import client
+from squorum_tests.variants import long_variant
 
 UNAVAILABLE = (503, {"__type": "ServiceUnavailable"})
 
@@ -54,7 +55,7 @@ def interrupt(source: str, target: str, action: str, sent: signal.Signals):
     ("source", "redelivers_in_order"),
     [
         ("squorum", True),
-        pytest.param("moto", False, marks=pytest.mark.long("repeats the test with moto")),
+        long_variant("moto", False),
     ],
     indirect=["source"],
 )

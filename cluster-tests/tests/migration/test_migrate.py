@@ -18,10 +18,11 @@ from squorum_tests.programs.migration import (
 from squorum_tests.sqs import access_keys, client
 from squorum_tests.sqs.access_keys import OTHER_ACCOUNTS, ROOT, root_of
 from squorum_tests.sqs.topic import sns_at
+from squorum_tests.variants import long_variant
 
 both_sources = pytest.mark.parametrize(
     "source",
-    ["squorum", pytest.param("moto", marks=pytest.mark.long("repeats the test with moto"))],
+    ["squorum", long_variant("moto")],
     indirect=True,
 )
 ATTRIBUTES = {

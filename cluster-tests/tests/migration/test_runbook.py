@@ -14,6 +14,7 @@ from squorum_tests.repository import ROOT
 from squorum_tests.sqs import access_keys, client
 from squorum_tests.sqs.identities import new_user
 from squorum_tests.sqs.policies import allow
+from squorum_tests.variants import long_variant
 
 PAGE = "docs/operate/migration.md"
 KEY = "aws_access_key_id = anything\naws_secret_access_key = anything\n"
@@ -21,7 +22,7 @@ KEY = "aws_access_key_id = anything\naws_secret_access_key = anything\n"
 
 @pytest.mark.parametrize(
     "source",
-    ["squorum", pytest.param("moto", marks=pytest.mark.long("repeats the test with moto"))],
+    ["squorum", long_variant("moto")],
     indirect=True,
 )
 def test_the_commands_print_what_the_page_shows(source, target, tmp_path: Path):

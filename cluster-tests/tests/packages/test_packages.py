@@ -216,7 +216,9 @@ def test_a_path_outside_the_sandbox_is_explained(tmp_path, setting):
 @pytest.mark.skipif(why_no_overlay() is not None, reason=str(why_no_overlay()))
 def test_the_service_through_installation_removal_and_upgrade(packages, tmp_path):
     (package,) = packages.glob("*.deb")
-    install, remove = "dpkg --install /package.deb", "dpkg --remove squorum"
+    # The triggers of other packages would index every man page of the system each time.
+    dpkg = "dpkg --no-triggers"
+    install, remove = f"{dpkg} --install /package.deb", f"{dpkg} --remove squorum"
     forget = "rm /var/lib/systemd/deb-systemd-helper-enabled/squorum.service.dsh-also"
     steps = [
         # A node that started now would become a cluster of its own.

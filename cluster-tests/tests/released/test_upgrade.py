@@ -19,7 +19,7 @@ from squorum_tests.nodes import keys
 from squorum_tests.nodes.cluster import READY_DEADLINE_SECONDS, Cluster
 from squorum_tests.nodes.digest_watch import DigestWatch
 from squorum_tests.nodes.leaders import settled, wait_for_leader
-from squorum_tests.nodes.released import FEATURE_LEVEL, RELEASES, TOPICS_LEVEL, Release, tier_of
+from squorum_tests.nodes.released import FEATURE_LEVEL, RELEASES, TOPICS_LEVEL, Release
 from squorum_tests.nodes.replicas import wait_until_equal, wait_until_voters
 from squorum_tests.nodes.securing import root_keys, secure
 from squorum_tests.reports.figures import Figures
@@ -29,6 +29,7 @@ from squorum_tests.sqs.access_keys import ANY
 from squorum_tests.sqs.client import ACCOUNT
 from squorum_tests.sqs.queue import code_of
 from squorum_tests.sqs.topic import Topic, sns_at
+from squorum_tests.variants import long_variant
 from squorum_tests.workloads.continuity import Period
 from squorum_tests.workloads.profile import Profile
 from squorum_tests.workloads.scenarios import (
@@ -39,12 +40,7 @@ from squorum_tests.workloads.scenarios import (
 )
 from squorum_tests.workloads.workload import Workload, running
 
-pytestmark = [
-    pytest.mark.timeout(1800),
-    pytest.mark.parametrize(
-        "release", [pytest.param(it, marks=tier_of(it, RELEASES)) for it in RELEASES], ids=str
-    ),
-]
+pytestmark = pytest.mark.timeout(1800)
 
 KILLS = size(1, 6)
 # How long the long form keeps both versions running together.
@@ -53,6 +49,11 @@ VISIBILITY_TIMEOUT_SECONDS = size(4, 10)
 COMPARED_MIN = 10
 # As the binary of a node, this selects the build under test.
 THIS_BUILD = None
+
+
+def each_release(*in_short_form: Release):
+    releases = [it if it in in_short_form else long_variant(it) for it in RELEASES]
+    return pytest.mark.parametrize("release", releases, ids=str)
 
 
 @pytest.fixture
@@ -178,6 +179,7 @@ def check_late_rollback(cluster: Cluster, release: Release) -> None:
 
 
 @pytest.mark.documented("squorum upgrade finish")
+@each_release(RELEASES[0])
 def test_rolling_upgrade(cluster, figures, tmp_path):
     """Also enables encryption at rest, TLS between nodes and authentication."""
     with under_load(cluster, figures) as workloads:
@@ -202,6 +204,7 @@ def test_rolling_upgrade(cluster, figures, tmp_path):
         assert found["QueueUrl"].endswith(queue)
 
 
+@each_release(RELEASES[-1])
 def test_rollback_before_finish(cluster, release, figures):
     """Every node goes back to the release after this build has written to its data directory.
 
@@ -226,6 +229,7 @@ def test_rollback_before_finish(cluster, release, figures):
     check_late_rollback(cluster, release)
 
 
+@each_release(RELEASES[0], RELEASES[-1])
 def test_new_cluster_admits_a_release_only_at_its_feature_level(make_cluster, release):
     """Tries the release on a member's data directory, then on an empty one."""
     cluster = make_cluster()
