@@ -61,9 +61,10 @@ def test_only_what_was_asked_for(queue, sqs):
 
 @pytest.mark.fact("attribute.timestamps")
 def test_timestamps_are_seconds(queue):
-    made = queue()
-    found = made.attributes("CreatedTimestamp", "LastModifiedTimestamp")
-    assert abs(int(found["CreatedTimestamp"]) - time.time()) < 5
+    before = int(time.time())
+    found = queue().attributes("CreatedTimestamp", "LastModifiedTimestamp")
+    # The node's clock may differ slightly from the wall clock.
+    assert before - 1 <= int(found["CreatedTimestamp"]) <= time.time() + 1
     assert int(found["LastModifiedTimestamp"]) >= int(found["CreatedTimestamp"])
 
 

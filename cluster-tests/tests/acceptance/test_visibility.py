@@ -134,14 +134,11 @@ def test_extension_and_shortening(queue):
 @pytest.mark.fact("visibility.change-is-not-kept")
 def test_changed_timeout_is_not_kept(queue):
     """The next receive uses the queue's."""
-    made = queue(VisibilityTimeout=1)
+    made = queue(VisibilityTimeout=600)
     made.send()
-    message = made.receive_one()
-    made.change(message, 8)
+    made.change(made.receive_one(), 1)
     made.receive_one(wait=20)
-    began = time.monotonic()
-    made.receive_one(wait=20)
-    assert time.monotonic() - began < 5
+    assert made.receive(wait=3) == []
 
 
 @pytest.mark.fact("visibility.change-after-expiry")

@@ -6,6 +6,7 @@ import time
 
 import pytest
 
+from squorum_tests.programs.background import wait_for
 from squorum_tests.size import size
 from squorum_tests.sqs import client
 from squorum_tests.sqs.raw_http import RawConnection, request_bytes
@@ -110,25 +111,23 @@ def test_fifo_group_is_free_after_a_hang_up(node, sqs, fifo):
     assert [m["Body"] for m in messages] == ["0", "1", "2"]
 
 
-def test_answer_that_was_not_taken_is_released(node, sqs, briefly_timed_queue):
+def test_answer_that_was_not_taken_is_released(node, queue):
     """Ten bodies of 100 KB fit into no socket buffer of a client that does not read: when it hangs
     up, most of the answer was never sent, so the messages go to the next consumer, uncounted."""
+    made = queue(VisibilityTimeout=3600)
     bodies = {f"{number}" * 100_000 for number in range(10)}
     for body in bodies:
-        sqs.send_message(QueueUrl=briefly_timed_queue, MessageBody=body)
+        made.send(body)
     deaf = RawConnection(node.port, narrow=True)
-    deaf.send(poll_bytes(briefly_timed_queue, wait_seconds=0))
-    time.sleep(0.5)
+    deaf.send(poll_bytes(made.url, wait_seconds=0))
+    wait_for(lambda: made.counters()[1] > 0)
     deaf.close()
 
-    hung_up = time.monotonic()
     found: dict[str, dict] = {}
-    while len(found) < len(bodies) and time.monotonic() < hung_up + 2:
-        messages, received = poll(node, briefly_timed_queue, wait_seconds=1)
+    while found.keys() != bodies:
+        messages, _ = poll(node, made.url, wait_seconds=5)
+        assert messages, f"only {len(found)} messages were released"
         found.update({m["Body"]: m for m in messages})
-
-    assert found.keys() == bodies
-    assert received - hung_up < SHORT_TIMEOUT_SECONDS - 1
     counts = {m["Attributes"]["ApproximateReceiveCount"] for m in found.values()}
     assert counts == {"1"}
 

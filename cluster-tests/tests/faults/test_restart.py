@@ -7,6 +7,7 @@ import pytest
 
 from squorum_tests.nodes.node import free_port
 from squorum_tests.sqs import client
+from squorum_tests.sqs.queue import queue_on
 from squorum_tests.workloads.promptness import assert_prompt, best_of_three
 
 
@@ -71,18 +72,18 @@ def test_queues_messages_and_flights_survive(own_node, restart):
 
 
 def test_visibility_timeout_goes_on_while_the_node_is_down(own_node, restart):
-    sqs = sqs_of(own_node)
-    url = sqs.create_queue(QueueName="timed", Attributes={"VisibilityTimeout": "15"})["QueueUrl"]
-    sqs.send_message(QueueUrl=url, MessageBody="one")
+    short, long = queue_on(own_node, "short"), queue_on(own_node, "long")
     received = time.monotonic()
-    assert len(receive(sqs, url)) == 1
+    for queue, seconds in ((short, 4), (long, 8)):
+        queue.send()
+        queue.receive_one(VisibilityTimeout=seconds)
 
-    sqs = restart(down_seconds=8.0)
+    short.sqs = long.sqs = restart(down_seconds=5.0)
 
-    assert time.monotonic() - received < 14.9, "too slow to tell anything"
-    assert len(receive(sqs, url, WaitTimeSeconds=20)) == 1
-    # Had it stood still, or begun again, it would have ended after 23 seconds or more.
-    assert 14.9 <= time.monotonic() - received <= 20
+    # A timeout that had stood still, or begun again, would have four more seconds to run.
+    assert len(short.receive()) == 1
+    long.receive_one(wait=20)
+    assert time.monotonic() - received >= 7.9
 
 
 def test_deduplication_and_order_survive(own_node, restart):

@@ -90,8 +90,12 @@ async fn an_idle_connection_does_not_block_others() {
     assert_eq!(read_hello(&one, address).await.unwrap(), "hello");
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn a_stalled_handshake_is_evicted_for_a_new_connection() {
+    // The paused clock does not advance while a blocking task runs, so the timeouts below can expire
+    // only if the test hangs.
+    let (_running, ended) = std::sync::mpsc::channel::<()>();
+    tokio::task::spawn_blocking(move || ended.recv_timeout(Duration::from_secs(60)));
     let directory = tempfile::tempdir().unwrap();
     let (one, two) = (
         encryption(directory.path(), "node1"),

@@ -1,4 +1,4 @@
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use crate::bench;
 use crate::fake::{Fake, Faults};
@@ -6,11 +6,12 @@ use crate::fake::{Fake, Faults};
 #[test]
 fn a_fixed_rate_is_kept() {
     let fake = Fake::start(Faults::default());
-    let line = "send --rate 200 --batch 2 --duration 2s --warm-up 0s --connections 4";
+    let started = Instant::now();
+    let line = "send --rate 200 --batch 2 --messages 400 --connections 4";
     let report = bench(&fake, line);
-    // Only the upper bound is strict, because a busy machine may not reach the target rate.
-    assert!(report.messages <= 404, "{report:?}");
-    assert!(report.messages > 0);
+    assert_eq!(report.messages, 400, "{report:?}");
+    // The last of the 200 requests is due after 199 intervals. A busy machine can only delay it.
+    assert!(started.elapsed() >= 199 * Duration::from_millis(10));
 }
 
 /// Checks that a server stall shows up in the latency of every request that it delays, including
@@ -24,7 +25,7 @@ fn a_stall_adds_latency_to_every_delayed_request() {
         stall,
         ..Faults::default()
     });
-    let line = "pipeline --rate 200 --duration 2s --warm-up 0s --connections 8";
+    let line = "pipeline --rate 200 --messages 400 --connections 8";
     let report = bench(&fake, line);
     let send = report.send_ms.unwrap();
     assert!(send.p90 >= 200.0 && send.max >= 400.0, "{send:?}");
