@@ -123,9 +123,9 @@ impl<S: Store> Node<S> {
         if !has_usable_leader(&gateway.groups.meta.group) {
             return Health::no_leader("the metadata group");
         }
-        // With a placement, a shard without a leader affects only its own partitions, and sending
-        // clients to another node would not help them.
-        if membership.placement.is_some() {
+        // If a shard without a leader affects only its own partitions, sending clients to another
+        // node would not help them.
+        if membership.policy().isolates_shard_failures {
             return Health::READY;
         }
         let mut shards = gateway.groups.shards.replicas().into_iter();

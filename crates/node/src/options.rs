@@ -120,14 +120,13 @@ impl CheckpointOptions {
     ///
     /// We take the number of groups from the cluster record rather than from this node's
     /// configuration. The number was fixed when the cluster was bootstrapped, so the configuration
-    /// may not match it. With a placement, a node stores only some of the groups, and their number
-    /// changes while it runs, so we use the number that an average node has.
+    /// may not match it. A node may store only some of the groups, and their number changes while it
+    /// runs, so we use the number that an average node has.
     pub(crate) fn retained_bytes_per_group(&self, record: &ClusterRecord) -> u64 {
-        let shards = record.groups().count() - 1;
-        let per_node = record.replication_factor().map_or(shards, |factor| {
-            let average = (shards * factor.get()).div_ceil(record.members.len().max(1));
-            average.max(REPLICAS_PER_NODE).min(shards)
-        });
+        let shards = usize::from(record.placement.shard_count());
+        let replicas = shards * record.placement.policy().replicas_max;
+        let average = replicas.div_ceil(record.members.len().max(1));
+        let per_node = average.max(REPLICAS_PER_NODE).min(shards);
         self.log_bytes_kept / (per_node as u64 + 1)
     }
 }
@@ -205,7 +204,7 @@ impl NodeOptions {
 
 #[cfg(test)]
 mod tests {
-    use squorum_meta::{ClusterId, Member};
+    use squorum_meta::{ClusterId, Member, Placement};
 
     use super::*;
     use squorum_cluster::Stage;
@@ -221,7 +220,7 @@ mod tests {
             stage: Stage::Started,
             membership_version: 0,
             feature_level: 1,
-            placement: None,
+            placement: Placement::everywhere(None, &[node].into(), 64),
         };
         let options = NodeOptions::new(node, PathBuf::new());
         assert_ne!(options.shard_count, record.shard_count);

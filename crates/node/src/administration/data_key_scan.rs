@@ -80,8 +80,8 @@ impl<S: Store> Gateway<S> {
     /// message was scanned.
     pub(super) async fn count_data_keys(&self) -> (BTreeMap<String, u64>, bool) {
         let deadline = Instant::now() + TOTAL_TIMEOUT;
-        let is_placed = self.cluster.membership.get().placement.is_some();
-        let nodes = match is_placed {
+        let scans_leaders = self.cluster.membership.get().policy().reads_remote_replicas;
+        let nodes = match scans_leaders {
             true => self.shard_leaders().await,
             false => self
                 .all_shards()
@@ -100,9 +100,9 @@ impl<S: Store> Gateway<S> {
                 break;
             }
             let previous = std::mem::replace(&mut scans, again);
-            // Without a placement, we scan local replicas instead of leaders. A gap that persists
-            // may then mean that the target's replica is lagging, so it must not be accepted.
-            if is_placed {
+            // In a scan of the local replicas, a gap that persists may mean
+            // that the target's replica is lagging, so it must not be accepted.
+            if scans_leaders {
                 earlier = previous;
             }
         }
@@ -112,7 +112,7 @@ impl<S: Store> Gateway<S> {
             *counts.entry(key.name.clone()).or_default() += key.messages;
         }
         let is_scanned = |shard| scans.get(&shard).is_some_and(|scan| scan.is_complete);
-        let is_current = is_placed || !self.disks.standby.is_on();
+        let is_current = scans_leaders || !self.disks.standby.is_on();
         let is_complete =
             self.all_shards().all(is_scanned) && !has_missed_transfer(&scans, &earlier);
         (counts, is_current && is_complete)

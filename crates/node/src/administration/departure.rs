@@ -1,4 +1,4 @@
-//! Decides whether a member can leave a cluster that has a placement.
+//! Decides whether a member can leave the cluster.
 
 use std::collections::BTreeSet;
 
@@ -19,9 +19,10 @@ pub(super) fn check_departure(
         let down = Vec::from_iter(voters.difference(running).copied());
         Some(down).filter(|down| !down.is_empty() && 2 * down.len() >= voters.len())
     };
-    let groups = membership.placement.iter().flat_map(|it| it.iter());
-    for (group, placed) in groups.filter(|(_, it)| it.is_open && it.replicas.contains(&leaving)) {
-        match lacks_majority(&placed.replicas) {
+    let groups = membership.placement.iter();
+    for (group, _) in groups.filter(|(_, it)| it.is_open && it.replicas.contains(&leaving)) {
+        let voters = membership.voters(group);
+        match lacks_majority(&voters) {
             Some(down) if group == GroupId::META => {
                 return Err(AdministrationError::WouldLoseMajority(down));
             }
@@ -32,8 +33,8 @@ pub(super) fn check_departure(
             None => {}
         }
         // If no other member can take over the replica, the group shrinks.
-        if membership.active().all(|it| placed.replicas.contains(&it)) {
-            let remaining = placed.replicas.iter().copied().filter(|it| *it != leaving);
+        if membership.active().all(|it| voters.contains(&it)) {
+            let remaining = voters.iter().copied().filter(|it| *it != leaving);
             if let Some(down) = lacks_majority(&remaining.collect()) {
                 return Err(AdministrationError::WouldLoseMajority(down));
             }
@@ -59,11 +60,11 @@ mod tests {
             .map(|node| Member::active(node, String::new()));
         let membership = ClusterMembership {
             members: members.collect(),
-            placement: Some(Placement {
-                replication_factor: ReplicationFactor::Three,
+            placement: Placement {
+                replication_factor: Some(ReplicationFactor::Three),
                 is_paused: false,
                 groups: groups.collect(),
-            }),
+            },
             ..ClusterMembership::default()
         };
         let running = nodes.filter(|node| !down.contains(&node.0)).collect();

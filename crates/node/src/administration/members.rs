@@ -87,7 +87,7 @@ impl<S: Store> Node<S> {
         if !self.becomes_unreachable(lost).await {
             return Err(AdministrationError::IsNotLost(lost));
         }
-        self.check_groups_of(lost).await?;
+        self.check_groups_of_lost(lost).await?;
         self.admit(with, Some(lost)).await
     }
 
@@ -97,47 +97,37 @@ impl<S: Store> Node<S> {
             return Ok(());
         }
         self.wait_until_alive(node).await?;
-        self.check_majority_without(node).await?;
+        self.check_groups_of(node).await?;
         self.remove(node).await
     }
 
-    /// Checks that a majority of the remaining members would still be running once `leaving` is
-    /// gone.
-    ///
-    /// We have to check this up front. A member stops counting toward the majority as soon as it
-    /// starts to leave, and its departure cannot be canceled.
-    async fn check_majority_without(&self, leaving: NodeId) -> Result<(), AdministrationError> {
-        let membership = self.inner.members.membership.get();
-        if membership.placement.is_some() {
-            return self.check_groups_of(leaving).await;
-        }
-        let remaining: Vec<_> = membership
-            .active()
-            .filter(|node| *node != leaving)
-            .collect();
-        let view = &self.inner.members.view;
-        let states = join_all(remaining.iter().map(|node| view.responds(*node))).await;
-        let down = remaining
-            .iter()
-            .zip(states)
-            .filter(|(_, responds)| !responds);
-        let down: Vec<_> = down.map(|(node, _)| *node).collect();
-        match down.is_empty() || 2 * down.len() < remaining.len() {
-            true => Ok(()),
-            false => Err(AdministrationError::WouldLoseMajority(down)),
+    /// Like [`check_groups_of`](Self::check_groups_of), for a member that is already down. If all
+    /// groups fail together, the metadata group rejects the change when they have no majority.
+    async fn check_groups_of_lost(&self, lost: NodeId) -> Result<(), AdministrationError> {
+        match self
+            .inner
+            .members
+            .membership
+            .get()
+            .policy()
+            .isolates_shard_failures
+        {
+            true => self.check_groups_of(lost).await,
+            false => Ok(()),
         }
     }
 
-    /// Checks that every group of `leaving` can move its replica to another node. This always
-    /// succeeds if the cluster has no placement.
+    /// Checks that every group of `leaving` can move its replica to another node.
+    ///
+    /// We have to check this up front, because a departure cannot be canceled.
     async fn check_groups_of(&self, leaving: NodeId) -> Result<(), AdministrationError> {
         let (view, membership) = (
             &self.inner.members.view,
             self.inner.members.membership.get(),
         );
-        let groups = membership.placement.iter().flat_map(|it| &it.groups);
-        let own = groups.filter(|group| group.replicas.contains(&leaving));
-        let voters: BTreeSet<_> = own.flat_map(|group| &group.replicas).copied().collect();
+        let groups = membership.placement.iter();
+        let own = groups.filter(|(_, placed)| placed.replicas.contains(&leaving));
+        let voters = BTreeSet::from_iter(own.flat_map(|(group, _)| membership.voters(group)));
         let checks = voters.into_iter().map(async |node| {
             let is_lost = node == leaving && !view.is_alive(node);
             (!is_lost && view.responds(node).await).then_some(node)
@@ -151,7 +141,7 @@ impl<S: Store> Node<S> {
         if !self.becomes_unreachable(node).await {
             return Err(AdministrationError::IsAlive(node));
         }
-        self.check_groups_of(node).await?;
+        self.check_groups_of_lost(node).await?;
         self.remove(node).await
     }
 

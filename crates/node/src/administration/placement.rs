@@ -57,7 +57,8 @@ pub struct Assumptions {
 pub struct RebalanceForecast {
     /// The current membership, without the assumptions.
     pub membership: Arc<ClusterMembership>,
-    /// The zone of each member that has one. The membership stores zones only once it has a placement.
+    /// The zone of each member that has one. The membership stores zones only once it has a replication
+    /// factor.
     pub zones: BTreeMap<NodeId, String>,
     pub observed: Observations,
     pub forecast: Forecast,
@@ -116,7 +117,7 @@ impl<S: Store> Node<S> {
         let assumed = self.assume(&membership, assumptions)?;
         let mut forecast = plan::forecast(&assumed, &observed);
         // The planner waits until a member counts as lost, but a stopped group needs attention now.
-        for (group, _) in membership.placement.iter().flat_map(|it| it.iter()) {
+        for (group, _) in membership.placement.iter() {
             let is_listed = forecast.blocked.iter().any(|(it, _)| *it == group);
             if !is_listed && !self.inner.members.view.is_group_available(group) {
                 forecast.blocked.push((group, Obstacle::NoMajority));
@@ -129,7 +130,7 @@ impl<S: Store> Node<S> {
             member.state != MemberState::Active || !condition.is_some_and(is_known)
         });
         let waiting_for: Vec<_> = waiting_for.map(|member| member.node).collect();
-        let mut groups = assumed.placement.iter().flat_map(|it| &it.groups);
+        let mut groups = assumed.placement.groups.iter();
         let zoned = assumed.members.iter().filter(|it| !it.zone.is_empty());
         Ok(RebalanceForecast {
             zones: zoned.map(|it| (it.node, it.zone.clone())).collect(),
@@ -159,10 +160,11 @@ impl<S: Store> Node<S> {
         for change in factor.into_iter().chain(zones) {
             change.change(&mut assumed, members.record.shard_count)?;
         }
-        if let Some(placement) = &mut assumed.placement {
-            placement.is_paused = false;
-        } else if !assumptions.without.is_empty() {
-            return Err(PlacementRejection::NoReplicationFactor.into());
+        // This fails if the placement is derived, in which case no departure can be predicted either.
+        let resumed =
+            PlacementChange::SetPaused(false).change(&mut assumed, members.record.shard_count);
+        if !assumptions.without.is_empty() {
+            resumed?;
         }
         for node in &assumptions.without {
             let member = assumed.members.iter_mut().find(|it| it.node == *node);
@@ -183,10 +185,17 @@ impl<S: Store> Node<S> {
         }
     }
 
-    /// Checks that every group can work with a placement.
+    /// Checks that every group can work with a stored placement.
     fn check_upgraded(&self) -> Result<(), PlacementError> {
         let is_enabled = |level| Feature::Placement.is_enabled_at(level);
-        if self.inner.members.membership.get().placement.is_some() {
+        if is_enabled(
+            self.inner
+                .members
+                .membership
+                .get()
+                .policy()
+                .feature_level_min,
+        ) {
             Ok(())
         } else if !is_enabled(*self.inner.gateway.groups.meta.feature_level.borrow()) {
             Err(PlacementError::NotUpgraded)
@@ -197,14 +206,14 @@ impl<S: Store> Node<S> {
         }
     }
 
-    /// Returns the latest membership if it has a placement. Nodes that run an older version could
-    /// not decode a placement change, and a placement proves that there are none.
+    /// Returns the latest membership if its placement is stored. Nodes that run an older version could
+    /// not decode a placement change, and a stored placement proves that there are none.
     pub(super) async fn confirmed_placement(
         &self,
     ) -> Result<Arc<ClusterMembership>, PlacementError> {
         self.inner.gateway.groups.meta.catch_up().await?;
         let membership = Some(self.inner.members.membership.get());
-        let membership = membership.filter(|it| it.placement.is_some());
+        let membership = membership.filter(|it| it.placement.is_stored());
         Ok(membership.ok_or(PlacementRejection::NoReplicationFactor)?)
     }
 

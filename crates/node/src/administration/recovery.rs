@@ -87,9 +87,7 @@ impl<S: Store> Node<S> {
         {
             return Err(RecoveryError::IsAlive(*node));
         }
-        let Some(placement) = &membership.placement else {
-            return Ok((up, RecoveryPlan::default()));
-        };
+        let placement = &membership.placement;
         let mut replicas = Vec::new();
         for (shard, placed) in placement.shards() {
             if plan::may_need_recovery(placed, &up) {

@@ -10,7 +10,6 @@ use squorum_store::Store;
 use squorum_types::{Feature, GroupId, NodeId};
 
 use super::BackupError;
-use super::growth::replication_factor;
 use crate::node::Node;
 use crate::proposals::feature_levels;
 
@@ -120,10 +119,7 @@ impl<S: Store> Node<S> {
         let gateway = &self.inner.gateway;
         let membership = gateway.cluster.membership.get();
         let members = membership.active().count().max(1);
-        let replicas = match (&membership.placement, plan.added_shard_count) {
-            (None, None) => members,
-            _ => replication_factor(&membership).get().min(members),
-        };
+        let replicas = membership.policy().replicas_max.min(members);
         let share_bytes = plan.bytes.saturating_mul(replicas as u64) / members as u64;
         let disks = gateway.disks.usable_bytes().into_iter();
         match disks.min_by_key(|(_, usable_bytes)| *usable_bytes) {

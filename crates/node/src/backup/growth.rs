@@ -47,16 +47,13 @@ impl<S: Store> Gateway<S> {
             return Ok(());
         }
         let membership = self.cluster.membership.get();
-        if membership.placement.is_none() {
-            let factor = replication_factor(&membership);
+        if !membership.placement.is_stored() {
+            let factor = lowest_factor(&membership);
             self.change_for_restore(PlacementChange::SetReplicationFactor(factor))
                 .await?;
         }
         let membership = self.cluster.membership.get();
-        let first = membership
-            .placement
-            .as_ref()
-            .map_or(0, |it| it.shard_count());
+        let first = membership.placement.shard_count();
         if first >= plan.total_shard_count() {
             return Ok(());
         }
@@ -91,13 +88,12 @@ impl<S: Store> Gateway<S> {
     }
 }
 
-/// Returns the cluster's replication factor. If it has none, returns the lowest one that keeps a
-/// replica on every member, so that a restore never lowers redundancy.
-pub(super) fn replication_factor(membership: &ClusterMembership) -> ReplicationFactor {
-    match &membership.placement {
-        Some(placement) => placement.replication_factor,
-        None if membership.active().count() <= 3 => ReplicationFactor::Three,
-        None => ReplicationFactor::Five,
+/// Returns the lowest replication factor that keeps a replica on every member, so that a restore
+/// never lowers redundancy.
+fn lowest_factor(membership: &ClusterMembership) -> ReplicationFactor {
+    match membership.active().count() {
+        ..=3 => ReplicationFactor::Three,
+        _ => ReplicationFactor::Five,
     }
 }
 
@@ -108,7 +104,7 @@ fn initial_voters(
     count: u16,
     is_alive: impl Fn(NodeId) -> bool,
 ) -> Vec<BTreeSet<NodeId>> {
-    let shards = membership.placement.iter().flat_map(|it| it.shards());
+    let shards = membership.placement.shards();
     let held = |node| {
         shards
             .clone()
@@ -124,7 +120,7 @@ fn initial_voters(
     };
     let mut choose = |_| {
         let mut chosen = BTreeSet::new();
-        for _ in 0..replication_factor(membership).get() {
+        for _ in 0..membership.policy().replicas_max {
             let others = loads.iter_mut().filter(|(node, _)| !chosen.contains(*node));
             let best = others.min_by_key(|(node, load)| {
                 let neighbors = chosen
@@ -156,7 +152,7 @@ mod tests {
         let first = (1..=zones.len().min(3) as u64).map(NodeId).collect();
         ClusterMembership {
             members: members.collect(),
-            placement: Some(Placement::everywhere(ReplicationFactor::Three, &first, 2)),
+            placement: Placement::everywhere(ReplicationFactor::Three, &first, 2),
             ..ClusterMembership::default()
         }
     }
@@ -177,12 +173,7 @@ mod tests {
 
     #[test]
     fn a_restore_does_not_lower_the_number_of_replicas() {
-        let factor = |zones| {
-            replication_factor(&ClusterMembership {
-                placement: None,
-                ..cluster(zones)
-            })
-        };
+        let factor = |zones| lowest_factor(&cluster(zones));
         assert_eq!((factor(&[""; 3]).get(), factor(&[""; 4]).get()), (3, 5));
     }
 }

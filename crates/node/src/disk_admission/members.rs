@@ -6,8 +6,7 @@ use squorum_types::NodeId;
 
 use super::allowance::MemberDisk;
 use super::placed::{PlacedDisks, ReportedDisk};
-use super::queue_sizes::shard_sizes;
-use super::standby::usable_after_catch_up;
+use super::queue_sizes::{REPORTED_MAX, shard_sizes};
 use super::{DiskAdmission, MEASURE_INTERVAL, is_due};
 use crate::disk_budget::Budget;
 
@@ -25,26 +24,17 @@ impl<S: Store> DiskAdmission<S> {
     /// the state until they are removed by a compaction. The state can therefore be too large for
     /// that member's disk even when our own disk has plenty of space.
     pub(crate) fn should_shrink(&self) -> bool {
-        let disks = &self.members();
-        if let Some(placement) = &self.membership.get().placement {
-            let placed = PlacedDisks { placement, disks };
-            return placed.standby_peers(self.view.node()).any(|member| {
-                let state_bytes_max = member.space.map_or(0, |it| it.state_bytes_max);
-                placed.future_disk(member).usable_bytes < state_bytes_max / 2
-            });
-        }
-        let reports = Vec::from_iter(disks.iter().filter_map(|member| member.space));
-        reports.iter().any(|member| {
-            usable_after_catch_up(member, &reports)
-                .is_some_and(|member_disk| member_disk < member.state_bytes_max / 2)
+        let (placement, disks) = (&self.membership.get().placement, &self.members());
+        let placed = PlacedDisks { placement, disks };
+        placed.standby_peers(self.view.node()).any(|member| {
+            let state_bytes_max = member.space.map_or(0, |it| it.state_bytes_max);
+            placed.future_disk(member).usable_bytes < state_bytes_max / 2
         })
     }
 
-    /// Returns the size that this node's state will have after it leaves standby. Returns `None` if
-    /// it is not in standby or the cluster has no placement.
+    /// Returns the size that this node's state would have if it were up to date, if that is known.
     pub(crate) fn state_after_catch_up(&self) -> Option<u64> {
-        let (membership, disks) = (self.membership.get(), &self.members());
-        let placement = membership.placement.as_ref()?;
+        let (placement, disks) = (&self.membership.get().placement, &self.members());
         let own = disks.iter().find(|it| it.disk.node == self.view.node())?;
         PlacedDisks { placement, disks }.state_after_catch_up(own)
     }
@@ -52,18 +42,17 @@ impl<S: Store> DiskAdmission<S> {
     /// Measures the local replicas if a gateway may need their sizes, which is the case if this
     /// node's disk is nearly full or a node that shares a shard with it is in standby.
     pub(crate) fn measure_shards(&self) {
-        let (membership, node) = (self.membership.get(), self.view.node());
-        let Some(placement) = &membership.placement else {
-            return;
-        };
-        if !is_due(&mut self.last.lock().measured_at, MEASURE_INTERVAL) {
+        let (placement, node) = (&self.membership.get().placement, self.view.node());
+        if !placement.policy().reads_remote_replicas
+            || !is_due(&mut self.last.lock().measured_at, MEASURE_INTERVAL)
+        {
             return;
         }
         let disks = &self.members();
         let is_low = |it: &ReportedDisk| it.disk.node == node && it.disk.may_lack_headroom();
         let placed = PlacedDisks { placement, disks };
         let sizes = match disks.iter().any(is_low) || placed.standby_peers(node).next().is_some() {
-            true => shard_sizes(&self.store, &self.shards.replicas()),
+            true => shard_sizes(&self.store, &self.shards.replicas(), REPORTED_MAX),
             false => Vec::new(),
         };
         self.last.lock().shard_sizes = sizes;

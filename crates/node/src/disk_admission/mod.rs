@@ -1,8 +1,7 @@
 //! Disk admission control: rejects sends before any member runs out of disk space.
 //!
-//! The gateway checks each send against the disks that will store it before proposing it. Without a
-//! placement, every member stores every message, so the fullest disk limits the whole cluster. With
-//! a placement, a disk limits only the shards that it stores.
+//! The gateway checks each send against the disks that will store it before proposing it. A disk
+//! limits only the shards that it stores.
 
 mod allowance;
 mod members;
@@ -23,10 +22,10 @@ use squorum_types::service::ServiceError;
 use squorum_types::{QueueId, ShardId};
 use tokio::time::Instant;
 
-use self::allowance::{Allowance, MemberDisk, RATIONING_THRESHOLD_BYTES};
-use self::placed::{PlacedDisks, ReportedDisk};
-use self::queue_sizes::queue_sizes;
-use self::standby::{Standby, usable_after_catch_up};
+use self::allowance::Allowance;
+use self::placed::PlacedDisks;
+use self::queue_sizes::shard_sizes;
+use self::standby::Standby;
 use crate::disk_budget::{Budget, SpaceLevel};
 use crate::shards::Shards;
 
@@ -58,24 +57,22 @@ struct LastCheck {
     /// because computing it requires disk access.
     own: Option<(Instant, u64)>,
     measured_at: Option<Instant>,
-    queue_bytes: Arc<BTreeMap<QueueId, u64>>,
+    /// The sizes of the local replicas that this node reports to the other members.
     shard_sizes: Vec<ShardSize>,
+    estimated_at: Option<Instant>,
+    /// The sizes of the local replicas, which stand in for those that a member does not report.
+    estimated_sizes: Arc<[ShardSize]>,
     /// The current restrictions on sends, or `None` if there is enough space to admit all of them.
     restrictions: Option<Arc<Restrictions>>,
 }
 
+/// The allowances of each shard's rationed disks.
 #[derive(Debug)]
-enum Restrictions {
-    Everywhere(Arc<Allowance>),
-    ByShard(BTreeMap<ShardId, Vec<Arc<Allowance>>>),
-}
+struct Restrictions(BTreeMap<ShardId, Vec<Arc<Allowance>>>);
 
 impl Restrictions {
     fn of(&self, shard: ShardId) -> &[Arc<Allowance>] {
-        match self {
-            Restrictions::Everywhere(allowance) => std::slice::from_ref(allowance),
-            Restrictions::ByShard(shards) => shards.get(&shard).map_or(&[], Vec::as_slice),
-        }
+        self.0.get(&shard).map_or(&[], Vec::as_slice)
     }
 }
 
@@ -175,44 +172,19 @@ impl<S: Store> DiskAdmission<S> {
         }
         drop(last);
         let (disks, gateways) = (&self.members(), self.view.watch_alive().borrow().len());
-        let restrictions = match &self.membership.get().placement {
-            Some(placement) => Some(PlacedDisks { placement, disks }.allowances(gateways))
-                .filter(|shards| !shards.is_empty())
-                .map(Restrictions::ByShard),
-            None => {
-                (self.check_fullest(disks, gateways).map(Arc::new)).map(Restrictions::Everywhere)
-            }
-        };
-        let restrictions = restrictions.map(Arc::new);
+        let placement = &self.membership.get().placement;
+        let placed = PlacedDisks { placement, disks };
+        let allowances = placed.allowances(gateways, || self.estimated_sizes());
+        let restrictions = (!allowances.is_empty()).then(|| Arc::new(Restrictions(allowances)));
         self.last.lock().restrictions.clone_from(&restrictions);
         restrictions
     }
 
-    /// Returns the allowance of the fullest disk in a cluster without a placement.
-    fn check_fullest(&self, members: &[ReportedDisk], gateways: usize) -> Option<Allowance> {
-        let reports: Vec<_> = members.iter().filter_map(|member| member.space).collect();
-        let disks = members.iter().map(|member| {
-            let future = (member.space).and_then(|report| usable_after_catch_up(&report, &reports));
-            MemberDisk {
-                usable_bytes: future.unwrap_or(member.disk.usable_bytes),
-                ..member.disk
-            }
-        });
-        let fullest = disks.min_by_key(|member| member.usable_bytes)?;
-        let space = self.log.space().unwrap_or(fullest.space);
-        let used_bytes = space.total_bytes.saturating_sub(space.free_bytes);
-        // We only need to measure the queues if one of them could be too large to accept more
-        // messages. A queue cannot be larger than the total space in use on the disk, so we can
-        // skip the measurement if there is enough headroom for a queue of that size.
-        let should_measure = fullest.lacks_headroom_for(used_bytes);
-        if !should_measure && fullest.usable_bytes >= RATIONING_THRESHOLD_BYTES {
-            return None;
+    fn estimated_sizes(&self) -> Arc<[ShardSize]> {
+        if is_due(&mut self.last.lock().estimated_at, MEASURE_INTERVAL) {
+            let sizes = shard_sizes(&self.store, &self.shards.replicas(), usize::MAX);
+            self.last.lock().estimated_sizes = sizes.into();
         }
-        if should_measure && is_due(&mut self.last.lock().measured_at, MEASURE_INTERVAL) {
-            let queue_bytes = Arc::new(queue_sizes(&self.store, &self.shards.replicas()));
-            self.last.lock().queue_bytes = queue_bytes;
-        }
-        let queue_bytes = Arc::clone(&self.last.lock().queue_bytes);
-        Some(Allowance::new(fullest, gateways, queue_bytes))
+        Arc::clone(&self.last.lock().estimated_sizes)
     }
 }

@@ -1,4 +1,4 @@
-//! Determines which disks limit each shard in a cluster that has a placement.
+//! Determines which disks limit each shard.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -56,15 +56,28 @@ impl PlacedDisks<'_> {
         sizes.collect()
     }
 
-    /// Returns the size of a member's state after it catches up, or `None` if it is not in standby.
+    /// Returns the size that a member's state has once it is up to date. Returns `None` if the member
+    /// is not in standby and no other member stores the same shards.
     pub(super) fn state_after_catch_up(&self, member: &ReportedDisk) -> Option<u64> {
-        let report = member.standby_report()?;
-        let sizes = self.sizes(member).into_iter().map(|size| size.bytes);
-        Some(
-            sizes
-                .reduce(u64::saturating_add)
-                .unwrap_or(report.state_bytes),
-        )
+        // A member with the same shards has the same state, even if it reports no sizes of shards.
+        let twins = self.disks.iter().filter(|peer| {
+            let mut shards = self.placement.shards();
+            peer.disk.node != member.disk.node
+                && shards.all(|(_, it)| match it.holders.contains(&member.disk.node) {
+                    true => it.replicas.contains(&peer.disk.node),
+                    false => !it.holders.contains(&peer.disk.node),
+                })
+        });
+        let replicating = twins.filter_map(|it| it.space).filter(|it| !it.is_standby);
+        replicating.map(|it| it.state_bytes).max().or_else(|| {
+            let report = member.standby_report()?;
+            let sizes = self.sizes(member).into_iter().map(|size| size.bytes);
+            Some(
+                sizes
+                    .reduce(u64::saturating_add)
+                    .unwrap_or(report.state_bytes),
+            )
+        })
     }
 
     /// Returns the members in standby that store a shard that `node` also stores.
@@ -77,8 +90,10 @@ impl PlacedDisks<'_> {
 
     /// Returns a member's disk, with the usable space that it will have after it catches up.
     pub(super) fn future_disk(&self, member: &ReportedDisk) -> MemberDisk {
-        let future = self.state_after_catch_up(member).zip(member.space);
-        let future = future.map(|(bytes, space)| space.state_bytes_max.saturating_sub(bytes));
+        let future = member.standby_report().and_then(|space| {
+            let state_bytes = self.state_after_catch_up(member)?;
+            Some(space.state_bytes_max.saturating_sub(state_bytes))
+        });
         MemberDisk {
             usable_bytes: future.unwrap_or(member.disk.usable_bytes),
             ..member.disk
@@ -87,14 +102,33 @@ impl PlacedDisks<'_> {
 
     /// Returns the allowances of each shard's rationed disks, fullest first. All shards on a disk
     /// draw from the same allowance.
-    pub(super) fn allowances(&self, gateways: usize) -> BTreeMap<ShardId, Vec<Arc<Allowance>>> {
+    ///
+    /// `local_sizes` measures this node's replicas. It is called only for a disk on which a queue
+    /// could be too large, and whose member reports no sizes.
+    pub(super) fn allowances(
+        &self,
+        gateways: usize,
+        local_sizes: impl Fn() -> Arc<[ShardSize]>,
+    ) -> BTreeMap<ShardId, Vec<Arc<Allowance>>> {
         let disks = self.disks.iter().map(|it| (self.future_disk(it), it));
         let mut rationed = Vec::from_iter(disks.filter(|(disk, _)| disk.is_rationed()));
         rationed.sort_by_key(|(disk, _)| disk.usable_bytes);
         let mut allowances = BTreeMap::<_, Vec<_>>::new();
         for (disk, member) in rationed {
+            let mut sizes = self.sizes(member);
+            let estimates = (sizes.is_empty() && disk.may_lack_headroom()).then(&local_sizes);
+            sizes.extend(
+                estimates
+                    .as_deref()
+                    .unwrap_or_default()
+                    .iter()
+                    .filter(|size| {
+                        self.shards_of(disk.node)
+                            .any(|(id, _)| u32::from(id.0) == size.shard)
+                    }),
+            );
             let mut queue_bytes = BTreeMap::new();
-            for size in self.sizes(member).iter().flat_map(|it| &it.largest_queues) {
+            for size in sizes.iter().flat_map(|it| &it.largest_queues) {
                 let sum: &mut u64 = queue_bytes.entry(QueueId(size.queue)).or_default();
                 *sum = sum.saturating_add(size.bytes);
             }
@@ -150,13 +184,13 @@ mod tests {
     fn admitter(disks: &[ReportedDisk]) -> impl Fn(u16, QueueId, u64) -> bool + use<> {
         let groups = [[1, 2, 3], [1, 2, 3], [1, 3, 4], [2, 3, 4]];
         let placement = &Placement {
-            replication_factor: ReplicationFactor::Three,
+            replication_factor: Some(ReplicationFactor::Three),
             is_paused: false,
             groups: groups
                 .map(|it| GroupPlacement::on(it.map(NodeId).into()))
                 .into(),
         };
-        let allowances = PlacedDisks { placement, disks }.allowances(1);
+        let allowances = PlacedDisks { placement, disks }.allowances(1, Arc::default);
         move |shard, queue, bytes| {
             let mut disks = allowances.get(&ShardId(shard)).into_iter().flatten();
             disks.all(|disk| disk.admit(queue, bytes).is_ok())
@@ -185,6 +219,31 @@ mod tests {
         let admits = admitter(&[disk(1, 40, &[(0, 25), (1, 25)])]);
         assert!(!admits(0, LARGE, 1));
         assert!(admits(0, SMALL, 1) && admits(2, LARGE, 1));
+    }
+
+    #[test]
+    fn members_that_report_no_sizes_are_judged_by_the_local_replicas_and_by_their_peers() {
+        let placement = &Placement::everywhere(None, &[1, 2].map(NodeId).into(), 2);
+        let admits = |disks: &[ReportedDisk], queue| {
+            let local = || disk(2, 0, &[(0, 25), (1, 25)]).shard_sizes.into();
+            let allowances = PlacedDisks { placement, disks }.allowances(1, local);
+            let mut disks = allowances[&ShardId(0)].iter();
+            disks.all(|disk| disk.admit(queue, 1).is_ok())
+        };
+        let low = [disk(1, 40, &[])];
+        assert!(admits(&low, SMALL) && !admits(&low, LARGE));
+
+        let with_state = |node, is_standby, state_mib| ReportedDisk {
+            space: Some(SpaceReport {
+                is_standby,
+                state_bytes: state_mib * MIB,
+                state_bytes_max: 500 * MIB,
+                ..SpaceReport::default()
+            }),
+            ..disk(node, if is_standby { 0 } else { 9_000 }, &[])
+        };
+        let with_peer = |state_mib| [with_state(1, true, 1), with_state(2, false, state_mib)];
+        assert!(admits(&with_peer(100), SMALL) && !admits(&with_peer(500), SMALL));
     }
 
     #[test]

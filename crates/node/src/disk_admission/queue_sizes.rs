@@ -15,29 +15,25 @@ use crate::shards::Replica;
 /// chosen.
 const PARTITIONS_MAX: usize = 256;
 /// Maximum number of queues per shard whose size is reported to the other members.
-const REPORTED_MAX: usize = 32;
+pub(super) const REPORTED_MAX: usize = 32;
 
-pub(super) fn queue_sizes<S: Store>(
-    store: &S,
-    replicas: &[Arc<Replica>],
-) -> BTreeMap<QueueId, u64> {
+fn queue_sizes<S: Store>(store: &S, replica: &Replica) -> BTreeMap<QueueId, u64> {
     let mut sizes = BTreeMap::new();
-    for replica in replicas {
-        let partitions = replica.readiness.largest(PARTITIONS_MAX);
-        let ranges = partitions.iter();
-        let ranges: Vec<_> = ranges
-            .map(|partition| messages_range(replica.id, *partition))
-            .collect();
-        for (partition, bytes) in partitions.iter().zip(store.disk_bytes(&ranges)) {
-            *sizes.entry(partition.queue).or_default() += bytes;
-        }
+    let partitions = replica.readiness.largest(PARTITIONS_MAX);
+    let ranges = Vec::from_iter(partitions.iter().map(|it| messages_range(replica.id, *it)));
+    for (partition, bytes) in partitions.iter().zip(store.disk_bytes(&ranges)) {
+        *sizes.entry(partition.queue).or_default() += bytes;
     }
     sizes
 }
 
 /// Measures the replicas. Their sizes add up to the size of the state store, so they include a share
 /// of the rows in memory and of the deleted rows that have not been compacted yet.
-pub(super) fn shard_sizes<S: Store>(store: &S, replicas: &[Arc<Replica>]) -> Vec<ShardSize> {
+pub(super) fn shard_sizes<S: Store>(
+    store: &S,
+    replicas: &[Arc<Replica>],
+    queues_max: usize,
+) -> Vec<ShardSize> {
     let ranges = Vec::from_iter(replicas.iter().map(|replica| shard_range(replica.id)));
     let weights = store.disk_bytes(&ranges).into_iter();
     let weights = Vec::from_iter(weights.map(|bytes| u128::from(bytes) + 1));
@@ -46,9 +42,9 @@ pub(super) fn shard_sizes<S: Store>(store: &S, replicas: &[Arc<Replica>]) -> Vec
         weights.iter().sum::<u128>(),
     );
     let sizes = replicas.iter().zip(weights).map(|(replica, weight)| {
-        let mut queues = Vec::from_iter(queue_sizes(store, std::slice::from_ref(replica)));
+        let mut queues = Vec::from_iter(queue_sizes(store, replica));
         queues.sort_by_key(|(_, bytes)| Reverse(*bytes));
-        let largest = queues.into_iter().take(REPORTED_MAX);
+        let largest = queues.into_iter().take(queues_max);
         ShardSize {
             shard: replica.id.0.into(),
             bytes: (stored_bytes * weight / total) as u64,

@@ -32,14 +32,3 @@ impl Standby {
         *self.report.lock() = Some(report);
     }
 }
-
-/// Returns the usable space that `member` will have after it catches up, or `None` if it is not in
-/// standby. `all` contains the reports of all live members.
-pub(super) fn usable_after_catch_up(member: &SpaceReport, all: &[SpaceReport]) -> Option<u64> {
-    let replicating = all.iter().filter(|report| !report.is_standby);
-    let state_bytes = replicating.map(|report| report.state_bytes).max();
-    let usable_bytes = member
-        .state_bytes_max
-        .saturating_sub(state_bytes.unwrap_or(member.state_bytes));
-    member.is_standby.then_some(usable_bytes)
-}

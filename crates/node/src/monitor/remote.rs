@@ -1,8 +1,8 @@
 //! Gets the overview and the history from a recorder, and serves them to the other nodes.
 //!
 //! Building an overview involves every member. If every member built its own, the traffic would grow
-//! with the square of their number. In a cluster with a placement, only the voters of the metadata
-//! group are therefore *recorders*, and the other nodes ask one of them when a client is waiting.
+//! with the square of their number. Only the nodes in the placement of the metadata group are
+//! therefore *recorders*, and the other nodes ask one of them when a client is waiting.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -43,8 +43,8 @@ fn recorders(membership: &ClusterMembership, node: NodeId) -> Vec<NodeId> {
 impl<S: Store> Gateway<S> {
     pub(super) fn is_recorder(&self) -> bool {
         let membership = self.cluster.membership.get();
-        membership.placement.is_none()
-            || (membership.voters(GroupId::META)).contains(&self.cluster.view.node())
+        let meta = membership.placement.group(GroupId::META);
+        meta.is_some_and(|it| it.replicas.contains(&self.cluster.view.node()))
     }
 
     /// Returns `None` if no recorder responded.

@@ -126,7 +126,7 @@ impl<S: Store> Gateway<S> {
     /// this node has not learned of the partition yet.
     pub(crate) fn find_shard(&self, partition: PartitionId) -> Result<&ShardHandle, ServiceError> {
         let count = self.cluster.shard_count;
-        if self.cluster.membership.get().placement.is_none() {
+        if !self.cluster.membership.get().policy().stores_queue_shards {
             return self.groups.shards.require(partition.shard(count));
         }
         let queue = self.groups.meta.queue(partition.queue)?;

@@ -16,7 +16,7 @@ pub struct PartitionPlacement {
     /// The leader of the shard according to the node that handled the request, if known.
     pub leader: Option<NodeId>,
     /// Whether new messages are spread over the partition. `None` if the queue is a FIFO queue or
-    /// the cluster has no placement.
+    /// the cluster has no replication factor.
     pub is_active: Option<bool>,
 }
 
@@ -34,9 +34,9 @@ impl<S: Store> Gateway<S> {
             name,
         };
         let queue = self.groups.meta.find(&key).await?;
-        let is_placed = self.cluster.membership.get().placement.is_some();
+        let can_widen = self.cluster.membership.get().policy().stores_queue_shards;
         let active_count =
-            (is_placed && !queue.attributes.is_fifo()).then(|| queue.active_partitions());
+            (can_widen && !queue.attributes.is_fifo()).then(|| queue.active_partitions());
         let places =
             queue
                 .partitions(self.cluster.shard_count)

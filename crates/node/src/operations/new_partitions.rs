@@ -14,7 +14,7 @@ use crate::operations::Gateway;
 /// The partitions of a queue that is being created. Keep this until the queue has been created.
 pub(super) struct NewPartitions {
     pub(super) count: u16,
-    /// The shard of each partition, or empty if the cluster has no placement.
+    /// The shard of each partition, or empty if the shards are computed from the queue's ID.
     pub(super) shards: Vec<ShardId>,
     _creation: Arc<()>,
 }
@@ -35,8 +35,7 @@ impl<S: Store> Gateway<S> {
             shards: Vec::new(),
             _creation: Arc::clone(&self.dispatch.creations),
         };
-        if let Some(placement) = &membership.placement {
-            let open = self.open_shards(placement);
+        if let Some(open) = self.open_shards(&membership.placement) {
             if !name.is_internal() {
                 new.count = open.partition_count(attributes, node_count, count);
             }
@@ -50,16 +49,20 @@ impl<S: Store> Gateway<S> {
 
     pub(super) fn choose_topic_shard(&self, topic_id: u128) -> Option<ShardId> {
         let membership = self.cluster.membership.get();
-        let open = self.open_shards(membership.placement.as_ref()?);
+        let open = self.open_shards(&membership.placement)?;
         open.choose(&[], 1, topic_id as u64).pop()
     }
 
-    fn open_shards<'a>(&self, placement: &'a Placement) -> OpenShards<'a> {
+    /// Returns `None` if the shards are computed instead of chosen.
+    fn open_shards<'a>(&self, placement: &'a Placement) -> Option<OpenShards<'a>> {
         let is_available = |shard| {
             self.cluster
                 .view
                 .is_group_available(GroupId::for_shard(shard))
         };
-        OpenShards::new(placement, is_available)
+        placement
+            .policy()
+            .stores_queue_shards
+            .then(|| OpenShards::new(placement, is_available))
     }
 }

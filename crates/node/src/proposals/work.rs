@@ -84,7 +84,7 @@ impl<S: Store> WorkDriver<S> {
         queue: QueueId,
         shard: ShardId,
     ) -> Result<(), ServiceError> {
-        if self.shards.membership().placement.is_none() {
+        if !self.shards.membership().policy().isolates_shard_failures {
             return Ok(());
         }
         match self.meta.work_of(queue, WorkKind::Purge)? {

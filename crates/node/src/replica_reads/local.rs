@@ -78,12 +78,13 @@ impl<S: Store> Gateway<S> {
             self.groups.shards.replica(shard)?,
             self.cluster.membership.get(),
         );
-        let Some(placement) = &membership.placement else {
-            return Some(replica);
-        };
-        let has_copy = replica.group.applied_index() >= Some(placement.shard(shard)?.settled_index);
-        // An operator may destroy a key on the strength of the scan, so it must not be out of date.
-        let is_current = topic != ReplicaTopic::DataKeys || replica.group.can_serve_locally();
+        let placed = membership.placement.shard(shard)?;
+        let has_copy = replica.group.applied_index().unwrap_or(0) >= placed.settled_index;
+        // An operator may destroy a key on the strength of the scan, so it must come from the leader
+        // if the caller can ask the leader.
+        let is_current = topic != ReplicaTopic::DataKeys
+            || replica.group.can_serve_locally()
+            || !membership.policy().reads_remote_replicas;
         (has_copy && is_current).then_some(replica)
     }
 }

@@ -41,9 +41,7 @@ impl<S: Store> Gateway<S> {
 
     /// Returns `true` if queues may be placed on `shard`.
     pub(crate) fn is_shard_open(&self, shard: ShardId) -> bool {
-        let membership = self.cluster.membership.get();
-        let placement = membership.placement.as_ref();
-        placement.is_none_or(|it| it.shard(shard).is_some_and(|shard| shard.is_open))
+        self.cluster.membership.get().placement.is_open(shard)
     }
 
     pub(crate) async fn read_all_shards(&self, topic: ReplicaTopic) -> Reports {

@@ -11,7 +11,7 @@ pub(super) enum Health {
 }
 
 pub(super) fn stores_everything(membership: &ClusterMembership, node: NodeId) -> bool {
-    let mut shards = membership.placement.iter().flat_map(|it| it.shards());
+    let mut shards = membership.placement.shards();
     shards.all(|(_, shard)| shard.replicas.contains(&node) && shard.target.contains(&node))
 }
 
@@ -25,10 +25,10 @@ pub(super) fn sources(
     own: NodeId,
     health: impl Fn(NodeId) -> Health,
 ) -> Vec<NodeId> {
-    let Some(placement) = &membership.placement else {
+    if !membership.policy().reads_remote_replicas {
         return vec![own];
-    };
-    let Some(shard) = placement.shard(shard) else {
+    }
+    let Some(shard) = membership.placement.shard(shard) else {
         return Vec::new();
     };
     let mut nodes = Vec::from_iter(shard.replicas.iter().copied());
@@ -55,7 +55,7 @@ mod tests {
         let mut placement = Placement::everywhere(ReplicationFactor::Five, &nodes, 1);
         placement.groups[1].move_to([2, 3, 4, 5, 6].map(NodeId).into(), Some(NodeId(4)));
         ClusterMembership {
-            placement: Some(placement),
+            placement,
             ..ClusterMembership::default()
         }
     }

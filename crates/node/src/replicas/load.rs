@@ -17,7 +17,7 @@ use tokio::time::Instant;
 const PARTITIONS_MAX: usize = 256;
 
 /// The load meter of one replica. It measures nothing until the first sample is taken, so it costs
-/// nothing in a cluster without a placement. Cheap to clone.
+/// nothing in a cluster without a replication factor. Cheap to clone.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct LoadMeter(Arc<Shared>);
 

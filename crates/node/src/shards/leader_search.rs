@@ -48,7 +48,7 @@ impl LeaderHint {
     }
 
     /// Returns a lower bound on the shard's feature level. A node can lack a replica only if the
-    /// cluster has a placement, and nothing uses such a shard before it has reached that level.
+    /// placement is stored, and nothing uses such a shard before it has reached that level.
     pub(super) fn feature_level(&self) -> u32 {
         let reported = self.feature_level.load(Ordering::Relaxed);
         reported.max(Feature::Placement.level())
@@ -115,13 +115,8 @@ pub(super) async fn refresh(link: &Link) {
 
 fn holders(link: &Link) -> Vec<NodeId> {
     let membership = link.context.membership.get();
-    match &membership.placement {
-        Some(placement) => {
-            let shard = placement.shard(link.id).into_iter();
-            shard.flat_map(|it| it.holders.iter().copied()).collect()
-        }
-        None => membership.active().collect(),
-    }
+    let shard = membership.placement.shard(link.id).into_iter();
+    shard.flat_map(|it| it.holders.iter().copied()).collect()
 }
 
 async fn search(link: &Link, holders: &[NodeId]) {

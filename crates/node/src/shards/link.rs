@@ -141,9 +141,7 @@ impl Link {
 
     /// Returns `false` if the shard has just been added and cannot store queues yet.
     pub(crate) fn is_open(&self) -> bool {
-        let membership = self.context.membership.get();
-        let placement = membership.placement.as_ref();
-        placement.is_none_or(|it| it.shard(self.id).is_some_and(|shard| shard.is_open))
+        self.context.membership.get().placement.is_open(self.id)
     }
 
     /// Returns `false` if a majority of the shard's replicas is down, while the rest of the cluster

@@ -63,9 +63,7 @@ impl Shards {
 
     /// Returns the number of shards, including those that are not open yet.
     pub(crate) fn count(&self) -> u16 {
-        let membership = self.membership();
-        let placement = membership.placement.as_ref();
-        placement.map_or(self.0.initial_count, |it| it.shard_count())
+        self.membership().placement.shard_count()
     }
 
     /// Returns the handle of a shard, or `None` if this node has not heard of the shard.
@@ -90,8 +88,7 @@ impl Shards {
 
     /// Returns `true` if every shard that stores queues has enabled `feature`.
     pub(crate) fn all_have(&self, feature: Feature) -> bool {
-        let has_placement = self.membership().placement.is_some();
-        (has_placement && feature.is_enabled_at(Feature::Placement.level()))
+        feature.is_enabled_at(self.membership().policy().feature_level_min)
             || self
                 .iter()
                 .all(|it| it.has_feature(feature) || !it.is_open())

@@ -109,7 +109,7 @@ impl<S: Store> Starting<S> {
 
 /// Logs a warning if the node is configured with a replication factor that its cluster does not use.
 fn warn_if_ignored(configured: Option<ReplicationFactor>, record: &ClusterRecord) {
-    let actual = record.replication_factor();
+    let actual = record.placement.replication_factor;
     let Some(configured) = configured.filter(|it| Some(*it) != actual) else {
         return;
     };

@@ -68,10 +68,7 @@ pub(super) async fn start_groups<S: Store>(
         let group = shard.group_id();
         // A replica that has moved away is started too, because only the replica manager can find
         // out whether it is safe to delete.
-        if membership.placement.is_none()
-            || membership.holds(parts.node, group)
-            || parts.has_replica(group)
-        {
+        if membership.holds(parts.node, group) || parts.has_replica(group) {
             let replica = start_replica(parts, shard, &membership).await?;
             if bootstraps && shard.id.0 < record.shard_count {
                 initialize_group(&replica.group, record).await?;
@@ -105,7 +102,10 @@ pub(super) async fn record_started<S: Store>(log: Log, introducer: Introducer, s
             return;
         };
         let known = log.groups();
-        let has_all_groups = record.initial_groups().all(|group| known.contains(&group));
+        let has_all_groups = record
+            .placement
+            .initial_groups()
+            .all(|group| known.contains(&group));
         // Marking the node as started implies that its log has entries for every group, so those
         // entries must be durable first.
         if has_all_groups && is_synced(&log).await {
@@ -171,7 +171,7 @@ pub(super) async fn bootstrap_meta<S: Store>(
         feature_level: FeatureLevel::at(record.feature_level),
         members: record.members.clone(),
         records: None,
-        replication_factor: record.replication_factor(),
+        replication_factor: record.placement.replication_factor,
     };
     loop {
         if let Some(cluster) = meta.cluster()?.filter(|_| membership.get().version > 0) {

@@ -49,12 +49,11 @@ impl<S: Store> ReplicaManager<S> {
             if let Err(error) = self.round(&mut deletions, &mut shutdown).await {
                 return (self.on_fatal)(format!("could not start a replica: {error}"));
             }
-            let has_placement = membership.get().placement.is_some();
             tokio::select! {
                 biased;
                 () = stopped(&mut shutdown) => return,
                 () = membership.changed() => {}
-                () = tokio::time::sleep(INTERVAL), if has_placement => {}
+                () = tokio::time::sleep(INTERVAL) => {}
             }
         }
     }
@@ -66,7 +65,7 @@ impl<S: Store> ReplicaManager<S> {
     ) -> Result<(), NodeError> {
         let known = self.parts.membership.watch().get();
         let mut surplus = Vec::new();
-        for shard in self.shards.iter().filter(|_| known.placement.is_some()) {
+        for shard in self.shards.iter() {
             let is_holder = known.holds(self.parts.node, shard.group_id());
             match shard.replica() {
                 Some(replica) if pending_restart(&known, &replica).is_some() => {
@@ -184,7 +183,7 @@ impl<S: Store> ReplicaManager<S> {
 
     /// Returns the index for the tombstone of the local replica, or `None` if the replica must stay.
     fn tombstone_index(&self, membership: &ClusterMembership, id: ShardId) -> Option<u64> {
-        let placed = membership.placement.as_ref()?.shard(id)?;
+        let placed = membership.placement.shard(id)?;
         placed
             .is_surplus(self.parts.node)
             .then_some(placed.settled_index)
@@ -214,10 +213,7 @@ pub(crate) async fn start_replica<S: Store>(
     let replica = Replica::start(parts, shard).await?;
     replica.spawn(Ticker::new(&replica, shard.session.clone()).run());
     register(shard, Arc::clone(&replica), membership);
-    let placed = membership
-        .placement
-        .as_ref()
-        .and_then(|it| it.shard(shard.id));
+    let placed = membership.placement.shard(shard.id);
     if let Some(initial_voters) = placed.and_then(|it| voters_to_initialize(it, parts.node)) {
         match replica.group.initialize(initial_voters.clone()).await {
             // The group has a history already, which this node has or will receive from the leader.
@@ -239,10 +235,9 @@ fn voters_to_initialize(placed: &GroupPlacement, node: NodeId) -> Option<&BTreeS
 /// joining may lag far behind, and one that is leaving stops receiving entries without notice.
 fn register(shard: &ShardHandle, replica: Arc<Replica>, membership: &ClusterMembership) {
     let node = shard.node();
-    let is_staying = membership.placement.as_ref().is_none_or(|placement| {
-        let placed = placement.shard(shard.id);
-        placed.is_some_and(|it| it.replicas.contains(&node) && it.target.contains(&node))
-    });
+    let placed = membership.placement.shard(shard.id);
+    let is_staying =
+        placed.is_some_and(|it| it.replicas.contains(&node) && it.target.contains(&node));
     let is_current = is_staying || replica.is_leader();
     shard.set_replica(Some(replica), is_current);
 }

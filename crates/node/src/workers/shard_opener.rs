@@ -33,7 +33,7 @@ impl<S: Store> ShardOpener<S> {
 
     async fn round(&mut self) {
         let membership = self.membership.get();
-        let shards = membership.placement.iter().flat_map(|it| it.shards());
+        let shards = membership.placement.shards();
         let closed = Vec::from_iter(shards.filter(|(_, it)| !it.is_open).map(|(id, _)| id));
         if closed.is_empty() {
             return self.membership.changed().await;

@@ -23,7 +23,7 @@ pub(super) fn pending_restart(
     replica: &Replica,
 ) -> Option<ForcedRestart> {
     let (group, node) = (replica.group.id(), replica.group.node());
-    let placed = membership.placement.as_ref()?.group(group)?;
+    let placed = membership.placement.group(group)?;
     let (term, index) = placed.restart_position();
     let is_pending =
         placed.restart_node == Some(node) && replica.group.applied_index() < Some(index);

@@ -1,9 +1,9 @@
 //! Checks at startup that the cluster record, the write-ahead log and the state store are all
 //! present and consistent with each other.
 
-use squorum_meta::{Member, read};
+use squorum_meta::{Member, Placement, read};
 use squorum_store::Store;
-use squorum_types::{GroupId, NodeId, ShardId};
+use squorum_types::{GroupId, NodeId};
 
 use super::error::BootstrapError;
 use super::stored_groups::read_stored_groups;
@@ -47,7 +47,7 @@ fn create_single_node_record<S: Store>(
         shard_count: cluster.shard_count,
         bootstrap_node: node,
         stage: Stage::Started,
-        placement: None,
+        placement: Placement::everywhere(None, &[node].into(), cluster.shard_count),
     };
     write_record(store, &record)?;
     Ok(Some(record))
@@ -72,30 +72,11 @@ fn check(
     if record.stage < Stage::Started {
         return Ok(());
     }
-    let mut expected = record.initial_groups().chain(stored_groups);
+    let mut expected = record.placement.initial_groups().chain(stored_groups);
     match expected.find(|group| !known_groups.contains(group)) {
         Some(group) => Err(BootstrapError::LogLost { cluster, group }),
         None => Ok(()),
     }
-}
-
-impl ClusterRecord {
-    /// Returns all groups of the cluster, starting with the metadata group.
-    pub fn groups(&self) -> impl Iterator<Item = GroupId> + use<> {
-        let placement = self.placement.as_ref();
-        groups(placement.map_or(self.shard_count, |it| it.shard_count()))
-    }
-
-    /// Returns the groups that must be in a node's log before the node counts as started. With a
-    /// placement, a node receives its shards later.
-    pub fn initial_groups(&self) -> impl Iterator<Item = GroupId> + use<> {
-        groups(self.placement.as_ref().map_or(self.shard_count, |_| 0))
-    }
-}
-
-fn groups(shard_count: u16) -> impl Iterator<Item = GroupId> {
-    let shards = (0..shard_count).map(|shard| GroupId::for_shard(ShardId(shard)));
-    std::iter::once(GroupId::META).chain(shards)
 }
 
 #[cfg(test)]
@@ -119,7 +100,7 @@ mod tests {
             stage,
             membership_version: 0,
             feature_level: 1,
-            placement: None,
+            placement: crate::testing::derived(1..=2, 2),
         };
         let store = MemoryStore::new();
         write_record(&store, &record).unwrap();

@@ -56,7 +56,7 @@ impl ClusterPeers {
         self.evaluate(feature_levels, cluster_status)
     }
 
-    /// Returns a summary of the placement, if the cluster has one.
+    /// Returns a summary of the placement, if the cluster has a replication factor.
     pub fn placement_status(&self) -> Option<PlacementStatus> {
         placement_status(&self.membership.get(), &self.observed())
     }

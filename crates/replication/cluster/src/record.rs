@@ -9,7 +9,7 @@
 
 use bytes::{BufMut, Bytes, BytesMut};
 use prost::Message;
-use squorum_meta::{ClusterId, ClusterMembership, Member, Placement, ReplicationFactor};
+use squorum_meta::{ClusterId, ClusterMembership, Member, Placement};
 use squorum_proto::{MalformedError, cluster as proto};
 use squorum_store::{Store, StoreError, View, WriteBatch};
 use squorum_types::NodeId;
@@ -30,7 +30,7 @@ pub enum Stage {
     Bootstrapping,
     /// Every member has stored the record.
     Bootstrapped,
-    /// The write-ahead log of this node contains the [initial groups](ClusterRecord::initial_groups).
+    /// The write-ahead log of this node contains the [initial groups](Placement::initial_groups).
     Started,
 }
 
@@ -52,8 +52,8 @@ pub struct ClusterRecord {
     pub members: Vec<Member>,
     /// The membership version of `members`. Version 0 is the initial membership.
     pub membership_version: u64,
-    /// The placement as of `membership_version`, if the cluster has one.
-    pub placement: Option<Placement>,
+    /// The placement as of `membership_version`.
+    pub placement: Placement,
     /// The number of shards that the cluster was bootstrapped with.
     pub shard_count: u16,
     /// The member that generated the cluster ID.
@@ -70,10 +70,6 @@ impl ClusterRecord {
 
     pub fn nodes(&self) -> impl Iterator<Item = NodeId> + '_ {
         self.members.iter().map(|member| member.node)
-    }
-
-    pub fn replication_factor(&self) -> Option<ReplicationFactor> {
-        self.placement.as_ref().map(|it| it.replication_factor)
     }
 
     pub fn membership(&self) -> ClusterMembership {
@@ -97,8 +93,7 @@ impl ClusterRecord {
 
     /// Returns `true` if this record differs from `previous` only in the placement of the groups.
     pub(super) fn only_moves_replicas(&self, previous: &ClusterRecord) -> bool {
-        self.replication_factor().is_some()
-            && self.replication_factor() == previous.replication_factor()
+        self.placement.replication_factor == previous.placement.replication_factor
             && (&self.members, self.stage) == (&previous.members, previous.stage)
             // A node whose record has version 0 takes part in bootstrapping the metadata group.
             && previous.membership_version > 0
@@ -171,7 +166,7 @@ impl From<&ClusterRecord> for proto::ClusterRecord {
             bootstrap_node: record.bootstrap_node.0,
             stage: stage.into(),
             membership_version: record.membership_version,
-            placement: record.placement.as_ref().map(Into::into),
+            placement: record.placement.encode(),
             feature_level: match record.feature_level {
                 // Omit the field for level 1, to match the encoding of version 0.1.0, which does
                 // not have this field.
@@ -193,28 +188,27 @@ impl TryFrom<proto::ClusterRecord> for ClusterRecord {
             proto::BootstrapStage::Unspecified => return Err(MalformedError("bootstrap stage")),
         };
         let id = record.cluster_id.as_ref().try_into();
-        let shard_count = u16::try_from(record.shard_count).ok();
+        let shard_count = u16::try_from(record.shard_count)
+            .ok()
+            .filter(|count| *count > 0);
+        let shard_count = shard_count.ok_or(MalformedError("shard count"))?;
         let members = record.members.iter().map(Member::try_from);
         let members: Vec<_> = members.collect::<Result<_, _>>()?;
         if members.is_empty() || !members.is_sorted_by(|a, b| a.node < b.node) {
             return Err(MalformedError("members"));
         }
+        let placement =
+            Placement::decode(record.placement.as_ref())?.or_derived(&members, shard_count);
         Ok(ClusterRecord {
             cluster_id: id
                 .map(ClusterId)
                 .map_err(|_| MalformedError("cluster ID"))?,
             members,
-            shard_count: shard_count
-                .filter(|count| *count > 0)
-                .ok_or(MalformedError("shard count"))?,
+            shard_count,
             bootstrap_node: NodeId(record.bootstrap_node),
             stage,
             membership_version: record.membership_version,
-            placement: record
-                .placement
-                .as_ref()
-                .map(TryInto::try_into)
-                .transpose()?,
+            placement,
             feature_level: record.feature_level.max(1),
         })
     }
@@ -238,7 +232,7 @@ mod tests {
             stage: Stage::Bootstrapping,
             membership_version: 0,
             feature_level: 1,
-            placement: None,
+            placement: crate::testing::derived(1..=2, 8),
         }
     }
 

@@ -22,7 +22,8 @@ use crate::{MembershipWatch, stopped};
 const FORMAT: u8 = 1;
 const INTERVAL: Duration = Duration::from_millis(500);
 
-/// The task that keeps the list of groups up to date while the cluster has a placement.
+/// The task that keeps the list of groups up to date. It writes no list while the log has only the
+/// initial groups, which are checked anyway.
 #[derive(Debug)]
 pub struct StoredGroupsWriter<S> {
     pub log: Log,
@@ -48,7 +49,10 @@ impl<S: Store> StoredGroupsWriter<S> {
                 () = stopped(&mut shutdown) => return,
                 () = sleep(INTERVAL) => {}
             }
-            let is_needed = groups != written && self.membership.get().placement.is_some();
+            let membership = self.membership.get();
+            let is_initial =
+                |group: &GroupId| membership.placement.initial_groups().any(|it| it == *group);
+            let is_needed = groups != written && !groups.iter().all(is_initial);
             if !is_needed || !self.log.has_synced(submitted) {
                 continue;
             }

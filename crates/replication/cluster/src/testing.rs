@@ -16,15 +16,21 @@ use tokio::task::JoinHandle;
 const BUFFER_BYTES: usize = 1 << 16;
 const BACKLOG: usize = 64;
 
+/// Returns the placement in which all of `nodes` hold every group.
+pub(super) fn derived(nodes: impl IntoIterator<Item = u64>, shard_count: u16) -> Placement {
+    Placement::everywhere(None, &nodes.into_iter().map(NodeId).collect(), shard_count)
+}
+
 /// Returns a membership in which all of `nodes` are active.
 pub(super) fn membership_of(nodes: impl IntoIterator<Item = u64>) -> ClusterMembership {
     let members = nodes.into_iter();
     let members = members.map(|node| Member::active(NodeId(node), format!("node{node}:9326")));
+    let members = Vec::from_iter(members);
     ClusterMembership {
         version: 1,
-        members: members.collect(),
         removed: Vec::new(),
-        placement: None,
+        placement: Placement::default().or_derived(&members, 8),
+        members,
     }
 }
 
@@ -33,12 +39,12 @@ pub(super) fn membership_of(nodes: impl IntoIterator<Item = u64>) -> ClusterMemb
 pub(super) fn placed(count: u64, groups: &[&[u64]]) -> ClusterMembership {
     let on = |nodes: &&[u64]| GroupPlacement::on(nodes.iter().copied().map(NodeId).collect());
     let placement = Placement {
-        replication_factor: ReplicationFactor::Three,
+        replication_factor: Some(ReplicationFactor::Three),
         is_paused: false,
         groups: groups.iter().map(on).collect(),
     };
     ClusterMembership {
-        placement: Some(placement),
+        placement,
         ..membership_of(1..=count)
     }
 }

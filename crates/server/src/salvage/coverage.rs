@@ -8,10 +8,10 @@ use squorum_types::{GroupId, NodeId};
 
 /// Returns the groups that may have held data. A shard that was never opened has none.
 fn used_groups<S>(salvaged: &Salvaged<S>) -> impl Iterator<Item = (GroupId, &SalvagedGroup<S>)> {
-    let placement = salvaged.membership.placement.as_ref();
+    let placement = &salvaged.membership.placement;
     let groups = (0..).map(GroupId).zip(&salvaged.groups);
     groups.filter(move |(id, _)| {
-        let placed = placement.and_then(|placement| placement.group(*id));
+        let placed = placement.group(*id);
         placed.is_none_or(|group| group.is_open)
     })
 }
@@ -45,12 +45,7 @@ fn meets_every_majority(
 ) -> bool {
     let meets =
         |voters: &BTreeSet<NodeId>| voters.difference(survivors).count() * 2 <= voters.len();
-    match &membership.placement {
-        Some(placement) => {
-            (placement.group(group)).is_some_and(|it| meets(&it.replicas) && meets(&it.target))
-        }
-        None => meets(&membership.active_set()),
-    }
+    membership.placement.group(group).is_some() && membership.voter_sets(group).all(|it| meets(&it))
 }
 
 #[cfg(test)]
@@ -65,7 +60,7 @@ mod tests {
         let mut placement = Placement::everywhere(ReplicationFactor::Three, &nodes(&[1, 2, 3]), 1);
         placement.groups[1].move_to(nodes(&[2, 3, 4]), None);
         let membership = ClusterMembership {
-            placement: Some(placement),
+            placement,
             ..Default::default()
         };
         let meets = |group, ids| meets_every_majority(&membership, GroupId(group), &nodes(ids));

@@ -48,8 +48,8 @@ pub use keys::key_range;
 pub use machine::Meta;
 pub use membership::{ACTIVE_MAX, ClusterMembership, Member, MemberState};
 pub use placement::{
-    GroupPlacement, InvalidReplicationFactor, MEMBERS_MAX, PARTITIONS_MAX, Placement,
-    ReplicationFactor, SHARDS_MAX,
+    ClusterPolicy, GroupPlacement, InvalidReplicationFactor, MEMBERS_MAX, PARTITIONS_MAX,
+    Placement, ReplicationFactor, SHARDS_MAX,
 };
 pub use queue_record::{QueueKey, QueueRecord};
 pub use request_id::RequestId;

@@ -20,7 +20,7 @@ use std::collections::BTreeSet;
 use squorum_proto::{MalformedError, meta as proto};
 use squorum_types::{GroupId, NodeId};
 
-use crate::{MEMBERS_MAX, Placement};
+use crate::{ClusterPolicy, Placement};
 
 /// Maximum number of active members in a cluster that has no replication factor. Every member of
 /// such a cluster stores every group, so more members would only slow down writes.
@@ -66,8 +66,8 @@ pub struct ClusterMembership {
     pub members: Vec<Member>,
     /// The IDs of removed nodes, oldest first. These nodes cannot rejoin.
     pub removed: Vec<NodeId>,
-    /// The nodes that store each group, or `None` if every member stores every group.
-    pub placement: Option<Placement>,
+    /// The nodes that store each group.
+    pub placement: Placement,
 }
 
 impl Member {
@@ -106,39 +106,42 @@ impl ClusterMembership {
         members.find(|member| member.replaces == Some(node))
     }
 
-    /// Returns the largest number of members that the cluster accepts.
-    pub fn members_max(&self) -> usize {
-        self.placement.as_ref().map_or(ACTIVE_MAX, |_| MEMBERS_MAX)
+    pub fn policy(&self) -> ClusterPolicy {
+        self.placement.policy()
     }
 
     /// Returns `true` if `node` must keep a replica of `group`. Every member keeps a replica of the
     /// metadata group.
     pub fn holds(&self, node: NodeId, group: GroupId) -> bool {
-        match &self.placement {
-            Some(placement) if group != GroupId::META => {
-                let group = placement.group(group);
-                group.is_some_and(|group| group.holders.contains(&node))
-            }
-            _ => self.member(node).is_some(),
+        match group {
+            GroupId::META => self.member(node).is_some(),
+            _ => (self.placement.group(group)).is_some_and(|it| it.holders.contains(&node)),
         }
     }
 
     /// Returns `true` if `node` may delete its replicas of all shards. Having been removed is not
     /// sufficient, because a shard recovery removes members whose replicas were never copied.
     pub fn is_drained(&self, node: NodeId) -> bool {
-        let placement = self.placement.as_ref();
-        placement.is_some_and(|it| it.shards().all(|(_, shard)| shard.is_surplus(node)))
+        self.placement.shards().all(|(_, it)| it.is_surplus(node))
     }
 
     /// Returns the nodes that vote in `group`. During a move, these are the old voters.
     pub fn voters(&self, group: GroupId) -> BTreeSet<NodeId> {
-        match &self.placement {
-            Some(placement) => placement
-                .group(group)
-                .map(|it| it.replicas.clone())
-                .unwrap_or_default(),
-            None => self.active_set(),
-        }
+        self.voter_sets(group).next().unwrap_or_default()
+    }
+
+    /// Returns the voters of `group` before and after its current move, or nothing if there is no
+    /// such group.
+    ///
+    /// A derived placement does not record which groups a joining or leaving member votes in, so
+    /// only the active members count.
+    pub fn voter_sets(&self, group: GroupId) -> impl Iterator<Item = BTreeSet<NodeId>> + '_ {
+        let placed = self.placement.group(group).into_iter();
+        let sets = placed.flat_map(|it| [&it.replicas, &it.target]);
+        sets.map(|nodes| match self.placement.is_stored() {
+            true => nodes.clone(),
+            false => self.active_set(),
+        })
     }
 
     pub fn is_removed(&self, node: NodeId) -> bool {
@@ -224,7 +227,7 @@ impl From<&ClusterMembership> for proto::MembershipRow {
             version: membership.version,
             members: membership.members.iter().map(Into::into).collect(),
             removed: membership.removed.iter().map(|node| node.0).collect(),
-            placement: membership.placement.as_ref().map(Into::into),
+            placement: membership.placement.encode(),
         }
     }
 }
@@ -238,7 +241,7 @@ impl TryFrom<proto::MembershipRow> for ClusterMembership {
             version: row.version,
             members: members.collect::<Result<_, _>>()?,
             removed: row.removed.into_iter().map(NodeId).collect(),
-            placement: row.placement.as_ref().map(TryInto::try_into).transpose()?,
+            placement: Placement::decode(row.placement.as_ref())?,
         })
     }
 }

@@ -29,9 +29,15 @@ pub fn next_queue_id<V: View>(view: &V) -> Result<QueueId, StoreError> {
     Ok(QueueId(state.map_or(1, |state| state.next_queue_id)))
 }
 
-/// Returns the cluster's membership, which is empty until the cluster has been bootstrapped.
+/// Returns the cluster's membership with its stored or derived placement. Both are empty until the
+/// cluster has been bootstrapped.
 pub fn membership<V: View>(view: &V) -> Result<ClusterMembership, StoreError> {
-    rows::get_membership(view)
+    let mut membership = rows::get_membership(view)?;
+    if let Some(cluster) = cluster(view)? {
+        membership.placement =
+            (membership.placement).or_derived(&membership.members, cluster.shard_count);
+    }
+    Ok(membership)
 }
 
 /// Looks up a queue by name.

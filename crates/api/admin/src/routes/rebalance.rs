@@ -125,9 +125,8 @@ fn ids<'a>(nodes: impl IntoIterator<Item = &'a NodeId>) -> Vec<String> {
 }
 
 fn status(state: &RebalanceForecast, cluster: &ClusterStatus) -> RebalanceStatus {
-    let (placement, forecast) = (state.membership.placement.as_ref(), &state.forecast);
-    let initial_count = state.observed.initial_shard_count;
-    let groups = placement.iter().flat_map(|placement| placement.iter());
+    let (placement, forecast) = (&state.membership.placement, &state.forecast);
+    let groups = placement.iter();
     let moving = groups.clone().filter(|(_, it)| !it.is_settled());
     let moving = moving.map(|(group, it)| ReplicaMove {
         group: group.to_string(),
@@ -161,12 +160,11 @@ fn status(state: &RebalanceForecast, cluster: &ClusterStatus) -> RebalanceStatus
         preferred.is_some() && preferred.as_ref() != actual.and_then(|it| it.leader.as_ref())
     });
     RebalanceStatus {
-        replication_factor: placement.map(|it| it.replication_factor as u32),
-        is_paused: placement.is_some_and(|it| it.is_paused),
+        replication_factor: placement.replication_factor.map(|it| it as u32),
+        is_paused: placement.is_paused,
         is_balanced: state.is_balanced,
-        shard_count: placement.map_or(initial_count, Placement::shard_count),
-        planned_shard_count: (forecast.placement.as_ref())
-            .map_or(initial_count, Placement::shard_count),
+        shard_count: placement.shard_count(),
+        planned_shard_count: forecast.placement.shard_count(),
         pending_leader_transfers: transfers.count() as u32,
         waiting_for: ids(&state.waiting_for),
         moving: moving.collect(),
@@ -184,17 +182,14 @@ fn bytes(state: &RebalanceForecast, group: GroupId) -> u64 {
 }
 
 fn shares(state: &RebalanceForecast) -> Vec<NodeShare> {
-    let shards_of = |placement: Option<&Placement>, node| match placement {
-        Some(placement) => {
-            let shards = placement.iter().skip(1);
-            Vec::from_iter(shards.filter_map(|(id, it)| it.replicas.contains(node).then_some(id)))
-        }
-        None => Vec::from_iter((1..=state.observed.initial_shard_count.into()).map(GroupId)),
+    let shards_of = |placement: &Placement, node| {
+        let shards = placement.iter().skip(1);
+        Vec::from_iter(shards.filter_map(|(id, it)| it.replicas.contains(node).then_some(id)))
     };
-    let planned = state.forecast.placement.as_ref();
+    let planned = &state.forecast.placement;
     let shares = state.membership.members.iter().map(|member| {
-        let shards = shards_of(state.membership.placement.as_ref(), &member.node);
-        let groups = planned.iter().flat_map(|placement| &placement.groups);
+        let shards = shards_of(&state.membership.placement, &member.node);
+        let groups = planned.groups.iter();
         NodeShare {
             node: member.node.to_string(),
             zone: state.zones.get(&member.node).cloned(),

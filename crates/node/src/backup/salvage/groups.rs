@@ -33,8 +33,10 @@ pub(super) fn salvage_groups<S: Store, L: EntryLog>(
             .any(|it| it.log.state(group).last.is_some())
     });
     let count = unlisted.map_or(listed, |last| last + 1);
-    let is_placed =
-        count > record.shard_count || read::membership(&meta.store)?.placement.is_some();
+    let may_lose_shards = count > record.shard_count
+        || read::membership(&meta.store)?
+            .policy()
+            .isolates_shard_failures;
     on_group(0, u32::from(count) + 1);
     let mut groups = vec![meta];
     for shard in (0..count).map(ShardId) {
@@ -42,7 +44,7 @@ pub(super) fn salvage_groups<S: Store, L: EntryLog>(
         on_group(group.0, u32::from(count) + 1);
         groups.push(match salvage_group(survivors, group)? {
             Some(salvaged) => salvaged,
-            None if is_placed => empty_shard(&groups[0].store, shard)?,
+            None if may_lose_shards => empty_shard(&groups[0].store, shard)?,
             None => return Err(missing(group)),
         });
     }

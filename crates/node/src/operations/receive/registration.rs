@@ -86,7 +86,13 @@ fn widened<S: Store>(
     gateway: &Gateway<S>,
     queue: &QueueInfo,
 ) -> Result<Option<Arc<QueueInfo>>, ServiceError> {
-    if gateway.cluster.membership.get().placement.is_none() {
+    if !gateway
+        .cluster
+        .membership
+        .get()
+        .policy()
+        .stores_queue_shards
+    {
         return Ok(None);
     }
     let current = gateway

@@ -32,10 +32,8 @@ pub(crate) fn free_space_before_start<S: Store>(
     if let Err(error) = parts.store.allow_compactions(false) {
         tracing::debug!(%error, "could not pause compactions");
     }
-    for group in record
-        .groups()
-        .filter(|it| parts.log.state(*it).last.is_some())
-    {
+    let groups = record.placement.iter().map(|(group, _)| group);
+    for group in groups.filter(|it| parts.log.state(*it).last.is_some()) {
         purge_stored(group, &parts.log, &parts.store)?;
     }
     Ok(())

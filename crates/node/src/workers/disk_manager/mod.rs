@@ -15,7 +15,7 @@ use squorum_log::{Log, Space};
 use squorum_meta::ClusterMembership;
 use squorum_proto::cluster::SpaceReport;
 use squorum_store::{DiskNeeds, Store};
-use squorum_types::{Feature, NodeId};
+use squorum_types::{Feature, GroupId, NodeId};
 use tokio::sync::watch;
 use tokio::task::spawn_blocking;
 use tokio::time::{Instant, sleep};
@@ -172,7 +172,6 @@ impl<S: Store> DiskManager<S> {
             let replicates = has_groups && !space.is_standby && !space.is_at_risk;
             let peer = Peer {
                 usable_bytes: report.usable_bytes.unwrap_or(u64::MAX),
-                state_bytes: space.state_bytes,
             };
             (all_support_standby && replicates).then_some((report.node, peer))
         }));
@@ -186,15 +185,14 @@ impl<S: Store> DiskManager<S> {
                     .collect(),
                 majority: voters.len() / 2 + 1,
             });
-        let current_state_bytes = match members.placement {
-            Some(_) => (gateway.disks.state_after_catch_up()).unwrap_or(own.state_bytes),
-            None => peers.values().map(|it| it.state_bytes).max().unwrap_or(0),
-        };
         Situation {
             is_standby: gateway.disks.standby.is_on(),
             own,
             other_files_bytes: used_bytes.saturating_sub(own_bytes.unwrap_or(u64::MAX)),
-            current_state_bytes,
+            current_state_bytes: gateway
+                .disks
+                .state_after_catch_up()
+                .unwrap_or(own.state_bytes),
             quorums: quorums.collect(),
         }
     }
@@ -202,13 +200,8 @@ impl<S: Store> DiskManager<S> {
 
 /// Returns the voters of the shards that `node` stores. A shard that is moving has two sets.
 fn voter_sets(members: &ClusterMembership, node: NodeId) -> BTreeSet<BTreeSet<NodeId>> {
-    let Some(placement) = &members.placement else {
-        return [members.active_set()].into();
-    };
-    let sets = placement
-        .shards()
-        .flat_map(|(_, it)| [&it.replicas, &it.target]);
-    sets.filter(|voters| voters.contains(&node))
-        .cloned()
-        .collect()
+    let shards = members.placement.shards();
+    let own = shards.filter(|(_, it)| it.replicas.contains(&node) || it.target.contains(&node));
+    let sets = own.flat_map(|(shard, _)| members.voter_sets(GroupId::for_shard(shard)));
+    sets.collect()
 }

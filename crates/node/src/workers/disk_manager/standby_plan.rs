@@ -27,7 +27,6 @@ pub(super) struct OwnDisk {
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Peer {
     pub(super) usable_bytes: u64,
-    pub(super) state_bytes: u64,
 }
 
 #[derive(Clone, Debug)]
@@ -110,7 +109,6 @@ mod tests {
     fn crowded() -> Situation {
         let peer = Peer {
             usable_bytes: 100 * MIB,
-            state_bytes: 80 * MIB,
         };
         let space = Space {
             free_bytes: 20 * MIB,

@@ -39,10 +39,10 @@ impl<S: Store> MembershipWorker<S> {
         });
         let reports: Vec<_> = reports.collect();
         let reporting = reports.iter().map(|report| report.node).collect();
-        let advance = if let Some(placement) = &membership.placement {
+        let advance = if membership.placement.is_stored() {
             let meta = super::groups::observed(&self.meta.group);
             let ready = self.ready(meta.matched_indexes.keys().copied());
-            plan::next_placed_step(membership, placement, &meta, &reporting, &ready)?
+            plan::next_placed_step(membership, &meta, &reporting, &ready)?
         } else {
             let (own, count) = (self.reporter.report(), 1 + usize::from(self.shards.count()));
             let others = reports.iter().map(|report| report.as_ref());

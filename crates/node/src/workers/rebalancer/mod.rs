@@ -107,8 +107,9 @@ impl<S: Store> Rebalancer<S> {
     }
 }
 
+/// Waits until the placement is stored. A derived one cannot be changed.
 async fn wait_for_placement(mut membership: MembershipWatch) {
-    while membership.get().placement.is_none() {
+    while !membership.get().placement.is_stored() {
         membership.changed().await;
     }
 }

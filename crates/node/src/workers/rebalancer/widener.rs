@@ -85,14 +85,11 @@ impl<S: Store> Widener<S> {
 
     fn plan(&self, tracker: &mut WidthTracker, elapsed: Duration) -> Vec<WidthChange> {
         let (membership, members) = (self.members.membership.get(), self.members.observed());
-        let Some(placement) = &membership.placement else {
-            return Vec::new();
-        };
         let (observed, loads) = (
             observe(&self.members, &members, self.options),
             loads(&members),
         );
-        let load = ClusterLoad::new(placement, &observed, &loads);
+        let load = ClusterLoad::new(&membership.placement, &observed, &loads);
         let find = |queue| self.meta.live_queue(queue).ok().flatten();
         tracker.update(&load, milliseconds(elapsed), find)
     }

@@ -103,10 +103,8 @@ impl<L: Leaderships> Balancer<L> {
                 .collect();
             let members = self.members();
             let node = self.view.node();
-            let transfers = match &self.membership.get().placement {
-                Some(placement) => plan::placed_transfers(node, &members, placement, &led),
-                None => plan::leader_transfers(node, &members, &led),
-            };
+            let transfers =
+                plan::leader_transfers(node, &members, &self.membership.get().placement, &led);
             let Some(transfer) = transfers.first() else {
                 continue;
             };

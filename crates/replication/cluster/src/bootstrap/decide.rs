@@ -332,8 +332,7 @@ fn create_cluster(own: &Introduction, replies: &[SeedReply], new_id: ClusterId) 
         _ => Stage::Bootstrapping,
     };
     let nodes = members.iter().map(|member| member.node).collect();
-    let placement = replication_factor(own)
-        .map(|factor| Placement::everywhere(factor, &nodes, own.shard_count));
+    let placement = Placement::everywhere(replication_factor(own), &nodes, own.shard_count);
     BootstrapStep::Write(ClusterRecord {
         cluster_id: new_id,
         members,

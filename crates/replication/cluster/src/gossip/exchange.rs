@@ -71,7 +71,10 @@ impl Gossip {
         connection: &Connection,
         report: proto::NodeReport,
     ) -> Result<GossipReply, GossipError> {
-        let previous = self.view.report(node).filter(|_| self.view.has_placement());
+        let previous = self
+            .view
+            .report(node)
+            .filter(|_| self.view.policy().has_sparse_gossip);
         let known = previous.as_ref().map_or(&[][..], |report| &report.groups);
         let request = proto::GossipRequest {
             known_digests: known.iter().filter_map(digests::newest).collect(),
@@ -87,9 +90,9 @@ impl Gossip {
     }
 
     /// Returns the report to include in a request. The receiver only reads the caller's ID and
-    /// address, so the other fields are omitted in a cluster that has a placement.
+    /// address, so sparse gossip omits the other fields.
     pub(super) fn report_for_request(&self) -> proto::NodeReport {
-        if self.view.has_placement() {
+        if self.view.policy().has_sparse_gossip {
             return proto::NodeReport {
                 node: self.reporter.node.0,
                 address: self.reporter.address.clone().unwrap_or_default(),

@@ -1,8 +1,8 @@
 //! Periodically exchanges status reports with the other members of the cluster.
 //!
 //! Each peer is polled by a separate loop, so an unresponsive peer does not delay the others. All
-//! loops run in one task, and they start and stop as members join and leave. In a cluster
-//! with a placement, the view decides how often each member is polled.
+//! loops run in one task, and they start and stop as members join and leave. The view
+//! decides how often each member is polled.
 
 mod digests;
 mod exchange;
@@ -24,7 +24,7 @@ use squorum_proto::cluster as proto;
 use squorum_proto::cluster::members_server::MembersServer;
 use squorum_types::{NodeId, Timestamp};
 use tokio::sync::watch;
-use tokio::time::{Instant, MissedTickBehavior, interval, sleep};
+use tokio::time::{Instant, MissedTickBehavior, interval};
 
 pub(crate) use self::exchange::{GossipError, request_report};
 use self::schedule::Schedule;
@@ -37,7 +37,7 @@ use super::report::Reporter;
 use super::view::{ClockOffset, ClusterView, POLL_INTERVAL, Pace};
 use crate::stopped;
 
-/// In a cluster with a placement, a connection is closed once it has been unused for this long.
+/// With sparse gossip, a connection is closed once it has been unused for this long.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The task that polls the other members and records their reports in the [`ClusterView`].
@@ -73,7 +73,6 @@ impl Gossip {
         tokio::select! {
             () = self.poll_all_members() => {}
             () = self.publish_liveness() => {}
-            () = self.close_idle_connections() => {}
             () = stopped(&mut shutdown) => {}
         }
     }
@@ -112,27 +111,23 @@ impl Gossip {
         node
     }
 
-    /// Periodically publishes the set of live members. A timer is needed because a member that
-    /// stops responding triggers no event.
+    /// Periodically publishes the set of live members and closes idle connections. A timer is needed
+    /// because a member that stops responding triggers no event.
     async fn publish_liveness(&self) {
         let mut ticks = interval(POLL_INTERVAL);
         ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        let mut closed_at = Instant::now();
         loop {
             ticks.tick().await;
             self.view.publish_alive();
             self.clocks.check_for_jumps();
-            if self.view.has_placement() {
+            if self.view.policy().has_sparse_gossip {
                 self.peers.stop_pinging_while_idle();
                 self.incarnations.record_own_report(&self.reporter.report());
-            }
-        }
-    }
-
-    async fn close_idle_connections(&self) {
-        loop {
-            sleep(IDLE_TIMEOUT).await;
-            if self.view.has_placement() {
-                self.peers.close_idle_connections();
+                if closed_at.elapsed() >= IDLE_TIMEOUT {
+                    self.peers.close_idle_connections();
+                    closed_at = Instant::now();
+                }
             }
         }
     }

@@ -71,7 +71,7 @@ impl<'a> Schedule<'a> {
         let is_due = tokio::select! {
             () = timer => is_constant || due <= Instant::now(),
             () = identity_check_pending(gossip, node) => {
-                !gossip.view.has_placement() || self.is_being_checked()
+                gossip.view.polls_all_constantly() || self.is_being_checked()
             }
             true = is_wanted(&mut self.wanted_since, polled_at), if !is_constant => true,
         };

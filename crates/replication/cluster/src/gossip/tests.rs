@@ -78,7 +78,7 @@ impl ReportSource for Source {
                 ..GroupMembership::default()
             },
         };
-        record().groups().map(group).collect()
+        record().placement.iter().map(|(id, _)| group(id)).collect()
     }
 
     fn disk(&self) -> Option<DiskSpace> {
@@ -129,7 +129,7 @@ fn record() -> ClusterRecord {
         stage: Stage::Started,
         membership_version: 1,
         feature_level: 1,
-        placement: None,
+        placement: crate::testing::derived(NODES.map(|node| node.0), 1),
     }
 }
 

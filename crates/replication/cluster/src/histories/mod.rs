@@ -8,8 +8,8 @@
 //! 2. A node does not vote for a candidate that lacks an entry that a running member has committed.
 //!    If the newest member is running in time, it is therefore elected, and nothing is lost.
 //! 3. A peer that has continued without the entry is *forked*, and is rejected. See [`decide`].
-//! 4. If a majority is forked, the node stops until it is restarted, and keeps its data. In a
-//!    cluster with a placement, each group's own voters define that majority.
+//! 4. If a majority is forked, the node stops until it is restarted, and keeps its data. Each
+//!    group's own replicas define that majority.
 
 mod decide;
 mod gate;

@@ -62,9 +62,7 @@ impl PeerHistory {
         membership: &ClusterMembership,
     ) -> Vec<proto::CommittedEntry> {
         let is_stored = |group: GroupId| {
-            membership.placement.is_none()
-                || membership.holds(report.node, group)
-                || report.groups.iter().any(|it| it.group == group)
+            membership.holds(report.node, group) || report.groups.iter().any(|it| it.group == group)
         };
         let entries = self.unconfirmed.iter().filter(|it| is_stored(*it.0));
         entries

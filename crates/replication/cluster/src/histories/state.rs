@@ -58,9 +58,17 @@ impl State {
         self.stopped_peers.retain(|node, _| is_member(node));
         self.blocked_leaders.retain(is_member);
         self.forked.clear();
+        let mut entries = self
+            .peers
+            .values()
+            .flat_map(|peer| peer.unconfirmed.values());
+        if entries.all(|(_, standing)| matches!(standing, Standing::Behind { .. })) {
+            return None;
+        }
         let mut reason = None;
-        for (group, nodes) in self.electorates(own, membership) {
-            let (standings, voters) = (self.standings(group), Voters { own, nodes });
+        for (nodes, groups) in electorates(own, membership) {
+            let (standings, nodes) = (self.standings(&groups), nodes.clone());
+            let voters = Voters { own, nodes };
             let forked = forked(&standings, &voters);
             let majority = forked_majority(&standings, &voters);
             reason = reason.or_else(|| self.describe(&majority?, &forked));
@@ -73,29 +81,11 @@ impl State {
         reason
     }
 
-    /// Returns each group in which a peer may be forked, with its voters. Without a placement, all
-    /// members are evaluated for all groups at once, and the group is `None`.
-    fn electorates(
-        &self,
-        own: NodeId,
-        membership: &ClusterMembership,
-    ) -> Vec<(Option<GroupId>, BTreeSet<NodeId>)> {
-        if membership.placement.is_none() {
-            let members = membership.members.iter().map(|member| member.node);
-            return vec![(None, members.chain([own]).collect())];
-        }
-        let entries = self.peers.values().flat_map(|peer| &peer.unconfirmed);
-        let doubted = entries.filter(|(_, (_, it))| !matches!(it, Standing::Behind { .. }));
-        let groups: BTreeSet<_> = doubted.map(|(group, _)| *group).collect();
-        let held = groups.into_iter().filter(|it| membership.holds(own, *it));
-        held.map(|it| (Some(it), membership.voters(it))).collect()
-    }
-
-    /// Returns the standings of all peers in the group `only`, or in all groups if it is `None`.
-    fn standings(&self, only: Option<GroupId>) -> Standings {
+    /// Returns the standings of all peers in the groups `only`.
+    fn standings(&self, only: &BTreeSet<GroupId>) -> Standings {
         let peers = self.peers.iter().map(|(node, peer)| {
             let groups = peer.unconfirmed.iter();
-            let groups = groups.filter(|(group, _)| only.is_none_or(|only| only == **group));
+            let groups = groups.filter(|(group, _)| only.contains(group));
             let groups = groups.map(|(group, (_, standing))| (*group, *standing));
             (*node, groups.collect())
         });
@@ -117,6 +107,23 @@ impl State {
             entry.id.index
         ))
     }
+}
+
+/// Returns the groups that `own` holds, by their replicas. Groups on the same nodes are evaluated
+/// together, because a restored data directory affects all of them.
+fn electorates(
+    own: NodeId,
+    membership: &ClusterMembership,
+) -> BTreeMap<&BTreeSet<NodeId>, BTreeSet<GroupId>> {
+    let mut electorates = BTreeMap::<_, BTreeSet<_>>::new();
+    let groups = membership.placement.iter();
+    for (group, placed) in groups.filter(|(group, _)| membership.holds(own, *group)) {
+        electorates
+            .entry(&placed.replicas)
+            .or_default()
+            .insert(group);
+    }
+    electorates
 }
 
 #[cfg(test)]

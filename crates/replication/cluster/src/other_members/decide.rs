@@ -9,13 +9,12 @@
 //!    can reach every member that responded to us in the same round of requests.
 //! 4. If the node has been removed from the cluster, the cluster does not need it. It is enough for
 //!    one member to report the removal.
-//! 5. In a cluster with a placement, rules 1 and 2 apply separately to each group that the node
-//!    stores, and the majority is that of the group's voters. During a move, both the old and the new
-//!    voters need a majority.
+//! 5. Rules 1 and 2 apply separately to each set of voters among the groups that the node stores.
+//!    During a move, both the old and the new voters need a majority.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
-use squorum_meta::{Member, Placement};
+use squorum_meta::{ClusterMembership, Member};
 use squorum_types::{GroupId, NodeId};
 
 use crate::view::majority;
@@ -57,26 +56,26 @@ pub(super) fn check_available_without(
             "the seeds belong to cluster {cluster}, which does not list this node as a member"
         ));
     }
-    let Some(placement) = &record.placement else {
-        let groups: Vec<_> = record.groups().collect();
-        return check_voters(node, &record.membership().active_set(), &groups, replies);
-    };
-    for (group, voters) in voter_sets(node, placement, replies) {
-        let checked = check_voters(node, voters, &[group], replies);
-        checked.map_err(|reason| format!("{group} has no majority without this node: {reason}"))?;
+    for (voters, groups) in electorates(node, &record.membership(), replies) {
+        check_voters(node, &voters, &groups, replies).map_err(|reason| match groups.first() {
+            Some(group) if groups.len() < record.placement.groups.len() => {
+                format!("{group} has no majority without this node: {reason}")
+            }
+            _ => reason,
+        })?;
     }
     Ok(())
 }
 
-/// Returns each group that `node` may store, once for each set of nodes that may be its voters.
-fn voter_sets<'a>(
+/// Returns the groups that `node` may store, by each set of nodes that may be their voters.
+fn electorates(
     node: NodeId,
-    placement: &'a Placement,
-    replies: &'a [(Member, MemberReply)],
-) -> BTreeSet<(GroupId, &'a BTreeSet<NodeId>)> {
-    let held = placement.iter();
-    let held = held.filter(|(group, it)| *group == GroupId::META || it.holders.contains(&node));
-    let placed = held.flat_map(|(group, it)| [(group, &it.replicas), (group, &it.target)]);
+    membership: &ClusterMembership,
+    replies: &[(Member, MemberReply)],
+) -> BTreeMap<BTreeSet<NodeId>, BTreeSet<GroupId>> {
+    let groups = membership.placement.iter().map(|(group, _)| group);
+    let held = groups.filter(|group| membership.holds(node, *group));
+    let placed = held.flat_map(|group| membership.voter_sets(group).map(move |it| (group, it)));
     // The seeds may have an outdated placement, so also use the configurations that leaders report.
     let reports = replies.iter().filter_map(|(_, reply)| match reply {
         MemberReply::Report(report) => Some(report),
@@ -86,15 +85,19 @@ fn voter_sets<'a>(
         let groups = report.groups.iter();
         groups.filter(|it| it.leader == Some(report.node) && it.membership.voters.contains(&node))
     });
-    let reported = led.map(|it| (it.group, &it.membership.voters));
-    placed.chain(reported).collect()
+    let reported = led.map(|it| (it.group, it.membership.voters.clone()));
+    let mut electorates = BTreeMap::<_, BTreeSet<_>>::new();
+    for (group, voters) in placed.chain(reported) {
+        electorates.entry(voters).or_default().insert(group);
+    }
+    electorates
 }
 
 /// Checks that a majority of `voters` can serve all of `groups` without `node`.
 fn check_voters(
     node: NodeId,
     voters: &BTreeSet<NodeId>,
-    groups: &[GroupId],
+    groups: &BTreeSet<GroupId>,
     replies: &[(Member, MemberReply)],
 ) -> Result<(), String> {
     let (mut serving, mut reasons) = (0, Vec::new());
@@ -141,7 +144,7 @@ fn reachable(
 /// returns the reason.
 fn unavailability_reason(
     voters: &BTreeSet<NodeId>,
-    groups: &[GroupId],
+    groups: &BTreeSet<GroupId>,
     report: &NodeReport,
     reachable: &BTreeSet<NodeId>,
 ) -> Option<String> {
@@ -178,7 +181,7 @@ mod tests {
             stage: Stage::Started,
             membership_version: 1,
             feature_level: 2,
-            placement: None,
+            placement: crate::testing::derived(1..=members, 1),
         }
     }
 

@@ -38,8 +38,9 @@ pub(super) struct ObservedGroup<'a> {
     pub(super) term: u64,
     /// The highest log index that any replica has reported.
     pub(super) last_log_index: u64,
-    /// The group's entry in the placement and its condition, if the cluster has a placement.
-    pub(super) placed: Option<&'a GroupPlacement>,
+    pub(super) placed: &'a GroupPlacement,
+    /// The voters according to the membership, which may differ from the reported ones.
+    expected_voters: BTreeSet<NodeId>,
     pub(super) condition: Option<GroupCondition>,
     /// Each member that stores the group, and its latest report for this group, if any.
     pub(super) replicas: Vec<(&'a ObservedMember, Option<&'a GroupReport>)>,
@@ -61,8 +62,8 @@ pub(crate) fn is_stable(input: &StatusInput<'_>) -> bool {
 }
 
 fn operational_status(input: &StatusInput<'_>) -> ClusterStatus {
-    let groups = input.record.with_membership(input.membership).groups();
-    let groups: Vec<_> = groups.map(|group| observed_group(input, group)).collect();
+    let groups = input.membership.placement.iter();
+    let groups = Vec::from_iter(groups.map(|(group, placed)| observed_group(input, group, placed)));
     let findings = findings(input, &groups);
     let has_leader = groups.iter().any(|group| group.leader.is_some());
     let health = if !has_majority(input) || !has_leader {
@@ -96,28 +97,36 @@ pub(super) fn has_majority(input: &StatusInput<'_>) -> bool {
 /// Returns `true` if every group of `member` would still have a majority without it. A member can
 /// only be replaced if this is the case.
 pub(super) fn has_majority_without(input: &StatusInput<'_>, member: NodeId) -> bool {
-    let others = voting_members(input).filter(|other| other.is_alive && other.node != member);
-    let groups = input.membership.placement.iter().flat_map(|it| it.iter());
-    let mut own = groups.filter(|(_, placed)| placed.replicas.contains(&member));
-    others.count() >= majority(voting_members(input).count())
-        && own.all(|(group, placed)| {
-            let others = placed.replicas.iter().filter(|node| **node != member);
-            let running = others.filter(|it| placement::is_running(input.members, **it, group));
-            running.count() >= majority(placed.replicas.len())
-        })
+    quorums(input).all(|(group, voters)| {
+        let others = voters.iter().filter(|node| **node != member);
+        let running = others.filter(|it| placement::is_running(input.members, **it, group));
+        (group != GroupId::META && !voters.contains(&member))
+            || running.count() >= majority(voters.len())
+    })
 }
 
-/// Returns the members that count toward the cluster's majority. These are the voters of the
-/// metadata group if the cluster has a placement, and the active members otherwise.
+/// Returns the voters of the metadata group, and of each shard that has a condition of its own.
+pub(super) fn quorums<'a>(
+    input: &StatusInput<'a>,
+) -> impl Iterator<Item = (GroupId, BTreeSet<NodeId>)> + use<'a> {
+    let (membership, members) = (input.membership, input.members);
+    let groups = membership.placement.iter().map(|(group, _)| group);
+    let judged = groups.filter(move |group| {
+        *group == GroupId::META || placement::condition(membership, members, *group).is_some()
+    });
+    judged.map(|group| (group, membership.voters(group)))
+}
+
+/// Returns the members that count toward the cluster's majority, which are the voters of the
+/// metadata group.
 pub(super) fn voting_members<'a>(
     input: &StatusInput<'a>,
 ) -> impl Iterator<Item = &'a ObservedMember> {
-    let placement = input.membership.placement.as_ref();
-    let meta = placement.and_then(|it| it.group(GroupId::META));
-    let members = input.members.iter();
-    members.filter(move |member| {
-        meta.map_or(member.is_active, |it| it.replicas.contains(&member.node))
-    })
+    let voters = input.membership.voters(GroupId::META);
+    input
+        .members
+        .iter()
+        .filter(move |it| voters.contains(&it.node))
 }
 
 /// Returns the zone that a member last reported, or else the one in the membership.
@@ -148,18 +157,17 @@ pub(super) fn address(input: &StatusInput<'_>, node: NodeId) -> String {
 
 /// Combines the members' reports for `group`. If the reports disagree about the leader, we trust
 /// the live replica with the highest term.
-fn observed_group<'a>(input: &StatusInput<'a>, group: GroupId) -> ObservedGroup<'a> {
+fn observed_group<'a>(
+    input: &StatusInput<'a>,
+    group: GroupId,
+    placed: &'a GroupPlacement,
+) -> ObservedGroup<'a> {
     let report = |member: &'a ObservedMember| {
         let report = member.report.as_deref()?;
         report.groups.iter().find(|report| report.group == group)
     };
-    let placed = input
-        .membership
-        .placement
-        .as_ref()
-        .and_then(|it| it.group(group));
     let members = input.members.iter();
-    let holders = members.filter(|it| placed.is_none() || input.membership.holds(it.node, group));
+    let holders = members.filter(|it| input.membership.holds(it.node, group));
     let replicas: Vec<_> = holders.map(|member| (member, report(member))).collect();
     let alive = replicas.iter().filter(|(member, _)| member.is_alive);
     let alive = alive.filter_map(|(_, report)| *report);
@@ -178,6 +186,7 @@ fn observed_group<'a>(input: &StatusInput<'a>, group: GroupId) -> ObservedGroup<
         term: newest.map_or(0, |report| report.term),
         last_log_index: known.map(|report| report.last_log_index).max().unwrap_or(0),
         placed,
+        expected_voters: input.membership.voters(group),
         condition,
         replicas,
     }
@@ -214,8 +223,7 @@ fn node_status(
         last_seen_ms: member.last_seen.map(as_ms),
         version: report.map(|report| report.version.clone()),
         leader_count: leads.count() as u32,
-        replica_count: placement::held_shards(input.membership, member.node)
-            .map_or(input.record.shard_count.into(), |count| count as u32),
+        replica_count: placement::held_shards(input.membership, member.node) as u32,
         disk_free_bytes: disk.map(|disk| disk.free_bytes),
         disk_total_bytes: disk.map(|disk| disk.total_bytes),
         clock_offset_ms: clock_offset.map(|offset| offset.offset_ms).or(own_offset),
@@ -250,10 +258,7 @@ fn group_status(group: &ObservedGroup<'_>) -> GroupStatus {
             digest_index: digest.map(|at| at.index),
         }
     });
-    let target = group
-        .placed
-        .filter(|it| !it.is_settled())
-        .map(|it| &it.target);
+    let target = (!group.placed.is_settled()).then_some(&group.placed.target);
     GroupStatus {
         condition: group.condition,
         moving_to: target.map(|nodes| nodes.iter().map(NodeId::to_string).collect()),
@@ -269,16 +274,15 @@ impl ObservedGroup<'_> {
     /// report of the replica with the highest applied index.
     pub(super) fn voters(&self) -> BTreeSet<NodeId> {
         // The reports can still describe the configuration from before the last move.
-        if let Some(placed) = self.placed.filter(|placed| placed.is_settled()) {
-            return placed.replicas.clone();
+        if self.placed.is_settled() && self.expected_voters == self.placed.replicas {
+            return self.expected_voters.clone();
         }
         let reports = self.replicas.iter();
         let reports = reports.filter_map(|(member, report)| Some((member.node, (*report)?)));
         let best =
             reports.max_by_key(|(node, report)| (Some(*node) == self.leader, report.applied_index));
         let reported = best.map(|(_, report)| &report.membership.voters);
-        let voters = reported.or(self.placed.map(|placed| &placed.replicas));
-        voters.cloned().unwrap_or_default()
+        reported.unwrap_or(&self.expected_voters).clone()
     }
 
     pub(super) fn lag_entries(&self, report: &GroupReport) -> u64 {

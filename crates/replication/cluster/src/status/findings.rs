@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use squorum_meta::{Member, MemberState};
+use squorum_meta::{MEMBERS_MAX, Member, MemberState};
 use squorum_types::{GroupId, NodeId};
 
 use super::build::{
@@ -75,9 +75,9 @@ fn cut_off(input: &StatusInput<'_>) -> Option<Finding> {
     }
     let all = voting_members(input).count();
     let (alive, needed) = (alive_count(input), majority(all));
-    let voters = match input.membership.placement {
-        Some(_) => "voters of the metadata group",
-        None => "members, including itself",
+    let voters = match input.membership.voters(GroupId::META) == input.membership.active_set() {
+        true => "members, including itself",
+        false => "voters of the metadata group",
     };
     Some(Finding::new(
         FindingKind::NoQuorum,
@@ -104,7 +104,8 @@ fn membership_changes(input: &StatusInput<'_>, groups: &[ObservedGroup<'_>]) -> 
             }
             (_, None) => (FindingKind::NodeJoining, "joining the cluster".to_owned()),
         };
-        if let Some(count) = held_shards(input.membership, member.node) {
+        if input.membership.placement.is_stored() {
+            let count = held_shards(input.membership, member.node);
             return Some(Finding::new(
                 kind,
                 format!("node {node} is {change}"),
@@ -140,7 +141,8 @@ fn waiting(input: &StatusInput<'_>, candidate: &JoiningNode) -> Finding {
         .or_else(|| members.find(|member| !member.is_alive));
     let level = input.feature_levels.meta;
     let stopped_shards = shards_in(input.membership, input.members, GroupCondition::Unavailable);
-    let is_full = input.membership.members.len() >= input.membership.members_max();
+    let members_max = input.membership.policy().members_max;
+    let is_full = input.membership.members.len() >= members_max;
     let next_step = match lost.map(|lost| input.names.label(lost.node)) {
         _ if !has_majority(input) => {
             "A new node cannot restore the majority, because a majority is needed to add \
@@ -156,7 +158,7 @@ fn waiting(input: &StatusInput<'_>, candidate: &JoiningNode) -> Finding {
             "A new node cannot restore the majority of a shard. First start the unreachable members, \
              or run `squorum shard recover` if they are lost. Then run `squorum node add {node}`."
         ),
-        None if is_full && input.membership.placement.is_none() => format!(
+        None if is_full && members_max < MEMBERS_MAX => format!(
             "The cluster needs a replication factor to grow further. Set one with `squorum cluster \
              set --replication-factor`, and then run `squorum node add {node}`."
         ),
@@ -252,11 +254,7 @@ fn leaderless(input: &StatusInput<'_>, groups: &[ObservedGroup<'_>]) -> Option<F
 fn lagging(input: &StatusInput<'_>, group: &ObservedGroup<'_>) -> Vec<Finding> {
     let replicas = group.replicas.iter();
     // A replica that is still being copied to a node is expected to be behind.
-    let is_settled = |node| {
-        let placement = input.membership.placement.as_ref();
-        let placed = placement.and_then(|it| it.group(group.group));
-        group.group == GroupId::META || placed.is_none_or(|it| it.replicas.contains(node))
-    };
+    let is_settled = |node| group.group == GroupId::META || group.placed.replicas.contains(node);
     let alive = replicas.filter(|(member, _)| member.is_alive && is_settled(&member.node));
     let lags = alive.filter_map(|(member, report)| Some((member, group.lag_entries((*report)?))));
     let far = lags.filter(|(_, lag_entries)| *lag_entries > LAG_ENTRIES_MAX);
@@ -316,8 +314,8 @@ fn wrong_clocks(input: &StatusInput<'_>) -> Vec<Finding> {
     let known: Vec<_> = known
         .filter_map(|member| Some((member, offset(member)?)))
         .collect();
-    let voters = input.membership.voters(GroupId::META);
-    let is_timekeeper = |node| input.membership.placement.is_none() || voters.contains(node);
+    let meta = input.membership.placement.group(GroupId::META);
+    let is_timekeeper = |node| meta.is_some_and(|it| it.replicas.contains(node));
     let timekeepers = known
         .iter()
         .filter(|(member, _)| is_timekeeper(&member.node));

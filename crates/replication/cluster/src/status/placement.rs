@@ -1,6 +1,8 @@
-//! Evaluates each group of a cluster with a placement by the state of its own replicas.
+//! Evaluates each group by the state of its own replicas.
 
-use squorum_meta::{ClusterMembership, GroupPlacement};
+use std::collections::BTreeSet;
+
+use squorum_meta::ClusterMembership;
 use squorum_types::{GroupId, NodeId};
 
 use super::{GroupCondition, PlacementStatus};
@@ -21,24 +23,24 @@ pub(super) fn is_running(members: &[ObservedMember], node: NodeId, group: GroupI
 pub(super) fn running_voters(
     members: &[ObservedMember],
     group: GroupId,
-    placed: &GroupPlacement,
+    voters: &BTreeSet<NodeId>,
 ) -> usize {
-    let voters = placed.replicas.iter();
+    let voters = voters.iter();
     voters.filter(|it| is_running(members, **it, group)).count()
 }
 
-/// Returns the condition of `group`, or `None` if the cluster has no placement.
+/// Returns the condition of `group`, or `None` if groups do not fail on their own.
 pub(super) fn condition(
     membership: &ClusterMembership,
     members: &[ObservedMember],
     group: GroupId,
 ) -> Option<GroupCondition> {
-    let placement = membership.placement.as_ref()?;
-    let placed = placement.group(group)?;
-    let running = running_voters(members, group, placed);
+    let (placed, policy) = (membership.placement.group(group), membership.policy());
+    let placed = placed.filter(|_| policy.isolates_shard_failures)?;
+    let running = running_voters(members, group, &placed.replicas);
     let wanted = match group {
         GroupId::META => placed.replicas.len(),
-        _ => (placement.replication_factor.get()).min(membership.active().count()),
+        _ => policy.replicas_max.min(membership.active().count()),
     };
     Some(if !placed.is_open {
         GroupCondition::Starting
@@ -57,32 +59,32 @@ pub(super) fn shards_in(
     members: &[ObservedMember],
     wanted: GroupCondition,
 ) -> Vec<GroupId> {
-    let groups = membership.placement.iter().flat_map(|it| it.iter());
+    let groups = membership.placement.iter();
     let shards = groups.map(|(group, _)| group).skip(1);
     let is_wanted = |shard: &GroupId| condition(membership, members, *shard) == Some(wanted);
     shards.filter(is_wanted).collect()
 }
 
 pub(super) fn moving_groups(membership: &ClusterMembership) -> Vec<GroupId> {
-    let groups = membership.placement.iter().flat_map(|it| it.iter());
+    let groups = membership.placement.iter();
     let moving = groups.filter(|(_, placed)| !placed.is_settled());
     moving.map(|(group, _)| group).collect()
 }
 
-/// Returns the number of shards of which `node` must keep a replica, if the cluster has a placement.
-pub(super) fn held_shards(membership: &ClusterMembership, node: NodeId) -> Option<usize> {
-    let shards = membership.placement.as_ref()?.shards();
-    Some(shards.filter(|(_, it)| it.holders.contains(&node)).count())
+/// Returns the number of shards of which `node` must keep a replica.
+pub(super) fn held_shards(membership: &ClusterMembership, node: NodeId) -> usize {
+    let shards = membership.placement.shards();
+    shards.filter(|(_, it)| it.holders.contains(&node)).count()
 }
 
 pub(crate) fn placement_status(
     membership: &ClusterMembership,
     members: &[ObservedMember],
 ) -> Option<PlacementStatus> {
-    let placement = membership.placement.as_ref()?;
+    let placement = &membership.placement;
     let count = |condition| shards_in(membership, members, condition).len() as u32;
     Some(PlacementStatus {
-        replication_factor: placement.replication_factor.get() as u32,
+        replication_factor: placement.replication_factor? as u32,
         is_paused: placement.is_paused,
         shard_count: placement.shard_count().into(),
         under_replicated_shards: count(GroupCondition::UnderReplicated),

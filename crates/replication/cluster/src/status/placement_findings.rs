@@ -23,7 +23,7 @@ pub(super) fn redundancy(input: &StatusInput<'_>) -> Vec<Finding> {
 
 /// Returns the findings about zones, rebalancing and the size of the cluster.
 pub(super) fn layout(input: &StatusInput<'_>) -> Vec<Finding> {
-    if input.membership.placement.is_none() || !has_majority(input) {
+    if !has_majority(input) {
         return Vec::new();
     }
     let zones = check_zones(input.membership);
@@ -138,12 +138,7 @@ fn too_few_zones(zones: &ZoneCheck) -> Option<Finding> {
 }
 
 fn too_few_members(input: &StatusInput<'_>) -> Option<Finding> {
-    let factor = input
-        .membership
-        .placement
-        .as_ref()?
-        .replication_factor
-        .get();
+    let factor = input.membership.placement.replication_factor?.get();
     let count = input.membership.active().count();
     (count < factor).then(|| {
         Finding::new(
@@ -156,7 +151,7 @@ fn too_few_members(input: &StatusInput<'_>) -> Option<Finding> {
 }
 
 fn paused(input: &StatusInput<'_>) -> Option<Finding> {
-    input.membership.placement.as_ref()?.is_paused.then(|| {
+    input.membership.placement.is_paused.then(|| {
         Finding::new(
             FindingKind::RebalancingPaused,
             "rebalancing is paused",

@@ -1,4 +1,4 @@
-//! Tests the status of a cluster that has a placement.
+//! Tests the status of a cluster that has a replication factor.
 #![allow(clippy::unwrap_used)]
 
 use std::collections::BTreeMap;
@@ -25,13 +25,13 @@ fn set_zones(membership: &mut ClusterMembership, zones: &str) {
 }
 
 fn placement(membership: &mut ClusterMembership) -> &mut Placement {
-    membership.placement.as_mut().unwrap()
+    &mut membership.placement
 }
 
 /// Returns a member that reports the lowest running voter of each of its groups as the leader.
 fn observed(membership: &ClusterMembership, node: NodeId, down: &[u64]) -> ObservedMember {
     let mut report = report(node.0);
-    let groups = membership.placement.iter().flat_map(|it| it.iter());
+    let groups = membership.placement.iter();
     let groups = groups.filter(|(group, _)| membership.holds(node, *group));
     let groups = groups.map(|(group, placed)| GroupReport {
         group,
@@ -52,7 +52,6 @@ fn observed(membership: &ClusterMembership, node: NodeId, down: &[u64]) -> Obser
         .clone_from(&membership.member(node).unwrap().zone);
     ObservedMember {
         node,
-        is_active: true,
         is_alive: !down.contains(&node.0),
         last_seen: None,
         report: Some(Arc::new(report)),
@@ -71,7 +70,7 @@ fn status(membership: &ClusterMembership, down: &[u64]) -> ClusterStatus {
         stage: Stage::Started,
         membership_version: 0,
         feature_level: 2,
-        placement: None,
+        placement: Placement::default(),
     };
     cluster_status(&StatusInput {
         record: &record,
@@ -200,7 +199,7 @@ fn zones_are_checked_against_the_rule() {
 #[test]
 fn a_cluster_that_is_smaller_than_its_replication_factor_is_healthy() {
     let mut membership = placed(3, &[&[1, 2, 3], &[1, 2, 3]]);
-    placement(&mut membership).replication_factor = ReplicationFactor::Five;
+    placement(&mut membership).replication_factor = Some(ReplicationFactor::Five);
     let status = status(&membership, &[]);
     assert_eq!(status.health, ClusterHealth::Healthy);
     assert_eq!(status.findings[0].next_step, "Add 2 nodes.");

@@ -42,11 +42,10 @@ impl Scenario {
             stage: Stage::Started,
             membership_version: membership.version,
             feature_level: 1,
-            placement: None,
+            placement: crate::testing::derived(1..=3, 1),
         };
         let members = [1, 2, 3].map(|node| ObservedMember {
             node: NodeId(node),
-            is_active: true,
             is_alive: true,
             last_seen: Some(Duration::from_millis(100)),
             report: Some(Arc::new(report(node))),
@@ -90,9 +89,11 @@ impl Scenario {
     }
 
     fn evaluate<T>(&self, function: fn(&StatusInput<'_>) -> T) -> T {
+        let mut membership = self.membership.clone();
+        membership.placement = membership.placement.or_derived(&membership.members, 1);
         function(&StatusInput {
             record: &self.record,
-            membership: &self.membership,
+            membership: &membership,
             waiting: &self.waiting,
             this_node: NodeId(1),
             other_seeds: &self.other_seeds,
@@ -588,7 +589,6 @@ fn a_joining_member_is_informational_and_not_counted() {
     let mut scenario = Scenario::new();
     scenario.membership.members[2].state = MemberState::Joining;
     scenario.membership.members[2].replaces = Some(NodeId(7));
-    scenario.member(3).is_active = false;
     let finding = scenario.finding(ClusterHealth::Healthy);
     assert!(finding.what.contains("is replacing node 0000000000000007"));
     assert!(finding.why.contains("voter in 2 of 2 Raft groups"));

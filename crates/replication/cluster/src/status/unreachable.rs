@@ -2,9 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use squorum_types::NodeId;
+use squorum_types::{GroupId, NodeId};
 
-use super::build::{StatusInput, address, alive_count, has_majority, voting_members, zone};
+use super::build::{StatusInput, address, has_majority, quorums, zone};
 use super::findings::RESTORE_MAJORITY;
 use super::history_conflict::has_history_conflict;
 use super::names::short_list;
@@ -14,7 +14,7 @@ use crate::ObservedMember;
 use crate::view::majority;
 
 /// If more members than this are unreachable, one finding describes all of them. A cluster without
-/// a placement never reaches this number.
+/// a replication factor never reaches this number.
 const SEPARATE_FINDINGS_MAX: usize = 5;
 
 /// The advice for members whose data may be needed to restore the majority of a shard.
@@ -84,12 +84,14 @@ fn consequence(input: &StatusInput<'_>) -> &'static str {
     if !has_majority(input) {
         return "The cluster has lost its majority.";
     }
-    let groups = input.membership.placement.iter().flat_map(|it| it.iter());
-    let spares = groups.filter(|(_, it)| it.is_open).map(|(group, placed)| {
-        running_voters(input.members, group, placed).checked_sub(majority(placed.replicas.len()))
-    });
-    let overall = alive_count(input).checked_sub(majority(voting_members(input).count()));
-    match spares.min().unwrap_or(overall) {
+    let placement = &input.membership.placement;
+    let is_open = |group: GroupId| placement.group(group).is_some_and(|it| it.is_open);
+    let spares = quorums(input)
+        .filter(|(group, _)| is_open(*group))
+        .map(|(group, voters)| {
+            running_voters(input.members, group, &voters).checked_sub(majority(voters.len()))
+        });
+    match spares.min().flatten() {
         None => "Some shards have lost their majority.",
         Some(0) => "The cluster is available, but cannot tolerate another failure.",
         Some(_) => "The cluster is available and can tolerate another failure.",

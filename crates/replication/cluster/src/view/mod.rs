@@ -7,7 +7,7 @@
 //! 2. When a response arrives, we record the time at which we sent the request, not the current
 //!    time. Otherwise, a response that was buffered while this process was paused would make the
 //!    member appear alive.
-//! 3. In a cluster with a placement, most members are polled only every few seconds. Such a member
+//! 3. In a large cluster, most members are polled only every few seconds. Such a member
 //!    stays alive between polls if it responded to the last one and a voter of the metadata group
 //!    still reaches it.
 
@@ -21,7 +21,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use parking_lot::Mutex;
-use squorum_meta::ClusterMembership;
+use squorum_meta::{ClusterMembership, ClusterPolicy};
 use squorum_types::{GroupId, NodeId};
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep_until};
@@ -70,8 +70,7 @@ pub struct ClockOffset {
 #[derive(Clone, Debug)]
 pub struct ObservedMember {
     pub node: NodeId,
-    /// Whether the member is active and therefore counts toward a majority.
-    pub is_active: bool,
+
     pub is_alive: bool,
     /// Time since the member last responded, or `None` if it has never responded.
     pub last_seen: Option<Duration>,
@@ -122,20 +121,20 @@ impl ClusterView {
         Arc::clone(&self.inner.members.lock().membership)
     }
 
-    pub(super) fn has_placement(&self) -> bool {
-        self.inner.members.lock().membership.placement.is_some()
+    pub(super) fn policy(&self) -> ClusterPolicy {
+        self.inner.members.lock().membership.policy()
+    }
+
+    /// Returns `true` if the cluster is so small that every member is polled in every interval.
+    pub(super) fn polls_all_constantly(&self) -> bool {
+        self.inner.members.lock().paces.is_empty()
     }
 
     /// Returns the members whose clocks define the cluster's time. This may include this node.
     pub(super) fn timekeepers(&self) -> Vec<NodeId> {
         let members = self.inner.members.lock();
-        match members.membership.placement {
-            Some(_) => members.voters.iter().copied().collect(),
-            None => {
-                let others = members.others.keys().copied();
-                others.chain([self.inner.node]).collect()
-            }
-        }
+        let meta = members.membership.placement.group(GroupId::META);
+        meta.iter().flat_map(|it| &it.replicas).copied().collect()
     }
 
     /// Returns how often this node should poll `node`.
@@ -196,15 +195,16 @@ impl ClusterView {
         node == self.inner.node || other.is_some_and(|it| it.is_alive(Instant::now()))
     }
 
-    /// Returns `false` if the cluster has a placement and no majority of the replicas of `group` is
-    /// alive. This is cheap enough to call for every request.
+    /// Returns `false` if `group` has no live majority while the rest of the cluster may still work.
+    /// This is cheap enough to call for every request.
     ///
     /// A member that was added to the view less than [`LIVENESS_TIMEOUT`] ago counts as alive, so
     /// a node that has just started does not skip any group.
     pub fn is_group_available(&self, group: GroupId) -> bool {
         let members = self.inner.members.lock();
-        let placement = members.membership.placement.as_ref();
-        let Some(group) = placement.and_then(|it| it.group(group)) else {
+        let placement = &members.membership.placement;
+        let group = placement.group(group);
+        let Some(group) = group.filter(|_| placement.policy().isolates_shard_failures) else {
             return true;
         };
         let now = Instant::now();
@@ -261,7 +261,7 @@ impl ClusterView {
         behind.max().unwrap_or(0)
     }
 
-    /// Returns the latest report from `node`. In a cluster with a placement, it can be about ten
+    /// Returns the latest report from `node`. In a large cluster, it can be about ten
     /// seconds old if this node shares no shard with `node`. See [`Self::refresh`].
     pub fn report(&self, node: NodeId) -> Option<Arc<NodeReport>> {
         let members = self.inner.members.lock();
@@ -269,8 +269,8 @@ impl ClusterView {
     }
 
     /// Returns `true` if this node has been unable to reach a majority of the metadata group's
-    /// voters for [`LIVENESS_TIMEOUT`]. Without a placement, these are the active members. The node
-    /// itself counts toward the majority if it is a voter.
+    /// voters for [`LIVENESS_TIMEOUT`]. The node itself counts toward the majority if
+    /// it is a voter.
     ///
     /// A node that has just started gets the same amount of time to reach its peers. A single-node
     /// cluster is never cut off. A node that has been removed from the cluster is always cut off.
@@ -328,18 +328,15 @@ impl ClusterView {
     pub fn observed(&self, own: NodeReport) -> Vec<ObservedMember> {
         let now = Instant::now();
         let members = self.inner.members.lock();
-        let active = members.membership.active_set();
-        let is_active = |node: &NodeId| active.contains(node);
         let own = ObservedMember {
             node: self.inner.node,
-            is_active: is_active(&self.inner.node),
             is_alive: true,
             last_seen: Some(Duration::ZERO),
             report: Some(Arc::new(own)),
             clock_offset: None,
         };
         let others = members.others.iter();
-        let observed = others.map(|(node, other)| other.observed(*node, is_active(node), now));
+        let observed = others.map(|(node, other)| other.observed(*node, now));
         let mut observed: Vec<_> = observed.chain([own]).collect();
         observed.sort_by_key(|member| member.node);
         observed

@@ -94,11 +94,10 @@ impl Observation {
         })
     }
 
-    pub(super) fn observed(&self, node: NodeId, is_active: bool, now: Instant) -> ObservedMember {
+    pub(super) fn observed(&self, node: NodeId, now: Instant) -> ObservedMember {
         let since = |at: Instant| now.saturating_duration_since(at);
         ObservedMember {
             node,
-            is_active,
             is_alive: self.is_alive(now),
             last_seen: self.seen_at().map(since),
             report: self.report.clone(),

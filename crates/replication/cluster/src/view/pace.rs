@@ -70,10 +70,10 @@ impl Pace {
 
 /// Returns the pace of each member that `own` does not need to poll constantly.
 pub(super) fn paces(own: NodeId, membership: &ClusterMembership) -> BTreeMap<NodeId, Pace> {
-    let is_large = membership.members.len() > SMALL_CLUSTER_MAX;
-    let Some(placement) = membership.placement.as_ref().filter(|_| is_large) else {
+    let placement = &membership.placement;
+    if membership.members.len() <= SMALL_CLUSTER_MAX || !placement.policy().has_sparse_gossip {
         return BTreeMap::new();
-    };
+    }
     // Include the nodes that are about to become voters, so that their reports are complete by then.
     let meta = placement.group(GroupId::META);
     let is_voter = |node: &NodeId| meta.is_none_or(|meta| meta.holders.contains(node));

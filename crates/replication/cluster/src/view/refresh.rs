@@ -15,11 +15,11 @@ const CHECK_INTERVAL: Duration = Duration::from_millis(5);
 
 impl ClusterView {
     /// Polls the members whose reports are old, and waits briefly for their responses. Returns
-    /// immediately if the cluster has no placement, because every member is then polled constantly.
+    /// immediately if every member is polled constantly.
     pub async fn refresh(&self) {
         let started = Instant::now();
         let since = started.checked_sub(REPORT_AGE_MAX);
-        let Some(since) = since.filter(|_| self.has_placement()) else {
+        let Some(since) = since.filter(|_| !self.polls_all_constantly()) else {
             return;
         };
         self.poll_all_since(since);

@@ -18,7 +18,7 @@ pub(super) struct MemberTable {
     /// The voters of the metadata group, which define the cluster's majority.
     pub(super) voters: BTreeSet<NodeId>,
     /// The pace of each member that is not polled constantly.
-    paces: BTreeMap<NodeId, Pace>,
+    pub(super) paces: BTreeMap<NodeId, Pace>,
 }
 
 impl MemberTable {

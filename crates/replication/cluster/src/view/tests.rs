@@ -227,10 +227,7 @@ async fn a_group_is_available_while_a_majority_of_its_replicas_is_alive() {
 
     // The nodes that are still receiving a replica do not count.
     let mut membership = placed(6, &[&[1, 2, 3], &[1, 5, 6]]);
-    let groups = membership
-        .placement
-        .iter_mut()
-        .flat_map(|it| &mut it.groups);
+    let groups = membership.placement.groups.iter_mut();
     groups.for_each(|it| GroupPlacement::move_to(it, [1, 2, 3].map(NodeId).into(), None));
     view.set_membership(&membership);
     assert!(!view.is_group_available(shard));

@@ -100,8 +100,9 @@ fn check_member_limit(membership: &ClusterMembership) -> Result<(), AdmitRejecti
         .members
         .iter()
         .filter(|member| member.state != MemberState::Leaving && member.replaces.is_none());
-    match counted.nth(membership.members_max() - 1) {
-        Some(_) if membership.placement.is_some() => Err(AdmitRejection::ClusterFull),
+    let members_max = membership.policy().members_max;
+    match counted.nth(members_max - 1) {
+        Some(_) if members_max == MEMBERS_MAX => Err(AdmitRejection::ClusterFull),
         Some(_) => Err(AdmitRejection::TooMany),
         None => Ok(()),
     }

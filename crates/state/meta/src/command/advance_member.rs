@@ -69,9 +69,6 @@ impl AdvanceMember {
             MemberState::Joining => membership.member(self.node).and_then(|it| it.replaces),
             MemberState::Admitted | MemberState::Active => None,
         };
-        let placement = membership.placement.as_ref();
-        removed
-            .zip(placement)
-            .is_some_and(|(node, placement)| placement.is_holder(node))
+        removed.is_some_and(|node| membership.placement.is_holder(node))
     }
 }

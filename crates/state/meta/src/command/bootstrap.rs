@@ -28,7 +28,7 @@ pub struct Bootstrap {
     /// authentication to be enforced from the very first request. If `None`, the cluster starts
     /// with authentication disabled.
     pub records: Option<Box<ChangeRecords>>,
-    /// If this is set, the cluster starts with a placement in which all initial members store every
+    /// If this is set, the cluster stores a placement in which all initial members store every
     /// group. The planner then removes the surplus replicas.
     pub replication_factor: Option<ReplicationFactor>,
 }
@@ -87,7 +87,7 @@ impl Bootstrap {
             // Early versions did not store the membership at bootstrap, so add it now if it is
             // missing.
             if context.membership()?.members.is_empty() {
-                put_initial_members(context, self.members, None);
+                put_initial_members(context, self.members, Placement::default());
             }
             return Ok(bootstrapped);
         }
@@ -107,7 +107,7 @@ impl Bootstrap {
         let factor = self
             .replication_factor
             .filter(|_| self.feature_level.has(Feature::Placement));
-        let placement = factor.map(|it| Placement::everywhere(it, &nodes, self.shard_count));
+        let placement = Placement::everywhere(factor, &nodes, self.shard_count);
         put_initial_members(context, self.members, placement);
         if let Some(records) = self.records {
             records.apply(context, &cluster)?;
@@ -119,7 +119,7 @@ impl Bootstrap {
 fn put_initial_members<V: View>(
     context: &mut Context<'_, V>,
     members: Vec<Member>,
-    placement: Option<Placement>,
+    placement: Placement,
 ) {
     if !members.is_empty() {
         context.put_membership(ClusterMembership {

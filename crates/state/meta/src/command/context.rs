@@ -158,6 +158,7 @@ impl<'v, V: View> Context<'v, V> {
         self.applied.ended_work.push((queue, kind, item.number));
     }
 
+    /// Returns the membership as it is stored, without deriving a placement.
     pub(crate) fn membership(&self) -> Result<ClusterMembership, StoreError> {
         rows::get_membership(&self.txn)
     }

@@ -29,7 +29,7 @@ pub struct CreateQueue {
     /// Number of partitions, at least 1. Must be exactly 1 for a FIFO queue that deduplicates
     /// across message groups.
     pub partition_count: u16,
-    /// See [`QueueInfo::shards`]. Must be empty unless the cluster has a placement.
+    /// See [`QueueInfo::shards`]. Must be empty unless the cluster has a replication factor.
     pub shards: Vec<ShardId>,
     pub request_id: RequestId,
     /// The queue's tags. If the queue already exists, it must have all of these tags.

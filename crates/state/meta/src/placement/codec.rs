@@ -27,9 +27,11 @@ impl ReplicationFactor {
     }
 }
 
-impl From<&Placement> for proto::Placement {
-    fn from(placement: &Placement) -> Self {
-        let groups = placement.groups.iter().map(|group| proto::GroupPlacement {
+impl Placement {
+    /// Returns the stored form, or `None` if the placement is not stored.
+    pub fn encode(&self) -> Option<proto::Placement> {
+        let factor = self.replication_factor?;
+        let groups = self.groups.iter().map(|group| proto::GroupPlacement {
             replicas: encode_nodes(&group.replicas),
             target: encode_nodes(&group.target),
             holders: encode_nodes(&group.holders),
@@ -41,11 +43,16 @@ impl From<&Placement> for proto::Placement {
             recoveries: group.recoveries,
             restart_node: group.restart_node.map(|node| node.0),
         });
-        proto::Placement {
-            replication_factor: placement.replication_factor as u32,
-            is_paused: placement.is_paused,
+        Some(proto::Placement {
+            replication_factor: factor as u32,
+            is_paused: self.is_paused,
             groups: groups.collect(),
-        }
+        })
+    }
+
+    /// Decodes the stored form. The placement is empty if there is none.
+    pub fn decode(stored: Option<&proto::Placement>) -> Result<Placement, MalformedError> {
+        stored.map_or(Ok(Placement::default()), Placement::try_from)
     }
 }
 
@@ -70,7 +77,7 @@ impl TryFrom<&proto::Placement> for Placement {
             restart_node: group.restart_node.map(NodeId),
         });
         Ok(Placement {
-            replication_factor: factor.ok_or(MalformedError("replication factor"))?,
+            replication_factor: Some(factor.ok_or(MalformedError("replication factor"))?),
             is_paused: placement.is_paused,
             groups: groups.collect(),
         })

@@ -1,7 +1,8 @@
 //! The placement, which records the nodes that store each Raft group.
 //!
-//! A cluster has a placement once it has a replication factor. Until then, every member stores
-//! every group.
+//! The metadata group stores a placement once the cluster has a replication factor. Until then, the
+//! placement is *derived* whenever the membership is read: every member holds every group, from its
+//! admission until its removal. Commands never see a derived placement. To them, it is empty.
 //!
 //! Invariants:
 //!
@@ -14,12 +15,15 @@
 //! 4. Groups are only added, and the initial voters of a group never change.
 
 mod codec;
+mod policy;
 
 use std::collections::BTreeSet;
 
 use squorum_types::{GroupId, NodeId, ShardId};
 
 pub(crate) use self::codec::{decode_nodes, encode_nodes};
+pub use self::policy::ClusterPolicy;
+use crate::Member;
 
 /// Maximum number of members in a cluster that has a replication factor.
 pub const MEMBERS_MAX: usize = 50;
@@ -60,9 +64,10 @@ impl TryFrom<u32> for ReplicationFactor {
 }
 
 /// The nodes that store each group.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Placement {
-    pub replication_factor: ReplicationFactor,
+    /// `None` if the placement is not stored.
+    pub replication_factor: Option<ReplicationFactor>,
     /// Whether an operator has paused rebalancing.
     pub is_paused: bool,
     /// The placement of each group, indexed by group ID.
@@ -146,15 +151,30 @@ impl GroupPlacement {
 impl Placement {
     /// Returns the placement of a cluster in which all of `nodes` store every group.
     pub fn everywhere(
-        replication_factor: ReplicationFactor,
+        replication_factor: impl Into<Option<ReplicationFactor>>,
         nodes: &BTreeSet<NodeId>,
         shard_count: u16,
     ) -> Placement {
         Placement {
-            replication_factor,
+            replication_factor: replication_factor.into(),
             is_paused: false,
             groups: vec![GroupPlacement::on(nodes.clone()); usize::from(shard_count) + 1],
         }
+    }
+
+    /// Returns this placement if it is stored, and otherwise the one that follows from `members`.
+    #[must_use]
+    pub fn or_derived(self, members: &[Member], shard_count: u16) -> Placement {
+        if self.is_stored() {
+            return self;
+        }
+        let nodes = members.iter().map(|member| member.node).collect();
+        Placement::everywhere(None, &nodes, shard_count)
+    }
+
+    /// Returns `true` if the metadata group stores this placement. Only then can it be changed.
+    pub fn is_stored(&self) -> bool {
+        self.replication_factor.is_some()
     }
 
     pub fn group(&self, group: GroupId) -> Option<&GroupPlacement> {
@@ -181,6 +201,22 @@ impl Placement {
     /// Returns the number of shards, including those that are not open yet.
     pub fn shard_count(&self) -> u16 {
         self.groups.len().saturating_sub(1) as u16
+    }
+
+    /// Returns `true` if queues and topics may be placed on `shard`.
+    pub fn is_open(&self, shard: ShardId) -> bool {
+        self.shard(shard).is_some_and(|it| it.is_open)
+    }
+
+    /// Returns the groups that must be in a node's log before the node counts as started. If the
+    /// placement is stored, a node receives its shards later.
+    pub fn initial_groups(&self) -> impl Iterator<Item = GroupId> + use<> {
+        let count = if self.is_stored() {
+            1
+        } else {
+            self.groups.len()
+        };
+        (0..).map(GroupId).take(count)
     }
 
     /// Returns `true` if `node` is a holder of any group.

@@ -13,7 +13,7 @@ use squorum_types::{GroupId, GroupMembership, NodeId};
 use super::membership::is_caught_up;
 use super::{MembershipChange, ObservedGroup};
 use crate::command::AdvanceMember;
-use crate::{ClusterMembership, GroupPlacement, Member, MemberState, Placement};
+use crate::{ClusterMembership, GroupPlacement, Member, MemberState};
 
 /// The next thing that the leader of a group should do.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -36,10 +36,14 @@ pub fn group_step(
     group: &ObservedGroup,
     ready: &BTreeSet<NodeId>,
 ) -> Option<Step> {
-    let Some(placement) = &membership.placement else {
+    // A derived placement has no target that the groups could report having reached.
+    if !membership.placement.is_stored() {
         return super::membership_change(membership, group, ready).map(Step::Change);
-    };
-    let placed = placement.group(id).filter(|_| group.is_committed)?;
+    }
+    let placed = membership
+        .placement
+        .group(id)
+        .filter(|_| group.is_committed)?;
     if let Some(step) = change_voters(placed, group, ready) {
         return Some(step);
     }
@@ -115,17 +119,17 @@ fn change_voters(
     (is_change && has_quorum).then_some(Step::Change(MembershipChange::SetVoters(wanted)))
 }
 
-/// Like [`next_step`](super::next_step), for a cluster with a placement.
+/// Like [`next_step`](super::next_step), for a stored placement.
 ///
 /// A member has joined once it replicates the metadata group, whose committed configuration is
 /// `meta`. The planner gives it shards afterwards. A member has left once no group needs it.
 pub fn next_placed_step(
     membership: &ClusterMembership,
-    placement: &Placement,
     meta: &ObservedGroup,
     responding: &BTreeSet<NodeId>,
     ready: &BTreeSet<NodeId>,
 ) -> Option<AdvanceMember> {
+    let placement = &membership.placement;
     let can_advance = |member: &&Member| match member.state {
         MemberState::Admitted => responding.contains(&member.node),
         MemberState::Joining => {

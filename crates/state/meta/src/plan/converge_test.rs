@@ -3,7 +3,7 @@
 use squorum_types::ShardId;
 
 use super::*;
-use crate::ReplicationFactor;
+use crate::{Placement, ReplicationFactor};
 
 const SHARD: GroupId = GroupId::for_shard(ShardId(0));
 
@@ -26,7 +26,7 @@ impl Scene {
         let members = ready.iter().map(|it| Member::active(*it, String::new()));
         let membership = ClusterMembership {
             members: members.collect(),
-            placement: Some(placement),
+            placement,
             ..ClusterMembership::default()
         };
         let group = ObservedGroup {
@@ -47,7 +47,7 @@ impl Scene {
     }
 
     fn placed(&mut self) -> &mut GroupPlacement {
-        &mut self.membership.placement.as_mut().unwrap().groups[1]
+        &mut self.membership.placement.groups[1]
     }
 
     fn step(&self) -> Option<Step> {

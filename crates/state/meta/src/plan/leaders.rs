@@ -70,32 +70,13 @@ pub fn preferred_leader(group: GroupId, members: &[NodeId]) -> Option<NodeId> {
 /// Decides which of the groups that `node` leads should be transferred to another member.
 ///
 /// A group moves to its preferred leader once that member is stable, and otherwise keeps its
-/// current leader. If `node` is not in `members` because it is about to leave, it transfers its
-/// groups to any stable member.
-pub fn leader_transfers(node: NodeId, members: &[NodeId], led: &[LedGroup]) -> Vec<Transfer> {
-    let stays = members.contains(&node);
-    let transfers = led.iter().filter_map(|led| {
-        let is_steady = |member: &NodeId| led.is_steady(*member);
-        let to = if stays {
-            preferred_leader(led.group, members).filter(is_steady)
-        } else {
-            let steady: Vec<_> = members.iter().copied().filter(is_steady).collect();
-            preferred_leader(led.group, &steady)
-        }?;
-        (to != node).then_some(Transfer {
-            group: led.group,
-            to,
-        })
-    });
-    transfers.collect()
-}
-
-/// Like [`leader_transfers`], but for a cluster whose placement names the preferred leaders.
+/// current leader. Groups for which the placement names no leader are spread evenly. If `node` is
+/// not in `members` because it is about to leave, it transfers its groups to any stable member.
 ///
 /// Leadership goes only to nodes that vote both before and after the group's current move. A leader
 /// that is copying the group to a new replica keeps it, because its successor would have to start
 /// the copy again.
-pub fn placed_transfers(
+pub fn leader_transfers(
     node: NodeId,
     members: &[NodeId],
     placement: &Placement,
@@ -108,10 +89,18 @@ pub fn placed_transfers(
             return None;
         }
         let voters = placed.target.intersection(&placed.replicas).copied();
-        let steady = voters.filter(|it| *it != node && members.contains(it) && led.is_steady(*it));
+        let voters = Vec::from_iter(voters.filter(|it| members.contains(it)));
+        let steady = voters
+            .iter()
+            .copied()
+            .filter(|it| *it != node && led.is_steady(*it));
         let steady: Vec<_> = steady.collect();
         let stays = members.contains(&node) && placed.target.contains(&node);
-        let preferred = placed.leader.filter(|leader| steady.contains(leader));
+        let even = preferred_leader(group, &voters).filter(|_| stays);
+        let preferred = placed
+            .leader
+            .or(even)
+            .filter(|leader| steady.contains(leader));
         let to = preferred.or_else(|| preferred_leader(group, &steady).filter(|_| !stays))?;
         Some(Transfer { group, to })
     });
@@ -136,6 +125,10 @@ mod tests {
 
     const MEMBERS: [NodeId; 3] = [NodeId(10), NodeId(20), NodeId(30)];
 
+    fn derived() -> Placement {
+        Placement::everywhere(None, &MEMBERS.into(), 8)
+    }
+
     fn steady(nodes: impl IntoIterator<Item = (u64, u64)>) -> BTreeMap<NodeId, u64> {
         let nodes = nodes.into_iter();
         nodes.map(|(node, ms)| (NodeId(node), ms)).collect()
@@ -157,7 +150,7 @@ mod tests {
                     group: *group,
                     steady_ms: steady(members.iter().map(|m| (m.0, STEADY_MS_MIN))),
                 });
-                leader_transfers(node, members, &led.collect::<Vec<_>>())
+                leader_transfers(node, members, &derived(), &led.collect::<Vec<_>>())
             };
             let transfers: Vec<_> = members
                 .iter()
@@ -185,7 +178,7 @@ mod tests {
                 steady_ms,
             }]
         };
-        let plan = |steady_ms| leader_transfers(NodeId(10), &MEMBERS, &led(steady_ms));
+        let plan = |steady_ms| leader_transfers(NodeId(10), &MEMBERS, &derived(), &led(steady_ms));
         assert_eq!(plan(steady([(20, 9_999)])), []);
         assert_eq!(plan(steady([(20, 9_999), (30, STEADY_MS_MIN - 1)])), []);
         let to = NodeId(30);
@@ -205,7 +198,7 @@ mod tests {
             }]
         };
         let members = &MEMBERS[..2];
-        let plan = |steady_ms| leader_transfers(NodeId(30), members, &led(steady_ms));
+        let plan = |steady_ms| leader_transfers(NodeId(30), members, &derived(), &led(steady_ms));
         let to = |node| {
             vec![Transfer {
                 group: GroupId(1),
@@ -232,7 +225,7 @@ mod tests {
             let factor = crate::ReplicationFactor::Three;
             let mut placement = Placement::everywhere(factor, &MEMBERS.into(), 1);
             placement.groups[1].move_to(target.map(NodeId).into(), Some(NodeId(leader)));
-            let transfers = placed_transfers(NodeId(10), members, &placement, &led);
+            let transfers = leader_transfers(NodeId(10), members, &placement, &led);
             transfers.first().map(|transfer| transfer.to.0)
         };
         assert_eq!(plan(all, [10, 20, 30], 10), None);

@@ -10,8 +10,8 @@ mod width;
 
 pub use self::converge::{Step, group_step, next_placed_step};
 pub use self::leaders::{
-    Candidate, LedGroup, STEADY_MS_MIN, Transfer, leader_transfers, leaders, placed_transfers,
-    preferred_leader, successor,
+    Candidate, LedGroup, STEADY_MS_MIN, Transfer, leader_transfers, leaders, preferred_leader,
+    successor,
 };
 pub use self::membership::{MembershipChange, ObservedGroup, membership_change, next_step};
 pub use self::partitions::partition_count;

@@ -137,7 +137,8 @@ impl Run {
     }
 
     fn check_effects(&self, before: &Model, applied: &MetaApplyResult) {
-        let same_members = before.members.membership(0) == self.model.members.membership(0);
+        let same_members =
+            before.members.membership(0, None) == self.model.members.membership(0, None);
         assert_eq!(applied.members_changed, !same_members);
         assert_eq!(applied.ended_work, self.model.ended);
         assert_eq!(applied.new_work, self.model.new_work);
@@ -184,9 +185,12 @@ impl Run {
         let tags = tags.map(|queue| queue.tags.clone());
         assert_eq!(read::tags(&view, id).unwrap(), tags);
         let membership = read::membership(&view).unwrap();
+        let shard_count = read::cluster(&view).unwrap().map(|it| it.shard_count);
         assert_eq!(
             membership,
-            self.model.members.membership(membership.version)
+            self.model
+                .members
+                .membership(membership.version, shard_count)
         );
         let revisions = self.model.records.values().copied();
         let found = read::records(&view, b""..b"\xff", usize::MAX).unwrap();

@@ -145,7 +145,7 @@ impl ModelMembers {
 
     /// Returns the expected membership. The model does not track versions, so the caller supplies
     /// one.
-    pub(crate) fn membership(&self, version: u64) -> ClusterMembership {
+    pub(crate) fn membership(&self, version: u64, shard_count: Option<u16>) -> ClusterMembership {
         let members = self.nodes.iter().filter_map(|known| {
             Some(Member {
                 node: known.node,
@@ -158,11 +158,14 @@ impl ModelMembers {
         });
         let mut members: Vec<_> = members.collect();
         members.sort_by_key(|member| member.node);
+        let nodes = members.iter().map(|member| member.node).collect();
+        let placement =
+            shard_count.map(|count| squorum_meta::Placement::everywhere(None, &nodes, count));
         ClusterMembership {
             version,
             members,
             removed: self.gone.clone(),
-            placement: None,
+            placement: placement.unwrap_or_default(),
         }
     }
 }

@@ -66,7 +66,7 @@ impl Fixture {
     }
 
     pub(crate) fn group(&self, group: GroupId) -> GroupPlacement {
-        let placement = read::membership(&self.store).unwrap().placement.unwrap();
+        let placement = read::membership(&self.store).unwrap().placement;
         placement.group(group).unwrap().clone()
     }
 
@@ -248,7 +248,7 @@ fn random_changes_keep_the_invariants() {
             settled += u32::from(may_shrink);
             assert!(may_shrink || fixture.group(group).holders.is_superset(&before.holders));
             let membership = read::membership(&fixture.store).unwrap();
-            for (_, it) in membership.placement.as_ref().unwrap().iter() {
+            for (_, it) in membership.placement.iter() {
                 assert!(it.holders.is_superset(&it.replicas) && it.holders.is_superset(&it.target));
                 assert!(
                     it.holders

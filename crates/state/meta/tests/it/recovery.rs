@@ -29,7 +29,7 @@ fn survivor(node: u64, last: (u64, u64)) -> Survivor {
 }
 
 fn plan<const N: usize>(fixture: &Fixture, up: [u64; N], survivors: &[Survivor]) -> RecoveryPlan {
-    let placement = read::membership(&fixture.store).unwrap().placement.unwrap();
+    let placement = read::membership(&fixture.store).unwrap().placement;
     let survivors = [(GROUP.shard().unwrap(), survivors.to_vec())].into();
     plan::recovery(&placement, &nodes(up), &nodes(up), &survivors)
 }

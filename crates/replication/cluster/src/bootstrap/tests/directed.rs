@@ -28,7 +28,7 @@ fn record(nodes: &[u64], stage: Stage) -> ClusterRecord {
         stage,
         membership_version: 0,
         feature_level: 1,
-        placement: None,
+        placement: crate::testing::derived(nodes.iter().copied(), 8),
     }
 }
 
@@ -317,8 +317,8 @@ fn more_than_five_seeds_need_a_replication_factor() {
         panic!();
     };
     assert_eq!(record.members[1].zone, "zone-2");
-    let placement = record.placement.unwrap();
-    assert_eq!(placement.replication_factor, ReplicationFactor::Five);
+    let placement = record.placement;
+    assert_eq!(placement.replication_factor, Some(ReplicationFactor::Five));
     assert_eq!(placement.shard_count(), 8);
 }
 

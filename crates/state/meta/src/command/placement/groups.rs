@@ -58,8 +58,8 @@ fn set_replication_factor(
     factor: ReplicationFactor,
     shard_count: u16,
 ) -> Changed {
-    if let Some(placement) = &mut membership.placement {
-        placement.replication_factor = factor;
+    if membership.placement.is_stored() {
+        membership.placement.replication_factor = Some(factor);
         return Ok(());
     }
     // While a member joins or leaves, we do not know which groups contain it.
@@ -69,7 +69,7 @@ fn set_replication_factor(
     }
     let nodes = membership.active_set();
     check_nodes(membership, &nodes)?;
-    membership.placement = Some(Placement::everywhere(factor, &nodes, shard_count));
+    membership.placement = Placement::everywhere(factor, &nodes, shard_count);
     Ok(())
 }
 
@@ -116,7 +116,7 @@ pub(super) fn check_nodes(membership: &ClusterMembership, nodes: &BTreeSet<NodeI
 pub(super) fn placement(
     membership: &mut ClusterMembership,
 ) -> Result<&mut Placement, PlacementRejection> {
-    let placement = membership.placement.as_mut();
+    let placement = Some(&mut membership.placement).filter(|it| it.is_stored());
     placement.ok_or(PlacementRejection::NoReplicationFactor)
 }
 

@@ -23,7 +23,7 @@ pub const ZONE_BYTES_MAX: usize = 63;
 /// every change is safe to repeat.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum PlacementChange {
-    /// Sets the replication factor. The first such change creates the placement.
+    /// Sets the replication factor. The first such change stores the placement.
     SetReplicationFactor(ReplicationFactor),
     SetPaused(bool),
     /// Stores the zones of members. An empty name means that the member has no zone.
@@ -103,8 +103,8 @@ impl PlacementChange {
         if let Err(rejection) = self.change(&mut membership, cluster.shard_count) {
             return Ok(Outcome::PlacementRejected(rejection));
         }
-        let shard_count = membership.placement.as_ref().map(|it| it.shard_count());
-        if let Some(count) = shard_count.filter(|count| *count != cluster.total_shard_count()) {
+        let count = membership.placement.shard_count();
+        if count > cluster.total_shard_count() {
             let mut cluster = cluster.clone();
             cluster.added_shard_count = count - cluster.shard_count;
             put_cluster(context, cluster);

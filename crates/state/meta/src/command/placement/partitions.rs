@@ -15,10 +15,7 @@ use crate::{Cluster, ClusterMembership, PARTITIONS_MAX};
 
 /// Returns `true` if `shards` are distinct and may all store partitions.
 pub(in crate::command) fn are_open(membership: &ClusterMembership, shards: &[ShardId]) -> bool {
-    let is_open = |shard: &ShardId| {
-        let placement = membership.placement.as_ref();
-        placement.is_some_and(|it| it.shard(*shard).is_some_and(|shard| shard.is_open))
-    };
+    let is_open = |shard: &ShardId| membership.placement.is_open(*shard);
     shards.iter().all(is_open) && BTreeSet::from_iter(shards).len() == shards.len()
 }
 

@@ -17,7 +17,7 @@ pub struct Forecast {
     /// The groups that would still need a repair or a drain at the end.
     pub blocked: Vec<(GroupId, Obstacle)>,
     /// The placement at the end.
-    pub placement: Option<Placement>,
+    pub placement: Placement,
 }
 
 pub fn forecast(membership: &ClusterMembership, observed: &Observations) -> Forecast {
@@ -33,9 +33,7 @@ pub fn forecast(membership: &ClusterMembership, observed: &Observations) -> Fore
         let moves = plan.moves.into_iter();
         (forecast.moves).extend(moves.filter(|it| it.reason != MoveReason::Leader));
         forecast.blocked = plan.blocked;
-        if let Some(placement) = &mut membership.placement {
-            has_changed |= finish_moves(placement, &mut observed, |_| true);
-        }
+        has_changed |= finish_moves(&mut membership.placement, &mut observed, |_| true);
         if !has_changed {
             break;
         }

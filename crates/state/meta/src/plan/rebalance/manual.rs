@@ -48,8 +48,7 @@ pub fn manual_move(
     from: NodeId,
     to: NodeId,
 ) -> Result<PlacementChange, MoveRejection> {
-    let placement = membership.placement.as_ref();
-    let placement = placement.ok_or(PlacementRejection::NoReplicationFactor)?;
+    let placement = &membership.placement;
     let placed = placement.group(id);
     let placed = placed.ok_or(PlacementRejection::NoSuchGroup(id))?;
     let (layout, group) = (Layout::new(membership, placement, observed), id.0 as usize);

@@ -118,13 +118,14 @@ impl RebalancePlan {
     }
 }
 
-/// Returns the next steps. The plan is empty if the cluster has no placement.
+/// Returns the next steps. The plan is empty if the placement is derived.
 ///
 /// While rebalancing is paused, only repairs and drains are planned.
 pub fn rebalance(membership: &ClusterMembership, observed: &Observations) -> RebalancePlan {
-    let Some(placement) = &membership.placement else {
+    let placement = &membership.placement;
+    if !placement.is_stored() {
         return RebalancePlan::default();
-    };
+    }
     let mut layout = Layout::new(membership, placement, observed);
     let is_running = !placement.is_paused;
     layout.cancel_stalled_moves();

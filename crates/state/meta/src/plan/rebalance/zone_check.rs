@@ -31,7 +31,7 @@ pub fn check_zones(membership: &ClusterMembership) -> ZoneCheck {
         zone_count: BTreeSet::from_iter(named.map(|it| &it.zone)).len(),
         ..ZoneCheck::default()
     };
-    for (group, placed) in membership.placement.iter().flat_map(|it| it.iter()) {
+    for (group, placed) in membership.placement.iter() {
         let voters = members.clone().enumerate();
         let voters = voters.filter(|(_, member)| placed.replicas.contains(&member.node));
         let voters = Vec::from_iter(voters.map(|(position, _)| position));

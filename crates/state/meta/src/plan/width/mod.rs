@@ -1,5 +1,5 @@
 //! Decides which shards store a queue, and over how many partitions a standard queue spreads its
-//! messages. This applies only to a cluster that has a placement.
+//! messages. This applies only to a cluster that has a replication factor.
 
 mod demand;
 mod shards;

@@ -37,14 +37,14 @@ impl<'a> OpenShards<'a> {
     }
 
     /// Returns the number of partitions for a new queue that clients use directly.
-    /// `unplaced_count` is the number that it would get in a cluster without a placement.
+    /// `unplaced_count` is the number that it would get without a replication factor.
     pub fn partition_count(
         &self,
         attributes: &QueueAttributes,
         node_count: u16,
         unplaced_count: u16,
     ) -> u16 {
-        let has_spare_nodes = usize::from(node_count) > self.placement.replication_factor.get();
+        let has_spare_nodes = usize::from(node_count) > self.placement.policy().replicas_max;
         match attributes.fifo.as_ref().map(|it| it.deduplication_scope) {
             None => STANDARD_PARTITIONS,
             Some(DeduplicationScope::Queue) => 1,

@@ -20,7 +20,7 @@ fn cluster(node_count: u64) -> (Placement, Observations) {
     let nodes = BTreeSet::from_iter((0..node_count).map(NodeId));
     let membership = ClusterMembership {
         members: Vec::from_iter(nodes.iter().map(|it| Member::active(*it, String::new()))),
-        placement: Some(Placement::everywhere(ReplicationFactor::Three, &nodes, 8)),
+        placement: Placement::everywhere(ReplicationFactor::Three, &nodes, 8),
         ..ClusterMembership::default()
     };
     let observed = Observations {
@@ -28,10 +28,7 @@ fn cluster(node_count: u64) -> (Placement, Observations) {
         nodes: nodes.iter().map(|it| (*it, NodeCondition::UP)).collect(),
         ..Observations::default()
     };
-    (
-        forecast(&membership, &observed).placement.unwrap(),
-        observed,
-    )
+    (forecast(&membership, &observed).placement, observed)
 }
 
 fn leaders(placement: &Placement, shards: &[ShardId]) -> BTreeSet<NodeId> {

@@ -31,9 +31,9 @@ pub fn run(seed: u64, nodes: usize, trace: Trace) -> Report {
     });
     let (messages, bytes) = traffic::totals();
     let membership = run.control.membership();
-    let shards = membership.placement.as_ref().map(|it| it.shard_count());
+    let shards = membership.placement.shard_count();
     let stats = vec![
-        ("shards", shards.unwrap_or(0).into()),
+        ("shards", shards.into()),
         ("messages per second", messages / POLL_CYCLE_SECONDS),
         ("bytes per second", bytes / POLL_CYCLE_SECONDS),
     ];

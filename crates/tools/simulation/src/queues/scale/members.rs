@@ -124,7 +124,7 @@ impl Operator {
         }
         let is_replaced = || {
             let membership = self.control.membership();
-            (!membership.placement.as_ref()?.is_holder(node)).then_some(())
+            (!membership.placement.is_holder(node)).then_some(())
         };
         self.wait(format!("{node} holds nothing"), is_replaced)
             .await?;

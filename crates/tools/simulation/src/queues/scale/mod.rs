@@ -141,8 +141,8 @@ fn have_converged(
         return Ok(false);
     }
     let membership = control.membership();
-    if let Some(placement) = &membership.placement {
-        replicas.set_groups(placement.iter().map(|(group, _)| group));
+    if membership.placement.is_stored() {
+        replicas.set_groups(membership.placement.iter().map(|(group, _)| group));
     }
     let holds = |machine: &Machine, group: GroupId| {
         !world.is_down(machine.number()) && membership.holds(machine.node_id(), group)

@@ -42,9 +42,10 @@ impl Operator {
     /// Describes the first way in which the placement differs from a final one.
     pub(super) fn placement_problem(&self) -> Option<String> {
         let membership = self.control.membership();
-        let Some(placement) = &membership.placement else {
-            return Some("the cluster has no placement".to_owned());
-        };
+        let placement = &membership.placement;
+        if !placement.is_stored() {
+            return Some("the cluster has no replication factor".to_owned());
+        }
         let (layout, machines) = (self.shared.plan.layout, self.shared.gateways.all());
         let zones = machines
             .iter()
@@ -103,7 +104,7 @@ fn group_problem(
     it: &GroupPlacement,
     zones: &Zones,
 ) -> Option<&'static str> {
-    let wanted = placement.replication_factor.get().min(zones.len());
+    let wanted = placement.policy().replicas_max.min(zones.len());
     let count = it.replicas.len();
     if !it.is_settled() {
         Some("is still moving")

@@ -32,7 +32,7 @@ impl Cluster {
         };
         cluster.join(zones);
         let nodes = cluster.membership.active_set();
-        cluster.membership.placement = Some(Placement::everywhere(factor, &nodes, shard_count));
+        cluster.membership.placement = Placement::everywhere(factor, &nodes, shard_count);
         cluster
     }
 
@@ -69,11 +69,11 @@ impl Cluster {
     }
 
     pub(super) fn placement(&self) -> &Placement {
-        self.membership.placement.as_ref().unwrap()
+        &self.membership.placement
     }
 
     pub(super) fn placement_mut(&mut self) -> &mut Placement {
-        self.membership.placement.as_mut().unwrap()
+        &mut self.membership.placement
     }
 
     pub(super) fn shards_of(&self, node: u64) -> Vec<ShardId> {
@@ -127,7 +127,7 @@ impl Cluster {
     }
 
     pub(super) fn finish(&mut self, is_selected: impl FnMut(GroupId) -> bool) -> bool {
-        let placement = self.membership.placement.as_mut().unwrap();
+        let placement = &mut self.membership.placement;
         finish_moves(placement, &mut self.observed, is_selected)
     }
 
@@ -157,7 +157,7 @@ impl Cluster {
         if target.len() == group.replicas.len() {
             assert_eq!(target.difference(&group.replicas).count(), 1);
         }
-        let factor = self.placement().replication_factor.get();
+        let factor = self.placement().policy().replicas_max;
         let leaves_failed_zone = group
             .replicas
             .iter()

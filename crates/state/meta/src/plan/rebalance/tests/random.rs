@@ -112,14 +112,14 @@ fn disturb(cluster: &mut Cluster, random: &mut Random, zone_set: &str) {
             }
         }
         7 => cluster.condition(node).is_standby ^= true,
-        8 => cluster.placement_mut().replication_factor = factor(random),
+        8 => cluster.placement_mut().replication_factor = Some(factor(random)),
         _ => cluster.placement_mut().is_paused ^= true,
     }
 }
 
 fn check_result(cluster: &Cluster, has_data: bool) {
     let (placement, nodes) = (cluster.placement(), cluster.usable());
-    let factor = placement.replication_factor.get();
+    let factor = placement.policy().replicas_max;
     assert_eq!(cluster.plan().blocked, []);
     for (id, group) in placement.iter() {
         let count = group.target.len();

@@ -53,7 +53,7 @@ pub fn run(seed: u64, trace: Trace) -> Report {
 async fn wait_for_preferred_leaders(operator: &Operator) -> Step {
     let are_leading = || {
         let membership = operator.control.membership();
-        let mut groups = membership.placement.as_ref()?.iter();
+        let mut groups = membership.placement.iter();
         let is_settled = groups
             .all(|(group, it)| it.leader.is_none() || it.leader == operator.control.leader(group));
         is_settled.then_some(())

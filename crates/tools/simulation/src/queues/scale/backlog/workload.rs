@@ -81,7 +81,7 @@ impl Workload {
     async fn widen(&mut self) -> Step<Vec<ShardId>> {
         let mut shards = Vec::from_iter(self.queue.partitions(SHARDS).map(|it| it.shard));
         let membership = self.operator.control.membership();
-        let all = membership.placement.iter().flat_map(|it| it.shards());
+        let all = membership.placement.shards();
         let unused = all.map(|it| it.0).filter(|it| !shards.contains(it));
         let added = Vec::from_iter(unused.take(self.plan.added_partitions));
         shards.extend(&added);

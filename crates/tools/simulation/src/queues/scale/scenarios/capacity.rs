@@ -79,7 +79,7 @@ pub(super) async fn dead_zone(operator: &mut Operator) -> Step {
     let (dead, alive): (Vec<_>, Vec<_>) = machines.partition(|it| it % layout.zones == zone);
     let nodes = Vec::from_iter(dead.iter().map(|it| operator.node_id(*it)));
     // After drains, the remaining nodes may not allow a placement that keeps the zone rule.
-    let mut groups = membership.placement.iter().flat_map(|it| &it.groups);
+    let mut groups = membership.placement.groups.iter();
     if groups.any(|it| {
         2 * nodes
             .iter()

@@ -75,7 +75,7 @@ impl Operator {
 
     fn group(&self, group: GroupId) -> Option<GroupPlacement> {
         let membership = self.control.membership();
-        membership.placement.as_ref()?.group(group).cloned()
+        membership.placement.group(group).cloned()
     }
 
     /// Starts moving a group to `machines`, the first of which is to lead it.

@@ -82,10 +82,7 @@ pub(super) async fn moved_new_shard(operator: &mut Operator) -> Step {
     let initial_voters = [a, b, c].map(|machine| operator.node_id(machine));
     let shard_count = |operator: &Operator| {
         let membership = operator.control.membership();
-        membership
-            .placement
-            .as_ref()
-            .map_or(0, |it| it.shard_count())
+        membership.placement.shard_count()
     };
     let first = ShardId(shard_count(operator));
     let (group, initial_voters) = (GroupId::for_shard(first), vec![initial_voters.into()]);
