@@ -11,7 +11,6 @@ use squorum_identities::cluster_keys::{self, KeyPurpose, current_deduplication_k
 use squorum_meta::read;
 use squorum_proto::identity::KeyRing;
 use squorum_records::{ChangeError, Record, RecordError};
-use squorum_store::Store;
 use squorum_types::service::ServiceError;
 use squorum_types::{ReceiptHandle, ReceiptHandleKey, Timestamp};
 
@@ -19,8 +18,8 @@ use crate::error::{internal, unavailable};
 use crate::records::{RecordStore, read_error, service_error};
 
 /// The keys that sign receipt handles and derive deduplication digests.
-pub(crate) struct ClusterKeys<S> {
-    records: Arc<RecordStore<S>>,
+pub(crate) struct ClusterKeys {
+    records: Arc<RecordStore>,
     /// The cached receipt-handle keys. They are paired with the revision of the record store, so
     /// that we can tell when they need to be reloaded.
     receipt_handles: Mutex<Option<(u64, Arc<ReceiptHandleKeys>)>>,
@@ -64,8 +63,8 @@ impl ReceiptHandleKeys {
     }
 }
 
-impl<S: Store> ClusterKeys<S> {
-    pub(crate) fn new(records: Arc<RecordStore<S>>) -> ClusterKeys<S> {
+impl ClusterKeys {
+    pub(crate) fn new(records: Arc<RecordStore>) -> ClusterKeys {
         ClusterKeys {
             records,
             receipt_handles: Mutex::default(),

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use parking_lot::Mutex;
-use squorum_consensus::{Group, Leadership};
+use squorum_consensus::{Leadership, RaftGroup};
 use squorum_queue::Discards;
 use squorum_types::GroupId;
 use squorum_types::measure::{Counter, DurationHistogram, Gauge};
@@ -39,7 +39,7 @@ pub(crate) struct NodeMetrics {
 
 impl NodeMetrics {
     /// Spawns a task that counts the leader changes of `group` until the group shuts down.
-    pub(crate) fn watch_leader<O: Send + 'static>(&self, group: &Group<O>) {
+    pub(crate) fn watch_leader(&self, group: &RaftGroup) {
         let counter = Arc::clone(self.leader_changes.lock().entry(group.id()).or_default());
         let (id, elections) = (group.id(), Arc::clone(&self.elections));
         let on_term = move || elections.record(id, Instant::now());

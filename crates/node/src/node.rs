@@ -5,12 +5,12 @@ use std::sync::Arc;
 
 use futures::stream::BoxStream;
 use squorum_cluster::{ClusterPeers, Disk};
-use squorum_consensus::{Group, RaftTransport};
+use squorum_consensus::{RaftGroup, RaftTransport};
 use squorum_identities::AccessState;
 use squorum_log::Log;
 use squorum_meta::MemberState;
 use squorum_peer::{BoxedIo, Dialer, PeerTls};
-use squorum_store::Store;
+use squorum_store::{StateStore, Store};
 use squorum_types::{Clock, Entropy, NodeId};
 use tokio::sync::watch;
 use tokio::task::JoinSet;
@@ -22,8 +22,8 @@ use crate::replicas::RestoreFence;
 use crate::workers::{SYNC_SLOW, transfer_all_leaderships};
 
 /// The external dependencies of a node: storage, network, clock and randomness.
-pub struct NodeParts<S> {
-    pub store: S,
+pub struct NodeParts {
+    pub store: StateStore,
     pub log: Log,
     pub clock: Arc<dyn Clock>,
     pub entropy: Arc<dyn Entropy>,
@@ -47,13 +47,13 @@ pub enum Removal {
 }
 
 /// A handle to a running node. Cloning the handle is cheap.
-pub struct Node<S> {
-    pub(crate) inner: Arc<Inner<S>>,
+pub struct Node {
+    pub(crate) inner: Arc<Inner>,
 }
 
-pub(crate) struct Inner<S> {
+pub(crate) struct Inner {
     pub(crate) members: ClusterPeers,
-    pub(crate) gateway: Arc<Gateway<S>>,
+    pub(crate) gateway: Arc<Gateway>,
     pub(crate) log: Log,
     pub(crate) transport: Arc<RaftTransport>,
     /// The highest feature level that this binary supports.
@@ -64,9 +64,9 @@ pub(crate) struct Inner<S> {
     pub(crate) tasks: tokio::sync::Mutex<JoinSet<()>>,
 }
 
-impl<S: Store> Node<S> {
+impl Node {
     /// Returns the gateway, which executes client requests.
-    pub fn gateway(&self) -> &Arc<Gateway<S>> {
+    pub fn gateway(&self) -> &Arc<Gateway> {
         &self.inner.gateway
     }
 
@@ -203,25 +203,25 @@ impl<S: Store> Node<S> {
         for replica in groups.shards.replicas() {
             replica.stop().await;
         }
-        groups.meta.group.clone().shutdown().await;
+        groups.meta.group.shutdown().await;
     }
 }
 
 /// Returns `true` if the group has a leader. If this node is the leader, it only counts once it is
 /// ready to serve requests.
-fn has_usable_leader<O: Send + 'static>(group: &Group<O>) -> bool {
+fn has_usable_leader(group: &RaftGroup) -> bool {
     let leadership = group.leadership();
     let leader = leadership.leader;
     leader.is_some_and(|leader| leader != group.node() || leadership.ready_to_serve)
 }
 
-impl<S> fmt::Debug for NodeParts<S> {
+impl fmt::Debug for NodeParts {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("NodeParts").finish_non_exhaustive()
     }
 }
 
-impl<S> fmt::Debug for Node<S> {
+impl fmt::Debug for Node {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Node")
             .field("cluster", &self.inner.gateway.cluster.id)
@@ -229,7 +229,7 @@ impl<S> fmt::Debug for Node<S> {
     }
 }
 
-impl<S> Clone for Node<S> {
+impl Clone for Node {
     fn clone(&self) -> Self {
         Node {
             inner: Arc::clone(&self.inner),

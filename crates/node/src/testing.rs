@@ -3,13 +3,12 @@
 use squorum_consensus::Leadership;
 use squorum_meta::command::PlacementChange;
 use squorum_meta::{Command, Outcome};
-use squorum_store::Store;
 use squorum_types::GroupId;
 use squorum_types::service::ServiceError;
 
 use crate::node::Node;
 
-impl<S: Store> Node<S> {
+impl Node {
     /// Returns the leader and term that each running local replica knows.
     #[doc(hidden)]
     pub fn leaderships(&self) -> Vec<(GroupId, Leadership)> {

@@ -7,7 +7,6 @@ use std::time::Duration;
 use sd_notify::NotifyState;
 use squorum_admin::AdminState;
 use squorum_identities::AccessState;
-use squorum_store::Store;
 use squorum_types::Region;
 
 use crate::configuration::{Configuration, Switch};
@@ -49,7 +48,7 @@ impl Banner {
     }
 
     /// Waits until the node is ready, then prints the banner and notifies systemd.
-    pub(crate) async fn when_ready<S: Store>(self, state: AdminState<S>) {
+    pub(crate) async fn when_ready(self, state: AdminState) {
         let mut waited = Duration::ZERO;
         loop {
             let health = state.health();

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use anyhow::Context;
 use futures::stream::{self, BoxStream, StreamExt};
 use squorum_peer::{BoxedIo, Dialer, PeerTls, accept, accept_tls};
-use squorum_store::Store;
+use squorum_store::StateStore;
 use squorum_tls::NodeIdentity;
 
 use crate::changed_files;
@@ -50,7 +50,7 @@ impl Links {
 
     /// Disables unencrypted connections if the cluster requires TLS between nodes. Fails if TLS is
     /// required and this node has no certificate.
-    pub(crate) fn enforce_tls_requirement(&self, store: &impl Store) -> anyhow::Result<()> {
+    pub(crate) fn enforce_tls_requirement(&self, store: &StateStore) -> anyhow::Result<()> {
         if squorum_node::requires_peer_tls(store)? {
             let encryption = self.encryption.as_ref().context(
                 "--cluster-tls-directory is required because this cluster uses TLS for all \

@@ -10,9 +10,8 @@ use squorum_push::{DeadLetterPolicy, MappingPolicy, Runner, RunnerOptions};
 use squorum_types::service::ServiceError;
 
 use crate::configuration::Configuration;
-use crate::storage::StateStore;
 
-type Host = Gateway<StateStore>;
+type Host = Gateway;
 
 pub(crate) fn runner(
     gateway: &Arc<Host>,

@@ -6,7 +6,7 @@ use anyhow::Context;
 use squorum_aws_client::{Section, parse_ini, process_credentials};
 use squorum_identities::{CredentialError, Identities, Profile, bootstrap_change, check_root_keys};
 use squorum_node::{BootstrapKeys, ChangeRecords, Gateway};
-use squorum_store::Store;
+use squorum_store::StateStore;
 use squorum_types::{AccountId, Clock, Entropy};
 
 /// The validated contents of the root credentials file.
@@ -24,7 +24,7 @@ impl RootKeys {
     /// logged but does not prevent the node from starting.
     pub(crate) async fn at_startup(
         file: Option<&Path>,
-        store: &impl Store,
+        store: &StateStore,
     ) -> anyhow::Result<Option<RootKeys>> {
         let Some(file) = file else {
             return Ok(None);
@@ -81,7 +81,7 @@ impl RootKeys {
     }
 
     /// Logs a warning if the cluster has none of these keys.
-    pub(crate) fn warn_if_ignored<S: Store>(&self, gateway: &Gateway<S>) {
+    pub(crate) fn warn_if_ignored(&self, gateway: &Gateway) {
         // A lookup can also fail because the access key exists but can't be decrypted until the
         // master key is available. Don't count such an access key as unknown.
         let is_unknown = |(_, profile): &(AccountId, Profile)| {

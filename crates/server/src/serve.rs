@@ -18,6 +18,7 @@ use squorum_log::Log;
 use squorum_node::{CheckpointOptions, FileSystemDisk, Node, NodeOptions, NodeParts};
 use squorum_peer::Dialer;
 use squorum_pipeline::Pipeline;
+use squorum_store::{StateStore, Store};
 use squorum_types::{Entropy, NodeId};
 use tokio::runtime::{Builder, Runtime};
 use tokio::sync::watch;
@@ -34,7 +35,6 @@ use crate::links::Links;
 use crate::open_files::OpenFiles;
 use crate::root_keys::RootKeys;
 use crate::shutdown::{report_exit, stopped, transfer_leadership_on_stop, watch_signals};
-use crate::storage::StateStore;
 use crate::{audit, file_system, master_keys, output, push, sandbox, storage, tls};
 
 /// Maximum time to wait for a runtime to shut down. Tasks that are still running are cancelled.
@@ -181,7 +181,7 @@ async fn serve(
 
 fn open_pipeline(
     configuration: &Configuration,
-    node: &Node<StateStore>,
+    node: &Node,
     node_id: NodeId,
 ) -> anyhow::Result<Arc<Pipeline>> {
     let audit = audit::open(configuration, node_id)?;
@@ -191,7 +191,7 @@ fn open_pipeline(
     ))
 }
 
-async fn is_ready(state: AdminState<StateStore>) -> bool {
+async fn is_ready(state: AdminState) -> bool {
     state.settled_health().await.ready
 }
 
@@ -201,7 +201,7 @@ async fn bind_admin(ingress: Ingress, configuration: &Configuration) -> anyhow::
 }
 
 /// Creates the declared resources, prints the banner, and then keeps watching the resources.
-async fn announce(banner: Banner, declared: Declared, state: AdminState<StateStore>) {
+async fn announce(banner: Banner, declared: Declared, state: AdminState) {
     let resources = Box::pin(declared.run(state.clone(), banner.clone()));
     tokio::join!(resources, banner.when_ready(state));
 }
@@ -215,7 +215,7 @@ fn open_data_directory(configuration: &Configuration) -> anyhow::Result<DataDire
 
 /// Waits until this node has rejoined the cluster under its new ID and replaced the old one, then
 /// deletes the quarantined data.
-async fn delete_quarantined(node: Node<StateStore>, lost: NodeId, directory: DataDirectory) {
+async fn delete_quarantined(node: Node, lost: NodeId, directory: DataDirectory) {
     node.replaced(lost).await;
     let path = directory.path().display();
     match directory.delete_quarantined() {
@@ -230,12 +230,12 @@ async fn start(
     dialer: Arc<dyn Dialer>,
     entropy: Arc<dyn Entropy>,
     progress: watch::Sender<Option<String>>,
-) -> anyhow::Result<(Node<StateStore>, Log, StateStore)> {
+) -> anyhow::Result<(Node, Log, StateStore)> {
     let links = Links::open(&configuration, dialer)?;
     let opened = storage::open(&configuration, &entropy, &links.dialer, &progress).await?;
-    links.enforce_tls_requirement(&opened.store)?;
-    let (log, store) = (opened.log.clone(), opened.store.clone());
-    let corruption = CorruptionMonitor::new(store.base(), &configuration.data_dir);
+    let (log, store) = (opened.log.clone(), opened.store.handle());
+    links.enforce_tls_requirement(&store)?;
+    let corruption = CorruptionMonitor::new(opened.store.base(), &configuration.data_dir);
     if configuration.has_other_seeds() {
         tokio::spawn(corruption.clone().run());
     }
@@ -275,7 +275,7 @@ async fn start(
         ..defaults
     };
     let parts = NodeParts {
-        store: opened.store,
+        store: store.clone(),
         log: opened.log,
         clock,
         entropy,

@@ -11,7 +11,6 @@ use tokio::sync::{oneshot, watch};
 
 use crate::banner::notify_systemd;
 use crate::output;
-use crate::storage::StateStore;
 
 /// The circumstances in which a node was removed from the cluster.
 #[derive(Clone, Copy, Debug)]
@@ -54,7 +53,7 @@ pub(crate) async fn stopped(mut stop: watch::Receiver<bool>) {
 /// first transfers leadership of all Raft groups to other nodes, so that clients see no
 /// interruption. The returned receiver reports whether the node was removed.
 pub(crate) fn transfer_leadership_on_stop(
-    node: Node<StateStore>,
+    node: Node,
     stop: watch::Receiver<bool>,
     raft: &Runtime,
 ) -> (

@@ -11,7 +11,6 @@ use squorum_identities::AccessState;
 use squorum_node::Gateway;
 use squorum_pipeline::AccessError;
 use squorum_records::Records;
-use squorum_store::Store;
 use squorum_types::MessageId;
 
 use crate::console::Console;
@@ -29,14 +28,14 @@ const DEFAULT_HEADERS: [(&str, &str); 3] = [
     ("cross-origin-resource-policy", "same-origin"),
 ];
 
-pub(crate) struct AdminHandler<S> {
+pub(crate) struct AdminHandler {
     console: Console,
-    router: Router<S>,
-    state: AdminState<S>,
+    router: Router,
+    state: AdminState,
     is_loopback_only: bool,
 }
 
-impl<S: Store> Handler for AdminHandler<S> {
+impl Handler for AdminHandler {
     async fn respond(
         &self,
         request: Request<Incoming>,
@@ -70,8 +69,8 @@ fn response_of(reply: Reply, connection: &Connection) -> Response<ResponseBody> 
     )
 }
 
-impl<S: Store> AdminHandler<S> {
-    pub(crate) fn new(state: AdminState<S>, is_loopback_only: bool) -> AdminHandler<S> {
+impl AdminHandler {
+    pub(crate) fn new(state: AdminState, is_loopback_only: bool) -> AdminHandler {
         let router = Router::new();
         AdminHandler {
             console: Console::new(),
@@ -82,7 +81,7 @@ impl<S: Store> AdminHandler<S> {
     }
 
     /// Returns the AWS endpoint if the request is for it and it is available.
-    fn aws_endpoint(&self, request: &Request<Incoming>) -> Option<AdminEndpoint<Gateway<S>>> {
+    fn aws_endpoint(&self, request: &Request<Incoming>) -> Option<AdminEndpoint<Gateway>> {
         let is_requested = request.method() == Method::POST && request.uri().path() == AWS_PATH;
         match is_requested && self.state.has_console {
             true => Some(self.state.running()?.aws),

@@ -17,7 +17,6 @@ use squorum_pipeline::{
     AccessError, AccessRequest, Action, Authentication, Call, Operation, Port, Requirement,
     Resource, Served,
 };
-use squorum_store::Store;
 use squorum_topics::Topics;
 use squorum_types::service::Authorized;
 use squorum_types::service::ServiceError;
@@ -30,9 +29,9 @@ use crate::state::AdminState;
 use crate::visible_queues::visible_queues;
 
 /// A request to the admin port, together with its matched route.
-pub(crate) struct RouteCall<'a, S> {
-    pub(crate) state: &'a AdminState<S>,
-    pub(crate) matched: Matched<'a, S>,
+pub(crate) struct RouteCall<'a> {
+    pub(crate) state: &'a AdminState,
+    pub(crate) matched: Matched<'a>,
     pub(crate) head: &'a Parts,
     pub(crate) body: &'a Bytes,
     /// Whether the request was sent over plain HTTP even though this node requires TLS.
@@ -60,7 +59,7 @@ pub(crate) struct Loaded {
     region: Region,
 }
 
-impl<S: Store> RouteCall<'_, S> {
+impl RouteCall<'_> {
     /// Handles a request that arrives while the node is still starting. The request pipeline does
     /// not exist yet at that point, so access keys cannot be verified.
     pub(crate) async fn respond_during_startup(&self) -> Reply {
@@ -81,11 +80,7 @@ impl<S: Store> RouteCall<'_, S> {
     }
 
     /// Runs the route's handler. There is no `call` while the node is starting.
-    async fn handle(
-        &self,
-        call: Option<&Call<'_, Gateway<S>>>,
-        target: Authorized<Target>,
-    ) -> Reply {
+    async fn handle(&self, call: Option<&Call<'_, Gateway>>, target: Authorized<Target>) -> Reply {
         let mut request =
             http::Request::from_parts(self.head.clone(), Body::from(self.body.clone()));
         request.extensions_mut().insert(target);
@@ -112,15 +107,15 @@ impl<S: Store> RouteCall<'_, S> {
     }
 }
 
-impl<S: Store> Port for RouteCall<'_, S> {
-    type Backend = Gateway<S>;
+impl Port for RouteCall<'_> {
+    type Backend = Gateway;
     type Response = Reply;
 
     fn action(&self) -> Action<'_> {
         self.matched.route.action(&self.name)
     }
 
-    async fn authentication(&self, gateway: &Gateway<S>) -> Result<Authentication, AccessError> {
+    async fn authentication(&self, gateway: &Gateway) -> Result<Authentication, AccessError> {
         let route = self.matched.route;
         let is_enabled = |access: squorum_identities::Access| access.state == AccessState::Closed;
         let is_checked = match route.rule {
@@ -152,7 +147,7 @@ impl<S: Store> Port for RouteCall<'_, S> {
         })
     }
 
-    async fn route(self, call: Call<'_, Gateway<S>>) -> Served<Reply> {
+    async fn route(self, call: Call<'_, Gateway>) -> Served<Reply> {
         call.run(self).await
     }
 
@@ -161,7 +156,7 @@ impl<S: Store> Port for RouteCall<'_, S> {
     }
 }
 
-impl<S: Store> Operation<Gateway<S>> for RouteCall<'_, S> {
+impl Operation<Gateway> for RouteCall<'_> {
     /// The pipeline has nothing to decode, because each handler parses its own parameters.
     type Input = ();
     type Target = Loaded;
@@ -181,7 +176,7 @@ impl<S: Store> Operation<Gateway<S>> for RouteCall<'_, S> {
         (self.matched.route.parameters)(&self.head.uri, self.body)
     }
 
-    async fn load(&self, call: &Call<'_, Gateway<S>>, (): &()) -> Result<Loaded, RouteError> {
+    async fn load(&self, call: &Call<'_, Gateway>, (): &()) -> Result<Loaded, RouteError> {
         let mut loaded = Loaded {
             target: self.matched.target.clone(),
             account: AccountId::default(),
@@ -227,7 +222,7 @@ impl<S: Store> Operation<Gateway<S>> for RouteCall<'_, S> {
 
     fn describe<'a>(
         &'a self,
-        call: &'a Call<'_, Gateway<S>>,
+        call: &'a Call<'_, Gateway>,
         (): &'a (),
         loaded: &'a Loaded,
     ) -> Result<AccessRequest<'a>, RouteError> {
@@ -259,7 +254,7 @@ impl<S: Store> Operation<Gateway<S>> for RouteCall<'_, S> {
 
     async fn execute(
         &self,
-        call: &Call<'_, Gateway<S>>,
+        call: &Call<'_, Gateway>,
         (): (),
         mut loaded: Authorized<Loaded>,
     ) -> Result<Reply, RouteError> {

@@ -8,7 +8,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use squorum_http::{BindError, Ingress, Limits, Server, ServerHandle};
-use squorum_store::Store;
 
 use crate::handler::AdminHandler;
 use crate::state::AdminState;
@@ -67,7 +66,7 @@ impl AdminPort {
     }
 
     /// Serves requests, and collects the data that they need, until the `shutdown` future completes.
-    pub async fn serve<S: Store>(self, state: AdminState<S>, shutdown: impl Future<Output = ()>) {
+    pub async fn serve(self, state: AdminState, shutdown: impl Future<Output = ()>) {
         let monitor = Box::pin(state.clone().monitor());
         let handler = AdminHandler::new(state, self.local_address().ip().is_loopback());
         tokio::select! {

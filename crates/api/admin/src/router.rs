@@ -7,16 +7,15 @@ use axum::response::{IntoResponse, Response};
 use http::header::ALLOW;
 use http::{Method, StatusCode};
 use percent_encoding::percent_decode_str;
-use squorum_store::Store;
 
 use crate::routes::{self, CHANGE_MEMBERS, GET_STATUS, Route, Rule, Target};
 
-pub(crate) struct Router<S> {
-    paths: matchit::Router<Vec<Route<S>>>,
+pub(crate) struct Router {
+    paths: matchit::Router<Vec<Route>>,
     /// Fallback routes for unmatched requests. They require authorization too, so that an
     /// unauthorized caller cannot discover which routes exist.
-    unknown_read: Route<S>,
-    unknown_write: Route<S>,
+    unknown_read: Route,
+    unknown_write: Route,
 }
 
 /// The methods that a path supports. They are sent in the `Allow` header if a request uses any
@@ -24,14 +23,14 @@ pub(crate) struct Router<S> {
 #[derive(Clone, Debug)]
 pub(crate) struct Allowed(String);
 
-pub(crate) struct Matched<'a, S> {
-    pub(crate) route: &'a Route<S>,
+pub(crate) struct Matched<'a> {
+    pub(crate) route: &'a Route,
     pub(crate) target: Target,
     pub(crate) allowed: Option<Allowed>,
 }
 
-impl<S: Store> Router<S> {
-    pub(crate) fn new() -> Router<S> {
+impl Router {
+    pub(crate) fn new() -> Router {
         let mut by_path = BTreeMap::<_, Vec<_>>::new();
         for route in routes::all() {
             by_path.entry(route.path).or_default().push(route);
@@ -49,7 +48,7 @@ impl<S: Store> Router<S> {
         }
     }
 
-    pub(crate) fn find(&self, method: &Method, path: &str) -> Matched<'_, S> {
+    pub(crate) fn find(&self, method: &Method, path: &str) -> Matched<'_> {
         let method = if method == Method::HEAD {
             &Method::GET
         } else {
@@ -96,13 +95,12 @@ async fn unknown(Extension(allowed): Extension<Option<Allowed>>) -> Response {
 
 #[cfg(test)]
 mod tests {
-    use squorum_store::memory::MemoryStore;
 
     use super::*;
 
     #[test]
     fn only_the_health_routes_are_public() {
-        let router = Router::<MemoryStore>::new();
+        let router = Router::new();
         for (method, path, rule) in [
             (Method::GET, "/health/live", Rule::Public),
             (Method::HEAD, "/health/ready", Rule::Public),
@@ -123,7 +121,7 @@ mod tests {
 
     #[test]
     fn path_segments_are_decoded() {
-        let router = Router::<MemoryStore>::new();
+        let router = Router::new();
         let matched = router.find(&Method::GET, "/queues/%3111122223333/ord%65rs/messages");
         assert_eq!(matched.route.rule, Rule::Messages("squorum:PeekMessages"));
         let Target { account, name, .. } = matched.target;

@@ -6,7 +6,6 @@ use squorum_admin_api::problems::ResourceProblem;
 use squorum_aws::{AdminEndpoint, Server, ServerHandle};
 use squorum_node::{Finding, Gateway, Health, Node};
 use squorum_pipeline::Pipeline;
-use squorum_store::Store;
 use squorum_tls::ServedCertificate;
 use tokio::sync::watch;
 
@@ -18,15 +17,15 @@ use crate::{OwnerToken, handover};
 
 /// Handles to the components that exist only while the node is running.
 #[derive(Clone, Debug)]
-pub struct Running<S> {
-    pub node: Node<S>,
+pub struct Running {
+    pub node: Node,
     pub server: ServerHandle,
-    pub aws: AdminEndpoint<Gateway<S>>,
+    pub aws: AdminEndpoint<Gateway>,
     pub pipeline: Arc<Pipeline>,
 }
 
-impl<S: Store> Running<S> {
-    pub fn new(node: Node<S>, server: &Server<Gateway<S>>, pipeline: Arc<Pipeline>) -> Running<S> {
+impl Running {
+    pub fn new(node: Node, server: &Server<Gateway>, pipeline: Arc<Pipeline>) -> Running {
         Running {
             node,
             server: server.handle(),
@@ -46,9 +45,9 @@ pub struct DeclaredResources {
 
 /// The state that is passed to every admin handler.
 #[derive(Clone, Debug)]
-pub struct AdminState<S> {
+pub struct AdminState {
     /// The running node, or `None` before startup completes and after shutdown.
-    pub running: watch::Receiver<Option<Running<S>>>,
+    pub running: watch::Receiver<Option<Running>>,
     /// A message that explains what the node is waiting for during startup, or `None` while it is
     /// loading its data from disk.
     pub progress: watch::Receiver<Option<String>>,
@@ -68,8 +67,8 @@ pub struct AdminState<S> {
     pub subscriptions: Arc<SubscriptionWatch>,
 }
 
-impl<S: Store> AdminState<S> {
-    pub fn running(&self) -> Option<Running<S>> {
+impl AdminState {
+    pub fn running(&self) -> Option<Running> {
         self.running.borrow().clone()
     }
 
@@ -101,7 +100,7 @@ impl<S: Store> AdminState<S> {
         check: impl Fn() -> F,
         lacks_leader: impl Fn(&T) -> bool,
     ) -> T {
-        let is_stable = |running: Running<S>| !running.node.has_frequent_elections();
+        let is_stable = |running: Running| !running.node.has_frequent_elections();
         let may_be_handover =
             |result: &T| lacks_leader(result) && self.running().is_some_and(is_stable);
         handover::outlast(check, may_be_handover).await

@@ -13,7 +13,6 @@ use squorum_aws::may_deliver;
 use squorum_identities::AccessState;
 use squorum_node::{Finding, FindingKind};
 use squorum_records::Records;
-use squorum_store::Store;
 use squorum_topics::{TopicArn, Topics, records};
 use squorum_types::service::ServiceError;
 use squorum_types::{QueueArn, Timestamp};
@@ -88,7 +87,7 @@ impl SubscriptionWatch {
     }
 
     /// Keeps the lists current. The future never completes.
-    pub(crate) async fn run<S: Store>(&self, running: &Running<S>) {
+    pub(crate) async fn run(&self, running: &Running) {
         let mut scanned = None;
         loop {
             let (version, started_at) = (running.node.gateway().metadata_version(), Instant::now());
@@ -102,7 +101,7 @@ impl SubscriptionWatch {
         }
     }
 
-    async fn scan<S: Store>(&self, running: &Running<S>) -> Result<(), Failure> {
+    async fn scan(&self, running: &Running) -> Result<(), Failure> {
         let (gateway, mut broken) = (&**running.node.gateway(), BTreeMap::new());
         let mut unconfirmed = Vec::new();
         for topic in all_topics(gateway) {
@@ -143,8 +142,8 @@ impl SubscriptionWatch {
 }
 
 /// Checks that a queue exists, and that its policy allows a topic to send messages.
-pub(crate) async fn check_queue<S: Store>(
-    running: &Running<S>,
+pub(crate) async fn check_queue(
+    running: &Running,
     topic: &TopicArn,
     queue: &QueueArn,
 ) -> Result<Option<SubscriptionProblem>, Failure> {

@@ -6,7 +6,6 @@ use std::sync::Arc;
 use squorum_node::Gateway;
 use squorum_node::monitor::Freshness;
 use squorum_pipeline::{AccessRequest, Call, Requirement};
-use squorum_store::Store;
 use squorum_types::QueueId;
 
 use crate::operation::RouteError;
@@ -16,9 +15,9 @@ use crate::operation::RouteError;
 /// A caller with `permission` on the cluster sees every queue for which its own policies do not deny
 /// that permission. Any other caller sees the queues on which it has the permission. Fails like any
 /// other denied request if there are none, or if a policy denies the permission on the cluster.
-pub(crate) async fn visible_queues<S: Store>(
-    call: &Call<'_, Gateway<S>>,
-    gateway: &Arc<Gateway<S>>,
+pub(crate) async fn visible_queues(
+    call: &Call<'_, Gateway>,
+    gateway: &Arc<Gateway>,
     permission: &str,
     mut cluster: AccessRequest<'_>,
 ) -> Result<Option<HashSet<QueueId>>, RouteError> {
@@ -46,9 +45,9 @@ pub(crate) async fn visible_queues<S: Store>(
 }
 
 /// Returns the queues for which the caller meets `requirement`.
-async fn select<S: Store>(
-    call: &Call<'_, Gateway<S>>,
-    gateway: &Arc<Gateway<S>>,
+async fn select(
+    call: &Call<'_, Gateway>,
+    gateway: &Arc<Gateway>,
     permission: &str,
     requirement: Requirement,
 ) -> Result<HashSet<QueueId>, RouteError> {

@@ -6,7 +6,6 @@ use squorum_identities::cluster_keys::{self, KeyPurpose, RotationError, activate
 use squorum_identities::exposure::is_always_encrypted;
 use squorum_proto::identity::{ClusterKey, KeyRing};
 use squorum_records::{Change, RecordError, Records};
-use squorum_store::Store;
 use squorum_topics::Signer;
 use squorum_types::{Feature, Timestamp};
 
@@ -24,7 +23,7 @@ pub struct ClusterKeyInfo {
     pub expires_at: Option<Timestamp>,
 }
 
-impl<S: Store> Node<S> {
+impl Node {
     /// Returns the cluster keys that are still valid. Fails if this node does not have the master
     /// key.
     pub fn cluster_keys(&self) -> Result<Vec<ClusterKeyInfo>, RecordError> {

@@ -11,7 +11,7 @@ use futures::future::join_all;
 use squorum_proto::gateway::{DataKeyScan, DataKeyUse, ReplicaTopic, TransferMark};
 use squorum_queue::backup::Summary;
 use squorum_queue::scan_envelopes;
-use squorum_store::{Store, StoreError, View};
+use squorum_store::{StoreError, View};
 use squorum_types::{NodeId, ShardId};
 use tokio::time::{Instant, timeout_at};
 
@@ -75,7 +75,7 @@ impl DataKeyScanner {
     }
 }
 
-impl<S: Store> Gateway<S> {
+impl Gateway {
     /// Counts how many messages are encrypted with each KMS data key, and also returns whether every
     /// message was scanned.
     pub(super) async fn count_data_keys(&self) -> (BTreeMap<String, u64>, bool) {

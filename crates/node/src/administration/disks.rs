@@ -2,11 +2,10 @@
 //! stopped replicating or because sends are being rejected.
 
 use squorum_cluster::{Finding, FindingKind};
-use squorum_store::Store;
 
 use crate::node::Node;
 
-impl<S: Store> Node<S> {
+impl Node {
     pub(crate) fn disk_findings(&self) -> Vec<Finding> {
         let members = self.inner.members.observed().into_iter();
         let alive = members.filter(|member| member.is_alive);

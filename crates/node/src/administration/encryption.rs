@@ -2,7 +2,6 @@
 
 use squorum_cluster::{Finding, FindingKind};
 use squorum_peer::PeerTls;
-use squorum_store::Store;
 
 use super::NodeKeys;
 use super::access::SecurityGaps;
@@ -36,7 +35,7 @@ pub fn certificate_finding(purpose: &str, seconds_left: i64) -> Option<Finding> 
     })
 }
 
-impl<S: Store> Node<S> {
+impl Node {
     pub(crate) fn encryption_findings(&self) -> Vec<Finding> {
         let mut findings = self.key_findings();
         let members = self.inner.members.observed();

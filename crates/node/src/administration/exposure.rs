@@ -9,7 +9,6 @@ use squorum_meta::read;
 use squorum_proto::identity::{AccessKey, EncryptionRecord, EncryptionStart, Root, User};
 use squorum_proto::topic::Topic;
 use squorum_records::{Record, RecordError, RecordKey, RecordKind, Records};
-use squorum_store::Store;
 use squorum_topics::TopicArn;
 
 use super::cluster_keys::failed;
@@ -48,7 +47,7 @@ pub enum Secret {
     },
 }
 
-impl<S: Store> Node<S> {
+impl Node {
     /// Scans the metadata for secrets that may have been stored in plaintext, and for queues and
     /// topics whose deduplication digests are computed without a key.
     ///
@@ -71,13 +70,13 @@ impl<S: Store> Node<S> {
     }
 }
 
-struct Scan<'a, S> {
-    gateway: &'a Gateway<S>,
+struct Scan<'a> {
+    gateway: &'a Gateway,
     encryption: Option<Record<EncryptionRecord>>,
     report: ExposureReport,
 }
 
-impl<S: Store> Scan<'_, S> {
+impl Scan<'_> {
     fn cluster_keys(&mut self) -> Result<(), RecordError> {
         for purpose in KeyPurpose::ALL {
             let ring = self.gateway.cluster_keys.key_ring(purpose)?.value;
@@ -155,8 +154,8 @@ impl<S: Store> Scan<'_, S> {
 }
 
 /// Calls `visit` for every record of the given kind, reading one page at a time.
-fn for_each<S: Store, T: Message + Default>(
-    gateway: &Gateway<S>,
+fn for_each<T: Message + Default>(
+    gateway: &Gateway,
     kind: RecordKind,
     mut visit: impl FnMut(T) -> Result<(), RecordError>,
 ) -> Result<(), RecordError> {

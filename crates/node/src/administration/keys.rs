@@ -2,7 +2,6 @@
 
 use squorum_proto::identity::{AccountKey, EncryptionRecord};
 use squorum_records::{RecordError, RecordKey, RecordKind, Records};
-use squorum_store::Store;
 use squorum_types::{AccountId, NodeId, Timestamp};
 
 use crate::node::Node;
@@ -39,7 +38,7 @@ pub struct NodeKeys {
     pub can_decrypt: bool,
 }
 
-impl<S: Store> Node<S> {
+impl Node {
     pub fn key_overview(&self) -> Result<KeyOverview, RecordError> {
         let gateway = self.gateway();
         let encryption = gateway.get::<EncryptionRecord>(&RecordKey::encryption())?;

@@ -6,7 +6,6 @@ use std::time::Duration;
 use futures::stream::{self, StreamExt};
 use squorum_proto::identity::ServiceKeys;
 use squorum_records::{RecordKey, Records};
-use squorum_store::Store;
 use tokio::time::Instant;
 
 use super::KeyOverview;
@@ -41,7 +40,7 @@ pub struct MessageScan {
     pub unidentified: u64,
 }
 
-impl<S: Store> Node<S> {
+impl Node {
     /// Returns the KMS keys that protect the master keys in use. If `scans_messages` is set, the
     /// result also includes the KMS keys of stored messages.
     pub async fn needed_kms_keys(

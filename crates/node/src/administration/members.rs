@@ -6,7 +6,6 @@ use futures::future::join_all;
 use squorum_cluster::{JoiningNode, LIVENESS_TIMEOUT};
 use squorum_meta::command::{AdmitNode, AdmitRejection, RemoveRejection};
 use squorum_meta::{Command, MemberState, Outcome};
-use squorum_store::Store;
 use squorum_types::service::ServiceError;
 use squorum_types::{GroupId, NodeId};
 use thiserror::Error;
@@ -67,7 +66,7 @@ pub(super) fn join(nodes: &[NodeId]) -> String {
     nodes.join(", ")
 }
 
-impl<S: Store> Node<S> {
+impl Node {
     /// Adds a waiting node as a new member. Returns the node's ID once the change is committed. The
     /// node becomes active later, after it has caught up.
     pub async fn add_node(&self, node: NodeId) -> Result<NodeId, AdministrationError> {

@@ -7,7 +7,6 @@ use std::time::Duration;
 use squorum_meta::command::{PlacementChange, PlacementRejection};
 use squorum_meta::plan::{self, Forecast, MoveRejection, Observations, Obstacle};
 use squorum_meta::{ClusterMembership, Command, MemberState, Outcome, ReplicationFactor};
-use squorum_store::Store;
 use squorum_types::service::ServiceError;
 use squorum_types::{Feature, GroupId, NodeId};
 use thiserror::Error;
@@ -69,7 +68,7 @@ pub struct RebalanceForecast {
     pub is_balanced: bool,
 }
 
-impl<S: Store> Node<S> {
+impl Node {
     /// Sets the number of nodes that store each shard. Replicas are then added or removed in the
     /// background.
     pub async fn set_replication_factor(

@@ -41,7 +41,7 @@ pub enum RecoveryError {
     Placement(#[from] PlacementError),
 }
 
-impl<S: Store> Node<S> {
+impl Node {
     /// Returns what [`recover_shards`](Self::recover_shards) would do now.
     pub async fn plan_recovery(&self) -> Result<RecoveryPlan, RecoveryError> {
         Ok(self.observe_and_plan().await?.1)
@@ -141,7 +141,7 @@ impl<S: Store> Node<S> {
     }
 }
 
-impl<S: Store> Gateway<S> {
+impl Gateway {
     /// Describes the local replica of `shard`. Fails if the node should be running one but is not, because
     /// a replica that is only restarting must not be taken for an empty one.
     pub(crate) fn inspect_survivor(&self, shard: ShardId) -> Result<SurvivorState, ServiceError> {

@@ -2,7 +2,6 @@
 
 use squorum_cluster::{LIVENESS_TIMEOUT, Straggler, straggler};
 use squorum_meta::{Command, FeatureLevel};
-use squorum_store::Store;
 use squorum_types::service::ServiceError;
 use thiserror::Error;
 use tokio::time::{Duration, Instant, sleep};
@@ -21,7 +20,7 @@ pub enum UpgradeError {
     Service(#[from] ServiceError),
 }
 
-impl<S: Store> Node<S> {
+impl Node {
     /// Raises the cluster's feature level to the highest level that this binary supports, and
     /// returns the new level.
     ///

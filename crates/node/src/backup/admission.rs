@@ -6,7 +6,6 @@ use squorum_encryption::MasterKeyRing;
 use squorum_meta::SHARDS_MAX;
 use squorum_meta::command::RESTORED_BYTES_MAX;
 use squorum_proto::gateway::ReplicaTopic;
-use squorum_store::Store;
 use squorum_types::{Feature, GroupId, NodeId};
 
 use super::BackupError;
@@ -52,7 +51,7 @@ pub(super) fn not_empty() -> BackupError {
     BackupError::Rejected(reason.to_owned())
 }
 
-impl<S: Store> Node<S> {
+impl Node {
     pub(super) fn check_compatible(&self, plan: &RestorePlan) -> Result<(), BackupError> {
         let groups = &self.inner.gateway.groups;
         let levels = feature_levels(self.inner.feature_level, &groups.meta, &groups.shards);

@@ -10,7 +10,6 @@ use squorum_meta::command::{PlacementChange, PlacementRejection};
 use squorum_meta::{ClusterMembership, Command, Outcome, ReplicationFactor, RestoreState};
 use squorum_proto::queue::Done;
 use squorum_proto::queue::restore::Step;
-use squorum_store::Store;
 use squorum_types::service::ServiceError;
 use squorum_types::{NodeId, ShardId};
 
@@ -20,7 +19,7 @@ use crate::error::{failed_read, unavailable, unexpected_outcome};
 use crate::operations::Gateway;
 use crate::replicas::RestoreFence;
 
-impl<S: Store> Gateway<S> {
+impl Gateway {
     /// Makes a shard that is not open yet accept commands that name the cluster's last restore. This
     /// must succeed before the shard is opened, and it fails while a restore is in progress.
     pub(crate) async fn adopt_restore(&self, shard: ShardId) -> Result<(), ServiceError> {

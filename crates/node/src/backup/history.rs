@@ -4,13 +4,12 @@ use std::time::Duration;
 
 use squorum_proto::identity::LastBackup;
 use squorum_records::{Change, Record, RecordKey, Records};
-use squorum_store::Store;
 use squorum_types::{Feature, Timestamp};
 
 use super::BackupError;
 use crate::node::Node;
 
-impl<S: Store> Node<S> {
+impl Node {
     /// Records that a backup of the given moment has been written completely. Returns `false` if the
     /// cluster's feature level is too low to store this.
     pub async fn record_backup(&self, taken_at: Timestamp) -> Result<bool, BackupError> {

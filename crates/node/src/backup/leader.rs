@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use futures::future::{join_all, try_join_all};
 use squorum_backup::Position;
-use squorum_consensus::{Group, applied_in};
+use squorum_consensus::{RaftGroup, applied_in};
 use squorum_proto::gateway::{
     PauseGroupsRequest, PauseGroupsResponse, ResumeGroupsRequest, ResumeGroupsResponse,
 };
@@ -29,7 +29,7 @@ pub(super) struct PausedGroup {
     pause: Pause,
 }
 
-impl<S: Store> Gateway<S> {
+impl Gateway {
     /// Stops proposing to the given groups, waits until their logs are applied, and takes a snapshot.
     pub(crate) async fn pause_groups(&self, request: PauseGroupsRequest) -> PauseGroupsResponse {
         let (positions, failure) = or_failure(self.pause(request).await);
@@ -115,7 +115,7 @@ impl<S: Store> Gateway<S> {
 
 /// Checks that the group's log still ends at the snapshot, and that no other leader has replaced
 /// this one. The second check does not need the pause, because it also holds for every earlier time.
-async fn resume<O: Send + 'static>(group: &Group<O>, paused: PausedGroup) -> Result<(), String> {
+async fn resume(group: &RaftGroup, paused: PausedGroup) -> Result<(), String> {
     let PausedGroup {
         id,
         position,

@@ -20,7 +20,6 @@ use squorum_peer::Lane;
 use squorum_proto::gateway::{
     ChunksRequest, PauseGroupsRequest, ReleaseSnapshotRequest, ResumeGroupsRequest,
 };
-use squorum_store::Store;
 use squorum_types::{Feature, GroupId, NodeId, ShardId, Timestamp};
 use tokio::time::Instant;
 use tonic::{Response, Status};
@@ -94,7 +93,7 @@ impl From<ChunkPlace> for ChunksRequest {
     }
 }
 
-impl<S: Store> Node<S> {
+impl Node {
     /// Makes one attempt to capture the cluster. The caller must [release](Self::release_moment) the
     /// result when it has read all chunks.
     pub async fn capture_moment(&self, pause_max: Duration) -> Result<Moment, BackupError> {

@@ -21,7 +21,7 @@ use squorum_proto::queue::{
     CloseShard, Done, FinishShard, LoadRows, RestoreProgress, RestoreStage,
 };
 use squorum_records::{RecordKey, RecordKind};
-use squorum_store::{Store, typed};
+use squorum_store::typed;
 use squorum_types::{GroupId, ShardId};
 
 use super::BackupError;
@@ -52,7 +52,7 @@ pub struct RestoredKey {
     pub user: Option<String>,
 }
 
-impl<S: Store> Node<S> {
+impl Node {
     /// Returns the state of the cluster's latest restore.
     pub async fn restore_state(&self) -> Result<RestoreState, BackupError> {
         let groups = &self.inner.gateway.groups;

@@ -4,14 +4,13 @@ use squorum_proto::queue::command::Operation;
 use squorum_proto::queue::outcome::Kind;
 use squorum_proto::queue::restore::Step;
 use squorum_proto::queue::{RaiseFeatureLevel, RejectionReason, Restore, RestoreProgress};
-use squorum_store::Store;
 use squorum_types::{GroupId, ShardId};
 
 use super::BackupError;
 use crate::operations::Gateway;
 use crate::proposals::{OperationError, unexpected};
 
-impl<S: Store> Gateway<S> {
+impl Gateway {
     /// Gives a shard that is not open yet the cluster's feature level, without which it would reject
     /// the steps of a restore.
     pub(super) async fn raise_new_shard(&self, shard: ShardId) -> Result<(), BackupError> {

@@ -10,7 +10,7 @@ use super::queue_sizes::{REPORTED_MAX, shard_sizes};
 use super::{DiskAdmission, MEASURE_INTERVAL, is_due};
 use crate::disk_budget::Budget;
 
-impl<S: Store> DiskAdmission<S> {
+impl DiskAdmission {
     /// Returns each live member and its usable space in bytes.
     pub(crate) fn usable_bytes(&self) -> Vec<(NodeId, u64)> {
         let disks = self.members().into_iter().map(|member| member.disk);

@@ -17,7 +17,7 @@ use parking_lot::Mutex;
 use squorum_cluster::{ClusterView, MembershipWatch};
 use squorum_log::Log;
 use squorum_proto::cluster::ShardSize;
-use squorum_store::Store;
+use squorum_store::{StateStore, Store};
 use squorum_types::service::ServiceError;
 use squorum_types::{QueueId, ShardId};
 use tokio::time::Instant;
@@ -38,8 +38,8 @@ const MEASURE_INTERVAL: Duration = Duration::from_secs(1);
 pub(crate) const EMPTY_QUEUE: QueueId = QueueId(u64::MAX);
 
 /// Admits or rejects sends based on the free disk space of the members.
-pub(crate) struct DiskAdmission<S> {
-    store: S,
+pub(crate) struct DiskAdmission {
+    store: StateStore,
     log: Log,
     shards: Shards,
     view: ClusterView,
@@ -84,14 +84,14 @@ fn is_due(last: &mut Option<Instant>, interval: Duration) -> bool {
     is_due
 }
 
-impl<S: Store> DiskAdmission<S> {
+impl DiskAdmission {
     pub(crate) fn new(
-        store: S,
+        store: StateStore,
         log: Log,
         shards: Shards,
         view: ClusterView,
         membership: MembershipWatch,
-    ) -> DiskAdmission<S> {
+    ) -> DiskAdmission {
         DiskAdmission {
             store,
             log,

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use squorum_proto::cluster::{QueueSize, ShardSize};
 use squorum_queue::{messages_range, shard_range};
-use squorum_store::Store;
+use squorum_store::{StateStore, Store};
 use squorum_types::QueueId;
 
 use crate::shards::Replica;
@@ -17,7 +17,7 @@ const PARTITIONS_MAX: usize = 256;
 /// Maximum number of queues per shard whose size is reported to the other members.
 pub(super) const REPORTED_MAX: usize = 32;
 
-fn queue_sizes<S: Store>(store: &S, replica: &Replica) -> BTreeMap<QueueId, u64> {
+fn queue_sizes(store: &StateStore, replica: &Replica) -> BTreeMap<QueueId, u64> {
     let mut sizes = BTreeMap::new();
     let partitions = replica.readiness.largest(PARTITIONS_MAX);
     let ranges = Vec::from_iter(partitions.iter().map(|it| messages_range(replica.id, *it)));
@@ -29,8 +29,8 @@ fn queue_sizes<S: Store>(store: &S, replica: &Replica) -> BTreeMap<QueueId, u64>
 
 /// Measures the replicas. Their sizes add up to the size of the state store, so they include a share
 /// of the rows in memory and of the deleted rows that have not been compacted yet.
-pub(super) fn shard_sizes<S: Store>(
-    store: &S,
+pub(super) fn shard_sizes(
+    store: &StateStore,
     replicas: &[Arc<Replica>],
     queues_max: usize,
 ) -> Vec<ShardSize> {

@@ -3,7 +3,6 @@ use prost::Message;
 use squorum_encryption::AccountKey;
 use squorum_proto::queue::{self as proto, EncryptedContent};
 use squorum_queue::StoredMessage;
-use squorum_store::Store;
 use squorum_types::service::{QueueInfo, ServiceError};
 use squorum_types::{MessageEnvelope, MessageId, Timestamp};
 use thiserror::Error;
@@ -65,7 +64,7 @@ impl MessageKey {
     }
 }
 
-impl<S: Store> Encryptor<S> {
+impl Encryptor {
     /// Decodes and decrypts a stored message, and returns it with its send time.
     ///
     /// A message that was published to a topic is returned in the form that its subscription

@@ -5,7 +5,6 @@ use std::time::Duration;
 use squorum_encryption::{AccountKey, DataKey, Key};
 use squorum_proto::identity::{AccountKey as KeyRecord, EncryptionRecord, ServiceKeys};
 use squorum_records::{Change, ChangeError, Record, RecordError, RecordKey, Records};
-use squorum_store::Store;
 use squorum_types::service::{QueueInfo, ServiceError};
 use squorum_types::{AccountId, Timestamp};
 use tokio::time::Instant;
@@ -46,7 +45,7 @@ impl MessageKey {
     }
 }
 
-impl<S: Store> Encryptor<S> {
+impl Encryptor {
     /// Returns the key that encrypts new messages for `queue`, or `None` if encryption at rest is
     /// disabled.
     ///

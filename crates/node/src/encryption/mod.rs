@@ -42,8 +42,8 @@ use self::state::KmsState;
 use crate::records::RecordStore;
 
 /// Encrypts and decrypts messages, and caches the keys that it needs to do so.
-pub(crate) struct Encryptor<S> {
-    records: Arc<RecordStore<S>>,
+pub(crate) struct Encryptor {
+    records: Arc<RecordStore>,
     pub(crate) kms_options: Option<KmsOptions>,
     // This lock is only held for a single lookup or insertion.
     account_keys: Mutex<AccountKeyCache>,
@@ -60,12 +60,12 @@ pub(crate) struct Encryptor<S> {
     was_encrypted: AtomicBool,
 }
 
-impl<S> Encryptor<S> {
+impl Encryptor {
     pub(crate) fn new(
-        records: Arc<RecordStore<S>>,
+        records: Arc<RecordStore>,
         kms_options: Option<KmsOptions>,
         cluster: ClusterId,
-    ) -> Encryptor<S> {
+    ) -> Encryptor {
         let kms = kms_options
             .as_ref()
             .map(|kms_options| Arc::clone(&kms_options.kms));

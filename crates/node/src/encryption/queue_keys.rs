@@ -6,7 +6,6 @@ use std::sync::Arc;
 
 use parking_lot::Mutex;
 use squorum_aws_client::kms::{KeyCache, Kms, KmsError};
-use squorum_store::Store;
 use squorum_types::service::{KeyDenial, QueueInfo, ServiceError};
 use squorum_types::{QueueId, Timestamp};
 use tokio::time::Instant;
@@ -46,7 +45,7 @@ impl QueueKeys {
     }
 }
 
-impl<S: Store> Encryptor<S> {
+impl Encryptor {
     /// Returns the ID of the KMS key that `queue` is configured to use. Returns `None` if the queue
     /// uses the account key or if this node has no KMS.
     pub(crate) fn kms_key_id<'a>(&self, queue: &'a QueueInfo) -> Option<&'a str> {

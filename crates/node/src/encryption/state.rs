@@ -8,7 +8,6 @@ use std::sync::atomic::Ordering;
 use squorum_proto::cluster::EncryptionReport;
 use squorum_proto::identity::EncryptionRecord;
 use squorum_records::{RecordError, RecordKey, Records};
-use squorum_store::Store;
 
 use super::Encryptor;
 
@@ -24,7 +23,7 @@ pub(crate) struct KmsState {
     pub(crate) failure: Option<String>,
 }
 
-impl<S: Store> Encryptor<S> {
+impl Encryptor {
     /// Returns the name of the cluster's master key, or `None` if the cluster is not encrypted.
     fn current_master_key(&self) -> Result<Option<Arc<str>>, RecordError> {
         let revision = self.records.meta.identities.revision();

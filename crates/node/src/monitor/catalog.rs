@@ -4,7 +4,7 @@ use std::collections::{BTreeSet, HashSet};
 use std::sync::Arc;
 
 use squorum_meta::read;
-use squorum_store::{Store, StoreError};
+use squorum_store::{StateStore, StoreError};
 use squorum_types::service::QueueInfo;
 use squorum_types::{QueueArn, QueueId, Timestamp};
 
@@ -50,7 +50,7 @@ pub(super) fn sort_key(queue: &QueueInfo) -> (&str, &str, &str) {
 }
 
 impl Catalog {
-    pub(super) fn read<S: Store>(store: &S, version: u64) -> Result<Catalog, StoreError> {
+    pub(super) fn read(store: &StateStore, version: u64) -> Result<Catalog, StoreError> {
         let (mut queues, mut after) = (Vec::new(), None);
         loop {
             let records = read::queues(store, after, PAGE_ROWS)?;

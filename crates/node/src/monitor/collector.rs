@@ -7,7 +7,6 @@ use std::sync::Arc;
 use squorum_proto::decode_shards;
 use squorum_proto::gateway::ReadOverviewResponse;
 use squorum_proto::push::JobReport;
-use squorum_store::Store;
 use squorum_types::service::ServiceError;
 use squorum_types::{NodeId, QueueId, Timestamp};
 use tokio::time::Instant;
@@ -40,9 +39,9 @@ pub(super) struct Collector {
 }
 
 impl Collector {
-    pub(super) fn collect<S: Store>(
+    pub(super) fn collect(
         &mut self,
-        gateway: &Gateway<S>,
+        gateway: &Gateway,
         started_at: Instant,
         responses: Responses,
         survey: Survey,
@@ -106,9 +105,9 @@ impl Collector {
     }
 
     /// Builds an overview from a recorder's conclusions and the local catalog.
-    pub(super) fn adopt<S: Store>(
+    pub(super) fn adopt(
         &mut self,
-        gateway: &Gateway<S>,
+        gateway: &Gateway,
         started_at: Instant,
         recorded: ReadOverviewResponse,
         freshness: Freshness,
@@ -150,9 +149,9 @@ impl Collector {
         })
     }
 
-    fn update_catalog<S: Store>(
+    fn update_catalog(
         &mut self,
-        gateway: &Gateway<S>,
+        gateway: &Gateway,
         freshness: Freshness,
     ) -> Result<(), ServiceError> {
         let version = gateway.metadata_version();

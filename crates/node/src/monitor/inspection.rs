@@ -4,7 +4,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use squorum_proto::gateway::ReplicaTopic;
-use squorum_store::Store;
 use squorum_types::QueueId;
 use squorum_types::service::ServiceError;
 
@@ -39,9 +38,9 @@ impl Inspections {
     }
 
     /// Inspects the queues that have redelivered messages, or old messages and some in flight.
-    pub(super) async fn update<S: Store>(
+    pub(super) async fn update(
         &mut self,
-        gateway: &Gateway<S>,
+        gateway: &Gateway,
         survey: &Survey,
     ) -> Result<(), ServiceError> {
         let (mut queries, mut results) = (Queries::new(), BTreeMap::new());

@@ -5,7 +5,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use squorum_proto::gateway::{Backlog, ReplicaTopic};
-use squorum_store::Store;
 use squorum_types::service::QueueInfo;
 use squorum_types::{QueueId, ShardId};
 
@@ -41,7 +40,7 @@ impl QueueMessages {
     }
 }
 
-impl<S: Store> Gateway<S> {
+impl Gateway {
     /// Returns the current message counts of one queue, and its shards that did not respond.
     pub async fn messages_of(&self, queue: &QueueInfo) -> (QueueMessages, Vec<ShardId>) {
         let partitions = queue.partitions(self.cluster.shard_count);

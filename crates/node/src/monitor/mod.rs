@@ -37,7 +37,6 @@ use std::time::Duration;
 
 use parking_lot::Mutex;
 use squorum_proto::gateway::ReplicaTopic;
-use squorum_store::Store;
 use squorum_types::service::ServiceError;
 use tokio::sync::OwnedMutexGuard;
 use tokio::time::Instant;
@@ -92,7 +91,7 @@ impl Monitor {
     }
 }
 
-impl<S: Store> Gateway<S> {
+impl Gateway {
     /// Returns an overview of all queues. It always lists the queues that the local replica has at
     /// the time of the call, but its counts are only as recent as `freshness` requires.
     pub async fn queues(
@@ -131,7 +130,7 @@ impl<S: Store> Gateway<S> {
         if !self.is_recorder()
             && let Some(recorded) = self.fetch_overview(freshness).await
         {
-            let adopt = move |collector: &mut Collector, gateway: &Gateway<S>| {
+            let adopt = move |collector: &mut Collector, gateway: &Gateway| {
                 collector.adopt(gateway, started_at, recorded, freshness)
             };
             return self.publish_overview(collector, adopt).await;
@@ -145,7 +144,7 @@ impl<S: Store> Gateway<S> {
             .collect();
         let survey = blocking(move || Ok(Survey::new(&reports, open_shards))).await?;
         collector.inspections.update(self, &survey).await?;
-        let collect = move |collector: &mut Collector, gateway: &Gateway<S>| {
+        let collect = move |collector: &mut Collector, gateway: &Gateway| {
             collector.collect(gateway, started_at, responses, survey, freshness)
         };
         self.publish_overview(collector, collect).await
@@ -154,7 +153,7 @@ impl<S: Store> Gateway<S> {
     async fn publish_overview(
         self: &Arc<Self>,
         mut collector: OwnedMutexGuard<Collector>,
-        build: impl FnOnce(&mut Collector, &Gateway<S>) -> Result<QueuesOverview, ServiceError>
+        build: impl FnOnce(&mut Collector, &Gateway) -> Result<QueuesOverview, ServiceError>
         + Send
         + 'static,
     ) -> Result<(Arc<QueuesOverview>, OwnedMutexGuard<Collector>), ServiceError> {

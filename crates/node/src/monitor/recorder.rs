@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use squorum_peer::Lane;
 use squorum_proto::gateway::{Onset, ReadHistoryRequest, ReadHistoryResponse};
-use squorum_store::Store;
 use squorum_types::service::ServiceError;
 use squorum_types::{NodeId, QueueId, Timestamp};
 use tokio::time::{Instant, sleep};
@@ -24,7 +23,7 @@ const COPY_TIMEOUT: Duration = Duration::from_secs(5);
 /// can copy it.
 const KEPT_SLOTS: usize = 6;
 
-impl<S: Store> Gateway<S> {
+impl Gateway {
     /// Records a sample of all queues every ten seconds while this node is a recorder. The future
     /// never completes.
     pub async fn record_history(self: &Arc<Self>) {

@@ -12,7 +12,6 @@ use squorum_peer::Lane;
 use squorum_proto::gateway::{
     ReadOverviewRequest, ReadOverviewResponse, ReadSeriesRequest, ReadSeriesResponse,
 };
-use squorum_store::Store;
 use squorum_types::{GroupId, NodeId, QueueId};
 use tokio::time::Instant;
 use tonic::{Response, Status};
@@ -40,7 +39,7 @@ fn recorders(membership: &ClusterMembership, node: NodeId) -> Vec<NodeId> {
     recorders
 }
 
-impl<S: Store> Gateway<S> {
+impl Gateway {
     pub(super) fn is_recorder(&self) -> bool {
         let membership = self.cluster.membership.get();
         let meta = membership.placement.group(GroupId::META);

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use squorum_proto::gateway::{Backlog, ReplicaReport, UnfinishedMessage};
 use squorum_queue::{inspect, read_message};
-use squorum_store::{Store, StoreError};
+use squorum_store::{StateStore, Store, StoreError};
 use squorum_types::{PartitionId, QueueId, Timestamp};
 
 use super::{StuckMessage, wire};
@@ -55,8 +55,8 @@ pub(crate) fn overview(replica: &Replica, wall: Timestamp) -> ReplicaReport {
 }
 
 /// Finds messages of `queues` that consumers have received but not finished. The function blocks.
-pub(crate) fn unfinished<S: Store>(
-    store: &S,
+pub(crate) fn unfinished(
+    store: &StateStore,
     replica: &Replica,
     queues: &[QueueId],
 ) -> Result<Vec<UnfinishedMessage>, StoreError> {
@@ -80,8 +80,8 @@ pub(crate) fn unfinished<S: Store>(
     Ok(found)
 }
 
-fn inspect_partition<S: Store>(
-    store: &S,
+fn inspect_partition(
+    store: &StateStore,
     replica: &Replica,
     partition: PartitionId,
     suspects: &[u64],

@@ -7,7 +7,6 @@ use squorum_cluster::merge_drops;
 use squorum_functions::PushHost;
 use squorum_proto::gateway::{ReadTrafficRequest, ReadTrafficResponse};
 use squorum_proto::push::{DropReport, JobReport};
-use squorum_store::Store;
 use squorum_types::{NodeId, QueueId};
 use tokio::time::Instant;
 
@@ -31,7 +30,7 @@ pub(crate) struct Report {
     pub(super) process: u64,
 }
 
-impl<S: Store> Gateway<S> {
+impl Gateway {
     /// Returns a queue's traffic statistics, including its busiest senders and receivers.
     pub async fn clients(&self, queue: QueueId) -> QueueTraffic {
         let request = ReadTrafficRequest {

@@ -1,6 +1,6 @@
 //! Collects an [`Observation`] from the components of a node.
 
-use squorum_consensus::Group;
+use squorum_consensus::RaftGroup;
 use squorum_store::Store;
 use squorum_types::QueueId;
 
@@ -13,7 +13,7 @@ use crate::monitor::replica_reports::backlog;
 use crate::node::{Inner, Node};
 use crate::shards::{Replica, Shards};
 
-impl<S: Store> Node<S> {
+impl Node {
     /// Returns a snapshot of this node's metrics.
     ///
     /// The cost is proportional to the number of non-empty partitions, because each one is visited.
@@ -57,7 +57,7 @@ impl<S: Store> Node<S> {
     }
 }
 
-impl<S: Store> Inner<S> {
+impl Inner {
     fn count_members(&self) -> MemberCounts {
         let alive = self.members.view.watch_alive();
         let active = self.members.membership.get().active_set();
@@ -69,7 +69,7 @@ impl<S: Store> Inner<S> {
         }
     }
 
-    fn group<O: Send + 'static>(&self, group: &Group<O>) -> GroupObservation {
+    fn group(&self, group: &RaftGroup) -> GroupObservation {
         let leadership = group.leadership();
         GroupObservation {
             name: group.id().to_string(),
@@ -124,7 +124,7 @@ pub(super) fn leads(shard: &Replica) -> bool {
 
 /// Returns the replication lag of the group's other replicas. The list is empty unless this node is
 /// the leader.
-fn replicas<O: Send + 'static>(group: &Group<O>) -> Vec<ReplicaLag> {
+fn replicas(group: &RaftGroup) -> Vec<ReplicaLag> {
     let last_log_index = group.last_log_index().unwrap_or(0);
     let others = group.replication().into_iter();
     let others = others.filter(|replica| replica.node != group.node());

@@ -1,7 +1,6 @@
 //! Collects the metrics of a cluster that has a replication factor.
 
 use squorum_cluster::PlacementStatus;
-use squorum_store::Store;
 
 use crate::node::Node;
 
@@ -15,7 +14,7 @@ pub struct PlacementObservation {
     pub leader_count: u32,
 }
 
-impl<S: Store> Node<S> {
+impl Node {
     /// Returns `None` if the cluster has no replication factor.
     pub fn observe_placement(&self) -> Option<PlacementObservation> {
         let cluster = self.inner.members.placement_status()?;

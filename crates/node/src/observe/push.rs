@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use squorum_functions::{CallMetrics, PushHost, Subject, has_problem};
 use squorum_proto::push::JobReport;
-use squorum_store::Store;
 use squorum_topics::{SubscriptionArn, TopicArn};
 use squorum_types::QueueId;
 use squorum_types::measure::DurationCounts;
@@ -44,7 +43,7 @@ pub struct DeliveryCounts {
     pub oldest_age: Duration,
 }
 
-impl<S: Store> Gateway<S> {
+impl Gateway {
     pub(super) fn observe_push(&self) -> PushObservation {
         let mut push = PushObservation::default();
         for (subject, metrics) in self.push_activity().metrics() {

@@ -4,7 +4,6 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use squorum_meta::QueueKey;
-use squorum_store::Store;
 use squorum_types::QueueId;
 use squorum_types::service::Page;
 
@@ -17,7 +16,7 @@ use crate::node::Inner;
 /// the oldest messages.
 const TOP_QUEUES: usize = 200;
 
-impl<S: Store> Inner<S> {
+impl Inner {
     pub(super) fn queues_by_name(&self) -> QueuesByName {
         let counters = self.gateway.activity.traffic.counters();
         let led = self.gateway.local_backlogs(leads);

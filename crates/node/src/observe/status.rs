@@ -1,14 +1,13 @@
 //! Builds the cluster status that `squorum status` displays.
 
 use squorum_cluster::{ClusterHealth, ClusterStatus, Finding, FindingKind, NodeNames};
-use squorum_store::Store;
 
 use crate::administration::access_finding;
 use crate::node::Node;
 use crate::proposals::feature_levels;
 use crate::replicas::RestoreFence;
 
-impl<S: Store> Node<S> {
+impl Node {
     /// Returns the status of the cluster from this node's point of view.
     pub fn status(&self) -> ClusterStatus {
         let (gateway, supported) = (&self.inner.gateway, self.inner.feature_level);

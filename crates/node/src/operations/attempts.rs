@@ -7,7 +7,6 @@ use squorum_meta::command::{
     SetAttributesOutcome, StartMoveOutcome, TagsOutcome,
 };
 use squorum_meta::{Command, Outcome, WorkKind};
-use squorum_store::Store;
 use squorum_types::service::{Effect, ServiceError};
 use squorum_types::{Caller, QueueId};
 
@@ -19,7 +18,7 @@ use crate::operations::Gateway;
 /// such a command to find out the outcome of an earlier attempt.
 const NO_QUEUE: QueueId = QueueId(0);
 
-impl<S: Store> Gateway<S> {
+impl Gateway {
     /// Checks whether another attempt of this request has already been applied, and returns its
     /// effect if so.
     pub(crate) async fn effect_of_attempts(

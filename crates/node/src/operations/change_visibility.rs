@@ -5,7 +5,6 @@ use std::sync::Arc;
 use futures::future::join_all;
 use squorum_proto::queue::command::Operation;
 use squorum_proto::queue::{ChangeVisibility, VisibilityChange};
-use squorum_store::Store;
 use squorum_types::service::{ChangeVisibilityEntry, MessageError, QueueInfo, ServiceError};
 use squorum_types::{Feature, lease_handle};
 
@@ -14,7 +13,7 @@ use super::execute::entry_results;
 use crate::operations::Gateway;
 use crate::proposals::RequestOptions;
 
-impl<S: Store> Gateway<S> {
+impl Gateway {
     pub(crate) async fn change_visibility(
         &self,
         queue: &Arc<QueueInfo>,

@@ -5,13 +5,12 @@ use std::sync::Arc;
 use bytes::Bytes;
 use squorum_identities::{Access, Credential, CredentialError, Identities};
 use squorum_records::{Change, ChangeError, RecordError, RecordKey, Records};
-use squorum_store::Store;
 use squorum_types::{Entropy, Timestamp};
 
 use super::Gateway;
 use crate::quotas::QuotaObservation;
 
-impl<S: Store> Records for Gateway<S> {
+impl Records for Gateway {
     fn read(&self, key: &RecordKey) -> Result<Option<(u64, Bytes)>, RecordError> {
         self.records.read(key)
     }
@@ -42,7 +41,7 @@ impl<S: Store> Records for Gateway<S> {
     }
 }
 
-impl<S: Store> Identities for Gateway<S> {
+impl Identities for Gateway {
     fn access(&self) -> impl Future<Output = Result<Access, RecordError>> + Send {
         self.records.access()
     }
@@ -56,7 +55,7 @@ impl<S: Store> Identities for Gateway<S> {
     }
 }
 
-impl<S: Store> Gateway<S> {
+impl Gateway {
     /// Returns the authentication state in the local replica, which may be out of date.
     ///
     /// Unlike [`Identities::access`], this method does not wait for the replica to catch up.

@@ -7,7 +7,6 @@ use std::sync::Arc;
 use futures::future::join_all;
 use squorum_proto::queue::command::Operation;
 use squorum_proto::queue::{Delete, DeliveryReference};
-use squorum_store::Store;
 use squorum_types::service::{MessageError, QueueInfo, ServiceError};
 use squorum_types::{PartitionId, QueueId, ReceiptHandle};
 
@@ -21,7 +20,7 @@ type Results = Vec<Result<(), MessageError>>;
 /// request.
 pub(super) type ByPartition = BTreeMap<PartitionId, Vec<(usize, DeliveryReference)>>;
 
-impl<S: Store> Gateway<S> {
+impl Gateway {
     pub(crate) async fn delete(
         &self,
         queue: &Arc<QueueInfo>,

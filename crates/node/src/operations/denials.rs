@@ -6,7 +6,6 @@ use std::time::Duration;
 use futures::future::join_all;
 use squorum_identities::{ObservedDenial, ObservedDenials};
 use squorum_proto::gateway as proto;
-use squorum_store::Store;
 use squorum_types::{NodeId, Timestamp};
 use tokio::time::Instant;
 
@@ -15,7 +14,7 @@ use crate::operations::Gateway;
 /// Timeout for fetching another member's denials. Members that time out are listed in the result.
 const TIMEOUT: Duration = Duration::from_secs(1);
 
-impl<S: Store> Gateway<S> {
+impl Gateway {
     /// Returns the table in which this node records the requests that it would deny if
     /// authentication were enabled.
     pub fn local_denials(&self) -> &Arc<ObservedDenials> {

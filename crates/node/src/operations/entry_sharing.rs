@@ -2,7 +2,6 @@
 
 use squorum_proto::queue::Send;
 use squorum_proto::queue::command::Operation;
-use squorum_store::Store;
 use squorum_types::PartitionId;
 use squorum_types::limits::RECEIVE_MESSAGES;
 use squorum_types::service::QueueInfo;
@@ -14,7 +13,7 @@ use crate::shards::ShardHandle;
 /// With more messages than this in flight, consumers may be limited by the speed of their deletes.
 const LIGHT_LOAD_IN_FLIGHT_MAX: u64 = 32;
 
-impl<S: Store> Gateway<S> {
+impl Gateway {
     /// Decides whether `operation` shares its entry. For a send, this claims the waiting polls.
     pub(super) fn plan_sharing(
         &self,

@@ -7,7 +7,6 @@ use std::time::Duration;
 use squorum_proto::queue::command::Operation;
 use squorum_proto::queue::outcome::Kind;
 use squorum_proto::queue::{EntryResult, RejectionReason};
-use squorum_store::Store;
 use squorum_types::service::{MessageError, QueueInfo, ServiceError};
 use squorum_types::{PartitionId, restore_of_version};
 
@@ -21,7 +20,7 @@ use crate::shards::ShardHandle;
 const ATTEMPTS_MAX: usize = 16;
 const WINDOW_FULL_PAUSE: Duration = Duration::from_millis(10);
 
-impl<S: Store> Gateway<S> {
+impl Gateway {
     /// Proposes the operation that `build` returns, and waits for the shard to apply it.
     ///
     /// If the shard does not have this version of the queue yet, the gateway sends it the queue's

@@ -7,6 +7,7 @@ use std::sync::atomic::AtomicU64;
 use squorum_cluster::{ClusterView, MembershipWatch};
 use squorum_identities::ObservedDenials;
 use squorum_meta::ClusterId;
+use squorum_store::StateStore;
 use squorum_types::Entropy;
 use tokio::sync::watch;
 
@@ -29,13 +30,13 @@ use crate::traffic::Traffic;
 ///
 /// The gateway implements [`QueueService`](squorum_types::service::QueueService) on top of the
 /// metadata group and the shards. It can serve any request, regardless of which nodes are leaders.
-pub struct Gateway<S> {
+pub struct Gateway {
     pub(crate) cluster: ClusterContext,
-    pub(crate) groups: LocalGroups<S>,
-    pub(crate) records: Arc<RecordStore<S>>,
-    pub(crate) encryptor: Encryptor<S>,
-    pub(crate) cluster_keys: Arc<ClusterKeys<S>>,
-    pub(crate) disks: Arc<DiskAdmission<S>>,
+    pub(crate) groups: LocalGroups,
+    pub(crate) records: Arc<RecordStore>,
+    pub(crate) encryptor: Encryptor,
+    pub(crate) cluster_keys: Arc<ClusterKeys>,
+    pub(crate) disks: Arc<DiskAdmission>,
     pub(crate) quotas: Arc<AccountQuotas>,
     pub(crate) limits: Limits,
     pub(crate) dispatch: Dispatch,
@@ -60,12 +61,12 @@ pub(crate) struct ClusterContext {
 }
 
 /// This node's replicas of the Raft groups, and the state store that they share.
-pub(crate) struct LocalGroups<S> {
-    pub(crate) meta: MetaHandle<S>,
+pub(crate) struct LocalGroups {
+    pub(crate) meta: MetaHandle,
     pub(crate) shards: Shards,
     /// Propagates changes to a queue from the metadata group to the shards.
-    pub(crate) work: WorkDriver<S>,
-    pub(crate) store: S,
+    pub(crate) work: WorkDriver,
+    pub(crate) store: StateStore,
 }
 
 /// State that the gateway uses to spread requests across partitions and to manage long polls.
@@ -88,7 +89,7 @@ pub(crate) struct Activity {
     pub(crate) denials: Arc<ObservedDenials>,
 }
 
-impl<S> fmt::Debug for Gateway<S> {
+impl fmt::Debug for Gateway {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Gateway")
             .field("cluster", &self.cluster.id)

@@ -2,7 +2,7 @@
 
 use squorum_proto::gateway::{GroupList, GroupSummary, ListGroupsRequest};
 use squorum_queue::{PeekedGroup, peek_groups};
-use squorum_store::{Store, StoreError};
+use squorum_store::{StateStore, Store, StoreError};
 use squorum_types::service::{MessageState, QueueInfo, ServiceError};
 use squorum_types::{Feature, MessageId, NodeId, PartitionId, ShardId, Timestamp};
 use tokio::time::{Instant, timeout_at};
@@ -42,7 +42,7 @@ pub struct GroupsOverview {
     pub next: Option<GroupPosition>,
 }
 
-impl<S: Store> Gateway<S> {
+impl Gateway {
     /// Returns up to `count_max` message groups of one partition, starting at `position`. A page
     /// may be short or empty even if more pages follow.
     pub async fn message_groups(
@@ -87,7 +87,7 @@ impl<S: Store> Gateway<S> {
             // The leader may run a version that cannot list groups, so use the local replica.
             let permit = timeout_at(deadline, self.limits.peeks.acquire()).await;
             let _permit = permit.map_err(|_| unavailable(TOO_MANY_PEEKS))?;
-            let read = move |store: &S, shard| read(store, shard, partition, &request);
+            let read = move |store: &StateStore, shard| read(store, shard, partition, &request);
             let list = self.inspect_replica(shard.id, partition, read).await;
             return list.ok_or_else(|| internal("could not read the message groups"));
         }
@@ -110,13 +110,13 @@ impl<S: Store> Gateway<S> {
         request: ListGroupsRequest,
         deadline: Instant,
     ) -> Result<Option<GroupList>, Option<NodeId>> {
-        let read = move |store: &S, shard| read(store, shard, partition, &request);
+        let read = move |store: &StateStore, shard| read(store, shard, partition, &request);
         self.inspect_as_leader(partition, deadline, read).await
     }
 }
 
-fn read<S: Store>(
-    store: &S,
+fn read(
+    store: &StateStore,
     shard: ShardId,
     partition: PartitionId,
     request: &ListGroupsRequest,

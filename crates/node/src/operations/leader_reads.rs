@@ -9,7 +9,7 @@ use std::time::Duration;
 use squorum_consensus::Leadership;
 use squorum_proto::queue::Tick;
 use squorum_proto::queue::command::Operation;
-use squorum_store::{Store, StoreError};
+use squorum_store::{StateStore, StoreError};
 use squorum_types::service::ServiceError;
 use squorum_types::{NodeId, PartitionId, ShardId};
 use tokio::time::{Instant, timeout_at};
@@ -28,7 +28,7 @@ const LEADER_GRACE: Duration = Duration::from_secs(1);
 /// The error message returned when the limit on concurrent peeks has been reached.
 pub(super) const TOO_MANY_PEEKS: &str = "too many peek requests are in progress; try again later";
 
-impl<S: Store> Gateway<S> {
+impl Gateway {
     /// Processes the expired timers of a partition, then runs `read` on the local replica.
     ///
     /// Returns `Ok(None)` if the deadline passes while waiting for other peeks to finish. Fails if
@@ -37,7 +37,7 @@ impl<S: Store> Gateway<S> {
         &self,
         partition: PartitionId,
         deadline: Instant,
-        read: impl FnOnce(&S, ShardId) -> Result<T, StoreError> + Send + 'static,
+        read: impl FnOnce(&StateStore, ShardId) -> Result<T, StoreError> + Send + 'static,
     ) -> Result<Option<T>, Option<NodeId>> {
         let (shard, replica) = self.replica_of(partition)?;
         // Acquire the permit first, so that a waiting request does not hold any resources.
@@ -69,7 +69,7 @@ impl<S: Store> Gateway<S> {
         &self,
         shard: ShardId,
         partition: PartitionId,
-        read: impl FnOnce(&S, ShardId) -> Result<T, StoreError> + Send + 'static,
+        read: impl FnOnce(&StateStore, ShardId) -> Result<T, StoreError> + Send + 'static,
     ) -> Option<T> {
         let store = self.groups.store.clone();
         // Use a blocking thread, because a large disk read on a runtime thread would delay

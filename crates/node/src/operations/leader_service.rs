@@ -15,7 +15,6 @@ use squorum_proto::gateway::{
 };
 use squorum_proto::{decode_shard, gateway as proto, meta, queue};
 use squorum_queue::SELECTED_MESSAGES_MAX;
-use squorum_store::Store;
 use squorum_types::PartitionId;
 use tokio::time::Instant;
 use tonic::{Request, Response, Status, Streaming};
@@ -33,9 +32,9 @@ const TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The server for the `Gateway` service that is defined in `gateway.proto`. It runs on the peer
 /// port.
-pub(crate) struct LeaderService<S> {
-    pub(crate) started: WeakGateway<S>,
-    pub(crate) starting_meta: StartingMeta<S>,
+pub(crate) struct LeaderService {
+    pub(crate) started: WeakGateway,
+    pub(crate) starting_meta: StartingMeta,
 }
 
 /// Provides access to the metadata group while the node is still starting.
@@ -43,10 +42,10 @@ pub(crate) struct LeaderService<S> {
 /// In a new cluster, the node that is elected leader of the metadata group may be unable to build
 /// the bootstrap command itself. In that case another node sends it the command. The leader has to
 /// accept the command even though it has not created its gateway yet.
-pub(crate) type StartingMeta<S> = Arc<OnceLock<Weak<MetaHandle<S>>>>;
+pub(crate) type StartingMeta = Arc<OnceLock<Weak<MetaHandle>>>;
 
-impl<S: Store> LeaderService<S> {
-    fn gateway(&self) -> Result<Arc<Gateway<S>>, Status> {
+impl LeaderService {
+    fn gateway(&self) -> Result<Arc<Gateway>, Status> {
         let gateway = self.started.get();
         gateway.ok_or_else(|| Status::unavailable("the node is still starting"))
     }
@@ -59,7 +58,7 @@ impl<S: Store> LeaderService<S> {
 }
 
 #[tonic::async_trait]
-impl<S: Store> GatewayRpc for LeaderService<S> {
+impl GatewayRpc for LeaderService {
     async fn submit(
         &self,
         request: Request<SubmitRequest>,

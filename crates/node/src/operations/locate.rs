@@ -2,7 +2,6 @@
 
 use futures::future::join_all;
 use squorum_meta::QueueKey;
-use squorum_store::Store;
 use squorum_types::service::ServiceError;
 use squorum_types::{AccountId, NodeId, Partition, QueueName, Region, ShardId};
 
@@ -20,7 +19,7 @@ pub struct PartitionPlacement {
     pub is_active: Option<bool>,
 }
 
-impl<S: Store> Gateway<S> {
+impl Gateway {
     /// Returns the location of each partition of a queue, ordered by partition index.
     pub async fn locate_queue(
         &self,

@@ -8,14 +8,13 @@ use squorum_meta::command::{
     CancelMove, CancelMoveOutcome, RequestId, StartMove as StartMoveCommand, StartMoveOutcome,
 };
 use squorum_meta::{Command, Outcome};
-use squorum_store::Store;
 use squorum_types::service::{MoveTask, QueueInfo, ServiceError, StartMove};
 use squorum_types::{Caller, MessageId};
 
 use crate::error::unexpected_outcome;
 use crate::operations::Gateway;
 
-impl<S: Store> Gateway<S> {
+impl Gateway {
     pub(crate) async fn start_move(
         &self,
         caller: &Caller,

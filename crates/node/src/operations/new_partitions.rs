@@ -4,7 +4,6 @@ use std::sync::Arc;
 
 use squorum_meta::plan::{self, OpenShards};
 use squorum_meta::{Placement, read};
-use squorum_store::Store;
 use squorum_types::service::ServiceError;
 use squorum_types::{GroupId, QueueAttributes, QueueName, ShardId};
 
@@ -19,7 +18,7 @@ pub(super) struct NewPartitions {
     _creation: Arc<()>,
 }
 
-impl<S: Store> Gateway<S> {
+impl Gateway {
     pub(super) fn new_partitions(
         &self,
         name: &QueueName,

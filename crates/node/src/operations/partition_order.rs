@@ -3,7 +3,6 @@
 use std::sync::atomic::Ordering;
 
 use squorum_queue::PartitionStatus;
-use squorum_store::Store;
 use squorum_types::PartitionId;
 use squorum_types::service::QueueInfo;
 
@@ -75,7 +74,7 @@ fn distance(shard: &ShardHandle) -> Distance {
     }
 }
 
-impl<S: Store> Gateway<S> {
+impl Gateway {
     /// Chooses the partition of a standard queue that will store a request's messages.
     ///
     /// Most queues have one active partition, so that the sends of all gateways are batched into
@@ -198,7 +197,7 @@ impl<S: Store> Gateway<S> {
         &self,
         queue: &QueueInfo,
         rotation: u64,
-    ) -> impl Iterator<Item = PartitionId> + use<S> {
+    ) -> impl Iterator<Item = PartitionId> + use<> {
         let count = u64::from(queue.partition_count.max(1));
         let start = (rotation % count) as usize;
         let partitions = routing::partitions(queue);

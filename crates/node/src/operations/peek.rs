@@ -6,7 +6,7 @@ use std::time::Duration;
 use memchr::memmem::Finder;
 use squorum_meta::QueueKey;
 use squorum_queue::{PeekBounds, PeekSelection, Peeked, PeekedRow, StoredMessage, peek};
-use squorum_store::Store;
+use squorum_store::{StateStore, Store};
 use squorum_types::service::{
     PeekFilter, PeekPage, PeekPosition, PeekedMessage, QueueInfo, ServiceError, UnreadableMessage,
 };
@@ -28,7 +28,7 @@ const BYTES_MAX: usize = 2 << 20;
 /// Maximum time to wait for the KMS while decrypting one page of messages.
 const KMS_WAIT: Duration = Duration::from_secs(2);
 
-impl<S: Store> Gateway<S> {
+impl Gateway {
     /// Looks up a queue. The result reflects every change that was acknowledged before the call.
     pub async fn confirmed_queue(
         &self,
@@ -115,7 +115,7 @@ impl<S: Store> Gateway<S> {
     }
 }
 
-impl<S: Store> Gateway<S> {
+impl Gateway {
     async fn peek_partition(&self, query: &PeekQuery) -> Result<Peeked, ServiceError> {
         let deadline = Instant::now() + PROPOSAL_TIMEOUT;
         let local = || self.peek_locally(query, deadline);
@@ -139,7 +139,7 @@ impl<S: Store> Gateway<S> {
             from,
             count_max,
         } = query.clone();
-        let read = move |store: &S, shard| {
+        let read = move |store: &StateStore, shard| {
             let text = filter.body.as_ref().map(Finder::new);
             let selection = PeekSelection {
                 state: filter.state,

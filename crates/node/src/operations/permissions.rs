@@ -6,14 +6,13 @@
 
 use squorum_meta::command::{AddPermission, PermissionOutcome, RemovePermission};
 use squorum_meta::{Command, Outcome, WorkKind};
-use squorum_store::Store;
 use squorum_types::service::{QueueInfo, ServiceError};
 use squorum_types::{Caller, Permission};
 
 use crate::error::unexpected_outcome;
 use crate::operations::Gateway;
 
-impl<S: Store> Gateway<S> {
+impl Gateway {
     pub(crate) async fn add_permission(
         &self,
         caller: &Caller,

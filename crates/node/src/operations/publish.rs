@@ -11,7 +11,6 @@ use prost::Message;
 use squorum_proto::queue as proto;
 use squorum_proto::queue::command::Operation;
 use squorum_proto::queue::outcome::Kind;
-use squorum_store::Store;
 use squorum_topics::{Publication, Publish, Recipient, notification};
 use squorum_types::service::{SentMessage, ServiceError};
 use squorum_types::{Feature, Partition, ShardId, tenant_of};
@@ -32,7 +31,7 @@ const ARRIVAL_TIMEOUT: Duration = Duration::from_secs(1);
 /// because it repeats the body for each encryption key that the subscribed queues use.
 const COMMAND_BYTES_MAX: usize = 8 << 20;
 
-impl<S: Store> Gateway<S> {
+impl Gateway {
     pub(super) async fn fan_out(
         &self,
         publish: &Publish,

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use squorum_store::Store;
 use squorum_topics::{Publication, Publish};
 use squorum_types::service::{QueueInfo, ServiceError};
 use squorum_types::{Partition, PartitionId, ShardId};
@@ -10,7 +9,7 @@ use squorum_types::{Partition, PartitionId, ShardId};
 use crate::error::internal;
 use crate::operations::Gateway;
 
-impl<S: Store> Gateway<S> {
+impl Gateway {
     /// Returns the shard to which the publish command is proposed.
     ///
     /// A FIFO topic always uses the same shard, which stores its deduplication state. A standard

@@ -3,7 +3,6 @@
 
 use std::sync::Arc;
 
-use squorum_store::Store;
 use squorum_types::service::{
     Authorized, ChangeVisibilityEntry, CreateQueue, Delivery, Effect, ListQueues, MessageError,
     Messages, MoveTask, MoveTasks, Page, QueueDescription, QueueInfo, QueueList, Queues,
@@ -13,7 +12,7 @@ use squorum_types::{AccountId, AttributeChanges, Caller, Permission, QueueName, 
 
 use super::Gateway;
 
-impl<S: Store> Queues for Gateway<S> {
+impl Queues for Gateway {
     fn is_being_restored(&self) -> bool {
         self.groups.meta.fence.is_closed()
     }
@@ -138,7 +137,7 @@ impl<S: Store> Queues for Gateway<S> {
     }
 }
 
-impl<S: Store> Messages for Gateway<S> {
+impl Messages for Gateway {
     async fn send(
         &self,
         caller: &Caller,
@@ -188,7 +187,7 @@ impl<S: Store> Messages for Gateway<S> {
     }
 }
 
-impl<S: Store> MoveTasks for Gateway<S> {
+impl MoveTasks for Gateway {
     async fn start_move(
         &self,
         caller: &Caller,

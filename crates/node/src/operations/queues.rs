@@ -12,7 +12,6 @@ use squorum_meta::command::{
 };
 use squorum_meta::{Command, Outcome, QueueKey, WorkKind};
 use squorum_proto::gateway::Counts;
-use squorum_store::Store;
 use squorum_types::limits::LIST_QUEUES_MAX;
 use squorum_types::service::{
     CreateQueue, ListQueues, Page, QueueCounters, QueueDescription, QueueInfo, QueueList,
@@ -33,7 +32,7 @@ use crate::routing;
 /// concurrently.
 const CONCURRENT_SOURCES_MAX: usize = 32;
 
-impl<S: Store> Gateway<S> {
+impl Gateway {
     pub(crate) async fn create_queue(
         &self,
         caller: &Caller,

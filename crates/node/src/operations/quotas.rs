@@ -1,7 +1,6 @@
 //! Enforces the account quotas before a queue or topic is created.
 
 use squorum_meta::{QueueKey, read};
-use squorum_store::Store;
 use squorum_topics::records;
 use squorum_types::Caller;
 use squorum_types::service::{CreationPermit, NewResource, Quotas, ServiceError};
@@ -11,7 +10,7 @@ use crate::error::failed_read;
 use crate::operations::Gateway;
 use crate::proposals::PROPOSAL_TIMEOUT;
 
-impl<S: Store> Quotas for Gateway<S> {
+impl Quotas for Gateway {
     async fn admit_creation(
         &self,
         caller: &Caller,
@@ -21,7 +20,7 @@ impl<S: Store> Quotas for Gateway<S> {
     }
 }
 
-impl<S: Store> Gateway<S> {
+impl Gateway {
     async fn creation_permit(
         &self,
         caller: &Caller,

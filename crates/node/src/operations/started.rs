@@ -8,39 +8,24 @@ use super::Gateway;
 ///
 /// The gateway is available from the end of startup until the node is dropped. Cloning the
 /// reference is cheap.
-pub(crate) struct WeakGateway<S> {
-    gateway: Arc<OnceLock<Weak<Gateway<S>>>>,
+#[derive(Clone, Default)]
+pub(crate) struct WeakGateway {
+    gateway: Arc<OnceLock<Weak<Gateway>>>,
 }
 
-impl<S> WeakGateway<S> {
+impl WeakGateway {
     /// Stores the reference to the gateway. Panics if called more than once.
-    pub(crate) fn set(&self, gateway: &Arc<Gateway<S>>) {
+    pub(crate) fn set(&self, gateway: &Arc<Gateway>) {
         let is_first = self.gateway.set(Arc::downgrade(gateway)).is_ok();
         assert!(is_first, "the gateway must only be set once");
     }
 
-    pub(crate) fn get(&self) -> Option<Arc<Gateway<S>>> {
+    pub(crate) fn get(&self) -> Option<Arc<Gateway>> {
         self.gateway.get()?.upgrade()
     }
 }
 
-impl<S> Clone for WeakGateway<S> {
-    fn clone(&self) -> Self {
-        WeakGateway {
-            gateway: Arc::clone(&self.gateway),
-        }
-    }
-}
-
-impl<S> Default for WeakGateway<S> {
-    fn default() -> Self {
-        WeakGateway {
-            gateway: Arc::default(),
-        }
-    }
-}
-
-impl<S> fmt::Debug for WeakGateway<S> {
+impl fmt::Debug for WeakGateway {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("WeakGateway")
             .field("has_started", &self.gateway.get().is_some())

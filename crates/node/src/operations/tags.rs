@@ -3,14 +3,13 @@
 
 use squorum_meta::command::{TagQueue, TagsOutcome, UntagQueue};
 use squorum_meta::{Command, Outcome};
-use squorum_store::Store;
 use squorum_types::service::{QueueInfo, ServiceError};
 use squorum_types::{Caller, QueueTags};
 
 use crate::error::unexpected_outcome;
 use crate::operations::Gateway;
 
-impl<S: Store> Gateway<S> {
+impl Gateway {
     pub(crate) async fn tag_queue(
         &self,
         caller: &Caller,

@@ -3,14 +3,13 @@
 use std::sync::Arc;
 
 use squorum_meta::QueueKey;
-use squorum_store::Store;
 use squorum_topics::{Publish, SubscriptionArn, Topics};
 use squorum_types::service::{Authorized, QueueInfo, SentMessage, ServiceError};
 use squorum_types::{Caller, QueueArn, ShardId};
 
 use crate::operations::Gateway;
 
-impl<S: Store> Topics for Gateway<S> {
+impl Topics for Gateway {
     async fn catch_up(&self) -> Result<(), ServiceError> {
         self.groups.meta.catch_up().await
     }

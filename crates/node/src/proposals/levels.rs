@@ -5,11 +5,7 @@ use crate::shards::Shards;
 
 /// Returns the feature levels of the local replicas. `known` is the highest level that this binary
 /// supports. A replica that is still being copied to this node is ignored.
-pub(crate) fn feature_levels<S>(
-    known: u32,
-    meta: &MetaHandle<S>,
-    shards: &Shards,
-) -> FeatureLevels {
+pub(crate) fn feature_levels(known: u32, meta: &MetaHandle, shards: &Shards) -> FeatureLevels {
     let meta = *meta.feature_level.borrow();
     let replicas = shards.iter().filter(|shard| shard.is_open());
     let replicas = replicas.filter_map(|shard| shard.current_replica());

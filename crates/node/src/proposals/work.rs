@@ -14,7 +14,6 @@ use squorum_meta::command::WorkDone;
 use squorum_meta::{Command, WorkItem, WorkKind};
 use squorum_proto::queue::command::Operation;
 use squorum_proto::queue::{Drop as DropQueue, Purge, RejectionReason};
-use squorum_store::Store;
 use squorum_types::service::ServiceError;
 use squorum_types::{QueueId, ShardId};
 
@@ -49,14 +48,14 @@ impl Drop for ActiveItemGuard {
 
 /// Drives work items to completion. Cheap to clone.
 #[derive(Clone)]
-pub(crate) struct WorkDriver<S> {
-    meta: MetaHandle<S>,
+pub(crate) struct WorkDriver {
+    meta: MetaHandle,
     shards: Shards,
     driven: ActiveItems,
 }
 
-impl<S: Store> WorkDriver<S> {
-    pub(crate) fn new(meta: MetaHandle<S>, shards: Shards) -> WorkDriver<S> {
+impl WorkDriver {
+    pub(crate) fn new(meta: MetaHandle, shards: Shards) -> WorkDriver {
         WorkDriver {
             meta,
             shards,

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use squorum_store::{Store, StoreError, View};
+use squorum_store::{StateStore, StoreError, View};
 use squorum_types::service::{NewResource, QuotaError, ResourceKind, ServiceError};
 use squorum_types::{AccountId, Caller, Region};
 use tokio::sync::OwnedMutexGuard;
@@ -64,9 +64,9 @@ impl AccountQuotas {
     }
 
     /// Checks `rules` against the local replica of the metadata, on a blocking thread.
-    pub(crate) async fn check_creation<S: Store>(
+    pub(crate) async fn check_creation(
         &self,
-        store: &S,
+        store: &StateStore,
         rules: CreationRules,
     ) -> Result<(), ServiceError> {
         let store = store.clone();

@@ -5,7 +5,7 @@ use std::ops::ControlFlow;
 use std::sync::{Arc, Weak};
 
 use squorum_queue::{Generation, SizeChange, read_generations, scan_sizes, size_changes};
-use squorum_store::{Overlay, Store, StoreError, View};
+use squorum_store::{Overlay, StateStore, Store, StoreError, View};
 use squorum_types::ShardId;
 use tokio::runtime::Handle;
 
@@ -26,9 +26,9 @@ pub(crate) struct Meter {
 }
 
 impl Meter {
-    pub(crate) fn start<S: Store>(
+    pub(crate) fn start(
         stored: &Arc<StoredBytes>,
-        store: &S,
+        store: &StateStore,
         shard: ShardId,
     ) -> Result<Meter, StoreError> {
         let mut ledger = stored.ledger.lock();
@@ -53,7 +53,7 @@ impl Meter {
     ///
     /// The caller must not apply entries during this call. This ensures that each message is
     /// counted exactly once, either by the scan or by [`record`](Self::record).
-    pub(crate) fn restart<S: Store>(&mut self, store: &S) -> Result<(), StoreError> {
+    pub(crate) fn restart(&mut self, store: &StateStore) -> Result<(), StoreError> {
         self.scan = Arc::default();
         let snapshot = store.snapshot();
         let mut generations = read_generations(&snapshot, self.shard)?;
@@ -85,7 +85,7 @@ impl Meter {
     }
 
     /// Records the writes of a transaction that is about to be committed.
-    pub(crate) fn record<S: Store>(&self, txn: &Overlay<'_, S>) -> Result<(), StoreError> {
+    pub(crate) fn record(&self, txn: &Overlay<'_, StateStore>) -> Result<(), StoreError> {
         let changes = size_changes(txn, self.shard)?;
         let mut ledger = self.stored.ledger.lock();
         for change in changes {
@@ -162,7 +162,7 @@ mod tests {
     #[tokio::test]
     async fn only_the_current_meter_of_a_shard_takes_its_bytes_away() {
         let (stored, store, shard) = (StoredBytes::new(100), MemoryStore::new(), ShardId(3));
-        let [old, new] = [(); 2].map(|()| Meter::start(&stored, &store, shard).unwrap());
+        let [old, new] = [(); 2].map(|()| Meter::start(&stored, &store.handle(), shard).unwrap());
         let generation = Generation {
             partition: PartitionId {
                 queue: QueueId(1),

@@ -6,7 +6,6 @@ use std::time::Duration;
 
 use squorum_cluster::stopped;
 use squorum_proto::gateway::ReplicaTopic;
-use squorum_store::Store;
 use squorum_types::AccountId;
 use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
@@ -45,7 +44,7 @@ impl StoredBytes {
     }
 }
 
-impl<S: Store> Gateway<S> {
+impl Gateway {
     /// Brings the stored bytes of the accounts up to date, if a storage quota is configured.
     pub async fn refresh_quotas(&self) {
         if let Some(stored) = &self.quotas.stored_bytes {
@@ -76,11 +75,11 @@ impl<S: Store> Gateway<S> {
 }
 
 /// The worker that refreshes the usage on request. It ends at once if there is no storage quota.
-pub(crate) struct UsageRefresher<S> {
-    pub(crate) gateway: WeakGateway<S>,
+pub(crate) struct UsageRefresher {
+    pub(crate) gateway: WeakGateway,
 }
 
-impl<S: Store> UsageRefresher<S> {
+impl UsageRefresher {
     pub(crate) async fn run(self, mut shutdown: watch::Receiver<bool>) {
         let refresh = async {
             loop {
@@ -97,7 +96,7 @@ impl<S: Store> UsageRefresher<S> {
     }
 }
 
-async fn refresh_on_request<S: Store>(gateway: &Gateway<S>) {
+async fn refresh_on_request(gateway: &Gateway) {
     let Some(stored) = &gateway.quotas.stored_bytes else {
         return;
     };

@@ -5,11 +5,10 @@ use std::sync::Arc;
 use squorum_identities::{Access, AccessState, Credential, CredentialError, Identities, resolve};
 use squorum_proto::identity;
 use squorum_records::{RecordError, RecordKey, Records};
-use squorum_store::Store;
 
 use super::{RecordStore, age_max, record_error};
 
-impl<S: Store> Identities for RecordStore<S> {
+impl Identities for RecordStore {
     async fn access(&self) -> Result<Access, RecordError> {
         if !self.stores_records() {
             return Ok(Access {
@@ -42,7 +41,7 @@ impl<S: Store> Identities for RecordStore<S> {
     }
 }
 
-impl<S: Store> RecordStore<S> {
+impl RecordStore {
     /// Returns the authentication state without waiting for the local replica to catch up. The
     /// result may be out of date.
     pub(crate) fn access_now(&self) -> Result<Access, RecordError> {

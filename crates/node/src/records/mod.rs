@@ -14,7 +14,7 @@ use squorum_meta::command::{ChangeRecords, RecordsOutcome};
 use squorum_meta::{Command, Outcome, read};
 use squorum_proto::identity;
 use squorum_records::{Change, ChangeError, RecordError, RecordKey, Records};
-use squorum_store::{Store, StoreError};
+use squorum_store::{StateStore, StoreError};
 use squorum_types::service::ServiceError;
 use squorum_types::{Entropy, Feature, GroupId, Timestamp};
 use tokio::time::{Instant, sleep};
@@ -41,9 +41,9 @@ fn age_max(state: AccessState) -> Duration {
 /// Reads records from the local replica of the metadata group, and writes them through its leader.
 ///
 /// Records that contain secrets are encrypted on write and decrypted on read.
-pub(crate) struct RecordStore<S> {
-    pub(crate) meta: MetaHandle<S>,
-    pub(crate) store: S,
+pub(crate) struct RecordStore {
+    pub(crate) meta: MetaHandle,
+    pub(crate) store: StateStore,
     pub(crate) membership: MembershipWatch,
     pub(crate) view: ClusterView,
     pub(crate) entropy: Arc<dyn Entropy>,
@@ -51,7 +51,7 @@ pub(crate) struct RecordStore<S> {
     pub(crate) master_key_ring: Option<Arc<MasterKeyRing>>,
 }
 
-impl<S: Store> Records for RecordStore<S> {
+impl Records for RecordStore {
     fn read(&self, key: &RecordKey) -> Result<Option<(u64, Bytes)>, RecordError> {
         let row = read::record(&self.store, key.as_bytes()).map_err(read_error)?;
         let decrypt = |(revision, value)| {
@@ -114,17 +114,17 @@ impl<S: Store> Records for RecordStore<S> {
 }
 
 /// Returns `true` if this node's state store already belongs to a cluster.
-pub fn is_bootstrapped(store: &impl Store) -> Result<bool, StoreError> {
+pub fn is_bootstrapped(store: &StateStore) -> Result<bool, StoreError> {
     Ok(read::cluster(store)?.is_some())
 }
 
 /// Returns `true` if the local state store records that the cluster requires TLS between nodes.
-pub fn requires_peer_tls(store: &impl Store) -> Result<bool, StoreError> {
+pub fn requires_peer_tls(store: &StateStore) -> Result<bool, StoreError> {
     let record = RecordKey::peer_encryption();
     Ok(read::record(store, record.as_bytes())?.is_some())
 }
 
-impl<S: Store> RecordStore<S> {
+impl RecordStore {
     /// Returns `true` if the feature level allows the metadata group to store records.
     pub(crate) fn stores_records(&self) -> bool {
         Feature::Records.is_enabled_at(*self.meta.feature_level.borrow())

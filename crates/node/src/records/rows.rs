@@ -9,7 +9,6 @@ use squorum_meta::read;
 use squorum_records::{
     RecordError, RecordKey, RecordKind, encrypted_by, join_encrypted, split_encrypted,
 };
-use squorum_store::Store;
 use squorum_types::Entropy;
 
 use super::{RecordStore, read_error};
@@ -41,7 +40,7 @@ pub(crate) fn encrypt_row(
     join_encrypted(master_key, &encrypted).ok_or(MISSING_KEY)
 }
 
-impl<S: Store> RecordStore<S> {
+impl RecordStore {
     pub(crate) fn master_keys(&self) -> Option<Arc<MasterKeys>> {
         self.master_key_ring.as_ref().map(|ring| ring.keys())
     }

@@ -7,7 +7,7 @@ use squorum_proto::gateway::{
     ReadReplicasRequest, ReadReplicasResponse, ReplicaReport, ReplicaTopic,
 };
 use squorum_queue::{Limits, Shard};
-use squorum_store::{Store, StoreError};
+use squorum_store::{StateSnapshot, StateStore, Store, StoreError};
 use squorum_types::{QueueId, ShardId, Timestamp};
 
 use crate::administration::DataKeyScanner;
@@ -16,16 +16,16 @@ use crate::operations::Gateway;
 use crate::quotas::AccountQuotas;
 use crate::shards::Replica;
 
-struct Reader<S: Store> {
-    store: S,
+struct Reader {
+    store: StateStore,
     quotas: Arc<AccountQuotas>,
     now: Timestamp,
     scanner: DataKeyScanner,
     /// The snapshot that all scans share, so that a message cannot move between them unseen.
-    scanned: Option<S::Snapshot>,
+    scanned: Option<StateSnapshot>,
 }
 
-impl<S: Store> Gateway<S> {
+impl Gateway {
     pub(crate) async fn read_local_replicas(
         &self,
         request: ReadReplicasRequest,
@@ -89,7 +89,7 @@ impl<S: Store> Gateway<S> {
     }
 }
 
-impl<S: Store> Reader<S> {
+impl Reader {
     /// Returns `None` if this node declines the topic. The function blocks.
     fn read(
         &mut self,

@@ -13,7 +13,6 @@ use std::time::Duration;
 use futures::future::join_all;
 use squorum_peer::Lane;
 use squorum_proto::gateway::{ReadReplicasRequest, ReplicaQuery, ReplicaReport, ReplicaTopic};
-use squorum_store::Store;
 use squorum_types::{NodeId, QueueId, ShardId};
 use tokio::time::Instant;
 
@@ -28,14 +27,14 @@ const TIMEOUT: Duration = Duration::from_secs(1);
 pub(crate) type Queries = BTreeMap<ShardId, Vec<QueueId>>;
 pub(crate) type Reports = BTreeMap<ShardId, ReplicaReport>;
 
-impl<S: Store> Gateway<S> {
+impl Gateway {
     /// Returns `true` if this node has an up-to-date replica of every shard.
     pub(crate) fn stores_everything(&self) -> bool {
         stores_everything(&self.cluster.membership.get(), self.cluster.view.node())
     }
 
     /// Returns all shards, including those that are not open yet.
-    pub(crate) fn all_shards(&self) -> impl Iterator<Item = ShardId> + Clone + use<S> {
+    pub(crate) fn all_shards(&self) -> impl Iterator<Item = ShardId> + Clone + use<> {
         (0..self.groups.shards.count()).map(ShardId)
     }
 

@@ -10,7 +10,7 @@ use squorum_meta::{
     ClusterMembership, Meta, MetaApplyResult, MetaError, Outcome, QueueChange, RestoreState, read,
 };
 use squorum_proto::meta::Entry;
-use squorum_store::{Overlay, Store, StoreError};
+use squorum_store::{Overlay, StateStore, StoreError};
 use squorum_types::Feature;
 use tokio::sync::{Notify, watch};
 
@@ -62,8 +62,8 @@ pub(crate) struct TaskNotifiers {
 }
 
 impl MetaState {
-    pub(crate) fn open<S: Store>(
-        store: &S,
+    pub(crate) fn open(
+        store: &StateStore,
         (directory, identities): (Directory, IdentityCache),
         notifiers: TaskNotifiers,
         recent: RecentOutcomes,
@@ -121,7 +121,7 @@ fn feature_level(meta: &Meta) -> u32 {
         .map_or(1, |cluster| cluster.feature_level.minimum)
 }
 
-impl<S: Store> ReplicatedState<S> for MetaState {
+impl ReplicatedState for MetaState {
     type Outcome = AppliedCommand;
 
     fn apply(
@@ -129,7 +129,7 @@ impl<S: Store> ReplicatedState<S> for MetaState {
         index: u64,
         entry: &Bytes,
         _wants_outcome: bool,
-        txn: &mut Overlay<'_, S>,
+        txn: &mut Overlay<'_, StateStore>,
     ) -> Result<AppliedCommand, StoreError> {
         let entry = Entry::decode(entry.clone()).map_err(|error| {
             StoreError::Corruption(format!("could not decode log entry {index}: {error}"))
@@ -196,7 +196,7 @@ impl<S: Store> ReplicatedState<S> for MetaState {
         self.recent.publish(self.applied.drain(..));
     }
 
-    fn reload(&mut self, store: &S) -> Result<(), StoreError> {
+    fn reload(&mut self, store: &StateStore) -> Result<(), StoreError> {
         self.meta = Meta::open(store).map_err(to_store_error)?;
         self.publish_feature_level();
         self.membership.publish(read::membership(store)?);

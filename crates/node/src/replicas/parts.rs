@@ -10,7 +10,7 @@ use squorum_consensus::{
 };
 use squorum_log::Log;
 use squorum_queue::Limits;
-use squorum_store::Store;
+use squorum_store::StateStore;
 use squorum_types::{Entropy, GroupId, NodeId};
 use tokio::sync::watch;
 
@@ -19,9 +19,9 @@ use crate::quotas::AccountQuotas;
 use crate::replicas::RestoreFence;
 
 #[derive(Clone)]
-pub(crate) struct GroupParts<S> {
+pub(crate) struct GroupParts {
     pub(crate) node: NodeId,
-    pub(crate) store: S,
+    pub(crate) store: StateStore,
     pub(crate) log: Log,
     pub(crate) scratch: PathBuf,
     pub(crate) timings: Timings,
@@ -41,8 +41,8 @@ pub(crate) struct GroupParts<S> {
     pub(crate) quotas: Arc<AccountQuotas>,
 }
 
-impl<S: Store> GroupParts<S> {
-    pub(crate) async fn start_group<R: ReplicatedState<S>>(
+impl GroupParts {
+    pub(crate) async fn start_group<R: ReplicatedState>(
         &self,
         group: GroupId,
         state: R,

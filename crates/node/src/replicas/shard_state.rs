@@ -11,7 +11,7 @@ use squorum_queue::{
     CommandOutcome, Discards, Limits, PartitionStatus, Shard, ShardApplyResult,
     read_scheduled_message_statuses, read_statuses,
 };
-use squorum_store::{Overlay, Store, StoreError, View};
+use squorum_store::{Overlay, StateStore, StoreError, View};
 use squorum_types::{Feature, PartitionId, ShardId, Timestamp};
 use tokio::sync::watch;
 
@@ -53,8 +53,8 @@ pub(crate) struct ShardState {
 }
 
 impl ShardState {
-    pub(crate) fn open<S: Store>(
-        store: &S,
+    pub(crate) fn open(
+        store: &StateStore,
         id: ShardId,
         limits: Limits,
         readiness: ReadinessIndex,
@@ -84,9 +84,9 @@ impl ShardState {
     }
 
     /// Starts tracking the size of the shard's messages if a storage quota is configured.
-    pub(crate) fn metered<S: Store>(
+    pub(crate) fn metered(
         mut self,
-        store: &S,
+        store: &StateStore,
         quotas: &AccountQuotas,
     ) -> Result<ShardState, StoreError> {
         if let Some(stored) = &quotas.stored_bytes {
@@ -136,8 +136,8 @@ impl ShardState {
     }
 }
 
-fn publish_stored<S: Store>(
-    store: &S,
+fn publish_stored(
+    store: &StateStore,
     id: ShardId,
     shard: &Shard,
     readiness: &ReadinessIndex,
@@ -158,7 +158,7 @@ fn stored_statuses<V: View>(
     }
 }
 
-impl<S: Store> ReplicatedState<S> for ShardState {
+impl ReplicatedState for ShardState {
     type Outcome = Outcomes;
 
     fn apply(
@@ -166,7 +166,7 @@ impl<S: Store> ReplicatedState<S> for ShardState {
         index: u64,
         entry: &Bytes,
         wants_outcome: bool,
-        txn: &mut Overlay<'_, S>,
+        txn: &mut Overlay<'_, StateStore>,
     ) -> Result<Outcomes, StoreError> {
         // An entry that cannot be decoded is a fatal error, because skipping it would make the
         // replicas diverge.
@@ -214,7 +214,7 @@ impl<S: Store> ReplicatedState<S> for ShardState {
         Ok(outcomes)
     }
 
-    fn committing(&mut self, txn: &Overlay<'_, S>) -> Result<(), StoreError> {
+    fn committing(&mut self, txn: &Overlay<'_, StateStore>) -> Result<(), StoreError> {
         self.meter
             .as_ref()
             .map_or(Ok(()), |meter| meter.record(txn))
@@ -234,7 +234,7 @@ impl<S: Store> ReplicatedState<S> for ShardState {
         self.publish_state();
     }
 
-    fn reload(&mut self, store: &S) -> Result<(), StoreError> {
+    fn reload(&mut self, store: &StateStore) -> Result<(), StoreError> {
         self.shard = Shard::open(store, self.id, self.limits.clone())?;
         self.statuses.clear();
         if let Some(meter) = &mut self.meter {

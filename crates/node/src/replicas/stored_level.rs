@@ -2,7 +2,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 
 use squorum_consensus::ApplyOn;
-use squorum_store::Store;
+use squorum_store::{StateStore, Store};
 
 /// Tracks the metadata group's feature level as of the last time this node flushed it to disk.
 /// Cheap to clone.
@@ -20,7 +20,7 @@ impl StoredLevel {
 
     /// Flushes the state store to make `level` durable. The local metadata replica must already
     /// have reached `level`.
-    pub(crate) async fn store<S: Store>(&self, level: u32, store: &S, apply_on: ApplyOn) {
+    pub(crate) async fn store(&self, level: u32, store: &StateStore, apply_on: ApplyOn) {
         if level <= self.get() {
             return;
         }

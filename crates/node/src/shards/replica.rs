@@ -4,7 +4,6 @@ use std::sync::Arc;
 
 use squorum_cluster::{LogClock, stopped};
 use squorum_consensus::{Group, StartError};
-use squorum_store::Store;
 use squorum_types::{GroupId, PartitionId, ShardId};
 use tokio::sync::watch;
 
@@ -42,8 +41,8 @@ pub(crate) struct Replica {
 
 impl Replica {
     /// Starts the replica and its proposer. The caller must register it with `shard`.
-    pub(crate) async fn start<S: Store>(
-        parts: &GroupParts<S>,
+    pub(crate) async fn start(
+        parts: &GroupParts,
         shard: &ShardHandle,
     ) -> Result<Arc<Replica>, StartError> {
         let (readiness, digests) = (ReadinessIndex::default(), Digests::default());
@@ -112,7 +111,7 @@ impl Replica {
     pub(crate) async fn stop(&self) {
         self.stop.send_replace(true);
         self.stop.closed().await;
-        self.group.clone().shutdown().await;
+        self.group.shutdown().await;
     }
 
     pub(crate) fn is_leader(&self) -> bool {

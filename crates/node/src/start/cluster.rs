@@ -6,7 +6,6 @@ use squorum_cluster::{
     MembershipUpdater, NotesWriter, SeedWatch, StoredGroupsWriter,
 };
 use squorum_meta::ReplicationFactor;
-use squorum_store::Store;
 use tokio::sync::watch;
 
 use super::Starting;
@@ -21,7 +20,7 @@ pub(super) struct Joined {
     pub(super) seeds: SeedWatch,
 }
 
-impl<S: Store> Starting<S> {
+impl Starting {
     /// Bootstraps or joins the cluster, and starts the tasks that track its members.
     ///
     /// This returns once the other members have accepted this node's incarnation. There is no

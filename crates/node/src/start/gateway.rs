@@ -4,7 +4,6 @@ use std::sync::Arc;
 
 use squorum_log::Log;
 use squorum_meta::Cluster;
-use squorum_store::Store;
 
 use super::groups::Groups;
 use crate::backup::HeldSnapshots;
@@ -20,13 +19,13 @@ use crate::proposals::WorkDriver;
 use crate::records::RecordStore;
 use crate::replicas::GroupParts;
 
-pub(super) fn new_gateway<S: Store>(
+pub(super) fn new_gateway(
     options: &NodeOptions,
-    parts: &GroupParts<S>,
+    parts: &GroupParts,
     log: &Log,
-    groups: Groups<S>,
+    groups: Groups,
     cluster: &Cluster,
-) -> Gateway<S> {
+) -> Gateway {
     let records = Arc::new(RecordStore {
         meta: groups.meta.clone(),
         store: parts.store.clone(),

@@ -4,11 +4,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use squorum_cluster::{ClusterRecord, Introducer, MembershipWatch, Stage};
-use squorum_consensus::{Group, InitializeError, finish_deletions};
+use squorum_consensus::{InitializeError, RaftGroup, finish_deletions};
 use squorum_log::Log;
 use squorum_meta::command::{Bootstrap, BootstrapOutcome};
 use squorum_meta::{Cluster, ClusterSettings, Command, FeatureLevel, MemberState, Outcome};
-use squorum_store::Store;
+use squorum_store::StateStore;
 use squorum_types::{NodeId, ReceiptHandleKey};
 use tokio::sync::watch;
 use tokio::time::Instant;
@@ -28,8 +28,8 @@ const SYNCED_PAUSE: Duration = Duration::from_millis(1);
 /// Interval at which a joining node checks whether its log contains every group.
 const GROUPS_POLL_INTERVAL: Duration = Duration::from_millis(50);
 
-pub(super) struct Groups<S> {
-    pub(super) meta: MetaHandle<S>,
+pub(super) struct Groups {
+    pub(super) meta: MetaHandle,
     pub(super) shards: Shards,
     pub(super) leaders: LeaderClient,
 }
@@ -39,12 +39,12 @@ pub(super) struct Groups<S> {
 /// A bootstrap node also initializes any group that is new. All bootstrap nodes use the same
 /// initial membership, so the order in which they do this does not matter. Nodes that join later
 /// receive the membership from the leaders.
-pub(super) async fn start_groups<S: Store>(
-    parts: &GroupParts<S>,
+pub(super) async fn start_groups(
+    parts: &GroupParts,
     leaders: LeaderClient,
     record: &ClusterRecord,
     shutdown: &watch::Receiver<bool>,
-) -> Result<Groups<S>, NodeError> {
+) -> Result<Groups, NodeError> {
     finish_deletions(&parts.log, &parts.store, &parts.scratch)?;
     free_space_before_start(parts, record)?;
     let meta = MetaHandle::start(parts, &leaders).await?;
@@ -95,7 +95,7 @@ pub(super) fn is_bootstrap_node(record: &ClusterRecord, node: NodeId) -> bool {
 ///
 /// This completes immediately on a bootstrap node. A joining node must first be contacted by the
 /// leader of each group.
-pub(super) async fn record_started<S: Store>(log: Log, introducer: Introducer, store: S) {
+pub(super) async fn record_started(log: Log, introducer: Introducer, store: StateStore) {
     loop {
         let record = introducer.introduction().record;
         let Some(record) = record.filter(|record| record.stage < Stage::Started) else {
@@ -135,10 +135,7 @@ async fn is_synced(log: &Log) -> bool {
     true
 }
 
-async fn initialize_group<O: Send + 'static>(
-    group: &Group<O>,
-    record: &ClusterRecord,
-) -> Result<(), NodeError> {
+async fn initialize_group(group: &RaftGroup, record: &ClusterRecord) -> Result<(), NodeError> {
     if group.is_initialized().await {
         return Ok(());
     }
@@ -154,8 +151,8 @@ async fn initialize_group<O: Send + 'static>(
 ///
 /// Every bootstrap node proposes a bootstrap command. Only the first one to be committed takes
 /// effect.
-pub(super) async fn bootstrap_meta<S: Store>(
-    meta: &MetaHandle<S>,
+pub(super) async fn bootstrap_meta(
+    meta: &MetaHandle,
     record: &ClusterRecord,
     membership: &MembershipWatch,
     initial_records: &InitialRecords<'_>,

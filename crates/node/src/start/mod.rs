@@ -18,7 +18,7 @@ use squorum_consensus::{FatalHook, RaftTransport};
 use squorum_log::Log;
 use squorum_meta::Cluster;
 use squorum_peer::Peers;
-use squorum_store::Store;
+use squorum_store::StateStore;
 use squorum_types::{Clock, Entropy};
 use tokio::sync::watch;
 use tokio::task::JoinSet;
@@ -37,7 +37,7 @@ use crate::quotas::AccountQuotas;
 use crate::replicas::{GroupParts, RestoreFence};
 use crate::workers::bootstrap_shard_levels;
 
-impl<S: Store> Node<S> {
+impl Node {
     /// Starts a node on the current Tokio runtime.
     ///
     /// A node that does not belong to a cluster yet waits indefinitely until it can bootstrap one
@@ -47,9 +47,9 @@ impl<S: Store> Node<S> {
     /// Dropping the returned future before it completes is equivalent to a crash.
     pub async fn start(
         options: NodeOptions,
-        parts: NodeParts<S>,
+        parts: NodeParts,
         progress: watch::Sender<Option<String>>,
-    ) -> Result<Node<S>, NodeError> {
+    ) -> Result<Node, NodeError> {
         let mut starting = Starting::serve(options, parts)?;
         starting.spawn_disk_worker();
         let joined = starting.join(progress.clone()).await?;
@@ -86,9 +86,9 @@ impl<S: Store> Node<S> {
 }
 
 /// A node that is serving peer RPCs but has not finished starting.
-struct Starting<S> {
+struct Starting {
     options: NodeOptions,
-    store: S,
+    store: StateStore,
     log: Log,
     clock: Arc<dyn Clock>,
     entropy: Arc<dyn Entropy>,
@@ -99,15 +99,15 @@ struct Starting<S> {
     incarnations: Incarnations,
     peers: Peers,
     transport: Arc<RaftTransport>,
-    started: WeakGateway<S>,
-    starting_meta: StartingMeta<S>,
+    started: WeakGateway,
+    starting_meta: StartingMeta,
     tasks: JoinSet<()>,
     stop: watch::Sender<bool>,
     shutdown: watch::Receiver<bool>,
 }
 
-impl<S: Store> Starting<S> {
-    fn group_parts(&self, joined: &Joined) -> GroupParts<S> {
+impl Starting {
+    fn group_parts(&self, joined: &Joined) -> GroupParts {
         let options = &self.options;
         let on_fatal = Arc::clone(&self.on_fatal);
         GroupParts {
@@ -134,9 +134,9 @@ impl<S: Store> Starting<S> {
 
     async fn start_groups(
         &mut self,
-        parts: &GroupParts<S>,
+        parts: &GroupParts,
         joined: &Joined,
-    ) -> Result<Groups<S>, NodeError> {
+    ) -> Result<Groups, NodeError> {
         let (record, tasks) = (&joined.record, &mut self.tasks);
         let leaders = LeaderClient::new(self.peers.clone());
         let groups = start_groups(parts, leaders, record, &self.shutdown).await?;
@@ -154,10 +154,10 @@ impl<S: Store> Starting<S> {
     fn finish(
         mut self,
         joined: Joined,
-        parts: GroupParts<S>,
-        groups: Groups<S>,
+        parts: GroupParts,
+        groups: Groups,
         cluster: Cluster,
-    ) -> Node<S> {
+    ) -> Node {
         let options = self.options;
         let members = ClusterPeers {
             seeds: joined.seeds,

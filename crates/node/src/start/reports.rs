@@ -6,7 +6,7 @@ use std::sync::Arc;
 use squorum_cluster::{
     Disk, DiskSpace, GroupReport, Incarnations, Introducer, RejectedPeer, ReportSource,
 };
-use squorum_consensus::Group;
+use squorum_consensus::RaftGroup;
 use squorum_encryption::MasterKeyRing;
 use squorum_functions::PushSettings;
 use squorum_log::LogId;
@@ -21,8 +21,8 @@ use crate::operations::WeakGateway;
 use crate::replicas::Digests;
 use crate::workers::uses_tls_with_all_members;
 
-pub(super) struct Reports<S> {
-    pub(super) started: WeakGateway<S>,
+pub(super) struct Reports {
+    pub(super) started: WeakGateway,
     pub(super) disk: Arc<dyn Disk>,
     pub(super) introducer: Introducer,
     pub(super) incarnations: Incarnations,
@@ -32,7 +32,7 @@ pub(super) struct Reports<S> {
     pub(super) push: Arc<PushSettings>,
 }
 
-impl<S: Store> ReportSource for Reports<S> {
+impl ReportSource for Reports {
     fn groups(&self) -> Vec<GroupReport> {
         let Some(gateway) = self.started.get() else {
             return Vec::new();
@@ -151,7 +151,7 @@ impl<S: Store> ReportSource for Reports<S> {
     }
 }
 
-fn report<O: Send + 'static>(group: &Group<O>, digests: Option<&Digests>) -> GroupReport {
+fn report(group: &RaftGroup, digests: Option<&Digests>) -> GroupReport {
     let (leadership, applied) = (group.leadership(), group.applied());
     GroupReport {
         group: group.id(),

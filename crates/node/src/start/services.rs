@@ -9,7 +9,6 @@ use squorum_cluster::{
 use squorum_consensus::RaftTransport;
 use squorum_peer::{MESSAGE_BYTES_MAX, Peers, Services};
 use squorum_proto::gateway::gateway_server::GatewayServer;
-use squorum_store::Store;
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 
@@ -21,12 +20,9 @@ use crate::operations::{LeaderService, StartingMeta, WeakGateway};
 use crate::options::NodeOptions;
 use crate::workers::DiskManager;
 
-impl<S: Store> Starting<S> {
+impl Starting {
     /// Starts serving RPCs from other nodes.
-    pub(super) fn serve(
-        options: NodeOptions,
-        parts: NodeParts<S>,
-    ) -> Result<Starting<S>, NodeError> {
+    pub(super) fn serve(options: NodeOptions, parts: NodeParts) -> Result<Starting, NodeError> {
         let node = options.node;
         let record = load_verified_record(&parts.store, node, &parts.log.groups())?;
         let seeds = Seeds::new(&options.seeds);
@@ -132,10 +128,10 @@ fn shutdown_signal(shutdown: &watch::Receiver<bool>) -> impl Future<Output = ()>
     async move { stopped(&mut shutdown).await }
 }
 
-fn leader_service<S: Store>(
-    started: &WeakGateway<S>,
-    starting_meta: &StartingMeta<S>,
-) -> GatewayServer<LeaderService<S>> {
+fn leader_service(
+    started: &WeakGateway,
+    starting_meta: &StartingMeta,
+) -> GatewayServer<LeaderService> {
     let service = LeaderService {
         started: started.clone(),
         starting_meta: Arc::clone(starting_meta),

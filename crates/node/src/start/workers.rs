@@ -1,8 +1,8 @@
 use std::sync::Arc;
 
 use squorum_cluster::{Balancer, ClusterPeers};
+use squorum_consensus::RaftGroup;
 use squorum_log::Log;
-use squorum_store::Store;
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 
@@ -17,17 +17,17 @@ use crate::workers::{
 };
 
 /// Spawns the background workers after the Raft groups have started.
-pub(super) struct Workers<'a, S> {
-    pub(super) parts: &'a GroupParts<S>,
+pub(super) struct Workers<'a> {
+    pub(super) parts: &'a GroupParts,
     pub(super) options: &'a NodeOptions,
     pub(super) log: &'a Log,
     pub(super) members: &'a ClusterPeers,
-    pub(super) gateway: &'a Gateway<S>,
-    pub(super) started: WeakGateway<S>,
+    pub(super) gateway: &'a Gateway,
+    pub(super) started: WeakGateway,
     pub(super) on_fatal: Arc<dyn Fn(String) + Send + Sync>,
 }
 
-impl<S: Store> Workers<'_, S> {
+impl Workers<'_> {
     pub(super) fn spawn(self, shutdown: &watch::Receiver<bool>, tasks: &mut JoinSet<()>) {
         let (meta, shards) = (&self.gateway.groups.meta, &self.gateway.groups.shards);
         let balancer = Balancer {
@@ -35,7 +35,7 @@ impl<S: Store> Workers<'_, S> {
             view: self.members.view.clone(),
             clocks: self.parts.clocks.clone(),
             leaderships: NodeLeaderships {
-                meta: meta.group.clone(),
+                meta: RaftGroup::clone(&meta.group),
                 shards: shards.clone(),
                 draining: self.gateway.dispatch.draining.subscribe(),
             },

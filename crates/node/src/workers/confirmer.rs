@@ -1,7 +1,6 @@
 use std::time::Duration;
 
 use squorum_cluster::stopped;
-use squorum_store::Store;
 use tokio::sync::watch;
 use tokio::time::{MissedTickBehavior, interval};
 
@@ -13,11 +12,11 @@ const INTERVAL: Duration = Duration::from_millis(250);
 
 /// Periodically confirms that the local metadata replica is up to date, so that access revoked
 /// through another node is also revoked on this node.
-pub(crate) struct Confirmer<S> {
-    pub(crate) meta: MetaHandle<S>,
+pub(crate) struct Confirmer {
+    pub(crate) meta: MetaHandle,
 }
 
-impl<S: Store> Confirmer<S> {
+impl Confirmer {
     pub(crate) async fn run(self, mut shutdown: watch::Receiver<bool>) {
         let confirm = async {
             let mut ticks = interval(INTERVAL);

@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use squorum_cluster::stopped;
 use squorum_meta::WorkItem;
-use squorum_store::Store;
 use tokio::sync::watch;
 
 use crate::proposals::{MetaHandle, WorkDriver};
@@ -18,12 +17,12 @@ const ROUND_PAUSE: Duration = Duration::from_secs(1);
 /// How often to check for work items in the absence of a notification.
 const ROUND_INTERVAL: Duration = Duration::from_secs(10);
 
-pub(crate) struct Controller<S> {
-    pub(crate) meta: MetaHandle<S>,
-    pub(crate) work: WorkDriver<S>,
+pub(crate) struct Controller {
+    pub(crate) meta: MetaHandle,
+    pub(crate) work: WorkDriver,
 }
 
-impl<S: Store> Controller<S> {
+impl Controller {
     /// Runs until shutdown, finishing any work items that were left behind by a restart or a
     /// cancelled request.
     pub(crate) async fn run(self, mut shutdown: watch::Receiver<bool>) {

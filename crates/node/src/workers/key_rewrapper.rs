@@ -7,7 +7,6 @@ use squorum_meta::command::{ChangeRecords, RECORDS_PER_CHANGE_MAX, RecordsOutcom
 use squorum_meta::{Command, Outcome, read};
 use squorum_proto::identity::EncryptionRecord;
 use squorum_records::{Change, RecordError, RecordKey, RecordKind, Records, encrypted_by};
-use squorum_store::Store;
 use squorum_types::NodeId;
 use tokio::sync::watch;
 use tokio::time::sleep;
@@ -27,14 +26,14 @@ const META_UNAVAILABLE: RecordError = RecordError::Unavailable {
 
 /// A background worker that switches the cluster to the newest master key once every member has it.
 /// It then re-encrypts any secrets that are stored in plaintext or under an older key.
-pub(crate) struct KeyRewrapper<S> {
-    pub(crate) records: Arc<RecordStore<S>>,
-    pub(crate) cluster_keys: Arc<ClusterKeys<S>>,
+pub(crate) struct KeyRewrapper {
+    pub(crate) records: Arc<RecordStore>,
+    pub(crate) cluster_keys: Arc<ClusterKeys>,
     pub(crate) membership: MembershipWatch,
     pub(crate) view: ClusterView,
 }
 
-impl<S: Store> KeyRewrapper<S> {
+impl KeyRewrapper {
     pub(crate) async fn run(self, mut shutdown: watch::Receiver<bool>) {
         let (mut done, mut needed) = (String::new(), Vec::new());
         let mut restore_number = 0;

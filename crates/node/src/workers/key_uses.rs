@@ -7,7 +7,7 @@ use squorum_meta::command::{ChangeRecords, RECORDS_PER_CHANGE_MAX};
 use squorum_meta::{Command, read};
 use squorum_proto::identity::KeyUse;
 use squorum_records::RecordKey;
-use squorum_store::{Store, StoreError};
+use squorum_store::{StateStore, StoreError};
 use tokio::sync::watch;
 use tokio::time::{MissedTickBehavior, interval};
 
@@ -20,12 +20,12 @@ const AGE_MAX_MS: u64 = 10 * 60 * 1000;
 
 /// Records when access keys were last used on this node, so that operators can find keys that are
 /// safe to delete.
-pub(crate) struct KeyUseRecorder<S> {
-    pub(crate) meta: MetaHandle<S>,
-    pub(crate) store: S,
+pub(crate) struct KeyUseRecorder {
+    pub(crate) meta: MetaHandle,
+    pub(crate) store: StateStore,
 }
 
-impl<S: Store> KeyUseRecorder<S> {
+impl KeyUseRecorder {
     pub(crate) async fn run(self, mut shutdown: watch::Receiver<bool>) {
         let write = async {
             let mut ticks = interval(INTERVAL);

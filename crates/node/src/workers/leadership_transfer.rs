@@ -5,9 +5,8 @@ use std::time::Duration;
 
 use futures::future::{join, join_all};
 use squorum_cluster::ClusterView;
-use squorum_consensus::{Group, TransferError};
+use squorum_consensus::{RaftGroup, TransferError};
 use squorum_meta::plan::{self, Candidate};
-use squorum_store::Store;
 use squorum_types::NodeId;
 
 use crate::proposals::MetaHandle;
@@ -20,8 +19,8 @@ const TIMEOUT: Duration = Duration::from_secs(3);
 const PAUSE: Duration = Duration::from_millis(20);
 
 /// Transfers the leadership of every group that this node leads to another member.
-pub(crate) async fn transfer_all_leaderships<S: Store>(
-    meta: &MetaHandle<S>,
+pub(crate) async fn transfer_all_leaderships(
+    meta: &MetaHandle,
     shards: &Shards,
     view: &ClusterView,
 ) {
@@ -37,7 +36,7 @@ pub(crate) async fn transfer_all_leaderships<S: Store>(
     }
 }
 
-async fn transfer_group<O: Send + 'static>(group: &Group<O>, view: &ClusterView) {
+async fn transfer_group(group: &RaftGroup, view: &ClusterView) {
     while group.leadership().leader == Some(group.node()) {
         let Some(successor) = successor(group, view) else {
             return;
@@ -56,7 +55,7 @@ async fn transfer_group<O: Send + 'static>(group: &Group<O>, view: &ClusterView)
     }
 }
 
-fn successor<O: Send + 'static>(group: &Group<O>, view: &ClusterView) -> Option<NodeId> {
+fn successor(group: &RaftGroup, view: &ClusterView) -> Option<NodeId> {
     let replicas = group.replication().into_iter();
     let (members, _) = group.newest_membership();
     let others = replicas

@@ -3,22 +3,22 @@
 use futures::FutureExt;
 use futures::future::BoxFuture;
 use squorum_cluster::{Leaderships, LedGroup};
-use squorum_consensus::{Group, TransferError};
+use squorum_consensus::{RaftGroup, TransferError};
 use squorum_meta::plan::Transfer;
 use tokio::sync::watch;
 
 use crate::shards::Shards;
 
-/// The Raft groups of this node. `M` is the outcome type of the metadata group.
-pub(crate) struct NodeLeaderships<M> {
-    pub(crate) meta: Group<M>,
+/// The Raft groups of this node.
+pub(crate) struct NodeLeaderships {
+    pub(crate) meta: RaftGroup,
     pub(crate) shards: Shards,
     /// Whether the node is shutting down. In that case it transfers all of its leaderships itself,
     /// and the balancer is not involved.
     pub(crate) draining: watch::Receiver<bool>,
 }
 
-impl<M: Send + 'static> Leaderships for NodeLeaderships<M> {
+impl Leaderships for NodeLeaderships {
     fn led(&self) -> Vec<LedGroup> {
         if *self.draining.borrow() {
             return Vec::new();
@@ -43,7 +43,7 @@ impl<M: Send + 'static> Leaderships for NodeLeaderships<M> {
     }
 }
 
-fn led<O: Send + 'static>(group: &Group<O>) -> Option<LedGroup> {
+fn led(group: &RaftGroup) -> Option<LedGroup> {
     if !group.can_serve_locally() {
         return None;
     }

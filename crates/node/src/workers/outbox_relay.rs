@@ -18,7 +18,7 @@ use squorum_proto::queue::{
     AcceptTransfers, Drop as DropQueue, RejectionReason, Transfer, Transferred, TruncateOutbox,
 };
 use squorum_queue::{read_outbox, read_outbox_targets, targets_of};
-use squorum_store::Store;
+use squorum_store::StateStore;
 use squorum_types::service::ServiceError;
 use squorum_types::{GroupId, QueueId, ShardId};
 use tokio::time::timeout;
@@ -40,17 +40,17 @@ const LINGER: Duration = Duration::from_millis(50);
 const RETRY_PAUSE: Duration = Duration::from_millis(100);
 
 /// The outbox relay of one shard.
-pub(crate) struct OutboxRelay<S> {
+pub(crate) struct OutboxRelay {
     pub(crate) own: Arc<Replica>,
-    pub(crate) store: S,
+    pub(crate) store: StateStore,
     pub(crate) shards: Shards,
-    pub(crate) meta: MetaHandle<S>,
-    pub(crate) work: WorkDriver<S>,
-    pub(crate) disks: Arc<DiskAdmission<S>>,
+    pub(crate) meta: MetaHandle,
+    pub(crate) work: WorkDriver,
+    pub(crate) disks: Arc<DiskAdmission>,
     pub(crate) traffic: Arc<Traffic>,
 }
 
-impl<S: Store> OutboxRelay<S> {
+impl OutboxRelay {
     /// Delivers to each target shard independently, so that a shard without a leader does not block
     /// delivery to the others.
     pub(crate) async fn run(self) {

@@ -11,7 +11,7 @@ use squorum_cluster::stopped;
 use squorum_meta::command::{ChangeRecords, RECORDS_PER_CHANGE_MAX};
 use squorum_meta::{Command, Outcome, QueueKey, read};
 use squorum_records::{RecordKey, RecordKind};
-use squorum_store::Store;
+use squorum_store::StateStore;
 use squorum_types::service::ServiceError;
 use squorum_types::{Feature, QueueArn};
 use tokio::sync::watch;
@@ -24,12 +24,12 @@ const INTERVAL: Duration = Duration::from_secs(15);
 /// Maximum number of records to examine at a time.
 const RECORDS_MAX: usize = 1024;
 
-pub(crate) struct PrincipalSweeper<S> {
-    pub(crate) meta: MetaHandle<S>,
-    pub(crate) store: S,
+pub(crate) struct PrincipalSweeper {
+    pub(crate) meta: MetaHandle,
+    pub(crate) store: StateStore,
 }
 
-impl<S: Store> PrincipalSweeper<S> {
+impl PrincipalSweeper {
     pub(crate) async fn run(self, mut shutdown: watch::Receiver<bool>) {
         let sweep = async {
             let mut start = None;

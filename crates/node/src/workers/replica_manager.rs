@@ -7,7 +7,6 @@ use std::time::Duration;
 use squorum_cluster::stopped;
 use squorum_consensus::InitializeError;
 use squorum_meta::{ClusterMembership, GroupPlacement};
-use squorum_store::Store;
 use squorum_types::{GroupId, NodeId, ShardId, Timestamp};
 use tokio::sync::watch;
 
@@ -23,12 +22,12 @@ use crate::traffic::Traffic;
 
 const INTERVAL: Duration = Duration::from_millis(250);
 
-pub(crate) struct ReplicaManager<S> {
-    pub(crate) parts: GroupParts<S>,
-    pub(crate) meta: MetaHandle<S>,
+pub(crate) struct ReplicaManager {
+    pub(crate) parts: GroupParts,
+    pub(crate) meta: MetaHandle,
     pub(crate) shards: Shards,
-    pub(crate) work: WorkDriver<S>,
-    pub(crate) disks: Arc<DiskAdmission<S>>,
+    pub(crate) work: WorkDriver,
+    pub(crate) disks: Arc<DiskAdmission>,
     pub(crate) traffic: Arc<Traffic>,
     pub(crate) on_fatal: Arc<dyn Fn(String) + Send + Sync>,
 }
@@ -37,7 +36,7 @@ pub(crate) struct ReplicaManager<S> {
 /// its tombstone.
 type Deletions = BTreeMap<ShardId, u64>;
 
-impl<S: Store> ReplicaManager<S> {
+impl ReplicaManager {
     /// Runs until shutdown. A replica is never left half started or half stopped.
     pub(crate) async fn run(self, mut shutdown: watch::Receiver<bool>) {
         self.parts.transport.halve_heartbeats();
@@ -205,8 +204,8 @@ impl<S: Store> ReplicaManager<S> {
 
 /// Starts the local replica of a shard. If this node is an initial voter of a new shard, it also
 /// initializes the group.
-pub(crate) async fn start_replica<S: Store>(
-    parts: &GroupParts<S>,
+pub(crate) async fn start_replica(
+    parts: &GroupParts,
     shard: &ShardHandle,
     membership: &ClusterMembership,
 ) -> Result<Arc<Replica>, NodeError> {

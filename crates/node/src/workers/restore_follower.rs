@@ -3,7 +3,6 @@
 use std::time::Duration;
 
 use squorum_cluster::stopped;
-use squorum_store::Store;
 use tokio::sync::watch;
 use tokio::time::sleep;
 
@@ -11,11 +10,11 @@ use crate::operations::{Gateway, WeakGateway};
 
 const STARTUP_INTERVAL: Duration = Duration::from_millis(20);
 
-pub(crate) struct RestoreFollower<S> {
-    pub(crate) gateway: WeakGateway<S>,
+pub(crate) struct RestoreFollower {
+    pub(crate) gateway: WeakGateway,
 }
 
-impl<S: Store> RestoreFollower<S> {
+impl RestoreFollower {
     pub(crate) async fn run(self, mut shutdown: watch::Receiver<bool>) {
         let follow = async {
             loop {
@@ -32,7 +31,7 @@ impl<S: Store> RestoreFollower<S> {
     }
 }
 
-async fn adopt_next_restore<S: Store>(gateway: &Gateway<S>) {
+async fn adopt_next_restore(gateway: &Gateway) {
     let meta = &gateway.groups.meta;
     let restore = meta.fence.next_finished().await;
     let kms_cluster_id = restore.kms_cluster_id.unwrap_or(gateway.cluster.id);

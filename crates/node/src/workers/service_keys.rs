@@ -13,7 +13,6 @@ use squorum_cluster::stopped;
 use squorum_encryption::MasterKeyRing;
 use squorum_proto::identity::{EncryptionRecord, ServiceKey, ServiceKeys as KeyRecords};
 use squorum_records::{Change, Record, RecordError, RecordKey, Records};
-use squorum_store::Store;
 use squorum_types::{QueueId, Timestamp};
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
@@ -28,8 +27,8 @@ const CHECK_INTERVAL: Duration = Duration::from_secs(30);
 const RETRY_TIMEOUT: Duration = Duration::from_secs(1);
 const KEYS_MAX: usize = 64;
 
-pub(crate) struct KmsKeyManager<S> {
-    pub(crate) gateway: WeakGateway<S>,
+pub(crate) struct KmsKeyManager {
+    pub(crate) gateway: WeakGateway,
 }
 
 #[derive(Default)]
@@ -43,7 +42,7 @@ fn is_due(checked_at: Option<Instant>) -> bool {
     checked_at.is_none_or(|at| at.elapsed() >= CHECK_INTERVAL)
 }
 
-impl<S: Store> KmsKeyManager<S> {
+impl KmsKeyManager {
     pub(crate) async fn run(self, mut shutdown: watch::Receiver<bool>) {
         let maintain = async {
             loop {
@@ -60,7 +59,7 @@ impl<S: Store> KmsKeyManager<S> {
     }
 }
 
-async fn maintain_until_restore<S: Store>(gateway: &Gateway<S>) {
+async fn maintain_until_restore(gateway: &Gateway) {
     let fence = &gateway.groups.meta.fence;
     let number = fence.opened().await;
     let maintain = async {
@@ -77,7 +76,7 @@ async fn maintain_until_restore<S: Store>(gateway: &Gateway<S>) {
     }
 }
 
-async fn round<S: Store>(gateway: &Gateway<S>, schedule: &mut Schedule) {
+async fn round(gateway: &Gateway, schedule: &mut Schedule) {
     if let Some((service, ring)) = gateway.encryptor.kms_and_ring() {
         let _round = gateway.encryptor.kms_round.lock().await;
         let keys = MasterKeys {
@@ -103,7 +102,7 @@ async fn round<S: Store>(gateway: &Gateway<S>, schedule: &mut Schedule) {
 ///
 /// This clears the warning in `squorum status` once the key is available again, even if no consumer
 /// is receiving through this node.
-async fn retry_unreadable<S: Store>(gateway: &Gateway<S>, round_number: usize) {
+async fn retry_unreadable(gateway: &Gateway, round_number: usize) {
     let data_keys = &gateway.encryptor.data_keys;
     let queues = data_keys.unreadable.queues().into_iter();
     let checks = queues.map(|queue| async move { (queue, is_empty(gateway, queue).await) });
@@ -119,7 +118,7 @@ async fn retry_unreadable<S: Store>(gateway: &Gateway<S>, round_number: usize) {
 }
 
 /// Returns `true` if the queue is known to have no messages in any shard.
-async fn is_empty<S: Store>(gateway: &Gateway<S>, queue: QueueId) -> bool {
+async fn is_empty(gateway: &Gateway, queue: QueueId) -> bool {
     let Ok(Some(queue)) = gateway.groups.meta.live_queue(queue) else {
         return true;
     };
@@ -142,14 +141,14 @@ pub(crate) fn service_key(
     }
 }
 
-struct MasterKeys<'a, S> {
-    gateway: &'a Gateway<S>,
+struct MasterKeys<'a> {
+    gateway: &'a Gateway,
     service: &'a KmsOptions,
     ring: &'a MasterKeyRing,
     cluster: String,
 }
 
-impl<S: Store> MasterKeys<'_, S> {
+impl MasterKeys<'_> {
     async fn maintain(&self, schedule: &mut Schedule) -> Result<(), String> {
         let stored = self.gateway.get::<KeyRecords>(&RecordKey::service_keys());
         let stored = stored.map_err(|error| error.to_string())?;

@@ -6,7 +6,6 @@ use std::time::Duration;
 use squorum_cluster::{MembershipWatch, stopped};
 use squorum_meta::Command;
 use squorum_meta::command::PlacementChange;
-use squorum_store::Store;
 use squorum_types::service::ServiceError;
 use squorum_types::{Feature, ShardId};
 use tokio::sync::watch;
@@ -15,12 +14,12 @@ use crate::operations::{Gateway, WeakGateway};
 
 const INTERVAL: Duration = Duration::from_millis(100);
 
-pub(crate) struct ShardOpener<S> {
-    pub(crate) gateway: WeakGateway<S>,
+pub(crate) struct ShardOpener {
+    pub(crate) gateway: WeakGateway,
     pub(crate) membership: MembershipWatch,
 }
 
-impl<S: Store> ShardOpener<S> {
+impl ShardOpener {
     pub(crate) async fn run(mut self, mut shutdown: watch::Receiver<bool>) {
         loop {
             tokio::select! {
@@ -51,7 +50,7 @@ impl<S: Store> ShardOpener<S> {
 }
 
 /// Opens the shard if this node leads it and it supports lists of partitions.
-async fn open<S: Store>(gateway: &Gateway<S>, id: ShardId) -> Result<(), ServiceError> {
+async fn open(gateway: &Gateway, id: ShardId) -> Result<(), ServiceError> {
     let meta = &gateway.groups.meta;
     let is_ready = gateway.groups.shards.replica(id).is_some_and(|replica| {
         let level = *replica.feature_level.borrow();

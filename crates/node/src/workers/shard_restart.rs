@@ -10,7 +10,7 @@ use squorum_meta::{ClusterMembership, Meta, RestoreState, read};
 use squorum_proto::queue::Entry;
 use squorum_queue::backup::{Repair, Summary};
 use squorum_queue::{Recovery, Shard};
-use squorum_store::{Store, StoreError};
+use squorum_store::{StateStore, Store, StoreError};
 use squorum_types::{GroupId, ShardId, Timestamp};
 
 use crate::error::NodeError;
@@ -39,8 +39,8 @@ pub(super) fn pending_restart(
 ///
 /// Returns `false` if the replica has missed a restore. The caller must then delete it, and the
 /// restart remains pending.
-pub(super) async fn restart_alone<S: Store>(
-    parts: &GroupParts<S>,
+pub(super) async fn restart_alone(
+    parts: &GroupParts,
     id: ShardId,
     restart: ForcedRestart,
     wall: Timestamp,
@@ -61,8 +61,8 @@ pub(super) async fn restart_alone<S: Store>(
 }
 
 /// Returns `false` if the replica cannot be used.
-fn replay_and_repair<S: Store>(
-    parts: &GroupParts<S>,
+fn replay_and_repair(
+    parts: &GroupParts,
     id: ShardId,
     restart: ForcedRestart,
     wall: Timestamp,
@@ -103,7 +103,7 @@ fn replay_and_repair<S: Store>(
 
 /// Returns the deletions and purges that only the lost replicas had applied. Missed settings need
 /// no repair, because a gateway sends them when the shard rejects a request.
-fn missed_changes<S: Store>(store: &S, id: ShardId) -> Result<Vec<Repair>, NodeError> {
+fn missed_changes(store: &StateStore, id: ShardId) -> Result<Vec<Repair>, NodeError> {
     let (summary, meta) = (Summary::read(store, id)?, Meta::open(&store.snapshot())?);
     let last_write_ms = summary
         .clock_ms

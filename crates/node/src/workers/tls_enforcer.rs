@@ -5,7 +5,6 @@ use squorum_cluster::{ClusterView, MembershipWatch, stopped};
 use squorum_peer::PeerTls;
 use squorum_proto::identity::PeerEncryption;
 use squorum_records::{Change, Record, RecordError, RecordKey, Records};
-use squorum_store::Store;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 
@@ -17,14 +16,14 @@ const INTERVAL: Duration = Duration::from_secs(1);
 const STABLE_PERIOD: Duration = Duration::from_secs(10);
 
 /// Disables plaintext connections between nodes once every member uses TLS.
-pub(crate) struct TlsEnforcer<S> {
+pub(crate) struct TlsEnforcer {
     pub(crate) encryption: PeerTls,
-    pub(crate) records: Arc<RecordStore<S>>,
+    pub(crate) records: Arc<RecordStore>,
     pub(crate) membership: MembershipWatch,
     pub(crate) view: ClusterView,
 }
 
-impl<S: Store> TlsEnforcer<S> {
+impl TlsEnforcer {
     /// Runs until shutdown or until plaintext connections have been disabled.
     pub(crate) async fn run(self, mut shutdown: watch::Receiver<bool>) {
         let mut stable_since = None;

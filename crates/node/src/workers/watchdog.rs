@@ -8,9 +8,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use squorum_cluster::{ClusterView, stopped};
-use squorum_consensus::Group;
+use squorum_consensus::RaftGroup;
 use squorum_log::Log;
-use squorum_store::Store;
 use squorum_types::measure::DurationCounts;
 use tokio::sync::watch;
 use tokio::time::Instant;
@@ -35,16 +34,16 @@ const INTERVAL: Duration = Duration::from_millis(250);
 /// along with any sync that was in progress.
 const PAUSE_THRESHOLD: Duration = Duration::from_secs(1);
 
-pub(crate) struct Watchdog<S> {
+pub(crate) struct Watchdog {
     pub(crate) log: Log,
-    pub(crate) meta: MetaHandle<S>,
+    pub(crate) meta: MetaHandle,
     pub(crate) shards: Shards,
     pub(crate) view: ClusterView,
-    pub(crate) disks: Arc<DiskAdmission<S>>,
+    pub(crate) disks: Arc<DiskAdmission>,
     pub(crate) on_fatal: Arc<dyn Fn(String) + Send + Sync>,
 }
 
-impl<S: Store> Watchdog<S> {
+impl Watchdog {
     pub(crate) async fn run(self, mut shutdown: watch::Receiver<bool>) {
         let mut estimate = SyncEstimate::default();
         let mut pauses = Pauses::default();
@@ -99,7 +98,7 @@ impl<S: Store> Watchdog<S> {
     }
 }
 
-fn leads<O: Send + 'static>(group: &Group<O>) -> bool {
+fn leads(group: &RaftGroup) -> bool {
     group.leadership().leader == Some(group.node())
 }
 

@@ -13,6 +13,7 @@ use squorum_consensus::testing::small_log;
 use squorum_node::{FileSystemDisk, Node, NodeOptions, NodeParts};
 use squorum_peer::{TcpDialer, accept};
 use squorum_queue::Limits;
+use squorum_store::Store;
 use squorum_store::memory::MemoryStore;
 use squorum_types::service::{
     Authorized, CreateQueue, MessageError, MessageState, Messages, PeekPosition, QueueInfo, Queues,
@@ -44,7 +45,7 @@ struct Machine {
     seeds: Vec<String>,
     replaces: Option<NodeId>,
     starting: Option<Starting>,
-    running: Option<(Runtime, Node<MemoryStore>)>,
+    running: Option<(Runtime, Node)>,
     is_killed: Arc<AtomicBool>,
 }
 
@@ -153,7 +154,7 @@ impl Cluster {
         options.shard_count = 4;
         options.limits = self.limits.clone();
         let log = small_log(machine.directory.path().join("log"));
-        let (store, address) = (machine.store.clone(), machine.address);
+        let (store, address) = (machine.store.handle(), machine.address);
         let path = machine.directory.path().to_owned();
         let failures = Arc::clone(&self.failures);
         let is_killed = Arc::clone(&machine.is_killed);
@@ -215,7 +216,7 @@ impl Cluster {
         self.machines[index].id
     }
 
-    pub(crate) fn node(&self, index: usize) -> Node<MemoryStore> {
+    pub(crate) fn node(&self, index: usize) -> Node {
         let running = self.machines[index].running.as_ref();
         running.expect("the node should be running").1.clone()
     }
@@ -279,11 +280,11 @@ impl Cluster {
 
 struct Starting {
     runtime: Runtime,
-    node: tokio::task::JoinHandle<Node<MemoryStore>>,
+    node: tokio::task::JoinHandle<Node>,
 }
 
 impl Starting {
-    fn finish(self) -> (Runtime, Node<MemoryStore>) {
+    fn finish(self) -> (Runtime, Node) {
         let with_timeout = async { tokio::time::timeout(TIMEOUT, self.node).await };
         let node = self.runtime.block_on(with_timeout).unwrap().unwrap();
         (self.runtime, node)
@@ -292,7 +293,7 @@ impl Starting {
 
 /// A client that sends all of its requests to one node.
 #[derive(Clone)]
-pub(crate) struct Client(pub(crate) Node<MemoryStore>);
+pub(crate) struct Client(pub(crate) Node);
 
 pub(crate) fn caller() -> Caller {
     Caller {

@@ -145,7 +145,8 @@ mod tests {
             result => result.map(|_| None).unwrap(),
         };
         assert_eq!((lost(&[]), lost(&GROUPS[..1])), (Some(0), None));
-        crate::stored_groups::write_stored_groups(&store, &[GROUPS[0], GROUPS[2]]).unwrap();
+        crate::stored_groups::write_stored_groups(&store.handle(), &[GROUPS[0], GROUPS[2]])
+            .unwrap();
         assert_eq!((lost(&GROUPS[..2]), lost(&GROUPS)), (Some(2), None));
     }
 

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use squorum_consensus::ApplyOn;
 use squorum_meta::ClusterMembership;
 use squorum_peer::Peers;
-use squorum_store::Store;
+use squorum_store::StateStore;
 use tokio::sync::watch;
 
 use super::{ClusterView, Introducer};
@@ -75,16 +75,16 @@ impl MembershipWatch {
 /// The task that applies membership changes to the address book, the cluster view and the cluster
 /// record.
 #[derive(Debug)]
-pub struct MembershipUpdater<S> {
+pub struct MembershipUpdater {
     pub membership: MembershipWatch,
     pub peers: Peers,
     pub view: ClusterView,
     pub introducer: Introducer,
-    pub store: S,
+    pub store: StateStore,
     pub apply_on: ApplyOn,
 }
 
-impl<S: Store> MembershipUpdater<S> {
+impl MembershipUpdater {
     /// Runs until `shutdown` is signaled.
     pub async fn run(self, shutdown: watch::Receiver<bool>) {
         // Use separate loops, so that a slow flush does not delay the next change in memory.

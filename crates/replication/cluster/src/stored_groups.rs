@@ -11,7 +11,7 @@ use prost::Message;
 use squorum_consensus::ApplyOn;
 use squorum_log::Log;
 use squorum_proto::cluster as proto;
-use squorum_store::{Store, StoreError, View, WriteBatch};
+use squorum_store::{StateStore, Store, StoreError, View, WriteBatch};
 use squorum_types::GroupId;
 use tokio::sync::watch;
 use tokio::time::sleep;
@@ -25,14 +25,14 @@ const INTERVAL: Duration = Duration::from_millis(500);
 /// The task that keeps the list of groups up to date. It writes no list while the log has only the
 /// initial groups, which are checked anyway.
 #[derive(Debug)]
-pub struct StoredGroupsWriter<S> {
+pub struct StoredGroupsWriter {
     pub log: Log,
-    pub store: S,
+    pub store: StateStore,
     pub membership: MembershipWatch,
     pub apply_on: ApplyOn,
 }
 
-impl<S: Store> StoredGroupsWriter<S> {
+impl StoredGroupsWriter {
     /// Runs until `shutdown` is signaled.
     pub async fn run(self, mut shutdown: watch::Receiver<bool>) {
         let mut written = Vec::new();
@@ -81,8 +81,8 @@ pub(super) fn read_stored_groups<V: View>(store: &V) -> Result<Vec<GroupId>, Sto
 }
 
 /// Writes the list, which becomes durable at the next flush.
-pub(super) fn write_stored_groups<S: Store>(
-    store: &S,
+pub(super) fn write_stored_groups(
+    store: &StateStore,
     groups: &[GroupId],
 ) -> Result<(), StoreError> {
     let groups = groups.iter().map(|group| group.0).collect();

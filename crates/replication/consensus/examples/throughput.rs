@@ -23,14 +23,14 @@ use squorum_consensus::{
 use squorum_log::{Log, Options, RealFileSystem};
 use squorum_peer::{Peers, Services, TcpDialer, accept, serve};
 use squorum_store::memory::MemoryStore;
-use squorum_store::{Overlay, Store, StoreError};
+use squorum_store::{Overlay, StateStore, Store, StoreError};
 use squorum_types::{GroupId, NodeId};
 use tokio::net::TcpListener;
 use tokio::task::JoinSet;
 
 struct Counter(u64);
 
-impl<S: Store> ReplicatedState<S> for Counter {
+impl ReplicatedState for Counter {
     type Outcome = u64;
 
     fn apply(
@@ -38,7 +38,7 @@ impl<S: Store> ReplicatedState<S> for Counter {
         _index: u64,
         _entry: &Bytes,
         _wants_outcome: bool,
-        _txn: &mut Overlay<'_, S>,
+        _txn: &mut Overlay<'_, StateStore>,
     ) -> Result<u64, StoreError> {
         self.0 += 1;
         Ok(self.0)
@@ -46,7 +46,7 @@ impl<S: Store> ReplicatedState<S> for Counter {
 
     fn committed(&mut self, _index: u64) {}
 
-    fn reload(&mut self, _store: &S) -> Result<(), StoreError> {
+    fn reload(&mut self, _store: &StateStore) -> Result<(), StoreError> {
         Ok(())
     }
 }
@@ -127,7 +127,14 @@ async fn start(load: &Load, nodes: u64, directory: &std::path::Path) -> Vec<Node
             let on_fatal = FatalHook::new(|error| panic!("{error}"));
             let (log, store) = (Arc::new(log.clone()), store.clone());
             let transport = Arc::clone(&transport);
-            let group = Group::start(options, log, store, Counter(0), transport, on_fatal);
+            let group = Group::start(
+                options,
+                log,
+                store.handle(),
+                Counter(0),
+                transport,
+                on_fatal,
+            );
             groups.push(group.await.unwrap());
         }
         all.push(Node { store, groups });
@@ -137,7 +144,7 @@ async fn start(load: &Load, nodes: u64, directory: &std::path::Path) -> Vec<Node
 
 /// Bootstraps a group and returns a handle to its leader.
 async fn bootstrap(members: Vec<Group<u64>>) -> Group<u64> {
-    let ids: Vec<_> = members.iter().map(Group::node).collect();
+    let ids: Vec<_> = members.iter().map(|it| it.node()).collect();
     members[0].initialize(ids).await.unwrap();
     loop {
         if let Some(leader) = members.iter().find(|m| m.leadership().ready_to_serve) {
@@ -165,7 +172,7 @@ async fn run(load: &Load, nodes: u64, directory: PathBuf) {
     while started.elapsed() < load.duration {
         tokio::time::sleep(Duration::from_secs(1)).await;
         for node in &nodes {
-            let marks: Vec<_> = node.groups.iter().map(Group::begin_checkpoint).collect();
+            let marks: Vec<_> = node.groups.iter().map(|it| it.begin_checkpoint()).collect();
             node.store.flush().unwrap();
             for (group, mark) in node.groups.iter().zip(marks) {
                 group.finish_checkpoint(mark).await.unwrap();

@@ -57,7 +57,7 @@ pub use self::error::{
     ProposeError, ReadError, StartError, TransferError, UnknownReason,
 };
 pub use self::group::{
-    CheckpointMark, Group, Leadership, ReplicaProgress, holds_entry, purge_stored,
+    CheckpointMark, Group, Leadership, RaftGroup, ReplicaProgress, holds_entry, purge_stored,
 };
 pub use self::history::{CommittedEntry, Comparison, History};
 pub use self::options::{ApplyOn, GroupOptions, Timings};

@@ -9,7 +9,7 @@
 use bytes::Bytes;
 use openraft::EntryPayload;
 use squorum_log::LogId;
-use squorum_store::{Overlay, Store, StoreError, Txn};
+use squorum_store::{Overlay, StateStore, Store, StoreError, Txn};
 use squorum_types::{GroupId, NodeId};
 
 use crate::codec::{self, AppliedState};
@@ -41,11 +41,11 @@ impl ForcedRestart {
 
     /// Passes every proposal that has not been applied yet to `apply`. This includes those that are
     /// not known to be committed, because the lost leader may have acknowledged them. Blocks.
-    pub fn apply_log<S: Store>(
+    pub fn apply_log(
         &self,
         log: &dyn EntryLog,
-        store: &S,
-        mut apply: impl FnMut(Bytes, &mut Overlay<'_, S>) -> Result<(), StoreError>,
+        store: &StateStore,
+        mut apply: impl FnMut(Bytes, &mut Overlay<'_, StateStore>) -> Result<(), StoreError>,
     ) -> Result<(), StartError> {
         let mut applied = StoredState::read(store, self.group)?.applied;
         let last = log.state(self.group).last.map(from_log);
@@ -76,10 +76,10 @@ impl ForcedRestart {
 
     /// Makes the node the only voter, atomically with the writes of `repair`. Blocks until the result
     /// is durable.
-    pub fn finish<S: Store>(
+    pub fn finish(
         &self,
-        store: &S,
-        repair: impl FnOnce(&mut Overlay<'_, S>) -> Result<(), StoreError>,
+        store: &StateStore,
+        repair: impl FnOnce(&mut Overlay<'_, StateStore>) -> Result<(), StoreError>,
     ) -> Result<(), StoreError> {
         let log_id = Some(from_log(self.position));
         let voters = Membership::new_with_defaults(vec![[self.node.0].into()], []);

@@ -16,7 +16,6 @@ use squorum_pipeline::Pipeline;
 use squorum_types::Region;
 
 use super::ResourcesFile;
-use crate::storage::StateStore;
 
 const WRITE_RETRY_TIME: Duration = Duration::from_secs(10);
 
@@ -27,11 +26,7 @@ pub(super) struct Clients {
 }
 
 impl Clients {
-    pub(super) fn new(
-        running: &Running<StateStore>,
-        file: &ResourcesFile,
-        base_url: &str,
-    ) -> Clients {
+    pub(super) fn new(running: &Running, file: &ResourcesFile, base_url: &str) -> Clients {
         let gateway = running.node.gateway();
         let client = |pipeline, retry_for| {
             let client = InternalClient {
@@ -52,7 +47,7 @@ impl Clients {
 }
 
 #[derive(Debug)]
-struct Internal(InternalClient<Gateway<StateStore>>);
+struct Internal(InternalClient<Gateway>);
 
 impl Transport for Internal {
     fn region(&self) -> &Region {

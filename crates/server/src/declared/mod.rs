@@ -27,7 +27,6 @@ use self::client::Clients;
 use self::file::ResourcesFile;
 use crate::banner::Banner;
 use crate::configuration::Configuration;
-use crate::storage::StateStore;
 
 const STARTUP_INTERVAL: Duration = Duration::from_millis(50);
 const UNAVAILABLE_INTERVAL: Duration = Duration::from_millis(500);
@@ -48,7 +47,7 @@ type Failures = BTreeMap<(Kind, String), Failure>;
 
 struct Reconciler {
     file: ResourcesFile,
-    running: Running<StateStore>,
+    running: Running,
     clients: Clients,
     failures: Failures,
     /// The time and the feature level of the last attempt to create resources, if there was one.
@@ -85,7 +84,7 @@ impl Declared {
     }
 
     /// Runs until the future is dropped, unless the node has no resources file.
-    pub(crate) async fn run(self, admin: AdminState<StateStore>, banner: Banner) {
+    pub(crate) async fn run(self, admin: AdminState, banner: Banner) {
         let Some(file) = self.file else { return };
         let running = loop {
             match admin.running().filter(|it| it.node.health().ready) {

@@ -23,7 +23,7 @@ use crate::data_directory::DataDirectory;
 
 pub(super) struct PrivateCopy {
     pub(super) node: NodeId,
-    pub(super) survivor: Survivor<RocksStore, Log>,
+    pub(super) survivor: Survivor<Log>,
     /// Keeps a node from starting on the original directory and deleting the linked files.
     pub(super) lock: Option<File>,
     /// Whether the node's log was unusable and has been replaced with an empty one.
@@ -72,7 +72,11 @@ impl PrivateCopy {
         };
         Ok(PrivateCopy {
             node,
-            survivor: Survivor { name, log, store },
+            survivor: Survivor {
+                name,
+                log,
+                store: store.handle(),
+            },
             lock,
             lacks_log,
         })

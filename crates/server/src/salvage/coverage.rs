@@ -7,7 +7,7 @@ use squorum_node::backup::salvage::{Salvaged, SalvagedGroup};
 use squorum_types::{GroupId, NodeId};
 
 /// Returns the groups that may have held data. A shard that was never opened has none.
-fn used_groups<S>(salvaged: &Salvaged<S>) -> impl Iterator<Item = (GroupId, &SalvagedGroup<S>)> {
+fn used_groups(salvaged: &Salvaged) -> impl Iterator<Item = (GroupId, &SalvagedGroup)> {
     let placement = &salvaged.membership.placement;
     let groups = (0..).map(GroupId).zip(&salvaged.groups);
     groups.filter(move |(id, _)| {
@@ -16,15 +16,15 @@ fn used_groups<S>(salvaged: &Salvaged<S>) -> impl Iterator<Item = (GroupId, &Sal
     })
 }
 
-pub(super) fn missing_shards<S>(salvaged: &Salvaged<S>) -> Vec<String> {
+pub(super) fn missing_shards(salvaged: &Salvaged) -> Vec<String> {
     let missing = used_groups(salvaged).filter(|(_, group)| group.survivor.is_none());
     missing.map(|(id, _)| id.to_string()).collect()
 }
 
 /// Returns `true` if the survivors have every acknowledged write. `intact_node` returns the ID of the
 /// survivor with the given index, unless its log was skipped.
-pub(super) fn has_every_write<S>(
-    salvaged: &Salvaged<S>,
+pub(super) fn has_every_write(
+    salvaged: &Salvaged,
     intact_node: impl Fn(usize) -> Option<NodeId>,
 ) -> bool {
     used_groups(salvaged).all(|(id, group)| {

@@ -10,7 +10,7 @@ use bytes::Bytes;
 use squorum_node::backup::salvage::salvage;
 use squorum_repository::commands::{SalvageRequest, Salvaged, SalvagedGroup};
 use squorum_repository::{Capture, ChunkPage, LocalSource, Progress, RepositoryError, Source};
-use squorum_store_rocksdb::RocksStore;
+use squorum_store::StateStore;
 use squorum_types::GroupId;
 use tempfile::TempDir;
 
@@ -97,7 +97,7 @@ fn read(request: &SalvageRequest, progress: &dyn Progress) -> anyhow::Result<Sal
 /// Keeps the private copies for as long as they are being read. The fields are dropped in order, so
 /// the stores are closed before their files are deleted.
 struct Survivors {
-    source: LocalSource<RocksStore>,
+    source: LocalSource<StateStore>,
     _locks: Vec<Option<std::fs::File>>,
     _scratch: TempDir,
 }

@@ -21,7 +21,7 @@ use squorum_types::Entropy;
 use tokio::sync::watch;
 
 use self::fault::{Fault, Recovery, is_no_space, recovery, retry_delay};
-pub(crate) use self::parts::{Opened, StateStore};
+pub(crate) use self::parts::Opened;
 use crate::configuration::Configuration;
 use crate::data_directory::DataDirectory;
 

@@ -16,12 +16,10 @@ use crate::data_directory::DataDirectory;
 use crate::failure::fatal;
 use crate::incarnation::next_incarnation;
 
-pub(crate) type StateStore = Buffered<RocksStore>;
-
 /// The open storage of a node, together with the node's identity.
 pub(crate) struct Opened {
     pub(crate) log: Log,
-    pub(crate) store: StateStore,
+    pub(crate) store: Buffered<RocksStore>,
     pub(crate) scratch: PathBuf,
     pub(crate) node: NodeId,
     /// The node's previous ID, if it lost acknowledged data and is rejoining as a new member.

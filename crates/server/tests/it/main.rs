@@ -5,6 +5,7 @@
 
 mod allocator;
 
+use squorum_store::Store;
 use squorum_store_rocksdb::{Options, RocksStore};
 
 /// Runs openraft's storage test suite against the real write-ahead log and RocksDB.
@@ -19,7 +20,9 @@ fn storage_suite_on_rocksdb() {
             memtable_bytes: 1 << 20,
             ..Options::default()
         };
-        RocksStore::open(&path.join(number.to_string()), &options).unwrap()
+        RocksStore::open(&path.join(number.to_string()), &options)
+            .unwrap()
+            .handle()
     };
     let runtime = tokio::runtime::Builder::new_multi_thread()
         .enable_all()

@@ -12,7 +12,8 @@
 //!
 //! State machines are generic over [`View`] and [`Txn`], so the same code runs on RocksDB and on
 //! the in-memory store in [`memory`]. Both implementations are tested with the [`conformance`]
-//! suite. [`Buffered`] can wrap either one to keep short-lived rows from reaching it.
+//! suite. [`Buffered`] can wrap either one to keep short-lived rows from reaching it. The rest of the
+//! node holds a [`StateStore`], which hides the implementation behind a trait object.
 
 mod batch;
 mod body_rows;
@@ -20,6 +21,7 @@ mod buffered;
 pub mod conformance;
 mod digest;
 mod disk_needs;
+mod erased;
 mod error;
 mod key;
 mod layer;
@@ -35,6 +37,7 @@ pub use body_rows::{BODY_TABLE, BodyOwner, body_owner};
 pub use buffered::{Buffered, BufferedSnapshot, SpillOn};
 pub use digest::{chain_digest, digest_range};
 pub use disk_needs::DiskNeeds;
+pub use erased::{StateSnapshot, StateStore};
 pub use error::{StoreError, wait_for_space};
 pub use key::Key;
 pub use layer::{Layer, LayerCursor};
@@ -53,6 +56,11 @@ use bytes::Bytes;
 pub trait Store: View + Clone + Send + Sync + 'static {
     /// An immutable point-in-time view of the store.
     type Snapshot: View + Send + Sync + 'static;
+
+    /// Returns a handle to this store that hides its type.
+    fn handle(&self) -> StateStore {
+        StateStore::new(self.clone())
+    }
 
     /// Applies a batch atomically. The writes are visible to readers when this method returns, but
     /// are only guaranteed to be durable after [`flush`](Self::flush).

@@ -12,8 +12,6 @@ mod typescript;
 
 use std::path::Path;
 
-use squorum_store::memory::MemoryStore;
-
 use self::routes::RouteDoc;
 use crate::routes::{Route, Rule};
 
@@ -124,7 +122,7 @@ fn assert_file_is_current(name: &str, page: &str) {
     );
 }
 
-fn permission(route: &Route<MemoryStore>) -> String {
+fn permission(route: &Route) -> String {
     let further = route.sqs_permissions.iter();
     let further: String = further.map(|name| format!(", `{name}`")).collect();
     match route.rule {
@@ -136,7 +134,7 @@ fn permission(route: &Route<MemoryStore>) -> String {
     }
 }
 
-fn section(doc: &RouteDoc, route: &Route<MemoryStore>) -> String {
+fn section(doc: &RouteDoc, route: &Route) -> String {
     let mut text = format!("\n## {}\n\n{}\n\n", doc.route, doc.purpose);
     if !doc.details.is_empty() {
         text += &format!("{}\n\n", doc.details);
@@ -159,8 +157,8 @@ fn section(doc: &RouteDoc, route: &Route<MemoryStore>) -> String {
 
 #[test]
 fn the_admin_api_reference_is_current() {
-    let (routes, docs) = (crate::routes::all::<MemoryStore>(), routes::all());
-    let name = |route: &Route<_>| format!("{} {}", route.method, route.path);
+    let (routes, docs) = (crate::routes::all(), routes::all());
+    let name = |route: &Route| format!("{} {}", route.method, route.path);
     assert_eq!(
         Vec::from_iter(routes.iter().map(name)),
         Vec::from_iter(docs.iter().map(|doc| doc.route)),

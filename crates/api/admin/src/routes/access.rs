@@ -17,7 +17,6 @@ use squorum_node::monitor::Freshness;
 use squorum_node::{Gateway, QueuesOverview};
 use squorum_policy::Policy;
 use squorum_records::{ChangeError, RecordError};
-use squorum_store::Store;
 use squorum_topics::TopicArn;
 use squorum_types::AccountId;
 use squorum_types::service::ServiceError;
@@ -27,8 +26,8 @@ use super::response::{json, rejection};
 use super::{functions, topic_access};
 use crate::state::AdminState;
 
-pub(crate) async fn change<S: Store>(
-    State(state): State<AdminState<S>>,
+pub(crate) async fn change(
+    State(state): State<AdminState>,
     JsonBody(step): JsonBody<AccessStep>,
 ) -> Response {
     let Some(running) = state.running() else {
@@ -70,8 +69,8 @@ impl<E: Into<AuthSetupError>> From<E> for AccessChangeError {
     }
 }
 
-async fn apply_step<S: Store>(
-    shared: &Arc<Gateway<S>>,
+async fn apply_step(
+    shared: &Arc<Gateway>,
     step: AccessStep,
 ) -> Result<Vec<squorum_identities::RootKey>, AccessChangeError> {
     let gateway = &**shared;
@@ -100,7 +99,7 @@ fn internal_error(error: ServiceError) -> RecordError {
 }
 
 /// Returns the accounts that own queues or topics.
-async fn accounts<S: Store>(gateway: &Arc<Gateway<S>>) -> Result<BTreeSet<AccountId>, RecordError> {
+async fn accounts(gateway: &Arc<Gateway>) -> Result<BTreeSet<AccountId>, RecordError> {
     let overview = gateway
         .queues(Freshness::Current)
         .await
@@ -121,7 +120,7 @@ fn to_root_key(key: squorum_identities::RootKey) -> RootKey {
     }
 }
 
-pub(crate) async fn report<S: Store>(State(state): State<AdminState<S>>) -> Response {
+pub(crate) async fn report(State(state): State<AdminState>) -> Response {
     let Some(running) = state.running() else {
         return rejection(StatusCode::SERVICE_UNAVAILABLE, &state.startup_status());
     };

@@ -16,7 +16,6 @@ use squorum_admin_api::backup::{
 use squorum_admin_api::parse_node_id;
 use squorum_node::Node;
 use squorum_node::backup::{BackupError, ChunkPlace, Moment, SnapshotId};
-use squorum_store::Store;
 use squorum_types::{GroupId, Timestamp};
 
 use super::request::JsonBody;
@@ -24,9 +23,9 @@ use super::response::{json, rejection};
 use crate::state::AdminState;
 
 /// Runs `handle` on the running node, and converts its error to a response.
-pub(super) async fn on_node<S: Store, F: Future<Output = Result<Response, BackupError>>>(
-    state: &AdminState<S>,
-    handle: impl FnOnce(Node<S>) -> F,
+pub(super) async fn on_node<F: Future<Output = Result<Response, BackupError>>>(
+    state: &AdminState,
+    handle: impl FnOnce(Node) -> F,
 ) -> Response {
     let Some(running) = state.running() else {
         return rejection(StatusCode::SERVICE_UNAVAILABLE, &state.startup_status());
@@ -39,8 +38,8 @@ pub(super) async fn on_node<S: Store, F: Future<Output = Result<Response, Backup
     rejection(status, &running.node.member_names().replace_ids(&reason))
 }
 
-pub(crate) async fn step<S: Store>(
-    State(state): State<AdminState<S>>,
+pub(crate) async fn step(
+    State(state): State<AdminState>,
     JsonBody(step): JsonBody<BackupStep>,
 ) -> Response {
     on_node(&state, |node| async move {
@@ -115,8 +114,8 @@ fn invalid_place() -> Response {
     )
 }
 
-pub(crate) async fn list_chunks<S: Store>(
-    State(state): State<AdminState<S>>,
+pub(crate) async fn list_chunks(
+    State(state): State<AdminState>,
     Query(query): Query<PlaceQuery>,
 ) -> Response {
     let Some(place) = query.parse() else {
@@ -140,8 +139,8 @@ pub(crate) async fn list_chunks<S: Store>(
     .await
 }
 
-pub(crate) async fn read_chunk<S: Store>(
-    State(state): State<AdminState<S>>,
+pub(crate) async fn read_chunk(
+    State(state): State<AdminState>,
     Query(query): Query<PlaceQuery>,
 ) -> Response {
     let Some(place) = query.parse() else {

@@ -10,13 +10,12 @@ use squorum_admin_api::keys::{
 use squorum_identities::cluster_keys::{KeyPurpose, RotationError};
 use squorum_identities::exposure::Exposure;
 use squorum_node::{ClusterKeyInfo, EncryptionStart, ExposureReport, Node, Secret};
-use squorum_store::Store;
 
 use super::keys::change_error_response;
 use super::response::{json, rejection};
 
-pub(super) async fn rotate<S: Store>(
-    node: &Node<S>,
+pub(super) async fn rotate(
+    node: &Node,
     kinds: &BTreeSet<ClusterKeyKind>,
     revoke: bool,
 ) -> Response {

@@ -7,7 +7,6 @@ use squorum_admin_api::functions::{Delivery, DeliveryState};
 use squorum_functions::has_problem;
 use squorum_node::{Gateway, QueueMessages};
 use squorum_proto::push::JobReport;
-use squorum_store::Store;
 use squorum_topics::{SubscriptionArn, Topics, delivery_queue};
 use squorum_types::service::ServiceError;
 use squorum_types::{NodeId, QueueArn, QueueId};
@@ -21,7 +20,7 @@ pub(super) struct Deliveries {
 
 impl Deliveries {
     /// Asks every member for its jobs whose IDs start with `prefix`.
-    pub(super) async fn collect<S: Store>(gateway: &Gateway<S>, prefix: &str) -> Deliveries {
+    pub(super) async fn collect(gateway: &Gateway, prefix: &str) -> Deliveries {
         let jobs = gateway.jobs(prefix).await.into_iter();
         Deliveries {
             jobs: jobs.map(|job| (job.1.id.clone(), job)).collect(),

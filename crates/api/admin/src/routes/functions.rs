@@ -14,7 +14,6 @@ use squorum_admin_api::functions::{
 use squorum_functions::{FunctionArn, FunctionSettings, PushService};
 use squorum_proto::push::{Mapping, PushSubscription};
 use squorum_records::Records;
-use squorum_store::Store;
 use squorum_topics::{SubscriptionArn, records};
 use squorum_types::QueueArn;
 
@@ -25,14 +24,14 @@ use crate::state::AdminState;
 
 const PAGE_LENGTH: usize = 100;
 
-pub(crate) async fn list<S: Store>(State(state): State<AdminState<S>>) -> Response {
+pub(crate) async fn list(State(state): State<AdminState>) -> Response {
     match functions(&state).await {
         Ok(functions) => json(&FunctionList { functions }),
         Err(error) => rejection(StatusCode::SERVICE_UNAVAILABLE, &error.to_string()),
     }
 }
 
-async fn functions<S: Store>(state: &AdminState<S>) -> Result<Vec<FunctionDetails>, Unavailable> {
+async fn functions(state: &AdminState) -> Result<Vec<FunctionDetails>, Unavailable> {
     let running = synchronized_node(state).await?;
     let gateway = &**running.node.gateway();
     let (settings, deliveries) = (

@@ -2,7 +2,6 @@
 
 use axum::extract::State;
 use axum::http::StatusCode;
-use squorum_store::Store;
 
 use crate::state::AdminState;
 
@@ -10,7 +9,7 @@ pub(super) async fn live() -> &'static str {
     "live\n"
 }
 
-pub(super) async fn ready<S: Store>(State(state): State<AdminState<S>>) -> (StatusCode, String) {
+pub(super) async fn ready(State(state): State<AdminState>) -> (StatusCode, String) {
     let health = state.settled_health().await;
     if health.ready {
         return (StatusCode::OK, "ready\n".to_owned());

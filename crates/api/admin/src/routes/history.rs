@@ -5,7 +5,6 @@ use axum::extract::{Query, State};
 use axum::response::Response;
 use squorum_admin_api::history::History;
 use squorum_node::monitor::{Sample, Series};
-use squorum_store::Store;
 use squorum_types::service::Authorized;
 
 use super::Target;
@@ -15,7 +14,7 @@ use crate::state::AdminState;
 
 const TREND_POINTS_MAX: usize = 60;
 
-pub(crate) async fn of_cluster<S: Store>(State(state): State<AdminState<S>>) -> Response {
+pub(crate) async fn of_cluster(State(state): State<AdminState>) -> Response {
     match state.running() {
         Some(running) => json(&to_history(
             &running.node.gateway().history(&[None]).await[0],
@@ -24,8 +23,8 @@ pub(crate) async fn of_cluster<S: Store>(State(state): State<AdminState<S>>) -> 
     }
 }
 
-pub(crate) async fn of_queue<S: Store>(
-    State(state): State<AdminState<S>>,
+pub(crate) async fn of_queue(
+    State(state): State<AdminState>,
     Extension(target): Extension<Authorized<Target>>,
     _: Query<QueueParameters>,
 ) -> Response {

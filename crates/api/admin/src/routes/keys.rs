@@ -10,7 +10,6 @@ use squorum_admin_api::keys::{
 };
 use squorum_node::{KeyOverview, NeededKmsKeys, Node, NodeKeys};
 use squorum_records::{ChangeError, RecordError};
-use squorum_store::Store;
 use squorum_types::AccountId;
 
 use super::cluster_keys::{self, to_cluster_key, to_exposure};
@@ -25,8 +24,8 @@ pub(crate) struct KeysQuery {
     messages: bool,
 }
 
-pub(crate) async fn show<S: Store>(
-    State(state): State<AdminState<S>>,
+pub(crate) async fn show(
+    State(state): State<AdminState>,
     Query(query): Query<KeysQuery>,
 ) -> Response {
     let Some(running) = state.running() else {
@@ -48,8 +47,8 @@ pub(crate) async fn show<S: Store>(
     }
 }
 
-pub(crate) async fn rotate<S: Store>(
-    State(state): State<AdminState<S>>,
+pub(crate) async fn rotate(
+    State(state): State<AdminState>,
     JsonBody(rotation): JsonBody<KeyRotation>,
 ) -> Response {
     let Some(running) = state.running() else {
@@ -66,7 +65,7 @@ pub(crate) async fn rotate<S: Store>(
     }
 }
 
-async fn rotate_account_key<S: Store>(node: &Node<S>, account: &str) -> Response {
+async fn rotate_account_key(node: &Node, account: &str) -> Response {
     let Some(account) = AccountId::parse(account) else {
         return rejection(StatusCode::BAD_REQUEST, "the account ID must be 12 digits");
     };

@@ -5,7 +5,6 @@ use axum::http::{HeaderMap, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use serde::Deserialize;
 use squorum_node::monitor::Freshness;
-use squorum_store::Store;
 
 use super::queues::overview;
 use super::response::rejection;
@@ -21,8 +20,8 @@ pub(crate) struct Parameters {
     names: Option<String>,
 }
 
-pub(crate) async fn metrics<S: Store>(
-    State(state): State<AdminState<S>>,
+pub(crate) async fn metrics(
+    State(state): State<AdminState>,
     Query(parameters): Query<Parameters>,
     headers: HeaderMap,
 ) -> Response {

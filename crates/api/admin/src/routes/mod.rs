@@ -28,7 +28,6 @@ mod topics;
 mod upgrade;
 
 use squorum_proto::queue::MessageAction;
-use squorum_store::Store;
 
 pub(crate) use self::route::{AuditedResponse, Route, RouteHandler, Rule, Target};
 pub(crate) use self::topic_access::all_topics;
@@ -49,7 +48,7 @@ const RESTORE: &str = "squorum:Restore";
 /// Returns every route. Each route must have an access rule, so that none is left unprotected by
 /// accident.
 #[rustfmt::skip]
-pub(crate) fn all<S: Store>() -> Vec<Route<S>> {
+pub(crate) fn all() -> Vec<Route> {
     use Rule::{Cluster, Messages, Metrics, Owner, Public, Queue, Status};
     vec![
         Route::get("/health/live", Public, health::live),

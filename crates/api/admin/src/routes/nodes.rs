@@ -9,7 +9,6 @@ use squorum_admin_api::{NodeChange, NodeChanged, parse_node_id};
 use squorum_node::{
     AdministrationError, ClusterHealth, ClusterStatus, MembershipStatus, Node, NodeStatus,
 };
-use squorum_store::Store;
 use squorum_types::NodeId;
 use squorum_types::service::ServiceError;
 
@@ -23,8 +22,8 @@ const NO_MAJORITY: &str = "cannot change the membership because this node cannot
 /// Number of zones that a cluster needs in order to survive the failure of one.
 const ZONES_MIN: usize = 3;
 
-pub(crate) async fn change<S: Store>(
-    State(state): State<AdminState<S>>,
+pub(crate) async fn change(
+    State(state): State<AdminState>,
     JsonBody(change): JsonBody<NodeChange>,
 ) -> Response {
     let Some(running) = state.running() else {
@@ -128,10 +127,7 @@ enum NodeChangeError {
 }
 
 /// Applies a membership change and returns the ID of the node that is joining or leaving.
-async fn apply_change<S: Store>(
-    node: &Node<S>,
-    change: &NodeChange,
-) -> Result<NodeId, NodeChangeError> {
+async fn apply_change(node: &Node, change: &NodeChange) -> Result<NodeId, NodeChangeError> {
     let id = |text: &str| parse_node_id(text).map_err(NodeChangeError::Malformed);
     let member =
         |text: &str| member(&node.status().nodes, text).map_err(NodeChangeError::Malformed);

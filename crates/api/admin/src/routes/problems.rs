@@ -7,7 +7,6 @@ use axum::response::Response;
 use serde::Deserialize;
 use squorum_admin_api::queues::LIMIT;
 use squorum_node::monitor::Freshness;
-use squorum_store::Store;
 use squorum_types::service::Authorized;
 
 use super::Target;
@@ -24,8 +23,8 @@ pub(crate) struct Parameters {
     limit: Option<usize>,
 }
 
-pub(crate) async fn list<S: Store>(
-    State(state): State<AdminState<S>>,
+pub(crate) async fn list(
+    State(state): State<AdminState>,
     Extension(target): Extension<Authorized<Target>>,
     Query(parameters): Query<Parameters>,
 ) -> Result<Response, Response> {

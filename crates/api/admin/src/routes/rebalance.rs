@@ -11,7 +11,6 @@ use squorum_node::{
     Assumptions, ClusterStatus, Node, Obstacle, Placement, PlacementError, RebalanceForecast,
     ReplicationFactor,
 };
-use squorum_store::Store;
 use squorum_types::service::ServiceError;
 use squorum_types::{GroupId, NodeId};
 
@@ -25,8 +24,8 @@ enum Failure {
     Rejected(PlacementError),
 }
 
-pub(crate) async fn show<S: Store>(
-    State(state): State<AdminState<S>>,
+pub(crate) async fn show(
+    State(state): State<AdminState>,
     Query(parameters): Query<Vec<(String, String)>>,
 ) -> Response {
     respond(&state, async |node| {
@@ -51,8 +50,8 @@ pub(crate) async fn show<S: Store>(
     .await
 }
 
-pub(crate) async fn change_cluster<S: Store>(
-    State(state): State<AdminState<S>>,
+pub(crate) async fn change_cluster(
+    State(state): State<AdminState>,
     JsonBody(change): JsonBody<ClusterChange>,
 ) -> Response {
     respond(&state, async |node| {
@@ -63,8 +62,8 @@ pub(crate) async fn change_cluster<S: Store>(
     .await
 }
 
-pub(crate) async fn step<S: Store>(
-    State(state): State<AdminState<S>>,
+pub(crate) async fn step(
+    State(state): State<AdminState>,
     JsonBody(step): JsonBody<RebalanceStep>,
 ) -> Response {
     respond(&state, async |node| {
@@ -90,9 +89,9 @@ fn factor(value: u32) -> Result<ReplicationFactor, Failure> {
 }
 
 /// Runs `action`, and responds with the state of rebalancing under the assumptions that it returns.
-async fn respond<S: Store>(
-    state: &AdminState<S>,
-    action: impl AsyncFnOnce(Node<S>) -> Result<Assumptions, Failure>,
+async fn respond(
+    state: &AdminState,
+    action: impl AsyncFnOnce(Node) -> Result<Assumptions, Failure>,
 ) -> Response {
     let Some(node) = state.running().map(|running| running.node) else {
         return rejection(StatusCode::SERVICE_UNAVAILABLE, &state.startup_status());

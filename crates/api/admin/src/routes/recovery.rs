@@ -7,7 +7,6 @@ use axum::http::StatusCode;
 use axum::response::Response;
 use squorum_admin_api::recovery::{RecoveredShard, RecoveryRequest, ShardRecoveryPlan};
 use squorum_node::{Node, PlacementError, RecoveryError, RecoveryPlan};
-use squorum_store::Store;
 use squorum_types::service::ServiceError;
 use squorum_types::{GroupId, NodeId};
 
@@ -16,15 +15,15 @@ use super::request::JsonBody;
 use super::response::{json, rejection};
 use crate::state::AdminState;
 
-pub(crate) async fn plan<S: Store>(State(state): State<AdminState<S>>) -> Response {
+pub(crate) async fn plan(State(state): State<AdminState>) -> Response {
     let Some(running) = state.running() else {
         return rejection(StatusCode::SERVICE_UNAVAILABLE, &state.startup_status());
     };
     respond(&running.node, running.node.plan_recovery().await)
 }
 
-pub(crate) async fn recover<S: Store>(
-    State(state): State<AdminState<S>>,
+pub(crate) async fn recover(
+    State(state): State<AdminState>,
     JsonBody(request): JsonBody<RecoveryRequest>,
 ) -> Response {
     let Some(running) = state.running() else {
@@ -38,7 +37,7 @@ pub(crate) async fn recover<S: Store>(
     }
 }
 
-fn respond<S: Store>(node: &Node<S>, result: Result<RecoveryPlan, RecoveryError>) -> Response {
+fn respond(node: &Node, result: Result<RecoveryPlan, RecoveryError>) -> Response {
     let error = match result {
         Ok(plan) => return json(&describe(&plan)),
         Err(error) => error,

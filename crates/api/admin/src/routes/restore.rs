@@ -12,7 +12,6 @@ use squorum_admin_api::restore::{
 };
 use squorum_node::Node;
 use squorum_node::backup::{self, BackupError, RestorePlan, RestoredKey, WrappedKey};
-use squorum_store::Store;
 use squorum_types::GroupId;
 
 use super::backup::on_node;
@@ -22,7 +21,7 @@ use crate::state::AdminState;
 
 const ID_CHARACTERS_MAX: usize = 128;
 
-pub(crate) async fn status<S: Store>(State(state): State<AdminState<S>>) -> Response {
+pub(crate) async fn status(State(state): State<AdminState>) -> Response {
     on_node(&state, |node| async move {
         let restore = node.restore_state().await?;
         Ok(json(&RestoreStatus {
@@ -35,14 +34,14 @@ pub(crate) async fn status<S: Store>(State(state): State<AdminState<S>>) -> Resp
     .await
 }
 
-pub(crate) async fn step<S: Store>(
-    State(state): State<AdminState<S>>,
+pub(crate) async fn step(
+    State(state): State<AdminState>,
     JsonBody(step): JsonBody<RestoreStep>,
 ) -> Response {
     on_node(&state, |node| run_step(node, step)).await
 }
 
-async fn run_step<S: Store>(node: Node<S>, step: RestoreStep) -> Result<Response, BackupError> {
+async fn run_step(node: Node, step: RestoreStep) -> Result<Response, BackupError> {
     Ok(match step {
         RestoreStep::Begin { backup } => match plan(backup) {
             Some(plan) => {
@@ -121,8 +120,8 @@ pub(crate) struct ChunkQuery {
     index: u64,
 }
 
-pub(crate) async fn load_chunk<S: Store>(
-    State(state): State<AdminState<S>>,
+pub(crate) async fn load_chunk(
+    State(state): State<AdminState>,
     Query(query): Query<ChunkQuery>,
     request: Request,
 ) -> Response {

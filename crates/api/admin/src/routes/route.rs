@@ -16,7 +16,6 @@ use squorum_admin_api::message_actions::MessageSelection;
 use squorum_admin_api::session::SessionCaller;
 use squorum_node::Gateway;
 use squorum_pipeline::{AccessError, Action, Call, Category, Permission, Signature};
-use squorum_store::Store;
 use squorum_types::QueueId;
 use squorum_types::service::QueueInfo;
 
@@ -71,15 +70,15 @@ pub(crate) struct AuditedResponse(pub(crate) Value);
 
 type Reply = Pin<Box<dyn Future<Output = Response> + Send>>;
 type CheckedReply<'a> = Pin<Box<dyn Future<Output = Result<Response, AccessError>> + Send + 'a>>;
-type CallHandler<S> = for<'a> fn(&'a Call<'a, Gateway<S>>, Request) -> CheckedReply<'a>;
+type CallHandler = for<'a> fn(&'a Call<'a, Gateway>, Request) -> CheckedReply<'a>;
 
-pub(crate) enum RouteHandler<S> {
-    Plain(Box<dyn Fn(Request, AdminState<S>) -> Reply + Send + Sync>),
+pub(crate) enum RouteHandler {
+    Plain(Box<dyn Fn(Request, AdminState) -> Reply + Send + Sync>),
     /// A handler that authorizes access to resources other than the one in the path.
-    WithCall(CallHandler<S>),
+    WithCall(CallHandler),
 }
 
-pub(crate) struct Route<S> {
+pub(crate) struct Route {
     pub(crate) method: Method,
     pub(crate) path: &'static str,
     pub(crate) rule: Rule,
@@ -87,17 +86,17 @@ pub(crate) struct Route<S> {
     pub(crate) is_read_only: bool,
     /// Decodes the request's query or body for the audit log, in the same way as the handler.
     pub(crate) parameters: fn(&Uri, &[u8]) -> Option<Value>,
-    pub(crate) handler: RouteHandler<S>,
+    pub(crate) handler: RouteHandler,
     /// The SQS permissions that the caller needs on the queue, in addition to those of the rule.
     pub(crate) sqs_permissions: &'static [&'static str],
 }
 
-impl<S: Store> Route<S> {
+impl Route {
     pub(crate) fn get<T: 'static>(
         path: &'static str,
         rule: Rule,
-        handler: impl Handler<T, AdminState<S>>,
-    ) -> Route<S> {
+        handler: impl Handler<T, AdminState>,
+    ) -> Route {
         Route {
             method: Method::GET,
             path,
@@ -115,8 +114,8 @@ impl<S: Store> Route<S> {
     pub(crate) fn post<B: DeserializeOwned + Serialize, T: 'static>(
         path: &'static str,
         rule: Rule,
-        handler: impl Handler<T, AdminState<S>>,
-    ) -> Route<S> {
+        handler: impl Handler<T, AdminState>,
+    ) -> Route {
         Route {
             method: Method::POST,
             is_read_only: false,
@@ -132,8 +131,8 @@ impl<S: Store> Route<S> {
     pub(crate) fn on_messages(
         path: &'static str,
         sqs_permissions: &'static [&'static str],
-        handler: CallHandler<S>,
-    ) -> Route<S> {
+        handler: CallHandler,
+    ) -> Route {
         Route {
             method: Method::POST,
             path,
@@ -146,12 +145,12 @@ impl<S: Store> Route<S> {
     }
 
     /// Sets the function that describes a request in the audit log.
-    pub(crate) fn audited_as(self, parameters: fn(&Uri, &[u8]) -> Option<Value>) -> Route<S> {
+    pub(crate) fn audited_as(self, parameters: fn(&Uri, &[u8]) -> Option<Value>) -> Route {
         Route { parameters, ..self }
     }
 
     /// Marks a POST route that changes nothing, so that it is authorized and audited like a GET route.
-    pub(crate) fn read_only(mut self) -> Route<S> {
+    pub(crate) fn read_only(mut self) -> Route {
         self.is_read_only = true;
         self
     }

@@ -6,15 +6,14 @@ use axum::http::StatusCode;
 use axum::response::Response;
 use squorum_admin_api::session::{AuthenticationMode, Session};
 use squorum_identities::AccessState;
-use squorum_store::Store;
 use squorum_types::service::Authorized;
 
 use super::Target;
 use super::response::{json, rejection};
 use crate::state::AdminState;
 
-pub(super) async fn show<S: Store>(
-    State(state): State<AdminState<S>>,
+pub(super) async fn show(
+    State(state): State<AdminState>,
     Extension(target): Extension<Authorized<Target>>,
 ) -> Response {
     let Some(running) = state.running() else {

@@ -11,7 +11,6 @@ use squorum_node::{
     ClusterStatus, FindingKind, PartitionPlacement, certificate_finding, status_during_startup,
 };
 use squorum_records::Records;
-use squorum_store::Store;
 use squorum_types::service::ServiceError;
 use squorum_types::{AccountId, QueueName, Region};
 
@@ -19,7 +18,7 @@ use super::response::{json, rejection};
 use crate::state::AdminState;
 
 /// Returns the cluster status. The HTTP status is 200 even if the cluster is unhealthy.
-pub(crate) async fn status<S: Store>(State(state): State<AdminState<S>>) -> Response {
+pub(crate) async fn status(State(state): State<AdminState>) -> Response {
     let mut status = match state.running() {
         Some(running) => {
             let check = || running.node.current_status();
@@ -47,7 +46,7 @@ pub(crate) async fn status<S: Store>(State(state): State<AdminState<S>>) -> Resp
     })
 }
 
-fn certificates<S: Store>(state: &AdminState<S>) -> Vec<Certificate> {
+fn certificates(state: &AdminState) -> Vec<Certificate> {
     let running = state.running();
     let peer_tls = running.as_ref().and_then(|it| it.node.peer_tls());
     let expiries = [
@@ -83,8 +82,8 @@ pub(crate) struct QueueQuery {
     region: Option<String>,
 }
 
-pub(crate) async fn queue<S: Store>(
-    State(state): State<AdminState<S>>,
+pub(crate) async fn queue(
+    State(state): State<AdminState>,
     Query(query): Query<QueueQuery>,
 ) -> Response {
     let Some((account, region, name)) = query.parse() else {

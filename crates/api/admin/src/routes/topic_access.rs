@@ -7,7 +7,6 @@ use squorum_aws::may_deliver;
 use squorum_policy::Policy;
 use squorum_proto::topic::Topic;
 use squorum_records::{RecordError, Records};
-use squorum_store::Store;
 use squorum_topics::{TopicArn, Topics, records};
 use squorum_types::QueueArn;
 use squorum_types::service::ServiceError;
@@ -42,8 +41,8 @@ pub(crate) fn all_topics(store: &impl Records) -> impl Iterator<Item = Result<To
     })
 }
 
-pub(super) async fn examine<S: Store>(
-    running: &Running<S>,
+pub(super) async fn examine(
+    running: &Running,
     revision: u64,
 ) -> Result<TopicFindings, Box<dyn Error + Send + Sync>> {
     let gateway = &**running.node.gateway();

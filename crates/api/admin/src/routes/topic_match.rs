@@ -11,7 +11,6 @@ use serde::Deserialize;
 use squorum_admin_api::topic_match::{MatchRequest, SubscriptionMatch, TopicMatches};
 use squorum_functions::mask_secrets;
 use squorum_records::Records;
-use squorum_store::Store;
 use squorum_topics::{TopicArn, records};
 use squorum_types::service::Authorized;
 use squorum_types::{AccountId, Region};
@@ -31,8 +30,8 @@ pub(crate) struct Parameters {
     region: Option<String>,
 }
 
-pub(super) async fn test<S: Store>(
-    State(state): State<AdminState<S>>,
+pub(super) async fn test(
+    State(state): State<AdminState>,
     Extension(target): Extension<Authorized<Target>>,
     Query(parameters): Query<Parameters>,
     JsonBody(request): JsonBody<MatchRequest, BODY_BYTES_MAX>,
@@ -50,8 +49,8 @@ pub(super) async fn test<S: Store>(
     }
 }
 
-async fn matches<S: Store>(
-    state: &AdminState<S>,
+async fn matches(
+    state: &AdminState,
     topic: &TopicArn,
     request: MatchRequest,
 ) -> Result<TopicMatches, (StatusCode, String)> {

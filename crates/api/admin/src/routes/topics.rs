@@ -16,7 +16,6 @@ use squorum_functions::mask_secrets;
 use squorum_node::monitor::Freshness;
 use squorum_proto::topic::{Protocol, Subscription, Topic};
 use squorum_records::Records;
-use squorum_store::Store;
 use squorum_topics::{TopicArn, Topics, records};
 use squorum_types::service::Authorized;
 use squorum_types::service::ServiceError;
@@ -46,8 +45,8 @@ pub(crate) struct ShowParameters {
     region: Option<String>,
 }
 
-pub(crate) async fn list<S: Store>(
-    State(state): State<AdminState<S>>,
+pub(crate) async fn list(
+    State(state): State<AdminState>,
     Query(parameters): Query<ListParameters>,
 ) -> Response {
     match page(&state, parameters.after.as_deref()).await {
@@ -56,8 +55,8 @@ pub(crate) async fn list<S: Store>(
     }
 }
 
-pub(crate) async fn show<S: Store>(
-    State(state): State<AdminState<S>>,
+pub(crate) async fn show(
+    State(state): State<AdminState>,
     Extension(target): Extension<Authorized<Target>>,
     Query(parameters): Query<ShowParameters>,
 ) -> Response {
@@ -78,18 +77,13 @@ pub(crate) async fn show<S: Store>(
     }
 }
 
-pub(super) async fn synchronized_node<S: Store>(
-    state: &AdminState<S>,
-) -> Result<Running<S>, Unavailable> {
+pub(super) async fn synchronized_node(state: &AdminState) -> Result<Running, Unavailable> {
     let running = state.running().ok_or_else(|| state.startup_status())?;
     running.node.gateway().catch_up().await?;
     Ok(running)
 }
 
-async fn page<S: Store>(
-    state: &AdminState<S>,
-    after: Option<&str>,
-) -> Result<TopicList, Unavailable> {
+async fn page(state: &AdminState, after: Option<&str>) -> Result<TopicList, Unavailable> {
     let running = synchronized_node(state).await?;
     let (all, after) = (records::topic(""), after.map(records::topic));
     let found = running
@@ -118,10 +112,7 @@ async fn page<S: Store>(
     Ok(TopicList { topics, next })
 }
 
-async fn topic<S: Store>(
-    state: &AdminState<S>,
-    topic: &TopicArn,
-) -> Result<Option<TopicDetails>, Unavailable> {
+async fn topic(state: &AdminState, topic: &TopicArn) -> Result<Option<TopicDetails>, Unavailable> {
     let (running, arn) = (synchronized_node(state).await?, topic.to_string());
     let found = running.node.gateway().read(&records::topic(&arn))?;
     let deliveries = deliveries(&running, &format!("{arn}:")).await?;
@@ -151,10 +142,7 @@ async fn topic<S: Store>(
 
 /// Collects the progress of the subscriptions whose ARNs start with `prefix`. The other members are
 /// not asked for it if all of those subscriptions deliver to queues.
-async fn deliveries<S: Store>(
-    running: &Running<S>,
-    prefix: &str,
-) -> Result<Deliveries, Unavailable> {
+async fn deliveries(running: &Running, prefix: &str) -> Result<Deliveries, Unavailable> {
     let gateway = &**running.node.gateway();
     if gateway
         .scan(&records::push_subscription(prefix), None, 1)?
@@ -165,8 +153,8 @@ async fn deliveries<S: Store>(
     Ok(Deliveries::collect(gateway, prefix).await)
 }
 
-async fn subscriptions<S: Store>(
-    running: &Running<S>,
+async fn subscriptions(
+    running: &Running,
     topic: &TopicArn,
     deliveries: &Deliveries,
 ) -> Result<Vec<SubscriptionDetails>, Unavailable> {
@@ -201,8 +189,8 @@ async fn subscriptions<S: Store>(
     Ok(details)
 }
 
-async fn problem<S: Store>(
-    running: &Running<S>,
+async fn problem(
+    running: &Running,
     topic: &TopicArn,
     subscription: &Subscription,
     delivery: Option<&Delivery>,

@@ -5,15 +5,14 @@ use axum::http::StatusCode;
 use axum::response::Response;
 use squorum_admin_api::{UpgradeStep, Upgraded};
 use squorum_node::UpgradeError;
-use squorum_store::Store;
 use squorum_types::service::ServiceError;
 
 use super::request::JsonBody;
 use super::response::{json, rejection};
 use crate::state::AdminState;
 
-pub(crate) async fn upgrade<S: Store>(
-    State(state): State<AdminState<S>>,
+pub(crate) async fn upgrade(
+    State(state): State<AdminState>,
     JsonBody(step): JsonBody<UpgradeStep>,
 ) -> Response {
     let Some(running) = state.running() else {

@@ -2,7 +2,6 @@
 
 use squorum_consensus::{Comparison, EntryLog, History, applied_in};
 use squorum_log::LogId;
-use squorum_store::Store;
 use squorum_types::GroupId;
 
 use super::{SalvageError, Survivor};
@@ -18,8 +17,8 @@ pub(super) struct Choice {
 
 /// Chooses the most recent log among those that have every entry that any survivor has committed.
 /// Returns `None` if no survivor has a replica of the group.
-pub(super) fn choose<S: Store, L: EntryLog>(
-    survivors: &[Survivor<S, L>],
+pub(super) fn choose<L: EntryLog>(
+    survivors: &[Survivor<L>],
     group: GroupId,
 ) -> Result<Option<Choice>, SalvageError> {
     let mut candidates = Vec::new();
@@ -48,12 +47,12 @@ pub(super) fn choose<S: Store, L: EntryLog>(
 }
 
 /// Returns `true` if the node has deleted its replica. Any rows that remain are incomplete.
-fn is_deleted<S, L: EntryLog>(survivor: &Survivor<S, L>, group: GroupId) -> bool {
+fn is_deleted<L: EntryLog>(survivor: &Survivor<L>, group: GroupId) -> bool {
     survivor.log.state(group).is_deleted()
 }
 
 /// Returns `true` if the node still has every entry of the group that it has ever acknowledged.
-fn is_current<S, L: EntryLog>(survivor: &Survivor<S, L>, group: GroupId) -> bool {
+fn is_current<L: EntryLog>(survivor: &Survivor<L>, group: GroupId) -> bool {
     let state = survivor.log.state(group);
     let forgotten = state.tombstone.and_then(|tombstone| tombstone.last);
     state.last.is_some() && state.last.map(|it| it.index) >= forgotten.map(|it| it.index)
@@ -63,9 +62,9 @@ fn is_current<S, L: EntryLog>(survivor: &Survivor<S, L>, group: GroupId) -> bool
 ///
 /// Fails if their histories contradict each other. Groups from different histories must not be
 /// combined, because the same queue ID can stand for different queues in them.
-fn has_committed_entries<S: Store, L: EntryLog>(
-    survivor: &Survivor<S, L>,
-    others: &[Survivor<S, L>],
+fn has_committed_entries<L: EntryLog>(
+    survivor: &Survivor<L>,
+    others: &[Survivor<L>],
     group: GroupId,
 ) -> Result<bool, SalvageError> {
     let mut has_all = true;
@@ -87,7 +86,7 @@ fn has_committed_entries<S: Store, L: EntryLog>(
     Ok(has_all)
 }
 
-fn history<S, L: EntryLog>(survivor: &Survivor<S, L>, group: GroupId) -> History<'_, S> {
+fn history<L: EntryLog>(survivor: &Survivor<L>, group: GroupId) -> History<'_> {
     let Survivor { log, store, .. } = survivor;
     History { group, log, store }
 }

@@ -5,7 +5,7 @@ use squorum_cluster::ClusterRecord;
 use squorum_consensus::EntryLog;
 use squorum_meta::{SHARDS_MAX, read};
 use squorum_queue::shard_range;
-use squorum_store::{Cursor, Store, StoreError, View, WriteBatch};
+use squorum_store::{Cursor, StateStore, Store, StoreError, View, WriteBatch};
 use squorum_types::{GroupId, ShardId};
 
 use super::choice::choose;
@@ -16,11 +16,11 @@ use super::{SalvageError, SalvagedGroup, Survivor};
 const DELETE_ROWS: usize = 10_000;
 
 /// Returns the metadata group, followed by the shards.
-pub(super) fn salvage_groups<S: Store, L: EntryLog>(
-    survivors: &[Survivor<S, L>],
+pub(super) fn salvage_groups<L: EntryLog>(
+    survivors: &[Survivor<L>],
     record: &ClusterRecord,
     on_group: impl Fn(u32, u32),
-) -> Result<Vec<SalvagedGroup<S>>, SalvageError> {
+) -> Result<Vec<SalvagedGroup>, SalvageError> {
     let missing = SalvageError::MissingGroup;
     let meta = salvage_group(survivors, GroupId::META)?.ok_or(missing(GroupId::META))?;
     let listed =
@@ -51,10 +51,10 @@ pub(super) fn salvage_groups<S: Store, L: EntryLog>(
     Ok(groups)
 }
 
-fn salvage_group<S: Store, L: EntryLog>(
-    survivors: &[Survivor<S, L>],
+fn salvage_group<L: EntryLog>(
+    survivors: &[Survivor<L>],
     group: GroupId,
-) -> Result<Option<SalvagedGroup<S>>, SalvageError> {
+) -> Result<Option<SalvagedGroup>, SalvageError> {
     let Some(choice) = choose(survivors, group)? else {
         return Ok(None);
     };
@@ -74,7 +74,7 @@ fn salvage_group<S: Store, L: EntryLog>(
 }
 
 /// Creates an empty shard in `store`, which may have rows that an interrupted deletion left behind.
-fn empty_shard<S: Store>(store: &S, shard: ShardId) -> Result<SalvagedGroup<S>, StoreError> {
+fn empty_shard(store: &StateStore, shard: ShardId) -> Result<SalvagedGroup, StoreError> {
     let (range, snapshot) = (shard_range(shard), store.snapshot());
     let (mut rows, mut batch) = (snapshot.scan(&range.start..&range.end)?, WriteBatch::new());
     while let Some((key, _)) = rows.next()? {

@@ -13,7 +13,7 @@ use squorum_meta::backup::Repair as MetaRepair;
 use squorum_meta::{ClusterMembership, Meta, read};
 use squorum_queue::backup::Summary;
 use squorum_queue::{Limits, Shard};
-use squorum_store::{Overlay, Store, StoreError};
+use squorum_store::{Overlay, StateStore, StoreError};
 use squorum_types::{GroupId, ShardId, Timestamp};
 use thiserror::Error;
 
@@ -21,18 +21,18 @@ use self::groups::salvage_groups;
 
 /// The storage of a stopped node. Salvaging writes to `store`, so it must be a private copy.
 #[derive(Debug)]
-pub struct Survivor<S, L> {
+pub struct Survivor<L> {
     /// Identifies the survivor in error messages.
     pub name: String,
     pub log: L,
-    pub store: S,
+    pub store: StateStore,
 }
 
 /// The most recent state of each group that any survivor had, after the repairs.
 #[derive(Debug)]
-pub struct Salvaged<S> {
+pub struct Salvaged {
     /// The metadata group, followed by the shards.
-    pub groups: Vec<SalvagedGroup<S>>,
+    pub groups: Vec<SalvagedGroup>,
     /// The wall-clock time of the most recent entry in any group.
     pub last_write_at: Timestamp,
     pub membership: ClusterMembership,
@@ -41,14 +41,14 @@ pub struct Salvaged<S> {
 }
 
 #[derive(Debug)]
-pub struct SalvagedGroup<S> {
+pub struct SalvagedGroup {
     /// The index of the survivor that had the most recent log. If it is `None`, no survivor has a
     /// replica of the shard, and the shard is empty.
     pub survivor: Option<usize>,
     /// The indexes of the survivors that have every entry of the group that they acknowledged.
     pub current_survivors: Vec<usize>,
     /// The store that holds the group's rows.
-    pub store: S,
+    pub store: StateStore,
     pub position: Position,
 }
 
@@ -86,10 +86,10 @@ impl From<StoreError> for SalvageError {
 
 /// Takes each group from the survivor with the most recent log, and repairs the result. `on_group` is
 /// called with the index of each group and the number of groups, before that group is read.
-pub fn salvage<S: Store, L: EntryLog>(
-    survivors: &[Survivor<S, L>],
+pub fn salvage<L: EntryLog>(
+    survivors: &[Survivor<L>],
     on_group: impl Fn(u32, u32),
-) -> Result<Salvaged<S>, SalvageError> {
+) -> Result<Salvaged, SalvageError> {
     let record = common_record(survivors)?;
     let mut groups = salvage_groups(survivors, &record, on_group)?;
     let store_of = |shard: ShardId| &groups[usize::from(shard.0) + 1].store;
@@ -145,7 +145,7 @@ pub fn salvage<S: Store, L: EntryLog>(
     })
 }
 
-fn common_record<S: Store, L>(survivors: &[Survivor<S, L>]) -> Result<ClusterRecord, SalvageError> {
+fn common_record<L>(survivors: &[Survivor<L>]) -> Result<ClusterRecord, SalvageError> {
     let mut first: Option<(&str, ClusterRecord)> = None;
     for Survivor { name, store, .. } in survivors {
         let record = read_record(store)?.ok_or_else(|| SalvageError::NoCluster(name.clone()))?;
@@ -163,7 +163,7 @@ fn common_record<S: Store, L>(survivors: &[Survivor<S, L>]) -> Result<ClusterRec
         .ok_or(SalvageError::MissingGroup(GroupId::META))
 }
 
-impl<S, L> Survivor<S, L> {
+impl<L> Survivor<L> {
     fn unreadable(&self, group: GroupId, reason: &dyn std::fmt::Display) -> SalvageError {
         SalvageError::Replica {
             name: self.name.clone(),

@@ -6,7 +6,7 @@ use squorum_log::LogId;
 use squorum_meta::Meta;
 use squorum_proto::{meta, queue};
 use squorum_queue::{Limits, Shard};
-use squorum_store::{Overlay, Store};
+use squorum_store::Overlay;
 use squorum_types::GroupId;
 
 use super::Survivor;
@@ -16,8 +16,8 @@ const REPLAY_BYTES: usize = 8 << 20;
 
 /// Applies the rest of the log. This includes entries that the survivor did not know to be
 /// committed, because the lost leader may already have acknowledged them.
-pub(super) fn replay<S: Store, L: EntryLog>(
-    Survivor { log, store, .. }: &Survivor<S, L>,
+pub(super) fn replay<L: EntryLog>(
+    Survivor { log, store, .. }: &Survivor<L>,
     group: GroupId,
     applied: Option<LogId>,
     last: LogId,

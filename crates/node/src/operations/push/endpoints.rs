@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use squorum_functions::EndpointError;
 use squorum_functions::address::{self, MemberAddresses};
-use squorum_store::Store;
 use tokio::net::lookup_host;
 use tokio::time::timeout;
 
@@ -14,7 +13,7 @@ use crate::operations::Gateway;
 const LOOKUP_TIMEOUT: Duration = Duration::from_secs(4);
 const ADDRESSES_MAX: usize = 16;
 
-impl<S: Store> Gateway<S> {
+impl Gateway {
     /// Returns the addresses of a host. Fails if any of them is forbidden.
     pub(super) async fn checked_addresses(
         &self,

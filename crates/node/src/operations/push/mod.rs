@@ -15,7 +15,6 @@ use parking_lot::Mutex;
 use squorum_functions::{Activity, Assignment, EndpointError, PushHost, PushService, PushSettings};
 use squorum_identities::Identities;
 use squorum_records::RecordError;
-use squorum_store::Store;
 use squorum_types::service::{QueueInfo, ServiceError};
 use tokio::sync::watch;
 
@@ -45,7 +44,7 @@ impl PushState {
     }
 }
 
-impl<S: Store> PushService for Gateway<S> {
+impl PushService for Gateway {
     fn push_settings(&self) -> &PushSettings {
         &self.push.settings
     }
@@ -59,7 +58,7 @@ impl<S: Store> PushService for Gateway<S> {
     }
 }
 
-impl<S: Store> PushHost for Gateway<S> {
+impl PushHost for Gateway {
     fn push_activity(&self) -> &Activity {
         &self.push.activity
     }
@@ -99,7 +98,7 @@ impl<S: Store> PushHost for Gateway<S> {
     }
 }
 
-impl<S: Store> Gateway<S> {
+impl Gateway {
     fn assignment(&self) -> Assignment {
         let is_active = !self.cluster.view.is_cut_off();
         let (meta, shards) = (&self.groups.meta, &self.groups.shards);

@@ -6,7 +6,6 @@ use futures::future::join_all;
 use squorum_proto::gateway::ReadJobsRequest;
 use squorum_proto::push::{DropReport, JobReport, PushReport};
 use squorum_records::Records;
-use squorum_store::Store;
 use squorum_topics::records;
 use squorum_types::NodeId;
 use tokio::time::Instant;
@@ -20,7 +19,7 @@ const PAGE_LENGTH: usize = 1_000;
 /// Timeout for fetching another member's jobs.
 const TIMEOUT: Duration = Duration::from_secs(1);
 
-impl<S: Store> Gateway<S> {
+impl Gateway {
     /// Returns the summary that this node sends to the other members.
     pub(crate) fn push_report(&self) -> PushReport {
         let (problems, problem_count) = self.push.activity.problems(PROBLEMS_MAX);

@@ -6,7 +6,6 @@
 use std::time::Duration;
 
 use squorum_queue::read_outbox_targets;
-use squorum_store::Store;
 use squorum_types::service::QueueInfo;
 use squorum_types::{PartitionId, ShardId};
 use tokio::time::Instant;
@@ -24,7 +23,7 @@ const ARRIVAL_TIMEOUT: Duration = Duration::from_millis(200);
 const RPC_TIMEOUT: Duration = Duration::from_millis(250);
 const ARRIVAL_PAUSE: Duration = Duration::from_millis(1);
 
-impl<S: Store> Gateway<S> {
+impl Gateway {
     /// Waits briefly until the messages that have already left `partition` have reached their
     /// target queues.
     pub(in crate::operations) async fn await_dead_letters(

@@ -6,7 +6,6 @@ use std::sync::Arc;
 use squorum_proto::queue as proto;
 use squorum_proto::queue::outcome::Kind;
 use squorum_queue::StoredMessage;
-use squorum_store::Store;
 use squorum_types::service::{Delivery, QueueInfo, ReceivedMessage, ServiceError};
 use squorum_types::{MessageEnvelope, PartitionId, ReceiptHandle, ReceiptHandleKey, Timestamp};
 
@@ -29,7 +28,7 @@ struct Decrypted {
     corruption: Option<DecryptError>,
 }
 
-impl<S: Store> Gateway<S> {
+impl Gateway {
     /// Decrypts the messages that the shard returned for a receive. Returns `None` if there are no
     /// messages to deliver.
     ///

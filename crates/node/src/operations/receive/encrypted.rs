@@ -14,7 +14,6 @@ use std::time::Duration;
 use bytes::Bytes;
 use squorum_proto::queue::command::Operation;
 use squorum_proto::queue::{Defer, DeliveryReference};
-use squorum_store::Store;
 use squorum_types::service::{
     ChangeVisibilityEntry, KeyDenial, QueueInfo, ReceivedMessage, ServiceError,
 };
@@ -46,7 +45,7 @@ pub(super) fn is_key_error(error: &ServiceError) -> bool {
     )
 }
 
-impl<S: Store> Gateway<S> {
+impl Gateway {
     /// Returns `true` if the feature level of every shard allows messages to be deferred. At lower
     /// levels, an unreadable message causes the whole receive to fail and be undone.
     pub(super) fn can_defer(&self) -> bool {

@@ -8,7 +8,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::join_all;
-use squorum_store::Store;
 use squorum_types::PartitionId;
 use squorum_types::service::{Delivery, QueueInfo};
 use tokio::time::timeout;
@@ -20,7 +19,7 @@ use crate::operations::Gateway;
 /// during this wait.
 const TIME_MAX: Duration = Duration::from_millis(250);
 
-impl<S: Store> Gateway<S> {
+impl Gateway {
     /// Adds messages from `partitions` to `delivery`, preferring those that are listed first.
     pub(super) async fn fill(
         &self,

@@ -5,14 +5,13 @@
 //! using the counts in its local readiness indexes. These counts can lag behind the leaders'
 //! counts, so concurrent receives may exceed the limit slightly.
 
-use squorum_store::Store;
 use squorum_types::service::{QueueInfo, ServiceError};
 
 use super::ReceiveParams;
 use crate::operations::Gateway;
 use crate::routing;
 
-impl<S: Store> Gateway<S> {
+impl Gateway {
     /// Returns how many more messages the queue may have in flight.
     pub(crate) fn in_flight_capacity(&self, queue: &QueueInfo) -> Result<u64, ServiceError> {
         let mut in_flight = 0;

@@ -27,7 +27,6 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use squorum_proto::queue::Receive;
-use squorum_store::Store;
 use squorum_types::service::{Delivery, QueueInfo, ReceiveRequest, ServiceError};
 use squorum_types::{DeduplicationHash, PartitionId};
 use tokio::time::Instant;
@@ -70,7 +69,7 @@ impl ReceiveParams {
     }
 }
 
-impl<S: Store> Gateway<S> {
+impl Gateway {
     pub(crate) async fn receive(
         &self,
         queue: &Arc<QueueInfo>,

@@ -7,7 +7,6 @@ use std::time::Duration;
 
 use squorum_proto::queue as proto;
 use squorum_proto::queue::command::Operation;
-use squorum_store::Store;
 use squorum_types::PartitionId;
 use squorum_types::service::{Delivery, QueueInfo, ServiceError};
 use tokio::time::Instant;
@@ -27,7 +26,7 @@ const CATCH_UP_PAUSE: Duration = Duration::from_millis(1);
 /// not hold up a poll that could be served by another partition.
 const VERIFY_TIMEOUT: Duration = Duration::from_millis(500);
 
-impl<S: Store> Gateway<S> {
+impl Gateway {
     /// Tries each partition in order, and returns the first delivery.
     ///
     /// A partition is skipped if its leader is unreachable, and the call fails only if no leader

@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use squorum_meta::QueueKey;
 use squorum_proto::queue::Receive;
-use squorum_store::Store;
 use squorum_types::PartitionId;
 use squorum_types::measure::GaugeGuard;
 use squorum_types::service::{QueueInfo, ServiceError};
@@ -31,8 +30,8 @@ pub(super) struct Registration<'a> {
 }
 
 impl<'a> Registration<'a> {
-    pub(super) fn new<S: Store>(
-        gateway: &'a Gateway<S>,
+    pub(super) fn new(
+        gateway: &'a Gateway,
         queue: &QueueInfo,
         partitions: &[PartitionId],
         receive: Option<Receive>,
@@ -82,10 +81,7 @@ impl<'a> Registration<'a> {
     }
 }
 
-fn widened<S: Store>(
-    gateway: &Gateway<S>,
-    queue: &QueueInfo,
-) -> Result<Option<Arc<QueueInfo>>, ServiceError> {
+fn widened(gateway: &Gateway, queue: &QueueInfo) -> Result<Option<Arc<QueueInfo>>, ServiceError> {
     if !gateway
         .cluster
         .membership

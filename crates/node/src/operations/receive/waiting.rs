@@ -4,7 +4,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use squorum_cluster::stopped;
-use squorum_store::Store;
 use squorum_types::PartitionId;
 use squorum_types::service::{Delivery, QueueInfo, ServiceError};
 use tokio::sync::oneshot;
@@ -29,7 +28,7 @@ const BACKOFF_MAX: Duration = Duration::from_millis(50);
 const LEADER_POLL_INTERVAL: Duration = Duration::from_millis(200);
 const NO_MAJORITY: &str = "this node cannot reach a majority of the cluster";
 
-impl<S: Store> Gateway<S> {
+impl Gateway {
     /// Waits until a local readiness index shows available messages, then receives them.
     ///
     /// Returns `None` if the deadline passes or the node starts to shut down.

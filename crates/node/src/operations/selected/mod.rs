@@ -13,7 +13,6 @@ use futures::future::join_all;
 use squorum_proto::queue::command::Operation;
 use squorum_proto::queue::outcome::Kind;
 use squorum_proto::queue::{ActOnMessages, ActionResult, MessageAction, SelectedMessage};
-use squorum_store::Store;
 use squorum_types::service::{Authorized, QueueInfo, ServiceError};
 use squorum_types::{Feature, PartitionId};
 use tokio::time::Instant;
@@ -46,7 +45,7 @@ pub struct Selection {
 /// The result for each message. After an error, the action may or may not have taken effect.
 pub type SelectionResults = BTreeMap<MessageAddress, Result<ActionResult, ServiceError>>;
 
-impl<S: Store> Gateway<S> {
+impl Gateway {
     /// Returns `true` if the cluster's feature level allows actions on selected messages.
     pub fn has_message_actions(&self) -> bool {
         Feature::MessageActions.is_enabled_at(*self.groups.meta.feature_level.borrow())

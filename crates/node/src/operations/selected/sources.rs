@@ -10,7 +10,7 @@ use prost::Message;
 use squorum_proto::gateway::{MessageSource, MessageSources, ReadSourcesRequest};
 use squorum_proto::queue::MessageEnvelope;
 use squorum_queue::find_message;
-use squorum_store::Store;
+use squorum_store::{StateStore, Store};
 use squorum_types::service::{QueueInfo, ServiceError};
 use squorum_types::{Feature, NodeId, PartitionId, QueueArn};
 use tokio::time::Instant;
@@ -23,7 +23,7 @@ use crate::operations::leader_reads::TOO_MANY_PEEKS;
 use crate::proposals::PROPOSAL_TIMEOUT;
 use crate::routing;
 
-impl<S: Store> Gateway<S> {
+impl Gateway {
     /// Returns an entry for each of the messages that exists. The entry is `None` if the message
     /// was not dead-lettered from a queue.
     pub async fn dead_letter_sources_of(
@@ -97,7 +97,7 @@ impl<S: Store> Gateway<S> {
         with_ids: bool,
         deadline: Instant,
     ) -> Result<Option<MessageSources>, Option<NodeId>> {
-        let read = move |store: &S, shard| {
+        let read = move |store: &StateStore, shard| {
             let (view, mut messages) = (store.snapshot(), Vec::new());
             for seq in seqs {
                 if let Some(message) = find_message(&view, shard, partition, seq)? {

@@ -10,7 +10,6 @@ use squorum_meta::QueueKey;
 use squorum_proto::queue as proto;
 use squorum_proto::queue::command::Operation;
 use squorum_proto::queue::outcome::Kind;
-use squorum_store::Store;
 use squorum_types::service::{MessageError, QueueInfo, SendEntry, SentMessage, ServiceError};
 use squorum_types::{Caller, MessageId, PartitionId, QueueId, ShardId};
 
@@ -34,7 +33,7 @@ pub(super) fn sequence_number(seq: u64) -> u128 {
 
 type Results = Vec<Result<SentMessage, MessageError>>;
 
-impl<S: Store> Gateway<S> {
+impl Gateway {
     pub(crate) async fn send(
         &self,
         caller: &Caller,

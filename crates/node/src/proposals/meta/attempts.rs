@@ -2,14 +2,13 @@
 //! See [`Attempt`].
 
 use squorum_meta::{Command, MetaRejection, Outcome, read};
-use squorum_store::Store;
 use squorum_types::service::ServiceError;
 use squorum_types::{Attempt, Caller, Feature};
 
 use super::MetaHandle;
 use crate::error::failed_read;
 
-impl<S: Store> MetaHandle<S> {
+impl MetaHandle {
     /// Like [`MetaHandle::propose`], but for a command that a client requested. If the request is a
     /// retry, returns the outcome of the earlier attempt.
     pub(crate) async fn propose_for(

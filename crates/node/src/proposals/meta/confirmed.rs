@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use squorum_consensus::ReadError;
 use squorum_proto::gateway::ConfirmMetaRequest;
-use squorum_store::Store;
 use squorum_types::NodeId;
 use squorum_types::service::ServiceError;
 use tokio::sync::{Mutex, watch};
@@ -37,7 +36,7 @@ impl Confirmations {
     }
 }
 
-impl<S: Store> MetaHandle<S> {
+impl MetaHandle {
     /// Waits until the local replica has applied every write that was acknowledged before this
     /// call.
     pub(crate) async fn confirm(&self) -> Result<(), ServiceError> {

@@ -17,7 +17,7 @@ use squorum_meta::{
 };
 use squorum_proto::meta::Entry;
 use squorum_proto::queue::command::Operation;
-use squorum_store::Store;
+use squorum_store::StateStore;
 use squorum_types::service::{ListQueues, MoveTask, Page, QueueInfo, QueueList, ServiceError};
 use squorum_types::{
     AccountId, Attempt, Entropy, GroupId, NodeId, QueueId, QueueTags, Region, Timestamp,
@@ -48,7 +48,7 @@ const _: () = assert!(2 * PROPOSAL_TIMEOUT.as_millis() <= CALL_RETENTION_MS as u
 
 /// A handle for reading from and proposing to the metadata group. Cheap to clone.
 #[derive(Clone)]
-pub(crate) struct MetaHandle<S> {
+pub(crate) struct MetaHandle {
     pub(crate) group: Group<AppliedCommand>,
     /// The feature level of the local replica. It is safe to propose any command that this level
     /// enables.
@@ -58,7 +58,7 @@ pub(crate) struct MetaHandle<S> {
     pub(crate) fence: RestoreFence,
     pub(crate) gate: ProposalGate,
     confirmed: Confirmations,
-    store: S,
+    store: StateStore,
     directory: Directory,
     recent: RecentOutcomes,
     log_clock: LogClock,
@@ -69,11 +69,11 @@ pub(crate) struct MetaHandle<S> {
     region_mismatches: RegionMismatchLog,
 }
 
-impl<S: Store> MetaHandle<S> {
+impl MetaHandle {
     pub(crate) async fn start(
-        parts: &GroupParts<S>,
+        parts: &GroupParts,
         leaders: &LeaderClient,
-    ) -> Result<MetaHandle<S>, NodeError> {
+    ) -> Result<MetaHandle, NodeError> {
         let (directory, identities) = (Directory::default(), IdentityCache::default());
         let notifiers = TaskNotifiers {
             routing: parts.routing.clone(),

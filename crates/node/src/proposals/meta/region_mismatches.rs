@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use parking_lot::Mutex;
 use squorum_meta::{QueueKey, read};
-use squorum_store::Store;
+use squorum_store::StateStore;
 use tokio::time::Instant;
 
 /// Minimum interval between warnings. A misconfigured client usually repeats the same request many
@@ -21,7 +21,7 @@ pub(super) struct RegionMismatchLog {
 
 impl RegionMismatchLog {
     /// Logs a warning if a queue with the same name as `missing` exists in other regions.
-    pub(super) fn report<S: Store>(&self, store: &S, missing: &QueueKey) {
+    pub(super) fn report(&self, store: &StateStore, missing: &QueueKey) {
         let mut logged_at = self.logged_at.lock();
         if logged_at.is_some_and(|at| at.elapsed() < PAUSE) {
             return;

@@ -27,9 +27,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use squorum_cluster::stopped;
-use squorum_consensus::{ApplyOn, CheckpointError, CheckpointMark, Group};
+use squorum_consensus::{ApplyOn, CheckpointError, CheckpointMark, RaftGroup};
 use squorum_log::Log;
-use squorum_store::{Store, StoreError};
+use squorum_store::{StateStore, Store, StoreError};
 use squorum_types::GroupId;
 use tokio::sync::watch;
 use tokio::time::Instant;
@@ -51,18 +51,18 @@ const GARBAGE_INTERVAL: Duration = Duration::from_secs(5);
 /// A follower that has not responded for this long is considered unreachable.
 const UNREACHABLE_AFTER: Duration = Duration::from_secs(1);
 
-pub(crate) struct Checkpointer<S> {
+pub(crate) struct Checkpointer {
     pub(crate) options: CheckpointOptions,
     pub(crate) apply_on: ApplyOn,
-    pub(crate) store: S,
+    pub(crate) store: StateStore,
     pub(crate) log: Log,
-    pub(crate) meta: MetaHandle<S>,
+    pub(crate) meta: MetaHandle,
     pub(crate) shards: Shards,
     pub(crate) metrics: Arc<NodeMetrics>,
-    pub(crate) disks: Arc<DiskAdmission<S>>,
+    pub(crate) disks: Arc<DiskAdmission>,
 }
 
-impl<S: Store> Checkpointer<S> {
+impl Checkpointer {
     pub(crate) async fn run(self, mut shutdown: watch::Receiver<bool>) {
         tokio::select! {
             () = self.checkpoint_repeatedly() => {}
@@ -219,8 +219,8 @@ impl<S: Store> Checkpointer<S> {
 /// The log is always purged up to `purge_index`. When disk space is low, it is also purged up to
 /// the last entry that all reachable followers have received. If we purged any further, a follower
 /// would have to catch up from a snapshot, which needs even more space.
-fn with_purge_limit<O: Send + 'static>(
-    group: &Group<O>,
+fn with_purge_limit(
+    group: &RaftGroup,
     mark: CheckpointMark,
     purge_index: Option<u64>,
     is_low_on_space: bool,
@@ -239,10 +239,7 @@ fn with_purge_limit<O: Send + 'static>(
     mark.allow_purge_up_to(purge_index.max(early))
 }
 
-async fn finish<O: Send + 'static>(
-    group: &Group<O>,
-    mark: CheckpointMark,
-) -> Result<(), CheckpointFailure> {
+async fn finish(group: &RaftGroup, mark: CheckpointMark) -> Result<(), CheckpointFailure> {
     Ok(group.finish_checkpoint(mark).await?)
 }
 

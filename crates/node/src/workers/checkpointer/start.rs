@@ -9,8 +9,8 @@ use crate::replicas::GroupParts;
 /// If disk space is low, purges the log entries that the state store already contains.
 ///
 /// Call this before the groups start, because replaying the rest of the log needs disk space.
-pub(crate) fn free_space_before_start<S: Store>(
-    parts: &GroupParts<S>,
+pub(crate) fn free_space_before_start(
+    parts: &GroupParts,
     record: &ClusterRecord,
 ) -> Result<(), StartError> {
     let path = parts.scratch.clone();

@@ -14,7 +14,7 @@ use squorum_consensus::RaftTransport;
 use squorum_log::{Log, Space};
 use squorum_meta::ClusterMembership;
 use squorum_proto::cluster::SpaceReport;
-use squorum_store::{DiskNeeds, Store};
+use squorum_store::{DiskNeeds, StateStore, Store};
 use squorum_types::{Feature, GroupId, NodeId};
 use tokio::sync::watch;
 use tokio::task::spawn_blocking;
@@ -33,13 +33,13 @@ const GROW_PAUSE: Duration = Duration::from_secs(60);
 
 /// The worker that manages the ballast and standby mode. It is started before the Raft groups,
 /// which may be unable to start until some of the ballast has been released.
-pub(crate) struct DiskManager<S> {
+pub(crate) struct DiskManager {
     pub(crate) data_directory: PathBuf,
     pub(crate) log: Log,
-    pub(crate) store: S,
+    pub(crate) store: StateStore,
     pub(crate) transport: Arc<RaftTransport>,
     pub(crate) introducer: Introducer,
-    pub(crate) gateway: WeakGateway<S>,
+    pub(crate) gateway: WeakGateway,
 }
 
 #[derive(Default)]
@@ -51,7 +51,7 @@ struct History {
     grow_failed_at: Option<Instant>,
 }
 
-impl<S: Store> DiskManager<S> {
+impl DiskManager {
     pub(crate) async fn run(self, mut shutdown: watch::Receiver<bool>) {
         let keep = async {
             let mut history = History::default();
@@ -153,7 +153,7 @@ impl<S: Store> DiskManager<S> {
         });
     }
 
-    async fn situation(&self, gateway: &Gateway<S>, own: OwnDisk) -> Situation {
+    async fn situation(&self, gateway: &Gateway, own: OwnDisk) -> Situation {
         let directory = self.data_directory.clone();
         let own_bytes = spawn_blocking(move || allocated_bytes(&directory)).await;
         let used_bytes = own.space.total_bytes.saturating_sub(own.space.free_bytes);

@@ -4,7 +4,7 @@ use futures::future::join_all;
 use squorum_cluster::{ClusterPeers, ObservedMember, all_have_stored, stopped, straggler};
 use squorum_consensus::ApplyOn;
 use squorum_meta::{Command, FeatureLevel};
-use squorum_store::Store;
+use squorum_store::{StateStore, Store};
 use squorum_types::Feature;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
@@ -21,17 +21,17 @@ const INTERVAL: Duration = Duration::from_millis(250);
 const STABLE_PERIOD: Duration = Duration::from_secs(3_600);
 
 /// Raises the feature levels of the metadata group and the shards when it is safe to do so.
-pub(crate) struct LevelUpgrader<S> {
-    pub(crate) meta: MetaHandle<S>,
+pub(crate) struct LevelUpgrader {
+    pub(crate) meta: MetaHandle,
     pub(crate) shards: Shards,
     pub(crate) members: ClusterPeers,
-    pub(crate) store: S,
+    pub(crate) store: StateStore,
     /// The highest feature level that this binary supports.
     pub(crate) supported: u32,
     pub(crate) apply_on: ApplyOn,
 }
 
-impl<S: Store> LevelUpgrader<S> {
+impl LevelUpgrader {
     /// Runs until shutdown.
     pub(crate) async fn run(self, mut shutdown: watch::Receiver<bool>) {
         let (mut stable_since, mut membership) = (None, self.members.membership.clone());

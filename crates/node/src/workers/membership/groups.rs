@@ -2,11 +2,10 @@
 
 use std::time::Duration;
 
-use squorum_consensus::Group;
+use squorum_consensus::RaftGroup;
 use squorum_meta::Command;
 use squorum_meta::command::PlacementChange;
 use squorum_meta::plan::{self, MembershipChange, ObservedGroup, Step};
-use squorum_store::Store;
 
 use super::MembershipWorker;
 
@@ -16,10 +15,10 @@ const STEPS_MAX: usize = 6;
 /// Delay between steps, which lets a new learner of a small group catch up within the round.
 const STEP_PAUSE: Duration = Duration::from_millis(20);
 
-impl<S: Store> MembershipWorker<S> {
+impl MembershipWorker {
     /// Makes the required changes to the group's configuration. Does nothing if this node is not
     /// the leader.
-    pub(super) async fn change_group<O: Send + 'static>(&self, group: &Group<O>) {
+    pub(super) async fn change_group(&self, group: &RaftGroup) {
         for _ in 0..STEPS_MAX {
             let Some(step) = self.confirmed_step(group).await else {
                 return;
@@ -34,7 +33,7 @@ impl<S: Store> MembershipWorker<S> {
 
     /// Returns the next step according to a membership that is at least as recent as any that an
     /// earlier leader acted on. An outdated placement could add a node that is deleting its replica.
-    async fn confirmed_step<O: Send + 'static>(&self, group: &Group<O>) -> Option<Step> {
+    async fn confirmed_step(&self, group: &RaftGroup) -> Option<Step> {
         let term = group.leadership().term;
         self.next_group_step(group)?;
         self.meta.confirm().await.ok()?;
@@ -42,7 +41,7 @@ impl<S: Store> MembershipWorker<S> {
         step.filter(|_| group.leadership().term == term)
     }
 
-    fn next_group_step<O: Send + 'static>(&self, group: &Group<O>) -> Option<Step> {
+    fn next_group_step(&self, group: &RaftGroup) -> Option<Step> {
         if !group.can_serve_locally() {
             return None;
         }
@@ -51,11 +50,7 @@ impl<S: Store> MembershipWorker<S> {
         plan::group_step(&membership, group.id(), &observed, &ready)
     }
 
-    async fn take_step<O: Send + 'static>(
-        &self,
-        group: &Group<O>,
-        step: Step,
-    ) -> Result<(), String> {
+    async fn take_step(&self, group: &RaftGroup, step: Step) -> Result<(), String> {
         let id = group.id();
         match step {
             Step::Change(change) => {
@@ -90,7 +85,7 @@ impl<S: Store> MembershipWorker<S> {
     }
 }
 
-pub(super) fn observed<O: Send + 'static>(group: &Group<O>) -> ObservedGroup {
+pub(super) fn observed(group: &RaftGroup) -> ObservedGroup {
     let (newest, is_committed) = group.newest_membership();
     let replicas = group.replication().into_iter();
     let matched = replicas.filter_map(|replica| Some((replica.node, replica.matched_index?)));

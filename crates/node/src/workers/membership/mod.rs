@@ -19,7 +19,6 @@ use std::time::Duration;
 
 use futures::future::{join, join_all};
 use squorum_cluster::{ClusterView, Introducer, MembershipWatch, Reporter, stopped};
-use squorum_store::Store;
 use squorum_types::NodeId;
 use tokio::sync::watch;
 
@@ -28,8 +27,8 @@ use crate::shards::Shards;
 
 const INTERVAL: Duration = Duration::from_millis(250);
 
-pub(crate) struct MembershipWorker<S> {
-    pub(crate) meta: MetaHandle<S>,
+pub(crate) struct MembershipWorker {
+    pub(crate) meta: MetaHandle,
     pub(crate) shards: Shards,
     pub(crate) membership: MembershipWatch,
     pub(crate) view: ClusterView,
@@ -37,7 +36,7 @@ pub(crate) struct MembershipWorker<S> {
     pub(crate) reporter: Reporter,
 }
 
-impl<S: Store> MembershipWorker<S> {
+impl MembershipWorker {
     /// Runs until shutdown. If a change is interrupted partway through, the next leader finishes
     /// it.
     pub(crate) async fn run(self, mut shutdown: watch::Receiver<bool>) {

@@ -6,12 +6,11 @@ use std::collections::BTreeMap;
 use squorum_cluster::{JoiningNode, NodeReport};
 use squorum_meta::command::{AdmitNode, NameMembers};
 use squorum_meta::{ClusterMembership, Command, MemberState, plan};
-use squorum_store::Store;
 use squorum_types::{Feature, GroupId, GroupMembership, NodeId};
 
 use super::MembershipWorker;
 
-impl<S: Store> MembershipWorker<S> {
+impl MembershipWorker {
     pub(super) async fn advance_members(&self) {
         if !self.meta.group.can_serve_locally() {
             return;

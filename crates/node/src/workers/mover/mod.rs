@@ -21,7 +21,6 @@ use squorum_proto::queue::command::Operation;
 use squorum_proto::queue::outcome::Kind;
 use squorum_proto::queue::{MoveMessages, MoveProgress, MoveRoute, RejectionReason};
 use squorum_queue::StoredMessage;
-use squorum_store::Store;
 use squorum_types::service::{MoveStatus, MoveTask, QueueInfo, ServiceError};
 use squorum_types::{QueueId, ShardId};
 use tokio::sync::watch;
@@ -39,16 +38,16 @@ const STEP: Duration = Duration::from_millis(100);
 /// How often to check for new tasks in the absence of a notification.
 const ROUND_INTERVAL: Duration = Duration::from_secs(10);
 
-pub(crate) struct Mover<S> {
-    meta: MetaHandle<S>,
+pub(crate) struct Mover {
+    meta: MetaHandle,
     shards: Shards,
     quotas: Arc<AccountQuotas>,
     /// The rate limiter and progress of each running task, keyed by queue and task number.
     states: BTreeMap<(QueueId, u64), TaskState>,
 }
 
-impl<S: Store> Mover<S> {
-    pub(crate) fn new(meta: MetaHandle<S>, shards: Shards, quotas: Arc<AccountQuotas>) -> Mover<S> {
+impl Mover {
+    pub(crate) fn new(meta: MetaHandle, shards: Shards, quotas: Arc<AccountQuotas>) -> Mover {
         Mover {
             meta,
             shards,
@@ -120,15 +119,15 @@ impl<S: Store> Mover<S> {
 }
 
 /// The context for one step of one move task.
-struct TaskStep<'a, S> {
-    meta: &'a MetaHandle<S>,
+struct TaskStep<'a> {
+    meta: &'a MetaHandle,
     shards: &'a Shards,
     info: &'a QueueInfo,
     task: &'a MoveTask,
     is_paused: bool,
 }
 
-impl<S: Store> TaskStep<'_, S> {
+impl TaskStep<'_> {
     async fn step(&self, state: &mut TaskState) -> Result<(), ServiceError> {
         let cancelling = self.task.status == MoveStatus::Cancelling;
         let routes = self.routes(state).await?;

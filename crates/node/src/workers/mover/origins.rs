@@ -12,14 +12,13 @@ use prost::Message;
 use squorum_meta::QueueKey;
 use squorum_proto::queue::{MessageEnvelope, Unrouted};
 use squorum_queue::StoredMessage;
-use squorum_store::Store;
 use squorum_types::service::{MoveFailure, QueueInfo, ServiceError};
 use squorum_types::{QueueArn, QueueId};
 
 use super::TaskStep;
 use super::state::TaskState;
 
-impl<S: Store> TaskStep<'_, S> {
+impl TaskStep<'_> {
     /// Looks up the source queue of a message that the shard could not move because its destination
     /// was unknown. The queue is remembered for later steps of the task. If the message cannot be
     /// moved back to that queue, this returns the reason.

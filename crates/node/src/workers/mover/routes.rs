@@ -2,7 +2,6 @@
 
 use squorum_meta::QueueKey;
 use squorum_proto::queue::{MoveRoute, TransferTarget};
-use squorum_store::Store;
 use squorum_types::limits::LIST_QUEUES_MAX;
 use squorum_types::service::{MoveFailure, Page, QueueInfo, ServiceError};
 
@@ -10,7 +9,7 @@ use super::TaskStep;
 use super::state::TaskState;
 use crate::routing;
 
-impl<S: Store> TaskStep<'_, S> {
+impl TaskStep<'_> {
     /// Determines which queues the task's messages should be moved to.
     ///
     /// The outer error is transient. The inner error means that the task has failed permanently.

@@ -14,7 +14,6 @@ use squorum_cluster::{ClusterPeers, MembershipWatch, stopped};
 use squorum_meta::command::PlacementChange;
 use squorum_meta::plan::{self, MoveReason, Observations, RebalancePlan};
 use squorum_meta::{Command, Outcome};
-use squorum_store::Store;
 use squorum_types::NodeId;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
@@ -32,13 +31,13 @@ const PAUSE: Duration = Duration::from_millis(50);
 /// Time for which this node must have watched a silent member before it acts on the silence.
 const CONFIRMATION: Duration = Duration::from_secs(2);
 
-pub(crate) struct Rebalancer<S> {
-    pub(crate) meta: MetaHandle<S>,
+pub(crate) struct Rebalancer {
+    pub(crate) meta: MetaHandle,
     pub(crate) members: ClusterPeers,
     pub(crate) options: RebalanceOptions,
 }
 
-impl<S: Store> Rebalancer<S> {
+impl Rebalancer {
     pub(crate) async fn run(self, mut shutdown: watch::Receiver<bool>) {
         tokio::select! {
             () = self.rebalance() => {}
@@ -115,7 +114,7 @@ async fn wait_for_placement(mut membership: MembershipWatch) {
 }
 
 /// Returns `true` if the change was applied. Otherwise, the next round plans again.
-async fn propose<S: Store>(meta: &MetaHandle<S>, change: PlacementChange) -> bool {
+async fn propose(meta: &MetaHandle, change: PlacementChange) -> bool {
     match meta.propose(&Command::ChangePlacement(change)).await {
         Ok(Outcome::Done) => return true,
         Ok(outcome) => tracing::debug!(?outcome, "a placement change was rejected"),

@@ -6,7 +6,7 @@ use std::time::Duration;
 use squorum_cluster::{MembershipWatch, stopped};
 use squorum_proto::cluster::{PartitionLoad, ShardLoad};
 use squorum_queue::messages_range;
-use squorum_store::Store;
+use squorum_store::{StateStore, Store};
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 
@@ -26,13 +26,13 @@ const MEASURED_MAX: usize = 256;
 const MESSAGE_BYTES_MIN: u64 = 256;
 const MESSAGE_BYTES_MAX: u64 = 1 << 20;
 
-pub(crate) struct LoadSampler<S> {
-    pub(crate) store: S,
+pub(crate) struct LoadSampler {
+    pub(crate) store: StateStore,
     pub(crate) shards: Shards,
     pub(crate) membership: MembershipWatch,
 }
 
-impl<S: Store> LoadSampler<S> {
+impl LoadSampler {
     pub(crate) async fn run(self, mut shutdown: watch::Receiver<bool>) {
         tokio::select! {
             () = self.sample() => {}

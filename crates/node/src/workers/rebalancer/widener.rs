@@ -8,7 +8,7 @@ use squorum_meta::command::PlacementChange;
 use squorum_meta::plan::{ClusterLoad, PartitionLoad, ShardLoad, WidthChange, WidthTracker};
 use squorum_meta::read;
 use squorum_proto::decode_shard;
-use squorum_store::Store;
+use squorum_store::StateStore;
 use squorum_types::{QueueId, ShardId};
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
@@ -24,9 +24,9 @@ const OBSERVATION_MAX: Duration = Duration::from_secs(2);
 /// Number of queues that one round reads in search of wide ones.
 const SCAN_STEP: usize = 256;
 
-pub(crate) struct Widener<S> {
-    pub(crate) meta: MetaHandle<S>,
-    pub(crate) store: S,
+pub(crate) struct Widener {
+    pub(crate) meta: MetaHandle,
+    pub(crate) store: StateStore,
     pub(crate) members: ClusterPeers,
     pub(crate) options: RebalanceOptions,
 }
@@ -37,7 +37,7 @@ enum Scan {
     FinishedAt(Instant),
 }
 
-impl<S: Store> Widener<S> {
+impl Widener {
     pub(crate) async fn run(self, mut shutdown: watch::Receiver<bool>) {
         let work = async {
             wait_for_placement(self.members.membership.clone()).await;

@@ -18,7 +18,7 @@ use squorum_meta::ClusterId;
 use squorum_peer::{CallError, MESSAGE_BYTES_MAX, Peers, call};
 use squorum_proto::cluster::founding_client::FoundingClient;
 use squorum_proto::cluster::{ApplyRequest, IntroduceRequest};
-use squorum_store::Store;
+use squorum_store::StateStore;
 use squorum_types::Entropy;
 use tokio::sync::watch;
 use tokio::time::{MissedTickBehavior, interval};
@@ -36,16 +36,16 @@ const REQUEST_TIMEOUT: Duration = Duration::from_secs(1);
 ///
 /// The [`Introducer`] service must be available during bootstrap and for the rest of the node's
 /// lifetime, because other members may finish bootstrapping later than this node.
-pub struct Bootstrap<S> {
+pub struct Bootstrap {
     pub peers: Peers,
-    pub store: S,
+    pub store: StateStore,
     pub entropy: Arc<dyn Entropy>,
     pub introducer: Introducer,
     /// A description of what the node is waiting for, or `None` once the node is in a cluster.
     pub progress: watch::Sender<Option<String>>,
 }
 
-impl<S: Store> Bootstrap<S> {
+impl Bootstrap {
     /// Waits until this node is part of a bootstrapped cluster, then sets the cluster ID in
     /// [`Peers`]. There is no timeout.
     ///
@@ -166,7 +166,7 @@ pub(crate) enum IntroductionError {
     Malformed,
 }
 
-impl<S> fmt::Debug for Bootstrap<S> {
+impl fmt::Debug for Bootstrap {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Bootstrap").finish_non_exhaustive()
     }

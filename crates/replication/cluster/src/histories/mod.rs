@@ -27,7 +27,7 @@ use squorum_log::Log;
 use squorum_meta::ClusterMembership;
 use squorum_peer::{Incarnation, Peers};
 use squorum_proto::cluster as proto;
-use squorum_store::Store;
+use squorum_store::StateStore;
 use squorum_types::{GroupId, NodeId};
 use tokio::sync::Notify;
 use tokio::time::Instant;
@@ -55,7 +55,7 @@ pub struct Histories {
 }
 
 impl Histories {
-    pub(crate) fn stored<S: Store>(log: &Log, store: &S) -> Arc<dyn OwnHistory> {
+    pub(crate) fn stored(log: &Log, store: &StateStore) -> Arc<dyn OwnHistory> {
         Arc::new(StoredHistory::open(log, store))
     }
 

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use squorum_consensus::{CommittedEntry, Comparison, History};
 use squorum_log::{Log, LogId};
 use squorum_proto::cluster as proto;
-use squorum_store::Store;
+use squorum_store::StateStore;
 use squorum_types::GroupId;
 
 /// This node's history. The methods may read from disk. They return `None` after a read error,
@@ -25,15 +25,15 @@ pub(crate) trait OwnHistory: Send + Sync + 'static {
     fn respond(&self, entry: proto::CommittedEntry) -> Option<proto::GroupComparison>;
 }
 
-pub(super) struct StoredHistory<S> {
+pub(super) struct StoredHistory {
     log: Log,
-    store: S,
+    store: StateStore,
     /// The last index of each group when the node started.
     start_indexes: BTreeMap<GroupId, u64>,
 }
 
-impl<S: Store> StoredHistory<S> {
-    pub(super) fn open(log: &Log, store: &S) -> StoredHistory<S> {
+impl StoredHistory {
+    pub(super) fn open(log: &Log, store: &StateStore) -> StoredHistory {
         let last_index = |group| History { group, log, store }.last_index().ok();
         let groups = log.groups().into_iter();
         let start_indexes = groups.filter_map(|group| Some((group, last_index(group)?)));
@@ -44,7 +44,7 @@ impl<S: Store> StoredHistory<S> {
         }
     }
 
-    fn of(&self, group: GroupId) -> History<'_, S> {
+    fn of(&self, group: GroupId) -> History<'_> {
         History {
             group,
             log: &self.log,
@@ -53,7 +53,7 @@ impl<S: Store> StoredHistory<S> {
     }
 }
 
-impl<S: Store> OwnHistory for StoredHistory<S> {
+impl OwnHistory for StoredHistory {
     fn committed(&self) -> BTreeMap<GroupId, CommittedEntry> {
         let groups = self.log.live_groups().into_iter();
         groups

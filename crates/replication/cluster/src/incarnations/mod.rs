@@ -42,7 +42,7 @@ use squorum_consensus::ApplyOn;
 use squorum_log::{Log, LogId};
 use squorum_peer::Peers;
 use squorum_proto::cluster as proto;
-use squorum_store::{Store, StoreError};
+use squorum_store::{StateStore, StoreError};
 use squorum_types::{GroupId, NodeId};
 use tokio::sync::watch;
 
@@ -76,8 +76,8 @@ pub struct Incarnations {
 
 impl Incarnations {
     /// Loads the persisted incarnations of the other members and admits them in [`Peers`].
-    pub fn open<S: Store>(
-        store: &S,
+    pub fn open(
+        store: &StateStore,
         log: &Log,
         peers: &Peers,
         apply_on: ApplyOn,

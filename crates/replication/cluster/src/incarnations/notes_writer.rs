@@ -1,7 +1,7 @@
 use std::time::Duration;
 
 use squorum_consensus::ApplyOn;
-use squorum_store::{Store, StoreError};
+use squorum_store::{StateStore, Store, StoreError};
 use tokio::sync::watch;
 
 use super::Incarnations;
@@ -17,13 +17,13 @@ const INTERVAL: Duration = Duration::from_secs(1);
 /// When a new incarnation is admitted, the task flushes the store immediately. Other changes become
 /// durable at the next checkpoint.
 #[derive(Debug)]
-pub struct NotesWriter<S> {
+pub struct NotesWriter {
     pub incarnations: Incarnations,
-    pub store: S,
+    pub store: StateStore,
     pub apply_on: ApplyOn,
 }
 
-impl<S: Store> NotesWriter<S> {
+impl NotesWriter {
     /// Runs until `shutdown` is signaled, and then saves the latest changes.
     pub async fn run(self, mut shutdown: watch::Receiver<bool>) {
         let mut admissions = self.incarnations.members.watch_admissions();

@@ -2,7 +2,7 @@ use std::time::Duration;
 
 use openraft::async_runtime::watch::WatchReceiver;
 
-use super::Group;
+use super::RaftGroup;
 use crate::codec::AppliedState;
 use crate::error::CheckpointError;
 use crate::raft_types::LogId;
@@ -35,7 +35,7 @@ impl CheckpointMark {
     }
 }
 
-impl<O: Send + 'static> Group<O> {
+impl RaftGroup {
     /// Starts a checkpoint by recording the group's current applied state.
     ///
     /// Call this *before* [`flush`](squorum_store::Store::flush). This guarantees that the recorded

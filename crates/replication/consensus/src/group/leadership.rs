@@ -10,7 +10,7 @@ use openraft::{Instant as _, Raft, RaftMetrics, ServerState};
 use squorum_types::{GroupId, NodeId};
 use tokio::sync::watch;
 
-use super::Group;
+use super::RaftGroup;
 use super::leadership_transfer::{TransferFence, TransferFenceWatch};
 use crate::error::{FatalError, FatalHook};
 use crate::raft_types::TypeConfig;
@@ -32,7 +32,7 @@ pub struct Leadership {
     pub ready_to_serve: bool,
 }
 
-impl<O: Send + 'static> Group<O> {
+impl RaftGroup {
     pub fn leadership(&self) -> Leadership {
         *self.inner.leadership.borrow()
     }

@@ -19,7 +19,7 @@ use openraft::errors::Fatal;
 use squorum_types::NodeId;
 use tokio::sync::{Mutex, watch};
 
-use super::Group;
+use super::RaftGroup;
 use crate::core_state::core_state;
 use crate::error::TransferError;
 use crate::raft_types::TypeConfig;
@@ -73,7 +73,7 @@ impl TransferFenceWatch {
     }
 }
 
-impl<O: Send + 'static> Group<O> {
+impl RaftGroup {
     /// Transfers leadership to the voter `to` and waits until that node has become the leader.
     ///
     /// Once the transfer starts, this node stops serving local reads and rejects proposals.

@@ -15,7 +15,7 @@ use openraft::errors::{ClientWriteError, RaftError};
 use openraft::{ChangeMembers, EmptyNode};
 use squorum_types::{GroupMembership, NodeId};
 
-use super::Group;
+use super::RaftGroup;
 use crate::error::MembershipError;
 use crate::raft_types::{Membership, TypeConfig};
 
@@ -23,7 +23,7 @@ use crate::raft_types::{Membership, TypeConfig};
 /// change that times out may still complete later.
 const TIMEOUT: Duration = Duration::from_secs(5);
 
-impl<O: Send + 'static> Group<O> {
+impl RaftGroup {
     /// Returns the membership as of the last entry applied on this node. This membership is always
     /// committed.
     pub fn applied_membership(&self) -> GroupMembership {

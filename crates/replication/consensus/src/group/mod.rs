@@ -18,6 +18,7 @@ pub(crate) use self::start::Parts;
 use std::collections::BTreeSet;
 use std::fmt;
 use std::marker::PhantomData;
+use std::ops::Deref;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -48,8 +49,15 @@ use crate::state_machine::{PublishedState, StateMachine};
 /// The handle is cheap to clone. The group keeps running until [`shutdown`](Self::shutdown) is
 /// called, even if all handles are dropped.
 pub struct Group<O> {
-    inner: Arc<Inner>,
+    untyped: RaftGroup,
     outcome: PhantomData<fn() -> O>,
+}
+
+/// The operations of a [`Group`] that do not depend on the type of its outcomes, which is all of
+/// them except proposing. A `Group` dereferences to this type.
+#[derive(Clone)]
+pub struct RaftGroup {
+    inner: Arc<Inner>,
 }
 
 struct Inner {
@@ -76,7 +84,7 @@ struct Inner {
     applier_exited: tokio::sync::Mutex<Option<oneshot::Receiver<()>>>,
 }
 
-impl<O: Send + 'static> Group<O> {
+impl RaftGroup {
     pub fn id(&self) -> GroupId {
         self.inner.group
     }
@@ -145,7 +153,7 @@ impl<O: Send + 'static> Group<O> {
     /// writes after this method returns.
     ///
     /// Pending proposals fail with [`OutcomeUnknown`](crate::ProposeError::OutcomeUnknown).
-    pub async fn shutdown(self) {
+    pub async fn shutdown(&self) {
         self.inner.is_stopping.store(true, Ordering::Release);
         // Stop the election timer first, because openraft logs an error if the core is queried
         // after shutdown.
@@ -166,13 +174,27 @@ impl<O: Send + 'static> Group<O> {
 impl<O> Clone for Group<O> {
     fn clone(&self) -> Self {
         Group {
-            inner: Arc::clone(&self.inner),
+            untyped: self.untyped.clone(),
             outcome: PhantomData,
         }
     }
 }
 
+impl<O> Deref for Group<O> {
+    type Target = RaftGroup;
+
+    fn deref(&self) -> &RaftGroup {
+        &self.untyped
+    }
+}
+
 impl<O> fmt::Debug for Group<O> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.untyped.fmt(f)
+    }
+}
+
+impl fmt::Debug for RaftGroup {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Group")
             .field("group", &self.inner.group.0)

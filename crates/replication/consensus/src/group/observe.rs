@@ -7,7 +7,7 @@ use openraft::async_runtime::watch::WatchReceiver;
 use squorum_log::LogId;
 use squorum_types::NodeId;
 
-use super::Group;
+use super::RaftGroup;
 use crate::raft_types::term_index;
 
 /// The replication progress of a member, as tracked by the leader.
@@ -21,7 +21,7 @@ pub struct ReplicaProgress {
     pub last_ack_age: Option<Duration>,
 }
 
-impl<O: Send + 'static> Group<O> {
+impl RaftGroup {
     /// Returns the replication progress of each member, or an empty list if this node is not the
     /// leader.
     pub fn replication(&self) -> Vec<ReplicaProgress> {

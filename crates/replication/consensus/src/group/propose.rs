@@ -9,7 +9,7 @@ use openraft::raft::ClientWriteResult;
 use squorum_types::NodeId;
 use tokio::sync::{oneshot, watch};
 
-use super::{Group, Leadership};
+use super::{Group, Leadership, RaftGroup};
 use crate::entry_buffer::EntryBuffer;
 use crate::error::{ProposeError, UnknownReason};
 use crate::raft_types::{ProposalResponder, TypeConfig};
@@ -36,7 +36,9 @@ impl<O: Send + 'static> Group<O> {
         let receiver = self.enqueue(entry.into());
         async move { outcome(receiver?, leadership, term).await }
     }
+}
 
+impl RaftGroup {
     fn enqueue(&self, entry: EntryBuffer) -> Result<WriteResult, ProposeError> {
         let (bytes, limit_bytes) = (entry.len(), self.inner.entry_bytes_max);
         if bytes > limit_bytes {

@@ -5,10 +5,10 @@ use openraft::{LinearizerOption, ReadPolicy};
 use squorum_types::NodeId;
 use tokio::time::Instant;
 
-use super::Group;
+use super::RaftGroup;
 use crate::error::ReadError;
 
-impl<O: Send + 'static> Group<O> {
+impl RaftGroup {
     /// Prepares a linearizable read using the ReadIndex protocol.
     ///
     /// Confirms with a quorum that this node is still the leader, then waits until every entry

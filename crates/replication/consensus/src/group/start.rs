@@ -4,9 +4,10 @@ use std::sync::atomic::AtomicU64;
 use std::sync::mpsc::sync_channel;
 use std::time::Duration;
 
+use futures::future::BoxFuture;
 use openraft::Raft;
 use parking_lot::Mutex;
-use squorum_store::Store;
+use squorum_store::StateStore;
 use squorum_types::GroupId;
 use tokio::sync::{Semaphore, oneshot};
 use tokio::time::Instant;
@@ -14,7 +15,7 @@ use tokio::time::Instant;
 use super::elections::ElectionTimer;
 use super::leadership::LeadershipWatch;
 use super::leadership_transfer::TransferFence;
-use super::{Group, Inner};
+use super::{Group, Inner, RaftGroup};
 use crate::campaign::Campaign;
 use crate::deletion::recreate;
 use crate::election_fence::ElectionFence;
@@ -36,115 +37,136 @@ impl<O: Send + 'static> Group<O> {
     ///
     /// A new group stays idle until it is bootstrapped with [`initialize`](Self::initialize) or is
     /// contacted by another member.
-    #[allow(
-        clippy::too_many_lines,
-        reason = "the function is a simple sequence of setup steps"
-    )]
-    pub async fn start<S, R>(
+    pub async fn start<R>(
         options: GroupOptions,
         log: Arc<dyn EntryLog>,
-        store: S,
+        store: StateStore,
         state: R,
         transport: Arc<RaftTransport>,
         on_fatal: FatalHook,
     ) -> Result<Group<O>, StartError>
     where
-        S: Store,
-        R: ReplicatedState<S, Outcome = O>,
+        R: ReplicatedState<Outcome = O>,
     {
-        let config = options.config()?;
-        let (group, node) = (options.group, options.node);
+        // Reject invalid options before anything is written.
+        options.config()?;
+        let group = options.group;
         recreate(&*log, &store, group, options.apply_on).await?;
         let stored = StoredState::read(&store, group)?;
         check_state_not_ahead_of_log(&options, &*log, &stored)?;
         discard_conflicting_log(group, &*log, &stored)?;
-        let lease = Duration::from_millis(config.election_timeout_max);
-        let heartbeat_interval = Duration::from_millis(options.timings.heartbeat_interval_ms);
-        let entries = Arc::clone(&log);
-        let parts = Parts::new(&options, log, store, state, stored)?;
-        let flushed = Arc::clone(&parts.machine.flushed);
-        let published_state = Arc::clone(&parts.machine.published_state);
-        let view = Arc::clone(&parts.machine.log.view);
-        let snapshots = Arc::clone(&parts.machine.store);
-        let may_have_granted_lease = view.vote().is_some_and(|v| v.leader_id.voted_for != node.0);
-        let ballots = Ballots::new(node, Arc::clone(&parts.storage.campaign));
-        let learners = Arc::<Learners>::default();
-        let network = Network {
-            transport: Arc::clone(&transport),
-            group,
-            holds: Arc::clone(&view.holds),
-            ballots: Arc::clone(&ballots),
-            learners: Arc::clone(&learners),
-            apply_on: options.apply_on,
-            heartbeat_interval,
-        };
-        let config = Arc::new(config);
-        let raft = Raft::new(node.0, config, network, parts.storage, parts.machine)
-            .await
-            .map_err(|error| StartError::Raft {
-                group,
-                reason: error.to_string(),
-            })?;
-        // This node may have granted a lease to its leader before the restart. openraft only
-        // renews the lease of a vote that is stored as committed, and `save_vote` usually skips that
-        // write, so wait for one lease period before voting.
-        let vote_delay = if may_have_granted_lease {
-            lease
-        } else {
-            Duration::ZERO
-        };
-        let may_vote_at = Instant::now() + vote_delay;
-        let fence =
-            ElectionFence::new(entries.state(group).tombstone, Arc::clone(&published_state));
-        let timer = ElectionTimer::new(&raft, lease, Arc::clone(&ballots), fence.clone());
-        let elections = tokio::spawn(timer.run(may_vote_at));
-        let running = RunningGroup {
-            id: group,
-            raft: raft.clone(),
-            store: snapshots,
-            apply_on: options.apply_on,
-            may_vote_at,
-            fence,
-            lease,
-            ballots,
-            learners,
-            leader_term: Mutex::new(None),
-            incoming: AtomicU64::new(0),
-        };
-        let registration = transport.registry().register(running, heartbeat_interval);
-        let transfer_fence = TransferFence::new();
-        let (watch, leadership) = LeadershipWatch::new(
-            (group, node),
-            &raft,
-            &published_state,
-            &transfer_fence,
-            (registration, on_fatal),
-        );
-        let is_stopping = Arc::clone(&watch.is_stopping);
-        tokio::spawn(watch.run());
-        let inner = Inner {
-            group,
-            node,
-            metrics: raft.metrics(),
-            raft,
-            leadership,
-            transfer_fence,
-            published_state,
-            entries,
-            log: view,
-            flushed,
-            proposals: Arc::new(Semaphore::new(options.proposals_max)),
-            entry_bytes_max: options.entry_bytes_max,
-            log_bytes_kept: options.log_bytes_kept,
-            lease,
-            sleep: options.sleep,
-            is_stopping,
-            elections: tokio::sync::Mutex::new(Some(elections)),
-            applier_exited: tokio::sync::Mutex::new(Some(parts.applier_exited)),
-        };
+        let parts = Parts::new(&options, Arc::clone(&log), store, state, stored)?;
         Ok(Group {
-            inner: Arc::new(inner),
+            untyped: RaftGroup::run(options, log, parts, transport, on_fatal).await?,
             outcome: PhantomData,
+        })
+    }
+}
+
+impl RaftGroup {
+    /// Starts openraft. The future is boxed so that openraft is compiled in this crate, instead of
+    /// in every crate that starts a group.
+    #[allow(
+        clippy::too_many_lines,
+        reason = "the function is a simple sequence of setup steps"
+    )]
+    #[inline(never)]
+    fn run(
+        options: GroupOptions,
+        entries: Arc<dyn EntryLog>,
+        parts: Parts,
+        transport: Arc<RaftTransport>,
+        on_fatal: FatalHook,
+    ) -> BoxFuture<'static, Result<RaftGroup, StartError>> {
+        Box::pin(async move {
+            let config = options.config()?;
+            let (group, node) = (options.group, options.node);
+            let lease = Duration::from_millis(config.election_timeout_max);
+            let heartbeat_interval = Duration::from_millis(options.timings.heartbeat_interval_ms);
+            let flushed = Arc::clone(&parts.machine.flushed);
+            let published_state = Arc::clone(&parts.machine.published_state);
+            let view = Arc::clone(&parts.machine.log.view);
+            let snapshots = Arc::clone(&parts.machine.store);
+            let may_have_granted_lease =
+                view.vote().is_some_and(|v| v.leader_id.voted_for != node.0);
+            let ballots = Ballots::new(node, Arc::clone(&parts.storage.campaign));
+            let learners = Arc::<Learners>::default();
+            let network = Network {
+                transport: Arc::clone(&transport),
+                group,
+                holds: Arc::clone(&view.holds),
+                ballots: Arc::clone(&ballots),
+                learners: Arc::clone(&learners),
+                apply_on: options.apply_on,
+                heartbeat_interval,
+            };
+            let config = Arc::new(config);
+            let raft = Raft::new(node.0, config, network, parts.storage, parts.machine)
+                .await
+                .map_err(|error| StartError::Raft {
+                    group,
+                    reason: error.to_string(),
+                })?;
+            // This node may have granted a lease to its leader before the restart. openraft only
+            // renews the lease of a vote that is stored as committed, and `save_vote` usually skips that
+            // write, so wait for one lease period before voting.
+            let vote_delay = if may_have_granted_lease {
+                lease
+            } else {
+                Duration::ZERO
+            };
+            let may_vote_at = Instant::now() + vote_delay;
+            let fence =
+                ElectionFence::new(entries.state(group).tombstone, Arc::clone(&published_state));
+            let timer = ElectionTimer::new(&raft, lease, Arc::clone(&ballots), fence.clone());
+            let elections = tokio::spawn(timer.run(may_vote_at));
+            let running = RunningGroup {
+                id: group,
+                raft: raft.clone(),
+                store: snapshots,
+                apply_on: options.apply_on,
+                may_vote_at,
+                fence,
+                lease,
+                ballots,
+                learners,
+                leader_term: Mutex::new(None),
+                incoming: AtomicU64::new(0),
+            };
+            let registration = transport.registry().register(running, heartbeat_interval);
+            let transfer_fence = TransferFence::new();
+            let (watch, leadership) = LeadershipWatch::new(
+                (group, node),
+                &raft,
+                &published_state,
+                &transfer_fence,
+                (registration, on_fatal),
+            );
+            let is_stopping = Arc::clone(&watch.is_stopping);
+            tokio::spawn(watch.run());
+            let inner = Inner {
+                group,
+                node,
+                metrics: raft.metrics(),
+                raft,
+                leadership,
+                transfer_fence,
+                published_state,
+                entries,
+                log: view,
+                flushed,
+                proposals: Arc::new(Semaphore::new(options.proposals_max)),
+                entry_bytes_max: options.entry_bytes_max,
+                log_bytes_kept: options.log_bytes_kept,
+                lease,
+                sleep: options.sleep,
+                is_stopping,
+                elections: tokio::sync::Mutex::new(Some(elections)),
+                applier_exited: tokio::sync::Mutex::new(Some(parts.applier_exited)),
+            };
+            Ok(RaftGroup {
+                inner: Arc::new(inner),
+            })
         })
     }
 }
@@ -159,10 +181,10 @@ pub(crate) struct Parts {
 impl Parts {
     /// Creates the storage adapters and starts the apply thread. The thread exits when the state
     /// machine is dropped.
-    pub(crate) fn new<S: Store, R: ReplicatedState<S>>(
+    pub(crate) fn new<R: ReplicatedState>(
         options: &GroupOptions,
         log: Arc<dyn EntryLog>,
-        store: S,
+        store: StateStore,
         mut state: R,
         stored: StoredState,
     ) -> Result<Parts, StartError> {

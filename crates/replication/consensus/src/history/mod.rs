@@ -9,7 +9,7 @@
 use std::fmt;
 
 use squorum_log::{Entry, LogId};
-use squorum_store::Store;
+use squorum_store::StateStore;
 use squorum_types::GroupId;
 
 use crate::codec;
@@ -44,13 +44,13 @@ pub enum Comparison {
 }
 
 /// A reader for one group's log and applied position.
-pub struct History<'a, S> {
+pub struct History<'a> {
     pub group: GroupId,
     pub log: &'a dyn EntryLog,
-    pub store: &'a S,
+    pub store: &'a StateStore,
 }
 
-impl<S: Store> History<'_, S> {
+impl History<'_> {
     /// Returns the last entry that this node knows to be committed.
     pub fn last_committed(&self) -> Result<Option<CommittedEntry>, StartError> {
         let Some(id) = self.committed_id()? else {
@@ -165,7 +165,7 @@ impl<S: Store> History<'_, S> {
     }
 }
 
-impl<S> fmt::Debug for History<'_, S> {
+impl fmt::Debug for History<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("History")
             .field("group", &self.group)

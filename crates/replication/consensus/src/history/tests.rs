@@ -12,7 +12,7 @@ const GROUP: GroupId = GroupId(1);
 
 struct Replica {
     log: Log,
-    store: MemoryStore,
+    store: StateStore,
     _directory: TempDir,
 }
 
@@ -35,7 +35,7 @@ impl Replica {
         log.save_committed(GROUP, committed);
         Replica {
             log,
-            store: MemoryStore::new(),
+            store: MemoryStore::new().handle(),
             _directory: directory,
         }
     }
@@ -46,7 +46,7 @@ impl Replica {
         self
     }
 
-    fn history(&self) -> History<'_, MemoryStore> {
+    fn history(&self) -> History<'_> {
         History {
             group: GROUP,
             log: &self.log,

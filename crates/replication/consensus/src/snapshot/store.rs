@@ -1,6 +1,6 @@
 use std::path::PathBuf;
 
-use squorum_store::{Replacement, Store, StoreError};
+use squorum_store::{Replacement, StateStore, Store, StoreError};
 use squorum_types::GroupId;
 
 use super::data::Content;
@@ -28,14 +28,14 @@ pub(crate) trait SnapshotStore: Send + Sync {
     fn flush(&self) -> Result<(), StoreError>;
 }
 
-pub(crate) struct GroupStore<S> {
-    pub(crate) store: S,
+pub(crate) struct GroupStore {
+    pub(crate) store: StateStore,
     pub(crate) group: GroupId,
     /// Directory for temporary files.
     pub(crate) scratch: PathBuf,
 }
 
-impl<S: Store> SnapshotStore for GroupStore<S> {
+impl SnapshotStore for GroupStore {
     fn open(&self) -> Result<Box<dyn ChunkSource>, SnapshotError> {
         Ok(Box::new(Encoder::new(self.store.snapshot(), self.group)?))
     }

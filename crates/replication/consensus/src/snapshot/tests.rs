@@ -57,9 +57,9 @@ fn store() -> (MemoryStore, Vec<(Bytes, Bytes)>) {
     (store, rows)
 }
 
-fn group_store(store: &MemoryStore) -> GroupStore<MemoryStore> {
+fn group_store(store: &MemoryStore) -> GroupStore {
     GroupStore {
-        store: store.clone(),
+        store: store.handle(),
         group: GROUP,
         scratch: PathBuf::new(),
     }

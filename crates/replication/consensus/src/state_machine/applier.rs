@@ -12,7 +12,7 @@ use std::sync::Arc;
 
 use openraft::EntryPayload;
 use openraft::storage::ApplyResponder;
-use squorum_store::{Overlay, Store, StoreError, Txn};
+use squorum_store::{Overlay, StateStore, StoreError, Txn};
 use squorum_types::GroupId;
 
 use super::{Committed, Job, PublishedState, ReplicatedState, Worker};
@@ -22,15 +22,15 @@ use crate::raft_types::{Reply, StoredMembership, TypeConfig};
 use crate::rows::applied_key;
 use crate::snapshot::{SnapshotData, SnapshotError, SnapshotStore};
 
-pub(crate) struct Applier<S, R> {
+pub(crate) struct Applier<R> {
     pub(crate) group: GroupId,
-    pub(crate) store: S,
+    pub(crate) store: StateStore,
     pub(crate) state: R,
     pub(crate) published_state: Arc<PublishedState>,
     pub(crate) snapshots: Arc<dyn SnapshotStore>,
 }
 
-impl<S: Store, R: ReplicatedState<S>> Worker for Applier<S, R> {
+impl<R: ReplicatedState> Worker for Applier<R> {
     fn work(&mut self, job: Job) -> bool {
         // Send errors are ignored, because the receiver is dropped when the group shuts down.
         match job {
@@ -50,7 +50,7 @@ impl<S: Store, R: ReplicatedState<S>> Worker for Applier<S, R> {
     }
 }
 
-impl<S: Store, R: ReplicatedState<S>> Applier<S, R> {
+impl<R: ReplicatedState> Applier<R> {
     fn apply(&mut self, batch: Vec<Committed>) -> Result<(), StoreError> {
         let Some((last, _)) = batch.last() else {
             return Ok(());

@@ -1,5 +1,5 @@
 use bytes::Bytes;
-use squorum_store::{Overlay, Store, StoreError};
+use squorum_store::{Overlay, StateStore, StoreError};
 
 /// A state machine that is replicated by a Raft group and runs on the group's apply thread.
 ///
@@ -9,7 +9,7 @@ use squorum_store::{Overlay, Store, StoreError};
 /// Every key must start with the group ID (`u32`, big-endian), followed by a byte that is at least
 /// [`FIRST_STATE_BYTE`](crate::FIRST_STATE_BYTE). See also
 /// [`group_key_range`](crate::group_key_range).
-pub trait ReplicatedState<S: Store>: Send + 'static {
+pub trait ReplicatedState: Send + 'static {
     /// The result that is returned to the proposer of an entry.
     type Outcome: Send + 'static;
 
@@ -33,7 +33,7 @@ pub trait ReplicatedState<S: Store>: Send + 'static {
         index: u64,
         entry: &Bytes,
         wants_outcome: bool,
-        txn: &mut Overlay<'_, S>,
+        txn: &mut Overlay<'_, StateStore>,
     ) -> Result<Self::Outcome, StoreError>;
 
     /// Called with the writes of a batch of entries just before they are committed to the store.
@@ -41,7 +41,7 @@ pub trait ReplicatedState<S: Store>: Send + 'static {
     /// # Errors
     ///
     /// Fails only on a store error, which is fatal for the node.
-    fn committing(&mut self, _txn: &Overlay<'_, S>) -> Result<(), StoreError> {
+    fn committing(&mut self, _txn: &Overlay<'_, StateStore>) -> Result<(), StoreError> {
         Ok(())
     }
 
@@ -54,5 +54,5 @@ pub trait ReplicatedState<S: Store>: Send + 'static {
 
     /// Called after a snapshot has replaced all of the group's rows. Implementations must discard
     /// any cached data.
-    fn reload(&mut self, store: &S) -> Result<(), StoreError>;
+    fn reload(&mut self, store: &StateStore) -> Result<(), StoreError>;
 }

@@ -34,10 +34,10 @@ fn adapters() -> Adapters {
     let log = Arc::new(HeldLog::new(small_log(directory.path().join("log"))));
     let options = GroupOptions::new(GroupId(1), NodeId(1), directory.path().join("scratch"));
     let store = MemoryStore::new();
-    let ledger = Ledger::open(&store, options.group).unwrap();
+    let ledger = Ledger::open(&store.handle(), options.group).unwrap();
     let stored = StoredState::read(&store, options.group).unwrap();
     let entries = Arc::new(Arc::clone(&log));
-    let parts = Parts::new(&options, entries, store.clone(), ledger, stored).unwrap();
+    let parts = Parts::new(&options, entries, store.handle(), ledger, stored).unwrap();
     Adapters {
         _directory: directory,
         log,
@@ -221,7 +221,11 @@ async fn installing_a_snapshot_replaces_the_state_and_records_its_position() {
         machine.applied_state().await.unwrap(),
         leader.parts.machine.applied_state().await.unwrap()
     );
-    let summary = |node: &Adapters| Ledger::open(&node.store, GroupId(1)).unwrap().summary();
+    let summary = |node: &Adapters| {
+        Ledger::open(&node.store.handle(), GroupId(1))
+            .unwrap()
+            .summary()
+    };
     assert_eq!(summary(&follower), summary(&leader));
     // The installed snapshot must survive an immediate crash. The row that records the snapshot's
     // log position must survive too, because without that row, the group would refuse to start with

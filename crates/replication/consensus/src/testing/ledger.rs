@@ -2,7 +2,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use bytes::Bytes;
-use squorum_store::{Overlay, Store, StoreError, Txn, chain_digest};
+use squorum_store::{Overlay, StateStore, StoreError, Txn, View, chain_digest};
 use squorum_types::GroupId;
 
 use crate::{FIRST_STATE_BYTE, ReplicatedState};
@@ -33,7 +33,7 @@ pub struct Outcome {
 
 impl Ledger {
     /// Loads the test state machine for `group` from `store`.
-    pub fn open<S: Store>(store: &S, group: GroupId) -> Result<Ledger, StoreError> {
+    pub fn open(store: &StateStore, group: GroupId) -> Result<Ledger, StoreError> {
         let mut ledger = Ledger {
             group,
             entries: 0,
@@ -74,7 +74,7 @@ impl Ledger {
     }
 }
 
-impl<S: Store> ReplicatedState<S> for Ledger {
+impl ReplicatedState for Ledger {
     type Outcome = Outcome;
 
     fn apply(
@@ -82,7 +82,7 @@ impl<S: Store> ReplicatedState<S> for Ledger {
         index: u64,
         entry: &Bytes,
         _wants_outcome: bool,
-        txn: &mut Overlay<'_, S>,
+        txn: &mut Overlay<'_, StateStore>,
     ) -> Result<Outcome, StoreError> {
         assert!(
             self.last_index < Some(index),
@@ -116,7 +116,7 @@ impl<S: Store> ReplicatedState<S> for Ledger {
         self.committed_index.store(index, Ordering::Release);
     }
 
-    fn reload(&mut self, store: &S) -> Result<(), StoreError> {
+    fn reload(&mut self, store: &StateStore) -> Result<(), StoreError> {
         let summary = store.get(&self.key(0, 0))?.unwrap_or_default();
         let word = |at: usize| {
             let bytes = summary

@@ -13,7 +13,7 @@ use std::time::{Duration, Instant};
 use openraft::StorageError;
 use openraft::testing::log::{StoreBuilder, Suite};
 use squorum_log::{Log, OpenError, Options, RealFileSystem};
-use squorum_store::Store;
+use squorum_store::StateStore;
 use squorum_types::{GroupId, NodeId};
 use tempfile::TempDir;
 
@@ -31,10 +31,9 @@ use crate::state_machine::StateMachine;
 /// returned by `make_store`, which must be new and empty.
 ///
 /// Panics if an assertion in the suite fails. Storage errors are returned as strings.
-pub async fn storage_suite<S, F>(make_store: F) -> Result<(), String>
+pub async fn storage_suite<F>(make_store: F) -> Result<(), String>
 where
-    S: Store,
-    F: Fn() -> S + Send + Sync + 'static,
+    F: Fn() -> StateStore + Send + Sync + 'static,
 {
     Suite::test_all(Builder(make_store))
         .await
@@ -64,7 +63,7 @@ pub fn small_log(directory: impl Into<PathBuf>) -> Log {
 
 struct Builder<F>(F);
 
-impl<S: Store, F: Fn() -> S + Send + Sync + 'static>
+impl<F: Fn() -> StateStore + Send + Sync + 'static>
     StoreBuilder<TypeConfig, LogStorage, StateMachine, TempDir> for Builder<F>
 {
     async fn build(&self) -> Result<(TempDir, LogStorage, StateMachine), StorageError<TypeConfig>> {

@@ -8,6 +8,7 @@ use squorum_consensus::{
     Comparison, History, InitializeError, StartError, applied_in, finish_deletions, holds_entry,
 };
 use squorum_log::{LogId, Tombstone};
+use squorum_store::Store;
 use squorum_types::NodeId;
 
 use crate::cluster::{Cluster, IDS, long_timeouts};
@@ -44,7 +45,7 @@ async fn a_deleted_replica_leaves_only_its_vote_and_a_tombstone() {
     let history = History {
         group,
         log: &node.log,
-        store: &node.store,
+        store: &node.store.handle(),
     };
     let committed = history.last_committed().unwrap().unwrap();
     node.delete(30).await;
@@ -66,7 +67,7 @@ async fn a_deleted_replica_leaves_only_its_vote_and_a_tombstone() {
     let history = History {
         group,
         log: &node.log,
-        store: &node.store,
+        store: &node.store.handle(),
     };
     assert_eq!(history.compare(committed).unwrap(), Comparison::Purged);
 

@@ -3,8 +3,9 @@ use std::sync::Arc;
 use bytes::Bytes;
 use squorum_consensus::{FatalError, Group, ProposeError, ReplicatedState, UnknownReason};
 use squorum_log::LogError;
-use squorum_store::memory::{Fault, MemoryStore, Operation};
-use squorum_store::{Overlay, StoreError};
+use squorum_store::Store;
+use squorum_store::memory::{Fault, Operation};
+use squorum_store::{Overlay, StateStore, StoreError};
 
 use crate::harness::{
     GROUP, NODE, Node, Proposed, TIMEOUT, bootstrap, entry, propose_all, standalone_transport,
@@ -90,7 +91,7 @@ async fn a_dropped_completion_stops_the_group() {
 /// A state machine that panics when it applies an entry.
 struct Broken;
 
-impl ReplicatedState<MemoryStore> for Broken {
+impl ReplicatedState for Broken {
     type Outcome = ();
 
     fn apply(
@@ -98,14 +99,14 @@ impl ReplicatedState<MemoryStore> for Broken {
         _index: u64,
         _entry: &Bytes,
         _wants_outcome: bool,
-        _txn: &mut Overlay<'_, MemoryStore>,
+        _txn: &mut Overlay<'_, StateStore>,
     ) -> Result<(), StoreError> {
         panic!("simulated invariant violation (this panic is expected)");
     }
 
     fn committed(&mut self, _index: u64) {}
 
-    fn reload(&mut self, _store: &MemoryStore) -> Result<(), StoreError> {
+    fn reload(&mut self, _store: &StateStore) -> Result<(), StoreError> {
         Ok(())
     }
 }
@@ -117,7 +118,7 @@ async fn a_panic_in_apply_stops_the_group() {
     let group: Group<()> = Group::start(
         node.options(),
         log,
-        store,
+        store.handle(),
         Broken,
         standalone_transport(NODE),
         node.on_fatal(),

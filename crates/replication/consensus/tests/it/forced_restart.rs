@@ -2,7 +2,7 @@
 
 use squorum_consensus::{ForcedRestart, ReplicatedState};
 use squorum_log::LogId;
-use squorum_store::memory::MemoryStore;
+use squorum_store::Store;
 use squorum_types::NodeId;
 
 use crate::cluster::{Cluster, IDS, long_timeouts};
@@ -22,12 +22,12 @@ async fn restart_alone(node: &Node) {
     restart.enter_term(&node.log).await.unwrap();
     let mut ledger = node.ledger();
     let mut index = 1_000;
-    let applied = restart.apply_log(&node.log, &node.store, |entry, txn| {
+    let applied = restart.apply_log(&node.log, &node.store.handle(), |entry, txn| {
         index += 1;
-        ReplicatedState::<MemoryStore>::apply(&mut ledger, index, &entry, false, txn).map(drop)
+        ledger.apply(index, &entry, false, txn).map(drop)
     });
     applied.unwrap();
-    restart.finish(&node.store, |_| Ok(())).unwrap();
+    restart.finish(&node.store.handle(), |_| Ok(())).unwrap();
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -100,9 +100,17 @@ impl Node {
         log: Arc<dyn EntryLog>,
         transport: Arc<RaftTransport>,
     ) -> Result<Group<Outcome>, StartError> {
-        let ledger = Ledger::open(&self.store, GROUP).unwrap();
+        let ledger = Ledger::open(&self.store.handle(), GROUP).unwrap();
         let store = self.store.clone();
-        Group::start(options, log, store, ledger, transport, self.on_fatal()).await
+        Group::start(
+            options,
+            log,
+            store.handle(),
+            ledger,
+            transport,
+            self.on_fatal(),
+        )
+        .await
     }
 
     /// Starts and bootstraps a group on a [`HeldLog`], so that the test can delay its appends.
@@ -123,7 +131,7 @@ impl Node {
     }
 
     pub(crate) fn ledger(&self) -> Ledger {
-        Ledger::open(&self.store, GROUP).unwrap()
+        Ledger::open(&self.store.handle(), GROUP).unwrap()
     }
 
     pub(crate) fn purged_index(&self) -> Option<u64> {

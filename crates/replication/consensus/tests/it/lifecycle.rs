@@ -190,7 +190,14 @@ async fn start_observed(node: &Node) -> (Group<Outcome>, Arc<AtomicU64>) {
     let committed_index = ledger.committed_index();
     let (log, store) = (Arc::new(node.log.clone()), node.store.clone());
     let (transport, on_fatal) = (standalone_transport(NODE), node.on_fatal());
-    let start = Group::start(node.options(), log, store, ledger, transport, on_fatal);
+    let start = Group::start(
+        node.options(),
+        log,
+        store.handle(),
+        ledger,
+        transport,
+        on_fatal,
+    );
     (start.await.unwrap(), committed_index)
 }
 

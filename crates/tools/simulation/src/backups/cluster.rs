@@ -15,7 +15,7 @@ use super::history::{History, Side};
 use super::plan::{ClusterPlan, Plan, SHARDS};
 use crate::Trace;
 use crate::endpoint::Endpoint;
-use crate::machine::{Machine, SimStore};
+use crate::machine::Machine;
 use crate::oracle::{Rule, Violation};
 use crate::queues::members;
 use crate::queues::node::start_process;
@@ -28,7 +28,7 @@ const BOOTSTRAP_MS_MAX: u64 = 20_000;
 const HEALED_MS_MAX: u64 = 60_000;
 
 /// A request that runs in a node's process.
-pub(super) type Call = Box<dyn FnOnce(Node<SimStore>) -> LocalBoxFuture<'static, ()>>;
+pub(super) type Call = Box<dyn FnOnce(Node) -> LocalBoxFuture<'static, ()>>;
 
 /// The state that a cluster's nodes, its clients and the simulation driver share.
 pub(super) struct Cluster {

@@ -9,7 +9,7 @@ use squorum_consensus::{
     ApplyOn, EntryLog, FatalHook, Group, GroupOptions, InitializeError, ProposeError, RaftTransport,
 };
 use squorum_peer::{Peers, Services, serve};
-use squorum_store::Store;
+use squorum_store::{StateStore, Store};
 use squorum_types::{NodeId, Random};
 use tokio::sync::mpsc;
 use tokio::time::{Instant, sleep};
@@ -126,12 +126,12 @@ fn rejection(error: ProposeError) -> LedgerError {
 }
 
 /// Performs the same steps as a real node's checkpointer, but at random intervals.
-async fn checkpoint<S: Store>(groups: Vec<Group<Outcome>>, store: S, mut random: Random) {
+async fn checkpoint(groups: Vec<Group<Outcome>>, store: StateStore, mut random: Random) {
     loop {
         let spread_ms = CHECKPOINT_PAUSE_MS_MAX - CHECKPOINT_PAUSE_MS_MIN;
         let pause_ms = CHECKPOINT_PAUSE_MS_MIN + random.below(spread_ms);
         sleep(Duration::from_millis(pause_ms)).await;
-        let marks: Vec<_> = groups.iter().map(Group::begin_checkpoint).collect();
+        let marks: Vec<_> = groups.iter().map(|it| it.begin_checkpoint()).collect();
         if store.flush().is_err() {
             return;
         }

@@ -25,6 +25,7 @@ use squorum_log::{Log, OpenError, Options, Stepper};
 use squorum_peer::Incarnation;
 use squorum_store::memory::MemoryStore;
 use squorum_store::{Buffered, SpillOn};
+use squorum_store::{StateStore, Store};
 use squorum_types::{NodeId, Random};
 
 pub use self::disk::SlowSyncs;
@@ -85,7 +86,7 @@ pub struct Process {
     pub log: Log,
     pub stepper: Stepper,
     pub slow_syncs: SlowSyncs,
-    pub store: SimStore,
+    pub store: StateStore,
     pub entropy: Arc<SimEntropy>,
     pub random: Random,
 }
@@ -168,7 +169,7 @@ impl Machine {
             log,
             stepper,
             slow_syncs: self.slow_syncs.clone(),
-            store: inner.store.clone(),
+            store: inner.store.handle(),
             entropy: Arc::new(SimEntropy::new(seed)),
             random: Random::new(inner.random.next_u64()),
         })

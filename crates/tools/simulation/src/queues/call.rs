@@ -16,7 +16,6 @@ use super::plan::{QueuePlan, arn_of};
 use super::push::{self, PushPlan, Route};
 use super::redrive::Redrive;
 use crate::endpoint::respond;
-use crate::machine::SimStore;
 
 pub(super) type ReplySender<T> = oneshot::Sender<Result<T, ServiceError>>;
 pub(super) type PerMessage<T> = Vec<Result<T, MessageError>>;
@@ -91,7 +90,7 @@ pub(super) enum Call {
 
 /// Serves a call. The call is cancelled if its client stops waiting.
 #[allow(clippy::too_many_lines, reason = "one short match arm per call")]
-pub(super) async fn serve(node: Node<SimStore>, call: Call) {
+pub(super) async fn serve(node: Node, call: Call) {
     let (caller, gateway) = (caller(), node.gateway());
     match call {
         Call::Create { queue, respond: to } => {
@@ -240,7 +239,7 @@ pub(super) async fn serve(node: Node<SimStore>, call: Call) {
 }
 
 async fn receive(
-    gateway: &Gateway<SimStore>,
+    gateway: &Gateway,
     caller: &Caller,
     queue: &QueueName,
     request: ReceiveRequest,

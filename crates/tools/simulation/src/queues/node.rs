@@ -15,7 +15,7 @@ use tokio::sync::watch;
 
 use super::push::{self, PushPlan};
 use super::{SHARDS, Shared, call};
-use crate::machine::{Machine, Process, SimStore, write_log};
+use crate::machine::{Machine, Process, write_log};
 use crate::world::{SimDialer, address_of, listen, node_names};
 
 const CHECKPOINT_LOG_BYTES: u64 = 64 << 10;
@@ -41,11 +41,7 @@ pub(super) async fn run(machine: Machine, shared: Shared) -> turmoil::Result {
 }
 
 /// Serves the calls of the clients.
-pub(super) async fn serve(
-    node: Node<SimStore>,
-    machine: &Machine,
-    shared: &Shared,
-) -> turmoil::Result {
+pub(super) async fn serve(node: Node, machine: &Machine, shared: &Shared) -> turmoil::Result {
     push::start_runner(&node, shared, machine.number());
     let mut calls = shared.endpoints[machine.number()].open();
     while let Some(call) = calls.recv().await {
@@ -65,7 +61,7 @@ pub(super) async fn start(
     machine: &Machine,
     shared: &Shared,
     feature_level: u32,
-) -> Result<Node<SimStore>, Box<dyn Error>> {
+) -> Result<Node, Box<dyn Error>> {
     let process = machine.boot()?;
     let push = shared.plan.push.as_ref().map(PushPlan::settings);
     let layout = shared.plan.layout;
@@ -109,7 +105,7 @@ pub(crate) async fn start_process(
     machine: &Machine,
     mut process: Process,
     options: NodeOptions,
-) -> Result<Node<SimStore>, Box<dyn Error>> {
+) -> Result<Node, Box<dyn Error>> {
     let writer_random = Random::new(process.random.next_u64());
     tokio::spawn(write_log(
         process.stepper,

@@ -8,8 +8,6 @@ use squorum_proto::queue::{ActionResult, MessageAction};
 use squorum_types::service::{Authorized, Queues, ServiceError};
 use squorum_types::{Caller, QueueName};
 
-use crate::machine::SimStore;
-
 /// The sequence numbers to select in every partition. They are guessed, because a peek runs on a
 /// thread that the simulation does not control.
 const SEQS: RangeInclusive<u64> = 1..=100;
@@ -24,7 +22,7 @@ impl Redrive {
     /// Returns the number of messages that are known to have been moved.
     pub(super) async fn run(
         self,
-        gateway: &Gateway<SimStore>,
+        gateway: &Gateway,
         caller: &Caller,
     ) -> Result<usize, ServiceError> {
         let find = |name| gateway.find_queue(caller, &caller.account, name);

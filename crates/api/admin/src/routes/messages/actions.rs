@@ -10,7 +10,6 @@ use squorum_admin_api::message_actions::{MessageResults, MessageSelection, POSIT
 use squorum_node::{Gateway, MessageAddress, Selection};
 use squorum_pipeline::{AccessError, Call};
 use squorum_proto::queue::MessageAction;
-use squorum_store::Store;
 use squorum_types::service::{Authorized, QueueInfo};
 use squorum_types::{Feature, Region};
 
@@ -38,8 +37,8 @@ pub(super) enum ActionError {
     Access(#[from] AccessError),
 }
 
-pub(in crate::routes) async fn act<S: Store>(
-    call: &Call<'_, Gateway<S>>,
+pub(in crate::routes) async fn act(
+    call: &Call<'_, Gateway>,
     mut request: Request,
     action: MessageAction,
 ) -> Result<Response, AccessError> {
@@ -104,7 +103,7 @@ fn check_body(
     positions.collect()
 }
 
-fn check_feature_level<S: Store>(gateway: &Gateway<S>) -> Result<(), RequestError> {
+fn check_feature_level(gateway: &Gateway) -> Result<(), RequestError> {
     if gateway.has_message_actions() {
         return Ok(());
     }
@@ -118,8 +117,8 @@ fn check_feature_level<S: Store>(gateway: &Gateway<S>) -> Result<(), RequestErro
 
 /// Records the ID of each message in the audit event, before the action removes the message. Returns
 /// the IDs, and the outcomes of the messages that must be left alone because they were not found.
-async fn identify<S: Store>(
-    call: &Call<'_, Gateway<S>>,
+async fn identify(
+    call: &Call<'_, Gateway>,
     queue: &QueueInfo,
     addresses: &[Option<MessageAddress>],
 ) -> (Vec<Option<String>>, BTreeMap<MessageAddress, Explained>) {
@@ -139,8 +138,8 @@ async fn identify<S: Store>(
     (ids, skipped.collect())
 }
 
-async fn perform<S: Store>(
-    call: &Call<'_, Gateway<S>>,
+async fn perform(
+    call: &Call<'_, Gateway>,
     queue: &Authorized<Arc<QueueInfo>>,
     action: MessageAction,
     body: &MessageSelection,

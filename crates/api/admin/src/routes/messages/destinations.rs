@@ -8,7 +8,6 @@ use axum::http::StatusCode;
 use squorum_admin_api::message_actions::MessageOutcome;
 use squorum_node::{Gateway, MessageAddress};
 use squorum_pipeline::{AccessError, Call};
-use squorum_store::Store;
 use squorum_types::QueueArn;
 use squorum_types::service::{Authorized, QueueInfo, ServiceError};
 
@@ -19,12 +18,12 @@ use super::{RequestError, invalid};
 /// The queue to which a message goes, or the reason that the message stays where it is.
 pub(super) type Destination = Result<Authorized<Arc<QueueInfo>>, Explained>;
 
-pub(super) struct Destinations<'a, S> {
-    pub(super) call: &'a Call<'a, Gateway<S>>,
+pub(super) struct Destinations<'a> {
+    pub(super) call: &'a Call<'a, Gateway>,
     pub(super) source: &'a QueueInfo,
 }
 
-impl<S: Store> Destinations<'_, S> {
+impl Destinations<'_> {
     /// Returns the destination that the request names. If it is unsuitable, the whole request
     /// fails.
     pub(super) async fn named(&self, text: &str) -> Result<Destination, ActionError> {

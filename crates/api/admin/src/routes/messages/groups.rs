@@ -6,7 +6,6 @@ use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD as BASE64;
 use squorum_admin_api::groups::{GroupsPage, LIMIT, LIMIT_DEFAULT, MessageGroup};
 use squorum_node::{Gateway, GroupOverview, GroupPosition};
-use squorum_store::Store;
 use squorum_types::service::QueueInfo;
 use squorum_types::{QueueId, Region};
 use tokio::time::Instant;
@@ -55,9 +54,9 @@ impl GroupsRequest {
         Ok(request)
     }
 
-    pub(super) async fn read_page<S: Store>(
+    pub(super) async fn read_page(
         self,
-        gateway: &Gateway<S>,
+        gateway: &Gateway,
         queue: &QueueInfo,
     ) -> Result<GroupsPage, RequestError> {
         if !queue.attributes.is_fifo() {

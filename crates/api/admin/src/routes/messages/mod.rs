@@ -19,7 +19,6 @@ use axum::Extension;
 use axum::extract::{Query, State};
 use axum::http::StatusCode;
 use axum::response::Response;
-use squorum_store::Store;
 use squorum_types::service::{Authorized, QueueInfo, ServiceError};
 use squorum_types::{AccountId, QueueName};
 
@@ -31,8 +30,8 @@ use super::Target;
 use super::response::rejection;
 use crate::state::{AdminState, Running};
 
-pub(super) async fn messages<S: Store>(
-    State(state): State<AdminState<S>>,
+pub(super) async fn messages(
+    State(state): State<AdminState>,
     Extension(target): Extension<Authorized<Target>>,
     Query(parameters): Query<Vec<(String, String)>>,
 ) -> Response {
@@ -46,8 +45,8 @@ pub(super) async fn messages<S: Store>(
     })
 }
 
-pub(super) async fn groups<S: Store>(
-    State(state): State<AdminState<S>>,
+pub(super) async fn groups(
+    State(state): State<AdminState>,
     Extension(target): Extension<Authorized<Target>>,
     Query(parameters): Query<Vec<(String, String)>>,
 ) -> Response {
@@ -61,7 +60,7 @@ pub(super) async fn groups<S: Store>(
     })
 }
 
-fn running<S: Store>(state: &AdminState<S>) -> Result<Running<S>, RequestError> {
+fn running(state: &AdminState) -> Result<Running, RequestError> {
     let starting = || RequestError::Other(StatusCode::SERVICE_UNAVAILABLE, state.startup_status());
     state.running().ok_or_else(starting)
 }

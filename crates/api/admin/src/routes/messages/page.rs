@@ -2,7 +2,6 @@
 
 use squorum_admin_api::messages::{MessagesPage, UndecryptableMessage};
 use squorum_node::{Gateway, MessageAddress};
-use squorum_store::Store;
 use squorum_types::service::{
     PeekFilter, PeekPosition, PeekedMessage, QueueInfo, ServiceError, UnreadableMessage,
 };
@@ -20,8 +19,8 @@ const SCANNED_MAX: usize = 50_000;
 const UNREADABLE_MAX: usize = 1_000;
 const RESPONSE_BYTES_MAX: usize = 2 << 20;
 
-pub(super) async fn read<S: Store>(
-    gateway: &Gateway<S>,
+pub(super) async fn read(
+    gateway: &Gateway,
     queue: &QueueInfo,
     request: &PeekRequest,
 ) -> Result<MessagesPage, RequestError> {

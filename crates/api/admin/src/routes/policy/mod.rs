@@ -12,7 +12,6 @@ use squorum_pipeline::Simulation;
 use squorum_policy::{PolicyDecision, Principal};
 use squorum_proto::identity::{Role, User};
 use squorum_records::{RecordError, RecordKey};
-use squorum_store::Store;
 use thiserror::Error;
 
 use self::query::{Caller, ExplainQuery};
@@ -20,8 +19,8 @@ use super::access::authentication;
 use super::response::{json, rejection};
 use crate::state::{AdminState, Running};
 
-pub(crate) async fn explain<S: Store>(
-    State(state): State<AdminState<S>>,
+pub(crate) async fn explain(
+    State(state): State<AdminState>,
     Query(parameters): Query<Vec<(String, String)>>,
 ) -> Response {
     let query = match ExplainQuery::parse(parameters) {
@@ -60,10 +59,7 @@ impl ExplainError {
     }
 }
 
-async fn evaluate<S: Store>(
-    running: &Running<S>,
-    query: ExplainQuery,
-) -> Result<Explanation, ExplainError> {
+async fn evaluate(running: &Running, query: ExplainQuery) -> Result<Explanation, ExplainError> {
     let gateway = &**running.node.gateway();
     // Wait for the local replica to catch up, so that recent policy changes are taken into account.
     let access = gateway.access().await?;

@@ -11,7 +11,6 @@ use squorum_node::monitor::Freshness;
 use squorum_node::{Gateway, QueuesOverview};
 use squorum_proto::topic::Subscription;
 use squorum_records::Records;
-use squorum_store::Store;
 use squorum_topics::{SubscriptionArn, records};
 use squorum_types::QueueArn;
 use squorum_types::service::{Authorized, QueueInfo};
@@ -26,8 +25,8 @@ use crate::state::AdminState;
 const LINKS_MAX: usize = 1_000;
 const PAGE_LENGTH: usize = 100;
 
-pub(crate) async fn links<S: Store>(
-    State(state): State<AdminState<S>>,
+pub(crate) async fn links(
+    State(state): State<AdminState>,
     Extension(target): Extension<Authorized<Target>>,
     _: Query<QueueParameters>,
 ) -> Result<Response, Response> {
@@ -42,8 +41,8 @@ pub(crate) async fn links<S: Store>(
     }
 }
 
-async fn collect<S: Store>(
-    gateway: &Gateway<S>,
+async fn collect(
+    gateway: &Gateway,
     overview: &QueuesOverview,
     queue: &QueueInfo,
 ) -> Result<QueueLinks, Unavailable> {
@@ -93,10 +92,7 @@ async fn subscriptions(
     Ok(found)
 }
 
-async fn mappings<S: Store>(
-    gateway: &Gateway<S>,
-    queue: &QueueArn,
-) -> Result<Vec<TriggerDetails>, Unavailable> {
+async fn mappings(gateway: &Gateway, queue: &QueueArn) -> Result<Vec<TriggerDetails>, Unavailable> {
     let (source, mut found) = (queue.to_string(), Vec::new());
     let mut triggers = functions::mappings(gateway).await?;
     triggers.retain(|trigger| trigger.source == source);

@@ -11,7 +11,6 @@ use serde::Deserialize;
 use squorum_admin_api::queues::{LIMIT, LIMIT_DEFAULT, Order, QueueList, QueueTotals};
 use squorum_node::QueueOverview;
 use squorum_node::monitor::Freshness;
-use squorum_store::Store;
 use squorum_types::service::Authorized;
 
 use super::summary::to_summary;
@@ -38,8 +37,8 @@ pub(crate) struct Parameters {
     region: Option<String>,
 }
 
-pub(crate) async fn list<S: Store>(
-    State(state): State<AdminState<S>>,
+pub(crate) async fn list(
+    State(state): State<AdminState>,
     Extension(target): Extension<Authorized<Target>>,
     Query(parameters): Query<Parameters>,
 ) -> Result<Response, Response> {

@@ -14,7 +14,6 @@ use serde::Deserialize;
 use squorum_admin_api::queues::{Client, QueueClients};
 use squorum_node::monitor::Freshness;
 use squorum_node::{QueueOverview, QueuesOverview, RecentCalls};
-use squorum_store::Store;
 use squorum_types::service::{Authorized, QueueInfo};
 
 pub(crate) use self::links::links;
@@ -35,8 +34,8 @@ pub(crate) struct QueueParameters {
     _region: Option<String>,
 }
 
-pub(crate) async fn show<S: Store>(
-    State(state): State<AdminState<S>>,
+pub(crate) async fn show(
+    State(state): State<AdminState>,
     Extension(target): Extension<Authorized<Target>>,
     _: Query<QueueParameters>,
 ) -> Result<Response, Response> {
@@ -56,8 +55,8 @@ pub(crate) async fn show<S: Store>(
     Ok(json(&summary))
 }
 
-pub(crate) async fn clients<S: Store>(
-    State(state): State<AdminState<S>>,
+pub(crate) async fn clients(
+    State(state): State<AdminState>,
     Extension(target): Extension<Authorized<Target>>,
     _: Query<QueueParameters>,
 ) -> Result<Response, Response> {
@@ -83,16 +82,16 @@ pub(crate) async fn clients<S: Store>(
 }
 
 /// Returns the running node and the queue that the request names.
-pub(super) fn existing<S: Store>(
-    state: &AdminState<S>,
+pub(super) fn existing(
+    state: &AdminState,
     target: &Target,
-) -> Result<(Running<S>, Arc<QueueInfo>), Box<Response>> {
+) -> Result<(Running, Arc<QueueInfo>), Box<Response>> {
     let running = state.running().ok_or_else(|| starting(state))?;
     Ok((running, target.queue.clone().ok_or_else(not_found)?))
 }
 
-pub(super) async fn overview<S: Store>(
-    state: &AdminState<S>,
+pub(super) async fn overview(
+    state: &AdminState,
     freshness: Freshness,
 ) -> Result<Arc<QueuesOverview>, Response> {
     let running = state.running().ok_or_else(|| starting(state))?;
@@ -107,7 +106,7 @@ pub(super) async fn overview<S: Store>(
         })
 }
 
-pub(super) fn starting<S: Store>(state: &AdminState<S>) -> Response {
+pub(super) fn starting(state: &AdminState) -> Response {
     rejection(StatusCode::SERVICE_UNAVAILABLE, &state.startup_status())
 }
 

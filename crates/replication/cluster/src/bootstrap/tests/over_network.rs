@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use squorum_meta::ClusterId;
 use squorum_peer::{Peers, Services};
+use squorum_store::Store;
 use squorum_store::memory::MemoryStore;
 use squorum_types::NodeId;
 use tokio::sync::watch;
@@ -36,7 +37,7 @@ fn start(network: &Network, position: usize, node: u64, store: MemoryStore) -> N
     let (progress, watching) = watch::channel(None);
     let bootstrap = Bootstrap {
         peers: peers.clone(),
-        store: store.clone(),
+        store: store.handle(),
         entropy: Arc::new(TestEntropy(node as u8)),
         introducer,
         progress,

@@ -14,7 +14,6 @@ use tokio::time::sleep;
 
 use super::Client;
 use crate::backups::history::Backup;
-use crate::machine::SimStore;
 use crate::oracle::Rule;
 
 const READ_ATTEMPTS_MAX: usize = 20;
@@ -91,10 +90,10 @@ impl Client {
             };
             let (mut chunks, mut next) = (Vec::new(), Some(Bytes::new()));
             while let Some(start) = next {
-                let list = async |node: Node<_>, place| node.list_chunks(place).await;
+                let list = async |node: Node, place| node.list_chunks(place).await;
                 let page = self.read(place(start), list).await?;
                 for (start, reference) in page.chunks {
-                    let read = async |node: Node<_>, place| node.read_chunk(place).await;
+                    let read = async |node: Node, place| node.read_chunk(place).await;
                     chunks.push((reference, self.read(place(start), read).await?));
                 }
                 next = page.next;
@@ -107,7 +106,7 @@ impl Client {
     async fn read<T: 'static>(
         &mut self,
         place: ChunkPlace,
-        read: impl AsyncFnOnce(Node<SimStore>, ChunkPlace) -> Result<T, BackupError> + Copy + 'static,
+        read: impl AsyncFnOnce(Node, ChunkPlace) -> Result<T, BackupError> + Copy + 'static,
     ) -> Option<T> {
         for _ in 0..READ_ATTEMPTS_MAX {
             let place = place.clone();

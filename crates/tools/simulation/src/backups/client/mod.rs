@@ -25,7 +25,6 @@ use super::history::History;
 use super::keys::Encryption;
 use crate::endpoint::{CallResult, respond};
 use crate::environment::elapsed_ms;
-use crate::machine::SimStore;
 use crate::oracle::{Rule, Violation};
 use crate::trace::event;
 use crate::world::{self, Fault};
@@ -97,10 +96,7 @@ impl Client {
 
     /// Runs `work` in the process of the client's node. Returns `None` if that node is down or
     /// crashes, in which case the work may or may not have had an effect.
-    async fn call<T: 'static>(
-        &mut self,
-        work: impl AsyncFnOnce(Node<SimStore>) -> T + 'static,
-    ) -> Option<T> {
+    async fn call<T: 'static>(&mut self, work: impl AsyncFnOnce(Node) -> T + 'static) -> Option<T> {
         let make =
             |to| -> Call { Box::new(|node| respond(to, Box::pin(work(node))).boxed_local()) };
         match self.cluster.endpoints[self.node].call(TIMEOUT, make).await {

@@ -9,11 +9,10 @@ use squorum_types::service::{Authorized, CreateQueue, QueueInfo, Queues, Service
 use super::Client;
 use crate::backups::queues::Queue;
 use crate::history::QueueNumber;
-use crate::machine::SimStore;
 use crate::oracle::Rule;
 use crate::queues::call::caller;
 
-type SimGateway = Gateway<SimStore>;
+type SimGateway = Gateway;
 pub(super) type FoundQueue = Authorized<Arc<QueueInfo>>;
 
 impl Client {
@@ -22,7 +21,7 @@ impl Client {
         &mut self,
         work: impl AsyncFnOnce(&SimGateway) -> Result<T, ServiceError> + 'static,
     ) -> Option<Result<T, ServiceError>> {
-        let serve = async move |node: Node<SimStore>| match node.gateway().is_being_restored() {
+        let serve = async move |node: Node| match node.gateway().is_being_restored() {
             true => None,
             false => Some(work(node.gateway()).await),
         };

@@ -25,12 +25,11 @@ pub(super) use self::records::connect;
 use self::targets::Targets;
 use super::Shared;
 use crate::environment::elapsed_ms;
-use crate::machine::SimStore;
 
 pub(super) type PushRecorder = Arc<Mutex<PushHistory>>;
 
 /// Starts the node's runner if this run includes the workload. The runner dies with its process.
-pub(super) fn start_runner(node: &Node<SimStore>, shared: &Shared, number: usize) {
+pub(super) fn start_runner(node: &Node, shared: &Shared, number: usize) {
     let Some(plan) = &shared.plan.push else {
         return;
     };

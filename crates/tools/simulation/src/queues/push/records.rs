@@ -10,7 +10,6 @@ use squorum_types::service::ServiceError;
 use squorum_types::{AccountId, Region};
 
 use super::plan::{ENDPOINT_URL, PushPlan, Route, SUBSCRIPTION_ID};
-use crate::machine::SimStore;
 use crate::queues::plan::arn_of;
 
 const DELIVERY_POLICY: &str =
@@ -21,7 +20,7 @@ const NOT_STORED: ServiceError = ServiceError::Unavailable {
 
 /// Connects a route's queue or topic to its function or endpoint. The call can safely be repeated.
 pub(in crate::queues) async fn connect(
-    gateway: &Gateway<SimStore>,
+    gateway: &Gateway,
     plan: &PushPlan,
     route: Route,
 ) -> Result<(), ServiceError> {
@@ -36,7 +35,7 @@ pub(in crate::queues) async fn connect(
 }
 
 async fn create_mapping(
-    gateway: &Gateway<SimStore>,
+    gateway: &Gateway,
     plan: &PushPlan,
     route: Route,
     function: &str,
@@ -68,7 +67,7 @@ async fn create_mapping(
 }
 
 /// Creates the topic and a confirmed subscription with raw message delivery.
-async fn subscribe(gateway: &Gateway<SimStore>) -> Result<(), ServiceError> {
+async fn subscribe(gateway: &Gateway) -> Result<(), ServiceError> {
     let topic = TopicArn::new(Region::default(), AccountId::default(), "push");
     let arn = SubscriptionArn {
         topic: topic.expect("the name should be valid"),

@@ -7,7 +7,6 @@ use squorum_types::NodeId;
 use tokio::sync::oneshot;
 
 use crate::endpoint::respond;
-use crate::machine::SimStore;
 
 #[derive(Clone, Debug)]
 pub(super) enum AdminRequest {
@@ -24,7 +23,7 @@ pub(super) struct AdminCall {
     pub(super) respond: oneshot::Sender<Result<(), String>>,
 }
 
-pub(super) async fn serve(node: Node<SimStore>, call: AdminCall) {
+pub(super) async fn serve(node: Node, call: AdminCall) {
     let work = async {
         match call.request {
             AdminRequest::SetReplicationFactor(it) => text(node.set_replication_factor(it).await),

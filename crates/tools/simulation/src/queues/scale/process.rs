@@ -6,7 +6,7 @@ use squorum_node::{Node, NodeError};
 
 use super::admin;
 use super::control::Control;
-use crate::machine::{Machine, SimStore};
+use crate::machine::Machine;
 use crate::queues::{Shared, node};
 
 /// Interval at which a node reports its leaders. Followers remember the leader of their term, so
@@ -37,7 +37,7 @@ pub(super) async fn run(machine: Machine, shared: Shared, control: Control) -> t
     node::serve(node, &machine, &shared).await
 }
 
-async fn report(node: Node<SimStore>, machine: usize, control: Control) {
+async fn report(node: Node, machine: usize, control: Control) {
     let mut reported = Vec::new();
     loop {
         let replicas = node.leaderships();
