@@ -10,6 +10,7 @@ use squorum_identities::AccessState;
 use squorum_log::Log;
 use squorum_meta::MemberState;
 use squorum_peer::{BoxedIo, Dialer, PeerTls};
+use squorum_records::TypedRecords;
 use squorum_store::{StateStore, Store};
 use squorum_types::{Clock, Entropy, NodeId};
 use tokio::sync::watch;

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use squorum_aws::{MappingAuthorizer, may_deliver};
-use squorum_identities::AccessState;
+use squorum_identities::{AccessState, Identities};
 use squorum_node::Gateway;
 use squorum_pipeline::{AccessError, Pipeline};
 use squorum_push::{DeadLetterPolicy, MappingPolicy, Runner, RunnerOptions};
@@ -11,23 +11,21 @@ use squorum_types::service::ServiceError;
 
 use crate::configuration::Configuration;
 
-type Host = Gateway;
-
 pub(crate) fn runner(
-    gateway: &Arc<Host>,
+    gateway: &Arc<Gateway>,
     pipeline: &Arc<Pipeline>,
     configuration: &Configuration,
-) -> Runner<Host> {
+) -> Runner {
     let options = RunnerOptions {
         http_requests_max: configuration.open_files.push_requests,
         may_dead_letter: dead_letter_policy(Arc::clone(gateway), Arc::clone(pipeline)),
         mapping_denial: mapping_policy(Arc::clone(gateway), Arc::clone(pipeline)),
         transport: None,
     };
-    Runner::new(Arc::clone(gateway), options)
+    Runner::new(gateway.clone(), options)
 }
 
-fn dead_letter_policy(gateway: Arc<Host>, pipeline: Arc<Pipeline>) -> DeadLetterPolicy {
+fn dead_letter_policy(gateway: Arc<Gateway>, pipeline: Arc<Pipeline>) -> DeadLetterPolicy {
     const UNAVAILABLE: ServiceError = ServiceError::Unavailable {
         reason: "the queue's policy cannot be evaluated",
     };
@@ -40,7 +38,7 @@ fn dead_letter_policy(gateway: Arc<Host>, pipeline: Arc<Pipeline>) -> DeadLetter
     })
 }
 
-fn mapping_policy(gateway: Arc<Host>, pipeline: Arc<Pipeline>) -> MappingPolicy {
+fn mapping_policy(gateway: Arc<Gateway>, pipeline: Arc<Pipeline>) -> MappingPolicy {
     let authorizer = MappingAuthorizer::default();
     Arc::new(move |mapping, queue, is_granted| {
         let access = gateway.access_now().map_err(AccessError::from);

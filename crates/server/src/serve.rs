@@ -130,7 +130,7 @@ async fn serve(
     };
     let banner = Banner::new(admin.local_address(), configuration);
     let startup = tokio::spawn(announce(banner, declared, state.clone()));
-    let admin = tokio::spawn(admin.serve(state.clone(), stopped(admin_stop)));
+    let admin = tokio::spawn(admin.serve(state.clone(), stopped(admin_stop).boxed()));
 
     let entropy: Arc<dyn Entropy> = Arc::new(SystemEntropy);
     let directory = open_data_directory(configuration)?;
@@ -163,7 +163,7 @@ async fn serve(
 
     let (shutdown_requested, expulsion) = transfer_leadership_on_stop(node.clone(), stop, raft);
     let shutdown_requested = shutdown_requested.shared();
-    let runner = tokio::spawn(runner.run(shutdown_requested.clone()));
+    let runner = tokio::spawn(runner.run(shutdown_requested.clone().boxed()));
     server.run(shutdown_requested).await;
     runner.await?;
     startup.abort();
@@ -233,9 +233,9 @@ async fn start(
 ) -> anyhow::Result<(Node, Log, StateStore)> {
     let links = Links::open(&configuration, dialer)?;
     let opened = storage::open(&configuration, &entropy, &links.dialer, &progress).await?;
-    let (log, store) = (opened.log.clone(), opened.store.handle());
+    let (log, store) = (opened.log.clone(), opened.store.clone());
     links.enforce_tls_requirement(&store)?;
-    let corruption = CorruptionMonitor::new(opened.store.base(), &configuration.data_dir);
+    let corruption = CorruptionMonitor::new(&opened.database, &configuration.data_dir);
     if configuration.has_other_seeds() {
         tokio::spawn(corruption.clone().run());
     }

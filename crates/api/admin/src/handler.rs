@@ -81,7 +81,7 @@ impl AdminHandler {
     }
 
     /// Returns the AWS endpoint if the request is for it and it is available.
-    fn aws_endpoint(&self, request: &Request<Incoming>) -> Option<AdminEndpoint<Gateway>> {
+    fn aws_endpoint(&self, request: &Request<Incoming>) -> Option<AdminEndpoint> {
         let is_requested = request.method() == Method::POST && request.uri().path() == AWS_PATH;
         match is_requested && self.state.has_console {
             true => Some(self.state.running()?.aws),

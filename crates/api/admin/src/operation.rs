@@ -13,10 +13,12 @@ use squorum_admin_api::SERVICE;
 use squorum_admin_api::session::SessionCaller;
 use squorum_identities::{AccessState, Identities};
 use squorum_node::Gateway;
+use squorum_pipeline::Backend;
 use squorum_pipeline::{
     AccessError, AccessRequest, Action, Authentication, Call, Operation, Port, Requirement,
     Resource, Served,
 };
+use squorum_records::TypedRecords;
 use squorum_topics::Topics;
 use squorum_types::service::Authorized;
 use squorum_types::service::ServiceError;
@@ -80,7 +82,7 @@ impl RouteCall<'_> {
     }
 
     /// Runs the route's handler. There is no `call` while the node is starting.
-    async fn handle(&self, call: Option<&Call<'_, Gateway>>, target: Authorized<Target>) -> Reply {
+    async fn handle(&self, call: Option<&Call<'_>>, target: Authorized<Target>) -> Reply {
         let mut request =
             http::Request::from_parts(self.head.clone(), Body::from(self.body.clone()));
         request.extensions_mut().insert(target);
@@ -108,14 +110,13 @@ impl RouteCall<'_> {
 }
 
 impl Port for RouteCall<'_> {
-    type Backend = Gateway;
     type Response = Reply;
 
     fn action(&self) -> Action<'_> {
         self.matched.route.action(&self.name)
     }
 
-    async fn authentication(&self, gateway: &Gateway) -> Result<Authentication, AccessError> {
+    async fn authentication(&self, gateway: &dyn Backend) -> Result<Authentication, AccessError> {
         let route = self.matched.route;
         let is_enabled = |access: squorum_identities::Access| access.state == AccessState::Closed;
         let is_checked = match route.rule {
@@ -147,7 +148,7 @@ impl Port for RouteCall<'_> {
         })
     }
 
-    async fn route(self, call: Call<'_, Gateway>) -> Served<Reply> {
+    async fn route(self, call: Call<'_>) -> Served<Reply> {
         call.run(self).await
     }
 
@@ -156,7 +157,7 @@ impl Port for RouteCall<'_> {
     }
 }
 
-impl Operation<Gateway> for RouteCall<'_> {
+impl Operation for RouteCall<'_> {
     /// The pipeline has nothing to decode, because each handler parses its own parameters.
     type Input = ();
     type Target = Loaded;
@@ -176,7 +177,7 @@ impl Operation<Gateway> for RouteCall<'_> {
         (self.matched.route.parameters)(&self.head.uri, self.body)
     }
 
-    async fn load(&self, call: &Call<'_, Gateway>, (): &()) -> Result<Loaded, RouteError> {
+    async fn load(&self, call: &Call<'_>, (): &()) -> Result<Loaded, RouteError> {
         let mut loaded = Loaded {
             target: self.matched.target.clone(),
             account: AccountId::default(),
@@ -222,7 +223,7 @@ impl Operation<Gateway> for RouteCall<'_> {
 
     fn describe<'a>(
         &'a self,
-        call: &'a Call<'_, Gateway>,
+        call: &'a Call<'_>,
         (): &'a (),
         loaded: &'a Loaded,
     ) -> Result<AccessRequest<'a>, RouteError> {
@@ -254,7 +255,7 @@ impl Operation<Gateway> for RouteCall<'_> {
 
     async fn execute(
         &self,
-        call: &Call<'_, Gateway>,
+        call: &Call<'_>,
         (): (),
         mut loaded: Authorized<Loaded>,
     ) -> Result<Reply, RouteError> {

@@ -7,6 +7,7 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures::future::BoxFuture;
 use squorum_http::{BindError, Ingress, Limits, Server, ServerHandle};
 
 use crate::handler::AdminHandler;
@@ -66,7 +67,16 @@ impl AdminPort {
     }
 
     /// Serves requests, and collects the data that they need, until the `shutdown` future completes.
-    pub async fn serve(self, state: AdminState, shutdown: impl Future<Output = ()>) {
+    #[inline(never)]
+    pub fn serve(
+        self,
+        state: AdminState,
+        shutdown: BoxFuture<'static, ()>,
+    ) -> BoxFuture<'static, ()> {
+        Box::pin(self.serve_until(state, shutdown))
+    }
+
+    async fn serve_until(self, state: AdminState, shutdown: BoxFuture<'static, ()>) {
         let monitor = Box::pin(state.clone().monitor());
         let handler = AdminHandler::new(state, self.local_address().ip().is_loopback());
         tokio::select! {

@@ -20,12 +20,12 @@ use crate::{OwnerToken, handover};
 pub struct Running {
     pub node: Node,
     pub server: ServerHandle,
-    pub aws: AdminEndpoint<Gateway>,
+    pub aws: AdminEndpoint,
     pub pipeline: Arc<Pipeline>,
 }
 
 impl Running {
-    pub fn new(node: Node, server: &Server<Gateway>, pipeline: Arc<Pipeline>) -> Running {
+    pub fn new(node: Node, server: &Server, pipeline: Arc<Pipeline>) -> Running {
         Running {
             node,
             server: server.handle(),

@@ -13,6 +13,7 @@ use squorum_aws::may_deliver;
 use squorum_identities::AccessState;
 use squorum_node::{Finding, FindingKind};
 use squorum_records::Records;
+use squorum_records::TypedRecords;
 use squorum_topics::{TopicArn, Topics, records};
 use squorum_types::service::ServiceError;
 use squorum_types::{QueueArn, Timestamp};

@@ -16,7 +16,7 @@ use crate::operation::RouteError;
 /// that permission. Any other caller sees the queues on which it has the permission. Fails like any
 /// other denied request if there are none, or if a policy denies the permission on the cluster.
 pub(crate) async fn visible_queues(
-    call: &Call<'_, Gateway>,
+    call: &Call<'_>,
     gateway: &Arc<Gateway>,
     permission: &str,
     mut cluster: AccessRequest<'_>,
@@ -46,7 +46,7 @@ pub(crate) async fn visible_queues(
 
 /// Returns the queues for which the caller meets `requirement`.
 async fn select(
-    call: &Call<'_, Gateway>,
+    call: &Call<'_>,
     gateway: &Arc<Gateway>,
     permission: &str,
     requirement: Requirement,

@@ -9,10 +9,10 @@ use squorum_topics::{TopicArn, records};
 use squorum_types::MessageId;
 use thiserror::Error;
 
-use crate::backend::Backend;
 use crate::protocol::{Fault, Protocol};
 use crate::sqs::ApiError;
 use crate::{sns, sqs};
+use squorum_pipeline::Backend;
 
 /// An SQS or SNS action whose authorization can be explained.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -57,7 +57,7 @@ impl ExplainedAction {
     pub async fn explain(
         self,
         pipeline: &Pipeline,
-        backend: &impl Backend,
+        backend: &dyn Backend,
         name: &str,
         simulation: Simulation,
     ) -> Result<Explanation, ExplainError> {

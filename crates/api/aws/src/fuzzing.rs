@@ -22,28 +22,28 @@ use squorum_audit::AuditLog;
 use squorum_pipeline::Pipeline;
 use squorum_types::{Entropy, ReceiptHandle, ReceiptHandleKey};
 
-use crate::backend::Backend;
 use crate::port::FrontEnd;
 use crate::sqs::Action;
+use squorum_pipeline::Backend;
 
 /// A fuzzing harness that calls the front end directly instead of over a network connection. The
 /// backend is expected to respond immediately.
 #[allow(missing_debug_implementations, reason = "only used in tests")]
-pub struct FuzzHarness<S> {
-    service: Arc<S>,
-    front_end: FrontEnd<S>,
+pub struct FuzzHarness {
+    service: Arc<dyn Backend>,
+    front_end: FrontEnd,
     runtime: tokio::runtime::Runtime,
 }
 
-impl<S: Backend> FuzzHarness<S> {
+impl FuzzHarness {
     /// Creates a harness with two queues, `orders` and `orders.fifo`.
     #[allow(clippy::expect_used, reason = "only used in tests")]
-    pub fn new(service: S, entropy: Arc<dyn Entropy>) -> FuzzHarness<S> {
+    pub fn new(service: impl Backend, entropy: Arc<dyn Entropy>) -> FuzzHarness {
         let runtime = tokio::runtime::Builder::new_current_thread()
             .enable_time()
             .build();
         let pipeline = Arc::new(Pipeline::new(Arc::default(), AuditLog::disabled()));
-        let service = Arc::new(service);
+        let service: Arc<dyn Backend> = Arc::new(service);
         let harness = FuzzHarness {
             front_end: FrontEnd::new(Arc::clone(&service), pipeline, entropy, None),
             service,
@@ -189,7 +189,7 @@ mod tests {
     use crate::fake::{CounterEntropy, Fake};
 
     /// Runs a fuzz target on every input in its saved corpus.
-    fn replay(target: &str, run: impl Fn(&FuzzHarness<Fake>, &[u8])) {
+    fn replay(target: &str, run: impl Fn(&FuzzHarness, &[u8])) {
         let corpus = Path::new(env!("CARGO_MANIFEST_DIR"))
             .join("fuzz/corpus")
             .join(target);

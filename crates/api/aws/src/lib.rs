@@ -11,9 +11,8 @@
 //!
 //! Each service implements the `Operation` trait of `squorum-pipeline`, which authenticates,
 //! authorizes and audits every request. The services access queues, topics and records through the
-//! [`Backend`] trait.
+//! `Backend` trait of the same crate.
 
-mod backend;
 pub mod documents;
 mod explain;
 #[cfg(test)]
@@ -38,7 +37,6 @@ mod sns;
 mod sqs;
 mod sts;
 
-pub use self::backend::Backend;
 pub use self::explain::{ExplainError, ExplainedAction};
 pub use self::hex::hex;
 pub use self::lambda::MappingAuthorizer;

@@ -23,7 +23,7 @@ const RESOURCES_MAX: usize = 16;
 /// audited even if the client disconnects.
 pub(crate) struct Audit<'a> {
     pub(crate) log: &'a AuditLog,
-    pub(crate) clock: &'a dyn Clock,
+    pub(crate) clock: &'a dyn Records,
     pub(crate) request: Request<'a>,
     pub(crate) event: Mutex<AuditEvent>,
 }
@@ -50,17 +50,11 @@ pub(crate) struct AuditEvent {
     pub(crate) denial: Option<Box<Denial>>,
 }
 
-/// Supplies the timestamp and the ID of an audit event.
-pub(crate) trait Clock: Sync {
-    fn stamp(&self) -> (Timestamp, MessageId);
-}
-
-impl<R: Records> Clock for R {
-    fn stamp(&self) -> (Timestamp, MessageId) {
-        let mut random = [0; 16];
-        self.entropy().fill(&mut random);
-        (self.now(), MessageId::from_random(random))
-    }
+/// Returns the timestamp and the ID of a new audit event.
+fn stamp(records: &dyn Records) -> (Timestamp, MessageId) {
+    let mut random = [0; 16];
+    records.entropy().fill(&mut random);
+    (records.now(), MessageId::from_random(random))
 }
 
 impl AuditEvent {
@@ -124,7 +118,7 @@ impl AuditEvent {
         }
     }
 
-    fn write(&mut self, log: &AuditLog, clock: &dyn Clock, request: Request<'_>) {
+    fn write(&mut self, log: &AuditLog, clock: &dyn Records, request: Request<'_>) {
         let claim = read_claim(request.head).ok().flatten();
         let owner = Principal::root(AccountId::DEFAULT);
         let requester = &self.requester;
@@ -146,7 +140,7 @@ impl AuditEvent {
             .resources
             .iter()
             .find(|it| AccountId::parse(&it.account).is_some());
-        let (now, id) = clock.stamp();
+        let (now, id) = stamp(clock);
         log.write(&Event {
             time_ms: now.0,
             event_id: &id.to_string(),
@@ -174,7 +168,7 @@ impl AuditEvent {
     }
 }
 
-impl<B: Identities> Call<'_, B> {
+impl Call<'_> {
     /// Returns `true` if the node has an audit log.
     pub fn has_audit_log(&self) -> bool {
         self.pipeline.audit().is_enabled()

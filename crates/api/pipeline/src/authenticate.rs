@@ -45,7 +45,7 @@ impl Pipeline {
     /// enforced. In that case, we record any failure and accept the request anyway.
     pub(crate) async fn authenticate(
         &self,
-        identities: &impl Identities,
+        identities: &dyn Identities,
         request: Request<'_>,
         method: Authentication,
     ) -> Result<Requester, AccessError> {
@@ -82,7 +82,7 @@ impl Pipeline {
 
     fn verify_signature(
         &self,
-        identities: &impl Identities,
+        identities: &dyn Identities,
         request: Request<'_>,
         services: &[&'static str],
         requester: &mut Requester,
@@ -138,7 +138,7 @@ impl Pipeline {
 }
 
 fn verify_secret(
-    identities: &impl Identities,
+    identities: &dyn Identities,
     access_key_id: &str,
     secret: &str,
 ) -> Result<Arc<Credential>, AccessError> {

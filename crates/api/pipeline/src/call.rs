@@ -7,6 +7,7 @@ use std::sync::Arc;
 use std::task::Poll;
 use std::time::Duration;
 
+use crate::Backend;
 use parking_lot::Mutex;
 use squorum_identities::{AccessState, Credential, Identities, ObservedDenial};
 use squorum_policy::{Identity, Principal};
@@ -23,8 +24,8 @@ use crate::{
 };
 
 /// An authenticated request that is passing through the pipeline.
-pub struct Call<'a, B> {
-    pub backend: &'a B,
+pub struct Call<'a> {
+    pub backend: &'a dyn Backend,
     pub request: Request<'a>,
     pub caller: Caller,
     pub pipeline: &'a Pipeline,
@@ -44,10 +45,10 @@ pub struct Served<R> {
     pub delay: Duration,
 }
 
-impl<'a, B: Identities> Call<'a, B> {
+impl<'a> Call<'a> {
     pub(crate) fn new(
         pipeline: &'a Pipeline,
-        backend: &'a B,
+        backend: &'a dyn Backend,
         request: Request<'a>,
         requester: Requester,
         action: Action<'_>,
@@ -67,7 +68,7 @@ impl<'a, B: Identities> Call<'a, B> {
 
     pub(crate) fn unaudited(
         pipeline: &'a Pipeline,
-        backend: &'a B,
+        backend: &'a dyn Backend,
         request: Request<'a>,
         requester: Requester,
     ) -> Self {
@@ -85,7 +86,7 @@ impl<'a, B: Identities> Call<'a, B> {
     /// Loads the operation's resource, authorizes it, executes it, and encodes and audits the result.
     pub async fn run<O>(mut self, mut operation: O) -> Served<O::Response>
     where
-        O: Operation<B, Response: Outcome>,
+        O: Operation<Response: Outcome>,
     {
         let (action, request_id) = (operation.action(), self.request.id);
         self.audit(|event| event.set_action(action));
@@ -101,7 +102,7 @@ impl<'a, B: Identities> Call<'a, B> {
         self.respond(operation.encode(request_id, result))
     }
 
-    async fn steps<O: Operation<B>>(&mut self, operation: &mut O) -> Result<O::Output, O::Error> {
+    async fn steps<O: Operation>(&mut self, operation: &mut O) -> Result<O::Output, O::Error> {
         if let Err(error) = self.admit(operation.action()) {
             return Err(self.reject_early(error).into());
         }
@@ -290,7 +291,7 @@ impl<'a, B: Identities> Call<'a, B> {
     ///
     /// An access key or a policy may change while an operation such as a long poll is waiting.
     /// After the wait, the operation can use the new `Call` to check that it is still authorized.
-    pub async fn reauthenticate(&self) -> Result<Call<'a, B>, AccessError> {
+    pub async fn reauthenticate(&self) -> Result<Call<'a>, AccessError> {
         let method = self.requester.method.clone();
         let requester = self
             .pipeline
@@ -311,7 +312,7 @@ impl<'a, B: Identities> Call<'a, B> {
     }
 }
 
-impl<B> fmt::Debug for Call<'_, B> {
+impl fmt::Debug for Call<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let mut call = f.debug_struct("Call");
         call.field("caller", &self.caller).finish_non_exhaustive()

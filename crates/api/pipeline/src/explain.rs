@@ -47,9 +47,9 @@ pub struct Explanation {
 impl Pipeline {
     /// Decodes, loads and authorizes an operation as if authentication were enabled, but does not
     /// execute it.
-    pub async fn explain<B: Identities, O: Operation<B>>(
+    pub async fn explain<O: Operation>(
         &self,
-        backend: &B,
+        backend: &dyn Backend,
         mut operation: O,
         simulation: Simulation,
     ) -> Result<Explanation, O::Error> {

@@ -20,6 +20,7 @@ mod action;
 mod audit;
 mod authenticate;
 mod authorize;
+mod backend;
 mod browser;
 mod call;
 mod caller;
@@ -38,6 +39,7 @@ mod web_identity;
 
 pub use self::action::{Action, Category, Permission, Signature};
 pub use self::authenticate::Authentication;
+pub use self::backend::Backend;
 pub use self::browser::AllowedHosts;
 pub use self::call::{Call, Served};
 pub use self::caller::unverified_caller;

@@ -10,7 +10,7 @@ use crate::{AccessError, AccessRequest, Action, Call};
 ///
 /// Each service implements this trait. To handle a request, [`Call::run`] calls the trait's methods
 /// in the order in which they are declared.
-pub trait Operation<B>: Send + Sync {
+pub trait Operation: Send + Sync {
     /// The decoded parameters.
     type Input: Send + Sync;
     /// The loaded resource.
@@ -38,7 +38,7 @@ pub trait Operation<B>: Send + Sync {
     /// Loads the resource that the input refers to. This method must not have side effects.
     fn load(
         &self,
-        call: &Call<'_, B>,
+        call: &Call<'_>,
         input: &Self::Input,
     ) -> impl Future<Output = Result<Self::Target, Self::Error>> + Send;
 
@@ -46,7 +46,7 @@ pub trait Operation<B>: Send + Sync {
     /// log. This method is skipped if no policies apply and the request is not audited.
     fn describe<'a>(
         &'a self,
-        call: &'a Call<'_, B>,
+        call: &'a Call<'_>,
         input: &'a Self::Input,
         target: &'a Self::Target,
     ) -> Result<AccessRequest<'a>, Self::Error>;
@@ -55,7 +55,7 @@ pub trait Operation<B>: Send + Sync {
     /// [`Call::authorize`].
     fn execute(
         &self,
-        call: &Call<'_, B>,
+        call: &Call<'_>,
         input: Self::Input,
         target: Authorized<Self::Target>,
     ) -> impl Future<Output = Result<Self::Output, Self::Error>> + Send;

@@ -5,8 +5,10 @@ use std::num::NonZeroU32;
 use std::sync::Arc;
 use std::time::Duration;
 
+use crate::Backend;
 use squorum_audit::{AuditLog, SignatureThrottle};
 use squorum_identities::{Credential, ObservedDenials};
+use squorum_records::TypedRecords;
 use tokio::time::Instant;
 
 use crate::metrics::Rejections;
@@ -81,7 +83,7 @@ impl Pipeline {
     /// Runs a request through all steps of the pipeline.
     pub async fn serve<P: Port>(
         &self,
-        backend: &P::Backend,
+        backend: &dyn Backend,
         port: P,
         request: Request<'_>,
     ) -> Served<P::Response> {

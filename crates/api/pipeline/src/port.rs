@@ -2,11 +2,13 @@
 
 use std::borrow::Cow;
 
+use crate::Backend;
 use bytes::Bytes;
 use http::header::{ORIGIN, USER_AGENT};
 use http::request::Parts;
 use squorum_http::Origin;
 use squorum_identities::Identities;
+use squorum_records::TypedRecords;
 
 use crate::{AccessError, Action, Authentication, Call, Served};
 
@@ -37,7 +39,6 @@ impl<'a> Request<'a> {
 
 /// The port-specific steps of handling a request.
 pub trait Port: Send + Sync {
-    type Backend: Identities;
     type Response: Outcome + Send;
 
     /// Returns a placeholder for the request's action. The pipeline uses the placeholder in the
@@ -48,14 +49,11 @@ pub trait Port: Send + Sync {
     /// Selects how the request is authenticated.
     fn authentication(
         &self,
-        backend: &Self::Backend,
+        backend: &dyn Backend,
     ) -> impl Future<Output = Result<Authentication, AccessError>> + Send;
 
     /// Selects the operation, and passes it to [`Call::run`].
-    fn route(
-        self,
-        call: Call<'_, Self::Backend>,
-    ) -> impl Future<Output = Served<Self::Response>> + Send;
+    fn route(self, call: Call<'_>) -> impl Future<Output = Served<Self::Response>> + Send;
 
     /// Encodes an authentication error.
     fn reject(&self, error: AccessError) -> Self::Response;

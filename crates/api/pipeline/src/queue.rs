@@ -4,10 +4,12 @@
 use std::collections::HashMap;
 use std::sync::Arc;
 
+use crate::Backend;
 use parking_lot::RwLock;
 use squorum_identities::named_principals;
 use squorum_policy::Policy;
 use squorum_records::Records;
+use squorum_records::TypedRecords;
 use squorum_types::service::{QueueInfo, Queues};
 use squorum_types::{AccountId, QueueId, Region};
 
@@ -26,7 +28,7 @@ impl<'a> Resource<'a> {
     }
 }
 
-impl<B: Records + Queues> Call<'_, B> {
+impl Call<'_> {
     /// Creates a resource for an existing queue, including its policy and tags.
     pub fn queue<'a>(&'a self, queue: &'a QueueInfo) -> Result<Resource<'a>, AccessError> {
         let revision = self.requester.revision;
@@ -39,7 +41,7 @@ impl Pipeline {
     /// current revision of the record store.
     pub fn queue<'a>(
         &self,
-        backend: &'a (impl Records + Queues),
+        backend: &'a dyn Backend,
         queue: &'a QueueInfo,
         revision: u64,
     ) -> Result<Resource<'a>, AccessError> {
@@ -73,7 +75,7 @@ struct Parsed {
 impl QueuePolicies {
     fn get(
         &self,
-        records: &impl Records,
+        records: &dyn Records,
         queue: &QueueInfo,
         revision: u64,
     ) -> Result<Option<Arc<Policy>>, AccessError> {

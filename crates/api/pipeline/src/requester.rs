@@ -34,7 +34,7 @@ pub struct Requester {
 
 impl Requester {
     /// Returns an unauthenticated requester to which no policies apply.
-    pub(crate) fn unchecked(records: &impl Records) -> Requester {
+    pub(crate) fn unchecked(records: &dyn Records) -> Requester {
         Requester {
             method: Authentication::None,
             credential: None,

@@ -6,7 +6,7 @@ use squorum_types::AccountId;
 
 use crate::{AccessError, Call};
 
-impl<B: Identities> Call<'_, B> {
+impl Call<'_> {
     /// Verifies a token and makes its subject the caller, even if the request is also signed.
     pub(crate) async fn authenticate_token(
         &mut self,

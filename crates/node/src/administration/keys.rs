@@ -1,6 +1,7 @@
 //! Lists the keys used for encryption at rest and rotates account keys.
 
 use squorum_proto::identity::{AccountKey, EncryptionRecord};
+use squorum_records::TypedRecords;
 use squorum_records::{RecordError, RecordKey, RecordKind, Records};
 use squorum_types::{AccountId, NodeId, Timestamp};
 

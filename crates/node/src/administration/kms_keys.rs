@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use futures::stream::{self, StreamExt};
 use squorum_proto::identity::ServiceKeys;
+use squorum_records::TypedRecords;
 use squorum_records::{RecordKey, Records};
 use tokio::time::Instant;
 

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use squorum_proto::identity::LastBackup;
+use squorum_records::TypedRecords;
 use squorum_records::{Change, Record, RecordKey, Records};
 use squorum_types::{Feature, Timestamp};
 

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use squorum_encryption::{AccountKey, DataKey, Key};
 use squorum_proto::identity::{AccountKey as KeyRecord, EncryptionRecord, ServiceKeys};
+use squorum_records::TypedRecords;
 use squorum_records::{Change, ChangeError, Record, RecordError, RecordKey, Records};
 use squorum_types::service::{QueueInfo, ServiceError};
 use squorum_types::{AccountId, Timestamp};

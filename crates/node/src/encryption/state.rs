@@ -7,6 +7,7 @@ use std::sync::atomic::Ordering;
 
 use squorum_proto::cluster::EncryptionReport;
 use squorum_proto::identity::EncryptionRecord;
+use squorum_records::TypedRecords;
 use squorum_records::{RecordError, RecordKey, Records};
 
 use super::Encryptor;

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use squorum_peer::Lane;
 use squorum_proto::gateway::{Onset, ReadHistoryRequest, ReadHistoryResponse};
+use squorum_records::TypedRecords;
 use squorum_types::service::ServiceError;
 use squorum_types::{NodeId, QueueId, Timestamp};
 use tokio::time::{Instant, sleep};

@@ -7,6 +7,7 @@ use squorum_cluster::merge_drops;
 use squorum_functions::PushHost;
 use squorum_proto::gateway::{ReadTrafficRequest, ReadTrafficResponse};
 use squorum_proto::push::{DropReport, JobReport};
+use squorum_records::TypedRecords;
 use squorum_types::{NodeId, QueueId};
 use tokio::time::Instant;
 

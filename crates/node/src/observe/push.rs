@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use squorum_functions::{CallMetrics, PushHost, Subject, has_problem};
 use squorum_proto::push::JobReport;
+use squorum_records::TypedRecords;
 use squorum_topics::{SubscriptionArn, TopicArn};
 use squorum_types::QueueId;
 use squorum_types::measure::DurationCounts;

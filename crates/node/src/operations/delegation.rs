@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use async_trait::async_trait;
 use bytes::Bytes;
 use squorum_identities::{Access, Credential, CredentialError, Identities};
 use squorum_records::{Change, ChangeError, RecordError, RecordKey, Records};
@@ -10,6 +11,7 @@ use squorum_types::{Entropy, Timestamp};
 use super::Gateway;
 use crate::quotas::QuotaObservation;
 
+#[async_trait]
 impl Records for Gateway {
     fn read(&self, key: &RecordKey) -> Result<Option<(u64, Bytes)>, RecordError> {
         self.records.read(key)
@@ -24,8 +26,8 @@ impl Records for Gateway {
         self.records.scan(prefix, after, count_max)
     }
 
-    fn commit(&self, change: Change) -> impl Future<Output = Result<(), ChangeError>> + Send {
-        self.records.commit(change)
+    async fn commit(&self, change: Change) -> Result<(), ChangeError> {
+        self.records.commit(change).await
     }
 
     fn feature_level(&self) -> u32 {
@@ -41,9 +43,14 @@ impl Records for Gateway {
     }
 }
 
+#[async_trait]
 impl Identities for Gateway {
-    fn access(&self) -> impl Future<Output = Result<Access, RecordError>> + Send {
-        self.records.access()
+    async fn access(&self) -> Result<Access, RecordError> {
+        self.records.access().await
+    }
+
+    fn access_now(&self) -> Result<Access, RecordError> {
+        self.records.access_now()
     }
 
     fn credential(
@@ -56,13 +63,6 @@ impl Identities for Gateway {
 }
 
 impl Gateway {
-    /// Returns the authentication state in the local replica, which may be out of date.
-    ///
-    /// Unlike [`Identities::access`], this method does not wait for the replica to catch up.
-    pub fn access_now(&self) -> Result<Access, RecordError> {
-        self.records.access_now()
-    }
-
     /// Returns the quota metrics of this node.
     pub fn observe_quotas(&self) -> QuotaObservation {
         self.quotas.observe(&self.groups.store)

@@ -3,6 +3,7 @@
 
 use std::sync::Arc;
 
+use async_trait::async_trait;
 use squorum_types::service::{
     Authorized, ChangeVisibilityEntry, CreateQueue, Delivery, Effect, ListQueues, MessageError,
     Messages, MoveTask, MoveTasks, Page, QueueDescription, QueueInfo, QueueList, Queues,
@@ -12,6 +13,7 @@ use squorum_types::{AccountId, AttributeChanges, Caller, Permission, QueueName, 
 
 use super::Gateway;
 
+#[async_trait]
 impl Queues for Gateway {
     fn is_being_restored(&self) -> bool {
         self.groups.meta.fence.is_closed()
@@ -137,6 +139,7 @@ impl Queues for Gateway {
     }
 }
 
+#[async_trait]
 impl Messages for Gateway {
     async fn send(
         &self,
@@ -187,6 +190,7 @@ impl Messages for Gateway {
     }
 }
 
+#[async_trait]
 impl MoveTasks for Gateway {
     async fn start_move(
         &self,

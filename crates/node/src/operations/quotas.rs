@@ -1,5 +1,6 @@
 //! Enforces the account quotas before a queue or topic is created.
 
+use async_trait::async_trait;
 use squorum_meta::{QueueKey, read};
 use squorum_topics::records;
 use squorum_types::Caller;
@@ -10,6 +11,7 @@ use crate::error::failed_read;
 use crate::operations::Gateway;
 use crate::proposals::PROPOSAL_TIMEOUT;
 
+#[async_trait]
 impl Quotas for Gateway {
     async fn admit_creation(
         &self,

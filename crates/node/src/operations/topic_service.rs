@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use async_trait::async_trait;
 use squorum_meta::QueueKey;
 use squorum_topics::{Publish, SubscriptionArn, Topics};
 use squorum_types::service::{Authorized, QueueInfo, SentMessage, ServiceError};
@@ -9,6 +10,7 @@ use squorum_types::{Caller, QueueArn, ShardId};
 
 use crate::operations::Gateway;
 
+#[async_trait]
 impl Topics for Gateway {
     async fn catch_up(&self) -> Result<(), ServiceError> {
         self.groups.meta.catch_up().await

@@ -2,12 +2,15 @@
 
 use std::sync::Arc;
 
+use async_trait::async_trait;
 use squorum_identities::{Access, AccessState, Credential, CredentialError, Identities, resolve};
 use squorum_proto::identity;
+use squorum_records::TypedRecords;
 use squorum_records::{RecordError, RecordKey, Records};
 
 use super::{RecordStore, age_max, record_error};
 
+#[async_trait]
 impl Identities for RecordStore {
     async fn access(&self) -> Result<Access, RecordError> {
         if !self.stores_records() {
@@ -39,12 +42,8 @@ impl Identities for RecordStore {
         cache.insert(cached_token, &credential, revision);
         Ok(credential)
     }
-}
 
-impl RecordStore {
-    /// Returns the authentication state without waiting for the local replica to catch up. The
-    /// result may be out of date.
-    pub(crate) fn access_now(&self) -> Result<Access, RecordError> {
+    fn access_now(&self) -> Result<Access, RecordError> {
         let cache = &self.meta.identities;
         let revision = cache.revision();
         let state = match cache.access() {

@@ -6,6 +6,7 @@ mod rows;
 use std::sync::Arc;
 use std::time::Duration;
 
+use async_trait::async_trait;
 use bytes::Bytes;
 use squorum_cluster::{ClusterView, MembershipWatch};
 use squorum_encryption::MasterKeyRing;
@@ -13,6 +14,7 @@ use squorum_identities::AccessState;
 use squorum_meta::command::{ChangeRecords, RecordsOutcome};
 use squorum_meta::{Command, Outcome, read};
 use squorum_proto::identity;
+use squorum_records::TypedRecords;
 use squorum_records::{Change, ChangeError, RecordError, RecordKey, Records};
 use squorum_store::{StateStore, StoreError};
 use squorum_types::service::ServiceError;
@@ -51,6 +53,7 @@ pub(crate) struct RecordStore {
     pub(crate) master_key_ring: Option<Arc<MasterKeyRing>>,
 }
 
+#[async_trait]
 impl Records for RecordStore {
     fn read(&self, key: &RecordKey) -> Result<Option<(u64, Bytes)>, RecordError> {
         let row = read::record(&self.store, key.as_bytes()).map_err(read_error)?;

@@ -6,6 +6,7 @@ use std::time::Duration;
 use parking_lot::RwLock;
 use squorum_consensus::Leadership;
 use squorum_queue::PartitionStatus;
+use squorum_records::TypedRecords;
 use squorum_types::{Feature, GroupId, NodeId, PartitionId, ShardId, Timestamp};
 use tokio::sync::watch;
 use tokio::time::Instant;

@@ -15,6 +15,7 @@ use std::time::Duration;
 
 use parking_lot::{Mutex, RwLock};
 use squorum_meta::QueueKey;
+use squorum_records::TypedRecords;
 use squorum_types::service::QueueInfo;
 use squorum_types::{Caller, QueueId};
 use tokio::time::Instant;

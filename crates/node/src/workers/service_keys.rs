@@ -12,6 +12,7 @@ use squorum_aws_client::kms::{GeneratedKey, KmsError};
 use squorum_cluster::stopped;
 use squorum_encryption::MasterKeyRing;
 use squorum_proto::identity::{EncryptionRecord, ServiceKey, ServiceKeys as KeyRecords};
+use squorum_records::TypedRecords;
 use squorum_records::{Change, Record, RecordError, RecordKey, Records};
 use squorum_types::{QueueId, Timestamp};
 use tokio::sync::watch;

@@ -4,6 +4,7 @@ use std::time::Duration;
 use squorum_cluster::{ClusterView, MembershipWatch, stopped};
 use squorum_peer::PeerTls;
 use squorum_proto::identity::PeerEncryption;
+use squorum_records::TypedRecords;
 use squorum_records::{Change, Record, RecordError, RecordKey, Records};
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};

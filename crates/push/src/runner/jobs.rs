@@ -6,6 +6,7 @@ use std::sync::Arc;
 use prost::Message;
 use squorum_functions::{Assignment, FunctionArn, PushHost};
 use squorum_proto::push::{Mapping, PushSubscription};
+use squorum_records::TypedRecords;
 use squorum_records::{Record, RecordKey};
 use squorum_topics::{SubscriptionArn, delivery_queue};
 use squorum_types::QueueArn;
@@ -36,7 +37,7 @@ pub(super) enum JobKind {
 
 /// Returns this node's jobs, keyed by the UUID of the mapping or the ARN of the subscription.
 pub(super) async fn assigned(
-    host: &impl PushHost,
+    host: &dyn PushHost,
     assignment: &Assignment,
     denial_of: impl Fn(&Mapping, &QueueInfo) -> Option<String>,
 ) -> Result<BTreeMap<String, Job>, ServiceError> {
@@ -93,7 +94,7 @@ pub(super) async fn assigned(
 
 /// Looks up a queue in the local replica.
 pub(super) async fn find_queue(
-    host: &impl PushHost,
+    host: &dyn PushHost,
     arn: &QueueArn,
 ) -> Result<Option<Arc<QueueInfo>>, ServiceError> {
     match host.recipient(arn).await {
@@ -141,7 +142,7 @@ impl<T: Message + Default> Pages<T> {
 
     pub(super) async fn next(
         &mut self,
-        host: &impl PushHost,
+        host: &dyn PushHost,
     ) -> Result<Option<Vec<Record<T>>>, ServiceError> {
         if self.after.is_some() {
             tokio::task::yield_now().await;

@@ -12,6 +12,7 @@ use squorum_functions::{
 use squorum_proto::push::{JobReport, Mapping};
 use squorum_proto::topic::Subscription;
 use squorum_records::RecordError;
+use squorum_records::TypedRecords;
 use squorum_topics::{SubscriptionArn, delivery_queue, records};
 use squorum_types::Caller;
 use squorum_types::service::{Authorized, QueueInfo};
@@ -31,8 +32,8 @@ use crate::{
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The resources that jobs share.
-pub(super) struct Launcher<H> {
-    host: Arc<H>,
+pub(super) struct Launcher {
+    host: Arc<dyn PushHost>,
     /// The configured functions. Each has its own memory, so that a slow one cannot stall the others.
     functions: BTreeMap<String, (RemoteFunction, Budget)>,
     http: (HttpDelivery, Budget),
@@ -64,8 +65,8 @@ pub(super) enum IdleReason {
 
 type Task = BoxFuture<'static, ()>;
 
-impl<H: PushHost> Launcher<H> {
-    pub(super) fn new(host: Arc<H>, options: RunnerOptions) -> Launcher<H> {
+impl Launcher {
+    pub(super) fn new(host: Arc<dyn PushHost>, options: RunnerOptions) -> Launcher {
         let budget = Budget::default();
         let functions = host
             .push_settings()

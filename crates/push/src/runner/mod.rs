@@ -16,9 +16,11 @@ use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures::future::BoxFuture;
 use squorum_functions::records::is_granted;
 use squorum_functions::{Assignment, PushHost};
 use squorum_proto::push::Mapping;
+use squorum_records::TypedRecords;
 use squorum_types::Timestamp;
 use squorum_types::service::QueueInfo;
 use tokio::sync::watch;
@@ -59,11 +61,11 @@ impl RunnerOptions {
 }
 
 /// Delivers messages for the mappings and subscriptions that are assigned to a node.
-pub struct Runner<H> {
-    host: Arc<H>,
+pub struct Runner {
+    host: Arc<dyn PushHost>,
     started_at: Timestamp,
     mapping_denial: MappingPolicy,
-    launcher: Launcher<H>,
+    launcher: Launcher,
     jobs: BTreeMap<String, AssignedJob>,
     /// The tasks of the assigned jobs, and of stopped jobs that are finishing their calls.
     tasks: JoinSet<()>,
@@ -76,8 +78,8 @@ struct AssignedJob {
     _stop: watch::Sender<bool>,
 }
 
-impl<H: PushHost> Runner<H> {
-    pub fn new(host: Arc<H>, options: RunnerOptions) -> Runner<H> {
+impl Runner {
+    pub fn new(host: Arc<dyn PushHost>, options: RunnerOptions) -> Runner {
         Runner {
             started_at: host.now(),
             mapping_denial: Arc::clone(&options.mapping_denial),
@@ -90,7 +92,12 @@ impl<H: PushHost> Runner<H> {
 
     /// Runs until `shutdown` completes, and then waits a limited time for the calls in progress.
     /// The messages of any remaining calls are returned to their queues.
-    pub async fn run(mut self, shutdown: impl Future<Output = ()>) {
+    #[inline(never)]
+    pub fn run(self, shutdown: BoxFuture<'static, ()>) -> BoxFuture<'static, ()> {
+        Box::pin(self.run_until(shutdown))
+    }
+
+    async fn run_until(mut self, shutdown: BoxFuture<'static, ()>) {
         let (host, started_at) = (Arc::clone(&self.host), self.started_at);
         tokio::select! {
             biased;
@@ -179,7 +186,7 @@ impl<H: PushHost> Runner<H> {
     }
 }
 
-impl<H> fmt::Debug for Runner<H> {
+impl fmt::Debug for Runner {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Runner").finish_non_exhaustive()
     }

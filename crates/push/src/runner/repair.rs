@@ -11,6 +11,7 @@ use std::time::Duration;
 use squorum_functions::{Assignment, PushHost};
 use squorum_proto::topic::Subscription;
 use squorum_records::Change;
+use squorum_records::TypedRecords;
 use squorum_topics::{SubscriptionArn, delivery_queue, records};
 use squorum_types::Timestamp;
 use squorum_types::service::Authorized;
@@ -29,7 +30,7 @@ const EXPIRY_MARGIN_MS: u64 = 60 * 60 * 1000;
 
 type RepairError = Box<dyn Error + Send + Sync>;
 
-pub(super) async fn run(host: &impl PushHost) {
+pub(super) async fn run(host: &dyn PushHost) {
     let mut assignment = Assignment::default();
     loop {
         if let Ok(next) = timeout(INTERVAL_MAX, host.next_assignment(&assignment)).await {
@@ -45,7 +46,7 @@ pub(super) async fn run(host: &impl PushHost) {
     }
 }
 
-async fn round(host: &impl PushHost) -> Result<(), RepairError> {
+async fn round(host: &dyn PushHost) -> Result<(), RepairError> {
     let mut pages = subscription_pages();
     while let Some(page) = pages.next(host).await? {
         for arn in page
@@ -58,7 +59,7 @@ async fn round(host: &impl PushHost) -> Result<(), RepairError> {
     Ok(())
 }
 
-async fn repair(host: &impl PushHost, arn: &SubscriptionArn) -> Result<(), RepairError> {
+async fn repair(host: &dyn PushHost, arn: &SubscriptionArn) -> Result<(), RepairError> {
     let name = arn.to_string();
     let subscription = host.get::<Subscription>(&records::subscription(&name))?;
     let cutoff = Timestamp(host.now().0.saturating_sub(EXPIRY_MARGIN_MS));

@@ -19,15 +19,15 @@ use crate::Source;
 /// its own replica of the queue has stalled.
 const WAIT_MAX: Duration = Duration::from_secs(300);
 
-pub(super) struct LocalSource<H> {
-    pub(super) host: Arc<H>,
+pub(super) struct LocalSource {
+    pub(super) host: Arc<dyn PushHost>,
     pub(super) caller: Caller,
     pub(super) queue: Authorized<Arc<QueueInfo>>,
     /// The key and the revision of the record from which the job was started.
     pub(super) record: (RecordKey, u64),
 }
 
-impl<H: PushHost> LocalSource<H> {
+impl LocalSource {
     async fn is_current(&self) -> Result<bool, ServiceError> {
         let (key, revision) = &self.record;
         let record = self.host.read(key).map_err(service_error)?;
@@ -37,7 +37,7 @@ impl<H: PushHost> LocalSource<H> {
     }
 }
 
-impl<H: PushHost> Source for LocalSource<H> {
+impl Source for LocalSource {
     async fn ready(&self) {
         // If waiting fails, the receive that follows reports the error.
         let _ = timeout(WAIT_MAX, self.host.wait_for_messages(&self.queue)).await;

@@ -8,6 +8,7 @@ use squorum_functions::records::is_original_queue;
 use squorum_functions::{Assignment, PushHost, mask_secrets};
 use squorum_proto::push::{EndpointSecret, Mapping};
 use squorum_proto::topic::{Subscription, Topic};
+use squorum_records::TypedRecords;
 use squorum_records::{Change, Record};
 use squorum_topics::{SubscriptionArn, records};
 use squorum_types::{Feature, QueueArn, Timestamp};
@@ -20,7 +21,7 @@ const INTERVAL_MIN: Duration = Duration::from_secs(2);
 
 type UpgradeError = Box<dyn Error + Send + Sync>;
 
-pub(super) async fn run(host: &impl PushHost, started_at: Timestamp) {
+pub(super) async fn run(host: &dyn PushHost, started_at: Timestamp) {
     let mut assignment = Assignment::default();
     loop {
         assignment = host.next_assignment(&assignment).await;
@@ -34,7 +35,7 @@ pub(super) async fn run(host: &impl PushHost, started_at: Timestamp) {
     }
 }
 
-async fn round(host: &impl PushHost, started_at: Timestamp) -> Result<(), UpgradeError> {
+async fn round(host: &dyn PushHost, started_at: Timestamp) -> Result<(), UpgradeError> {
     let mut count = 0;
     if Feature::MappingGrants.is_enabled_at(host.feature_level()) {
         let mut pages = mapping_pages();
@@ -63,7 +64,7 @@ async fn round(host: &impl PushHost, started_at: Timestamp) -> Result<(), Upgrad
 
 /// Binds a mapping to the queue that it has now, so that it can recognize a later one.
 async fn record_queue(
-    host: &impl PushHost,
+    host: &dyn PushHost,
     mut mapping: Record<Mapping>,
     started_at: Timestamp,
 ) -> Result<(), UpgradeError> {
@@ -77,7 +78,7 @@ async fn record_queue(
 
 /// Moves the secrets in a subscription's URL to the record that is encrypted at rest. Returns
 /// `false` if there was nothing to move.
-async fn mask_url(host: &impl PushHost, arn: &str) -> Result<bool, UpgradeError> {
+async fn mask_url(host: &dyn PushHost, arn: &str) -> Result<bool, UpgradeError> {
     let parsed = SubscriptionArn::parse(arn).ok_or("a stored subscription is invalid")?;
     let (topic_key, key) = (
         records::topic(&parsed.topic.to_string()),

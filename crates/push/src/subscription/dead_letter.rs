@@ -18,7 +18,7 @@ pub type DeadLetterPolicy =
 ///
 /// An error in the outer result is temporary, so the caller must keep the notification.
 pub(super) async fn send(
-    host: &impl PushHost,
+    host: &dyn PushHost,
     may_send: &DeadLetterPolicy,
     pending: Pending,
     message: &ReceivedMessage,

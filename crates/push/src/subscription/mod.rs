@@ -16,6 +16,7 @@ use prost::Message;
 use squorum_functions::{CallResult, EndpointUrl, PushHost};
 use squorum_proto::push::QueuedNotification;
 use squorum_proto::topic::{Notification, Subscription, Topic};
+use squorum_records::TypedRecords;
 use squorum_topics::{DeliveryPolicy, SubscriptionArn, notification, records};
 use squorum_types::MessageId;
 use squorum_types::service::ReceivedMessage;
@@ -39,8 +40,8 @@ pub(crate) enum Endpoint {
     Function(RemoteFunction),
 }
 
-pub(crate) struct SubscriptionConsumer<H> {
-    host: Arc<H>,
+pub(crate) struct SubscriptionConsumer {
+    host: Arc<dyn PushHost>,
     arn: SubscriptionArn,
     endpoint: Endpoint,
     may_dead_letter: DeadLetterPolicy,
@@ -83,9 +84,9 @@ impl Pending {
     }
 }
 
-impl<H: PushHost> SubscriptionConsumer<H> {
+impl SubscriptionConsumer {
     pub(crate) fn new(
-        host: Arc<H>,
+        host: Arc<dyn PushHost>,
         arn: SubscriptionArn,
         endpoint: Endpoint,
         may_dead_letter: DeadLetterPolicy,
@@ -290,7 +291,7 @@ impl<H: PushHost> SubscriptionConsumer<H> {
     }
 }
 
-impl<H: PushHost> Consumer for SubscriptionConsumer<H> {
+impl Consumer for SubscriptionConsumer {
     type Slot = OwnedSemaphorePermit;
 
     fn plan(&self) -> &Plan {

@@ -25,7 +25,7 @@ pub enum Exposure {
 /// If the caller retries a write of the same secret, it must reuse the original result instead of
 /// calling this function again. Encryption may have been enabled in the meantime, after the first
 /// attempt had already written the secret in plaintext.
-pub fn is_always_encrypted(records: &impl Records) -> Result<bool, RecordError> {
+pub fn is_always_encrypted(records: &dyn Records) -> Result<bool, RecordError> {
     let has_flag = Feature::ExposureTracking.is_enabled_at(records.feature_level());
     Ok(has_flag && records.read(&RecordKey::encryption())?.is_some())
 }

@@ -8,6 +8,7 @@
 use serde_json::Value;
 use squorum_policy::PolicyError;
 use squorum_proto::identity::{Entity, NamedPrincipal, QueuePrincipals, Role, User};
+use squorum_records::TypedRecords;
 use squorum_records::{RecordError, RecordKey, Records};
 use squorum_types::service::QueueInfo;
 use squorum_types::{AccountId, PolicyPrincipal};
@@ -25,7 +26,7 @@ pub enum BindError {
 
 /// Returns the ARN and unique ID of each user and role in a policy. Fails if one of them does not
 /// exist.
-pub fn bind(records: &impl Records, policy: &str) -> Result<Vec<NamedPrincipal>, BindError> {
+pub fn bind(records: &dyn Records, policy: &str) -> Result<Vec<NamedPrincipal>, BindError> {
     let invalid = |_| PolicyError("This policy contains invalid Json".to_owned());
     let mut document: Value = serde_json::from_str(policy).map_err(invalid)?;
     let mut principals = Vec::new();
@@ -44,7 +45,7 @@ pub fn bind(records: &impl Records, policy: &str) -> Result<Vec<NamedPrincipal>,
 /// Returns the policy as it should currently be enforced. If a user or role in the policy has been
 /// deleted, its ARN is replaced with its old unique ID.
 pub fn effective(
-    records: &impl Records,
+    records: &dyn Records,
     policy: &str,
     principals: &[NamedPrincipal],
 ) -> Result<String, RecordError> {
@@ -71,7 +72,7 @@ pub fn effective(
 
 /// Applies [`effective`] to a queue's policy. Returns `None` if the queue has no policy.
 pub fn effective_for_queue(
-    records: &impl Records,
+    records: &dyn Records,
     queue: &QueueInfo,
 ) -> Result<Option<String>, RecordError> {
     let Some(policy) = &queue.attributes.policy else {
@@ -116,7 +117,7 @@ pub fn one_or_more(value: Option<&mut Value>) -> &mut [Value] {
 
 /// Returns the unique ID of the user or role with this ARN. For a role session ARN, returns the ID
 /// of the role.
-fn unique_id(records: &impl Records, arn: &str) -> Result<Option<String>, RecordError> {
+fn unique_id(records: &dyn Records, arn: &str) -> Result<Option<String>, RecordError> {
     let parts: Vec<&str> = arn.splitn(6, ':').collect();
     let [_, _, service, _, account, path] = parts[..] else {
         return Ok(None);

@@ -2,6 +2,7 @@
 
 use squorum_policy::{Identity, Principal};
 use squorum_proto::identity::{Entity, Role, SessionToken, User};
+use squorum_records::TypedRecords;
 use squorum_records::{RecordError, RecordKey, RecordKind, Records};
 use squorum_types::{AccountId, PolicyPrincipal, Timestamp};
 
@@ -42,7 +43,7 @@ impl Owner {
     /// [`describe`](Self::describe) if it was stored. Work that was started without authentication
     /// belongs to the root user of `account`.
     pub fn resolve(
-        records: &impl Records,
+        records: &dyn Records,
         account: &AccountId,
         (arn, as_of): (&str, Timestamp),
         stored: Option<&SessionToken>,
@@ -114,7 +115,7 @@ fn parse_arn(arn: &str) -> SessionToken {
 }
 
 fn find_entity(
-    records: &impl Records,
+    records: &dyn Records,
     account: &AccountId,
     token: &SessionToken,
     as_of: Timestamp,

@@ -7,6 +7,7 @@ use squorum_proto::identity::{
     AccessKey, AccessKeyOwner, Entity, InlinePolicy, ManagedPolicy, Role, Root, SessionToken, Tag,
     User,
 };
+use squorum_records::TypedRecords;
 use squorum_types::{AccountId, Timestamp};
 use thiserror::Error;
 
@@ -29,7 +30,7 @@ pub enum CredentialError {
 ///
 /// The caller must check whether temporary credentials have expired.
 pub fn resolve(
-    identities: &impl Records,
+    identities: &dyn Records,
     access_key_id: &str,
     token: Option<&str>,
 ) -> Result<Credential, CredentialError> {
@@ -40,7 +41,7 @@ pub fn resolve(
 }
 
 fn resolve_long_term_key(
-    identities: &impl Records,
+    identities: &dyn Records,
     access_key_id: &str,
 ) -> Result<Credential, CredentialError> {
     let owner = identities.get::<AccessKeyOwner>(&RecordKey::access_key_owner(access_key_id))?;
@@ -65,7 +66,7 @@ fn resolve_long_term_key(
 }
 
 fn resolve_session(
-    identities: &impl Records,
+    identities: &dyn Records,
     access_key_id: &str,
     token: &str,
 ) -> Result<Credential, CredentialError> {
@@ -91,7 +92,7 @@ fn resolve_session(
 
 /// Adds the tags, the source identity and the policies of a session to its principal.
 pub(crate) fn apply_session(
-    identities: &impl Records,
+    identities: &dyn Records,
     token: &SessionToken,
     principal: &mut Principal,
 ) -> Result<(), CredentialError> {
@@ -120,7 +121,7 @@ pub(crate) fn apply_session(
 }
 
 fn session_principal(
-    identities: &impl Records,
+    identities: &dyn Records,
     account: &AccountId,
     token: &SessionToken,
 ) -> Result<Principal, CredentialError> {
@@ -151,7 +152,7 @@ fn session_principal(
 
 /// Returns the principal for a user, including all attached policies.
 pub fn user_principal(
-    identities: &impl Records,
+    identities: &dyn Records,
     entity: &Entity,
 ) -> Result<Principal, CredentialError> {
     let identity = Identity::User {
@@ -164,7 +165,7 @@ pub fn user_principal(
 
 /// Returns the principal for a role session, including the role's policies.
 pub fn role_principal(
-    identities: &impl Records,
+    identities: &dyn Records,
     entity: &Entity,
     session: &str,
 ) -> Result<Principal, CredentialError> {
@@ -179,7 +180,7 @@ pub fn role_principal(
 }
 
 fn with_policies(
-    identities: &impl Records,
+    identities: &dyn Records,
     entity: &Entity,
     identity: Identity,
 ) -> Result<Principal, CredentialError> {
@@ -203,7 +204,7 @@ fn with_policies(
 }
 
 fn attached(
-    identities: &impl Records,
+    identities: &dyn Records,
     inline: &[InlinePolicy],
     managed_policies: &[String],
 ) -> Result<Vec<AttachedPolicy>, CredentialError> {
@@ -221,7 +222,7 @@ fn attached(
 /// Filters out managed policies that no longer exist. A policy can be deleted while a session still
 /// refers to it, in which case it stops granting anything to that session.
 fn existing_policies(
-    identities: &impl Records,
+    identities: &dyn Records,
     arns: &[String],
 ) -> Result<Vec<String>, RecordError> {
     let mut found = Vec::new();
@@ -241,7 +242,7 @@ fn existing_policies(
 ///
 /// A policy cannot be deleted while it is attached, so we treat a missing policy as an internal
 /// error. It would not be safe to skip the policy, because it might deny the request.
-fn managed(identities: &impl Records, arn: &str) -> Result<AttachedPolicy, CredentialError> {
+fn managed(identities: &dyn Records, arn: &str) -> Result<AttachedPolicy, CredentialError> {
     let policy = match AwsManaged::find(arn) {
         Some(known) => parse(known.document)?,
         None => {

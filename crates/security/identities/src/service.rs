@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use async_trait::async_trait;
 pub use squorum_proto::identity::AccessState;
 use squorum_records::{RecordError, Records};
 
@@ -16,12 +17,18 @@ pub struct Access {
 }
 
 /// Provides access to this node's replica of the users, roles, access keys and policies.
+#[async_trait]
 pub trait Identities: Records {
     /// Returns the cluster's authentication state.
     ///
     /// The result reflects every change that was acknowledged more than a second ago. If this node
     /// is lagging or partitioned, the method waits until the node has applied those changes.
-    fn access(&self) -> impl Future<Output = Result<Access, RecordError>> + Send;
+    async fn access(&self) -> Result<Access, RecordError>;
+
+    /// Returns the authentication state in the local replica, which may be out of date.
+    ///
+    /// Unlike [`Identities::access`], this method does not wait for the replica to catch up.
+    fn access_now(&self) -> Result<Access, RecordError>;
 
     /// Looks up an access key and its principal. `token` is the session token, if there is one.
     fn credential(

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use sha2::{Digest, Sha256};
 use squorum_proto::identity::{Access, AccessKey, AccessKeyOwner, AccessState, Root};
+use squorum_records::TypedRecords;
 use squorum_types::{AccountId, Entropy, Timestamp};
 use thiserror::Error;
 
@@ -43,7 +44,7 @@ impl From<RecordError> for AuthSetupError {
 /// Creates a root access key for the default account and for each of `accounts`. Returns no keys if
 /// the cluster has already been prepared.
 pub async fn prepare(
-    identities: &impl Records,
+    identities: &dyn Records,
     accounts: BTreeSet<AccountId>,
 ) -> Result<Vec<RootKey>, AuthSetupError> {
     let access = identities.get::<Access>(&RecordKey::access())?;
@@ -75,7 +76,7 @@ pub async fn prepare(
 }
 
 /// Enables authentication, so that every subsequent request is authenticated and authorized.
-pub async fn enable_authentication(identities: &impl Records) -> Result<(), AuthSetupError> {
+pub async fn enable_authentication(identities: &dyn Records) -> Result<(), AuthSetupError> {
     let enabled = identities.update(|| {
         let access = identities.get::<Access>(&RecordKey::access())?;
         let access = access.filter(|access| access.value.state() != AccessState::Open);
@@ -93,7 +94,7 @@ pub async fn enable_authentication(identities: &impl Records) -> Result<(), Auth
 /// Creates a root access key for an account. If the root user already has two keys, the older one
 /// is deleted.
 pub async fn new_root_key(
-    identities: &impl Records,
+    identities: &dyn Records,
     account: AccountId,
 ) -> Result<RootKey, AuthSetupError> {
     let stored = identities.update(|| {
@@ -110,7 +111,7 @@ pub async fn new_root_key(
     stored.await
 }
 
-fn with_root_key(identities: &impl Records, key: &RootKey) -> Result<Change, RecordError> {
+fn with_root_key(identities: &dyn Records, key: &RootKey) -> Result<Change, RecordError> {
     let record = RecordKey::root(&key.account);
     let now = identities.now();
     let root = identities.get::<Root>(&record)?;

@@ -2,14 +2,21 @@
 
 use std::sync::Arc;
 
+use async_trait::async_trait;
 use squorum_proto::identity;
+use squorum_records::TypedRecords;
 use squorum_records::testing::HasRecords;
 use squorum_records::{RecordError, RecordKey, Records};
 
 use crate::{Access, AccessState, Credential, CredentialError, Identities, resolve};
 
+#[async_trait]
 impl<T: HasRecords> Identities for T {
     async fn access(&self) -> Result<Access, RecordError> {
+        self.access_now()
+    }
+
+    fn access_now(&self) -> Result<Access, RecordError> {
         let record = self.get::<identity::Access>(&RecordKey::access())?;
         Ok(Access {
             state: record.map_or(AccessState::Open, |record| record.value.state()),

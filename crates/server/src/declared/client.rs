@@ -30,7 +30,7 @@ impl Clients {
         let gateway = running.node.gateway();
         let client = |pipeline, retry_for| {
             let client = InternalClient {
-                service: Arc::clone(gateway),
+                service: gateway.clone(),
                 pipeline,
                 account: file.account.clone(),
                 region: file.region.clone(),
@@ -47,7 +47,7 @@ impl Clients {
 }
 
 #[derive(Debug)]
-struct Internal(InternalClient<Gateway>);
+struct Internal(InternalClient);
 
 impl Transport for Internal {
     fn region(&self) -> &Region {

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use anyhow::Context;
 use squorum_log::{Log, RealFileSystem};
 use squorum_peer::Incarnation;
-use squorum_store::{Buffered, SpillOn};
+use squorum_store::StateStore;
 use squorum_store_rocksdb::RocksStore;
 use squorum_types::{Entropy, NodeId};
 
@@ -19,7 +19,9 @@ use crate::incarnation::next_incarnation;
 /// The open storage of a node, together with the node's identity.
 pub(crate) struct Opened {
     pub(crate) log: Log,
-    pub(crate) store: Buffered<RocksStore>,
+    pub(crate) store: StateStore,
+    /// The database below the write buffer of `store`.
+    pub(crate) database: RocksStore,
     pub(crate) scratch: PathBuf,
     pub(crate) node: NodeId,
     /// The node's previous ID, if it lost acknowledged data and is rejoining as a new member.
@@ -69,7 +71,8 @@ pub(super) fn open(
     let spill_bytes = RecentWrites::within(configuration.memtable_bytes).spill_bytes;
     Ok(Opened {
         log,
-        store: Buffered::new(store, spill_bytes, SpillOn::OwnThread),
+        store: store.buffered(spill_bytes),
+        database: store,
         scratch,
         node,
         replaces,

@@ -1,5 +1,6 @@
 use std::net::SocketAddr;
 
+use async_trait::async_trait;
 use squorum_records::{RecordError, Records};
 use squorum_topics::Topics;
 use squorum_types::service::{Messages, QueueInfo, Queues, ServiceError};
@@ -9,17 +10,18 @@ use twox_hash::XxHash3_64;
 use crate::{Activity, PushSettings};
 
 /// The operations that the API front end needs in order to validate mappings and subscriptions.
+#[async_trait]
 pub trait PushService: Send + Sync + 'static {
     fn push_settings(&self) -> &PushSettings;
 
     /// Resolves the host of a subscription's URL, and applies the [address rules](crate::address)
     /// to the result. A caller must connect to the returned addresses without resolving the name
     /// again.
-    fn resolve_endpoint(
+    async fn resolve_endpoint(
         &self,
         host: &str,
         port: u16,
-    ) -> impl Future<Output = Result<Vec<SocketAddr>, EndpointError>> + Send;
+    ) -> Result<Vec<SocketAddr>, EndpointError>;
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
@@ -34,21 +36,19 @@ pub enum EndpointError {
 }
 
 /// The operations that the runner of mappings and subscriptions needs from its node.
+#[async_trait]
 pub trait PushHost: PushService + Messages + Queues + Topics + Records {
     fn push_activity(&self) -> &Activity;
 
     /// Waits until the assignment differs from `seen`, and returns the new one.
-    fn next_assignment(&self, seen: &Assignment) -> impl Future<Output = Assignment> + Send;
+    async fn next_assignment(&self, seen: &Assignment) -> Assignment;
 
     /// Waits until a receive from the queue would probably return messages. Waiting receives
     /// nothing and costs no CPU time.
-    fn wait_for_messages(
-        &self,
-        queue: &QueueInfo,
-    ) -> impl Future<Output = Result<(), ServiceError>> + Send;
+    async fn wait_for_messages(&self, queue: &QueueInfo) -> Result<(), ServiceError>;
 
     /// Waits until this node's records are as recent as they must be to authorize a request.
-    fn wait_for_recent_records(&self) -> impl Future<Output = Result<(), RecordError>> + Send;
+    async fn wait_for_recent_records(&self) -> Result<(), RecordError>;
 }
 
 /// The state of the cluster that determines which jobs a node runs.

@@ -17,4 +17,4 @@ pub mod testing;
 pub use self::change::{Change, Record, Redacted};
 pub use self::encrypted::{encrypted_by, join_encrypted, split_encrypted};
 pub use self::key::{RecordKey, RecordKind};
-pub use self::store::{ChangeError, RecordError, Records};
+pub use self::store::{ChangeError, RecordError, Records, TypedRecords};

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use async_trait::async_trait;
 use bytes::Bytes;
 use prost::Message;
 use squorum_types::{Entropy, Timestamp};
@@ -42,6 +43,7 @@ pub enum ChangeError {
 
 /// Provides access to the records that are stored in the metadata group. Reads are served from the
 /// local replica.
+#[async_trait]
 pub trait Records: Send + Sync + 'static {
     /// Returns a record's revision and encoded value.
     fn read(&self, key: &RecordKey) -> Result<Option<(u64, Bytes)>, RecordError>;
@@ -61,7 +63,7 @@ pub trait Records: Send + Sync + 'static {
     /// change only affects topics, the future completes as soon as the local node has applied it.
     /// There is no need to wait for the other nodes, because a node always catches up before it
     /// reads a topic.
-    fn commit(&self, change: Change) -> impl Future<Output = Result<(), ChangeError>> + Send;
+    async fn commit(&self, change: Change) -> Result<(), ChangeError>;
 
     /// Returns the cluster's feature level. Every member supports this level, and no member can be
     /// rolled back to a version that does not.
@@ -71,7 +73,11 @@ pub trait Records: Send + Sync + 'static {
     fn now(&self) -> Timestamp;
 
     fn entropy(&self) -> &dyn Entropy;
+}
 
+/// Reads and updates records as protobuf messages. These methods are generic, so they cannot be part
+/// of [`Records`], which is used as a trait object.
+pub trait TypedRecords: Records {
     fn get<T: Message + Default>(&self, key: &RecordKey) -> Result<Option<Record<T>>, RecordError> {
         self.read(key)?.map(decode).transpose()
     }
@@ -114,6 +120,8 @@ pub trait Records: Send + Sync + 'static {
         }
     }
 }
+
+impl<R: Records + ?Sized> TypedRecords for R {}
 
 fn decode<T: Message + Default>((revision, bytes): (u64, Bytes)) -> Result<Record<T>, RecordError> {
     match T::decode(bytes) {

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};
 
+use async_trait::async_trait;
 use bytes::Bytes;
 use parking_lot::Mutex;
 use squorum_types::{Entropy, Timestamp};
@@ -50,6 +51,7 @@ impl HasRecords for InMemory {
     }
 }
 
+#[async_trait]
 impl<T: HasRecords> Records for T {
     fn read(&self, key: &RecordKey) -> Result<Option<(u64, Bytes)>, RecordError> {
         Ok(self.records().records.lock().get(key.as_bytes()).cloned())

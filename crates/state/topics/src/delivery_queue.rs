@@ -33,7 +33,7 @@ pub fn caller(topic: &TopicArn) -> Caller {
 /// Creates a subscription's delivery queue, unless it already exists. The subscription's records
 /// must be written first, because they ensure that the queue is eventually deleted.
 pub async fn create(
-    queues: &impl Queues,
+    queues: &dyn Queues,
     subscription: &SubscriptionArn,
 ) -> Result<Arc<QueueInfo>, ServiceError> {
     let request = CreateQueue {

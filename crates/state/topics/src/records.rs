@@ -3,6 +3,7 @@
 
 use squorum_proto::push::EndpointSecret;
 use squorum_proto::topic::{Protocol, Subscription};
+use squorum_records::TypedRecords;
 use squorum_records::{Change, RecordError, RecordKey, RecordKind, Records};
 use squorum_types::{Region, Timestamp};
 
@@ -44,7 +45,7 @@ pub fn endpoint_secret(arn: &str) -> RecordKey {
 
 /// Returns a subscription's endpoint, including the secrets in its URL.
 pub fn endpoint_of(
-    records: &impl Records,
+    records: &dyn Records,
     subscription: &Subscription,
 ) -> Result<String, RecordError> {
     let secret = records.get::<EndpointSecret>(&endpoint_secret(&subscription.arn))?;
@@ -73,7 +74,7 @@ pub fn signing_key() -> RecordKey {
 
 /// Returns all subscriptions to a topic in ARN order, including expired ones.
 pub fn subscriptions_of(
-    records: &impl Records,
+    records: &dyn Records,
     topic: &TopicArn,
 ) -> Result<Vec<Subscription>, RecordError> {
     let found = records.list(&subscription(&format!("{topic}:")), None, SUBSCRIPTIONS_MAX)?;

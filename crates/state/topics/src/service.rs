@@ -1,5 +1,6 @@
 use std::sync::Arc;
 
+use async_trait::async_trait;
 use bytes::Bytes;
 use squorum_proto::topic::Notification;
 use squorum_types::service::{Authorized, QueueInfo, SentMessage, ServiceError};
@@ -9,21 +10,18 @@ use crate::{SubscriptionArn, SubscriptionId};
 
 /// The topic operations that a node provides. The front end reads the topic records itself and
 /// chooses the recipients of each message.
+#[async_trait]
 pub trait Topics: Send + Sync + 'static {
     /// Waits for this node to catch up with the cluster. When this returns, the node has applied
     /// all changes to records and queues that completed before it was called.
-    fn catch_up(&self) -> impl Future<Output = Result<(), ServiceError>> + Send;
+    async fn catch_up(&self) -> Result<(), ServiceError>;
 
     /// Looks up a subscribed queue. Fails with `QueueDoesNotExist` if the queue does not exist.
-    fn recipient(
-        &self,
-        queue: &QueueArn,
-    ) -> impl Future<Output = Result<Arc<QueueInfo>, ServiceError>> + Send;
+    async fn recipient(&self, queue: &QueueArn) -> Result<Arc<QueueInfo>, ServiceError>;
 
     /// Checks that messages for the queue can currently be encrypted. Fails with `KeyDenied` or
     /// `KeyUnavailable` if they cannot.
-    fn check_key(&self, queue: &QueueInfo)
-    -> impl Future<Output = Result<(), ServiceError>> + Send;
+    async fn check_key(&self, queue: &QueueInfo) -> Result<(), ServiceError>;
 
     /// Chooses the shard to store in a new FIFO topic. Returns `None` if the cluster has no
     /// replication factor, in which case the topic's ID determines its shard.
@@ -40,11 +38,11 @@ pub trait Topics: Send + Sync + 'static {
     /// Publishes messages atomically. Either every recipient gets each of its messages exactly
     /// once, or no recipient gets any. If the call fails with `Unavailable`, either outcome is
     /// possible.
-    fn publish(
+    async fn publish(
         &self,
         caller: &Caller,
         publish: Authorized<Publish>,
-    ) -> impl Future<Output = Result<Vec<SentMessage>, ServiceError>> + Send;
+    ) -> Result<Vec<SentMessage>, ServiceError>;
 }
 
 #[derive(Clone, Debug)]

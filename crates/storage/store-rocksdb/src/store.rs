@@ -6,7 +6,8 @@ use std::{fmt, iter};
 use bytes::Bytes;
 use rocksdb::{Cache, DB, DEFAULT_COLUMN_FAMILY_NAME, FlushOptions};
 use squorum_store::{
-    Cursor, DiskNeeds, Replacement, Store, StoreError, View, WriteBatch, body_owner, wait_for_space,
+    Buffered, Cursor, DiskNeeds, Replacement, SpillOn, StateStore, Store, StoreError, View,
+    WriteBatch, body_owner, wait_for_space,
 };
 
 use crate::bodies::{self, Bodies, Urgency};
@@ -38,6 +39,11 @@ struct Shared {
 }
 
 impl RocksStore {
+    /// Returns a handle to this store with a write buffer of `spill_bytes` bytes in front of it.
+    pub fn buffered(&self, spill_bytes: usize) -> StateStore {
+        Buffered::new(self.clone(), spill_bytes, SpillOn::OwnThread).handle()
+    }
+
     /// Opens the store in the directory `path`, creating a new store if the directory is missing or
     /// empty. An incomplete or corrupt store results in an error and is never repaired
     /// automatically.

@@ -30,6 +30,7 @@ use std::future::Future;
 use std::sync::Arc;
 
 use crate::{AccountId, AttributeChanges, Caller, Permission, QueueName, QueueTags};
+use async_trait::async_trait;
 
 /// The queue operations that a node provides to its front ends.
 ///
@@ -48,6 +49,7 @@ pub trait QueueService: Queues + Messages + MoveTasks {}
 impl<S: Queues + Messages + MoveTasks> QueueService for S {}
 
 /// Operations that manage queues and their attributes, tags and permissions.
+#[async_trait]
 pub trait Queues: Send + Sync + 'static {
     /// Returns `true` while the cluster is being restored from a backup. Clients must not be served
     /// during that time, because they would see the definitions that are about to be replaced.
@@ -57,19 +59,19 @@ pub trait Queues: Send + Sync + 'static {
 
     /// Creates a queue. If a queue with the same name exists and all the specified attributes
     /// match, returns the existing queue.
-    fn create_queue(
+    async fn create_queue(
         &self,
         caller: &Caller,
         request: Authorized<CreateQueue>,
-    ) -> impl Future<Output = Result<Arc<QueueInfo>, ServiceError>> + Send;
+    ) -> Result<Arc<QueueInfo>, ServiceError>;
 
     /// Finds a queue by name in the caller's region.
-    fn find_queue(
+    async fn find_queue(
         &self,
         caller: &Caller,
         account: &AccountId,
         name: &QueueName,
-    ) -> impl Future<Output = Result<Arc<QueueInfo>, ServiceError>> + Send;
+    ) -> Result<Arc<QueueInfo>, ServiceError>;
 
     /// Checks whether another attempt of the caller's request has already taken effect, and returns
     /// its result if so. The front end calls this method when it finds that a request's queue does
@@ -77,149 +79,148 @@ pub trait Queues: Send + Sync + 'static {
     ///
     /// After this call, any earlier attempt that is still in transit will have no effect, even if
     /// the queue is recreated.
-    fn effect_of_attempts(
-        &self,
-        caller: &Caller,
-    ) -> impl Future<Output = Result<Option<Effect>, ServiceError>> + Send;
+    async fn effect_of_attempts(&self, caller: &Caller) -> Result<Option<Effect>, ServiceError>;
 
     /// Lists the queues in the caller's account and region, sorted by name.
-    fn list_queues(
+    async fn list_queues(
         &self,
         caller: &Caller,
         request: Authorized<ListQueues>,
-    ) -> impl Future<Output = Result<QueueList, ServiceError>> + Send;
+    ) -> Result<QueueList, ServiceError>;
 
     /// Lists the queues that use `queue` as their dead-letter queue.
-    fn list_dead_letter_sources(
+    async fn list_dead_letter_sources(
         &self,
         caller: &Caller,
         queue: &Authorized<Arc<QueueInfo>>,
         page: Page,
-    ) -> impl Future<Output = Result<QueueList, ServiceError>> + Send;
+    ) -> Result<QueueList, ServiceError>;
 
     /// Deletes a queue. Returns once every shard has stopped accepting and delivering its messages.
-    fn delete_queue(
+    async fn delete_queue(
         &self,
         caller: &Caller,
         queue: &Authorized<Arc<QueueInfo>>,
-    ) -> impl Future<Output = Result<(), ServiceError>> + Send;
+    ) -> Result<(), ServiceError>;
 
     /// Returns the queue's current attributes and exact message counts.
-    fn describe_queue(
+    async fn describe_queue(
         &self,
         caller: &Caller,
         queue: &Authorized<Arc<QueueInfo>>,
-    ) -> impl Future<Output = Result<QueueDescription, ServiceError>> + Send;
+    ) -> Result<QueueDescription, ServiceError>;
 
     /// Changes a queue's attributes. Returns once every shard has applied the new values.
-    fn set_queue_attributes(
+    async fn set_queue_attributes(
         &self,
         caller: &Caller,
         queue: &Authorized<Arc<QueueInfo>>,
         changes: AttributeChanges,
-    ) -> impl Future<Output = Result<(), ServiceError>> + Send;
+    ) -> Result<(), ServiceError>;
 
     /// Deletes all messages from a queue, including in-flight and delayed messages. Also deletes
     /// the queue's deduplication records.
-    fn purge_queue(
+    async fn purge_queue(
         &self,
         caller: &Caller,
         queue: &Authorized<Arc<QueueInfo>>,
-    ) -> impl Future<Output = Result<(), ServiceError>> + Send;
+    ) -> Result<(), ServiceError>;
 
     /// Adds tags to a queue, replacing any existing tags that have the same keys.
-    fn tag_queue(
+    async fn tag_queue(
         &self,
         caller: &Caller,
         queue: &Authorized<Arc<QueueInfo>>,
         tags: QueueTags,
-    ) -> impl Future<Output = Result<(), ServiceError>> + Send;
+    ) -> Result<(), ServiceError>;
 
     /// Removes the tags with the given keys. Keys that do not exist are ignored.
-    fn untag_queue(
+    async fn untag_queue(
         &self,
         caller: &Caller,
         queue: &Authorized<Arc<QueueInfo>>,
         keys: Vec<String>,
-    ) -> impl Future<Output = Result<(), ServiceError>> + Send;
+    ) -> Result<(), ServiceError>;
 
-    fn list_queue_tags(
+    async fn list_queue_tags(
         &self,
         caller: &Caller,
         queue: &Authorized<Arc<QueueInfo>>,
-    ) -> impl Future<Output = Result<QueueTags, ServiceError>> + Send;
+    ) -> Result<QueueTags, ServiceError>;
 
     /// Returns the queue's tags from the local replica, without waiting. Used to evaluate policy
     /// conditions that refer to tags.
     fn local_tags(&self, queue: &QueueInfo) -> Result<QueueTags, ServiceError>;
 
     /// Adds a statement to the queue's policy.
-    fn add_permission(
+    async fn add_permission(
         &self,
         caller: &Caller,
         queue: &Authorized<Arc<QueueInfo>>,
         permission: Permission,
-    ) -> impl Future<Output = Result<(), ServiceError>> + Send;
+    ) -> Result<(), ServiceError>;
 
     /// Removes the statement with this label from the queue's policy.
-    fn remove_permission(
+    async fn remove_permission(
         &self,
         caller: &Caller,
         queue: &Authorized<Arc<QueueInfo>>,
         label: String,
-    ) -> impl Future<Output = Result<(), ServiceError>> + Send;
+    ) -> Result<(), ServiceError>;
 }
 
 /// Operations that send, receive and delete messages.
+#[async_trait]
 pub trait Messages: Send + Sync + 'static {
-    fn send(
+    async fn send(
         &self,
         caller: &Caller,
         queue: &Authorized<Arc<QueueInfo>>,
         entries: Vec<SendEntry>,
-    ) -> impl Future<Output = Result<Vec<Result<SentMessage, MessageError>>, ServiceError>> + Send;
+    ) -> Result<Vec<Result<SentMessage, MessageError>>, ServiceError>;
 
     /// Receives messages, waiting up to the request's wait time for the first one. If the future is
     /// dropped before it completes, no messages are lost.
-    fn receive(
+    async fn receive(
         &self,
         caller: &Caller,
         queue: &Authorized<Arc<QueueInfo>>,
         request: ReceiveRequest,
-    ) -> impl Future<Output = Result<Delivery, ServiceError>> + Send;
+    ) -> Result<Delivery, ServiceError>;
 
     /// Deletes messages. `handles` are the receipt handles exactly as the client supplied them.
-    fn delete(
+    async fn delete(
         &self,
         caller: &Caller,
         queue: &Authorized<Arc<QueueInfo>>,
         handles: Vec<String>,
-    ) -> impl Future<Output = Result<Vec<Result<(), MessageError>>, ServiceError>> + Send;
+    ) -> Result<Vec<Result<(), MessageError>>, ServiceError>;
 
-    fn change_visibility(
+    async fn change_visibility(
         &self,
         caller: &Caller,
         queue: &Authorized<Arc<QueueInfo>>,
         entries: Vec<ChangeVisibilityEntry>,
-    ) -> impl Future<Output = Result<Vec<Result<(), MessageError>>, ServiceError>> + Send;
+    ) -> Result<Vec<Result<(), MessageError>>, ServiceError>;
 }
 
 /// Operations on message move tasks, which redrive messages out of a dead-letter queue.
+#[async_trait]
 pub trait MoveTasks: Send + Sync + 'static {
     /// Starts a task that moves messages out of a dead-letter queue.
-    fn start_move(
+    async fn start_move(
         &self,
         caller: &Caller,
         queue: &Authorized<Arc<QueueInfo>>,
         start: StartMove,
-    ) -> impl Future<Output = Result<MoveTask, ServiceError>> + Send;
+    ) -> Result<MoveTask, ServiceError>;
 
     /// Lists the most recent move tasks of a queue, newest first.
-    fn list_moves(
+    async fn list_moves(
         &self,
         caller: &Caller,
         queue: &Authorized<Arc<QueueInfo>>,
-    ) -> impl Future<Output = Result<Vec<MoveTask>, ServiceError>> + Send;
+    ) -> Result<Vec<MoveTask>, ServiceError>;
 
     /// Requests that a task stop. Messages that have already been moved are not moved back.
     fn cancel_move(

@@ -4,6 +4,7 @@ use std::fmt;
 
 use super::ServiceError;
 use crate::{AccountId, Caller, QueueName, Region};
+use async_trait::async_trait;
 
 /// A queue or topic that is about to be created in the caller's own account and region.
 #[derive(Clone, Copy, Debug)]
@@ -70,12 +71,13 @@ impl CreationPermit {
     }
 }
 
+#[async_trait]
 pub trait Quotas: Send + Sync + 'static {
     /// Checks that the caller's account is allowed to create another resource. The check always
     /// passes if the resource already exists.
-    fn admit_creation(
+    async fn admit_creation(
         &self,
         caller: &Caller,
         resource: NewResource<'_>,
-    ) -> impl Future<Output = Result<CreationPermit, ServiceError>> + Send;
+    ) -> Result<CreationPermit, ServiceError>;
 }

@@ -30,7 +30,7 @@ impl Deliveries {
 
     pub(super) async fn of_subscription(
         &self,
-        topics: &impl Topics,
+        topics: &dyn Topics,
         arn: &str,
     ) -> Result<Delivery, ServiceError> {
         let queue = SubscriptionArn::parse(arn).map(|arn| delivery_queue::arn(&arn));
@@ -41,7 +41,7 @@ impl Deliveries {
     /// even if no node runs the job.
     pub(super) async fn of_job(
         &self,
-        topics: &impl Topics,
+        topics: &dyn Topics,
         id: &str,
         queue: Option<QueueArn>,
     ) -> Result<Delivery, ServiceError> {

@@ -14,6 +14,7 @@ use squorum_admin_api::functions::{
 use squorum_functions::{FunctionArn, FunctionSettings, PushService};
 use squorum_proto::push::{Mapping, PushSubscription};
 use squorum_records::Records;
+use squorum_records::TypedRecords;
 use squorum_topics::{SubscriptionArn, records};
 use squorum_types::QueueArn;
 
@@ -85,13 +86,13 @@ fn definition(settings: &FunctionSettings) -> FunctionDefinition {
 }
 
 /// Returns all mappings, followed by all `lambda` subscriptions.
-pub(super) async fn triggers(store: &impl Records) -> Result<Vec<Trigger>, Unavailable> {
+pub(super) async fn triggers(store: &dyn Records) -> Result<Vec<Trigger>, Unavailable> {
     let mut triggers = mappings(store).await?;
     triggers.extend(subscriptions(store).await?);
     Ok(triggers)
 }
 
-pub(super) async fn mappings(store: &impl Records) -> Result<Vec<Trigger>, Unavailable> {
+pub(super) async fn mappings(store: &dyn Records) -> Result<Vec<Trigger>, Unavailable> {
     use squorum_functions::records::{all_mappings, arn_of, mapping};
     let (mut triggers, mut after) = (Vec::new(), None);
     loop {
@@ -113,7 +114,7 @@ pub(super) async fn mappings(store: &impl Records) -> Result<Vec<Trigger>, Unava
     }
 }
 
-async fn subscriptions(store: &impl Records) -> Result<Vec<Trigger>, Unavailable> {
+async fn subscriptions(store: &dyn Records) -> Result<Vec<Trigger>, Unavailable> {
     let (mut triggers, mut after, all) = (Vec::new(), None, records::push_subscription(""));
     loop {
         let page = store.list::<PushSubscription>(&all, after.as_ref(), PAGE_LENGTH)?;

@@ -70,7 +70,7 @@ pub(crate) struct AuditedResponse(pub(crate) Value);
 
 type Reply = Pin<Box<dyn Future<Output = Response> + Send>>;
 type CheckedReply<'a> = Pin<Box<dyn Future<Output = Result<Response, AccessError>> + Send + 'a>>;
-type CallHandler = for<'a> fn(&'a Call<'a, Gateway>, Request) -> CheckedReply<'a>;
+type CallHandler = for<'a> fn(&'a Call<'a>, Request) -> CheckedReply<'a>;
 
 pub(crate) enum RouteHandler {
     Plain(Box<dyn Fn(Request, AdminState) -> Reply + Send + Sync>),

@@ -6,6 +6,7 @@ use squorum_admin_api::access::{DeniedSubscription, TopicStatement};
 use squorum_aws::may_deliver;
 use squorum_policy::Policy;
 use squorum_proto::topic::Topic;
+use squorum_records::TypedRecords;
 use squorum_records::{RecordError, Records};
 use squorum_topics::{TopicArn, Topics, records};
 use squorum_types::QueueArn;
@@ -24,7 +25,7 @@ pub(super) struct TopicFindings {
 }
 
 /// Returns all topics, reading one page at a time.
-pub(crate) fn all_topics(store: &impl Records) -> impl Iterator<Item = Result<Topic, RecordError>> {
+pub(crate) fn all_topics(store: &dyn Records) -> impl Iterator<Item = Result<Topic, RecordError>> {
     let (mut page, mut after, mut is_last) = (Vec::new().into_iter(), None, false);
     std::iter::from_fn(move || {
         if page.len() == 0 && !is_last {

@@ -16,6 +16,7 @@ use squorum_functions::mask_secrets;
 use squorum_node::monitor::Freshness;
 use squorum_proto::topic::{Protocol, Subscription, Topic};
 use squorum_records::Records;
+use squorum_records::TypedRecords;
 use squorum_topics::{TopicArn, Topics, records};
 use squorum_types::service::Authorized;
 use squorum_types::service::ServiceError;

@@ -4,8 +4,8 @@ use squorum_identities::{enable_authentication, prepare};
 use squorum_sigv4::{Credentials, sign};
 
 use super::FuzzHarness;
-use crate::backend::Backend;
 use crate::{iam, sts};
+use squorum_pipeline::Backend;
 
 /// Maximum number of requests to send for one fuzz input. Each line of the input is a request.
 const LINES_MAX: usize = 16;
@@ -20,7 +20,7 @@ const SETUP: [&str; 4] = [
      \"*\",\"Action\":\"sts:AssumeRole\"}}",
 ];
 
-impl<S: Backend> FuzzHarness<S> {
+impl FuzzHarness {
     /// Sends each line of the input as an IAM or STS request. The account starts with one user, one
     /// role and one managed policy.
     pub fn iam_query(&self, input: &[u8]) {

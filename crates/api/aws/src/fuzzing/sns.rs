@@ -8,7 +8,7 @@ use squorum_records::Change;
 use squorum_topics::{FilterPolicy, Filterable, Signer, records};
 
 use super::FuzzHarness;
-use crate::backend::Backend;
+use squorum_pipeline::Backend;
 
 /// Maximum number of lines to read from each fuzz input.
 const LINES_MAX: usize = 8;
@@ -24,7 +24,7 @@ const DEFAULTS: &str = "Version=2010-03-31&TopicArn=arn:aws:sns:us-east-1:000000
 static KEY: LazyLock<SigningKey> =
     LazyLock::new(|| Signer::generate().expect("failed to generate a signing key"));
 
-impl<S: Backend> FuzzHarness<S> {
+impl FuzzHarness {
     /// Sends each line of the input as an SNS request. If the input starts with `{`, the first line
     /// is instead parsed as a filter policy and matched against the remaining lines.
     pub fn sns(&self, input: &[u8]) {

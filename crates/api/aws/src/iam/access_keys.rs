@@ -3,6 +3,7 @@ use serde_json::{Value, json};
 use squorum_identities::exposure::is_always_encrypted;
 use squorum_identities::{AccessKeyKind, new_access_key_id, new_secret};
 use squorum_proto::identity::{AccessKey, AccessKeyOwner, KeyUse, Root, User};
+use squorum_records::TypedRecords;
 use squorum_records::{Change, Record, RecordKey, Records};
 
 use super::context::Context;
@@ -37,10 +38,7 @@ enum Owner {
 }
 
 impl Owner {
-    fn find(
-        context: &Context<'_, impl Records>,
-        name: Option<&str>,
-    ) -> Result<(RecordKey, Owner), IamError> {
+    fn find(context: &Context<'_>, name: Option<&str>) -> Result<(RecordKey, Owner), IamError> {
         if let Some(name) = context.user_name(name)? {
             let (key, user) = context.find::<User>(name)?;
             return Ok((key, Owner::User(user)));
@@ -85,10 +83,7 @@ impl Owner {
     }
 }
 
-pub(super) async fn create(
-    context: &Context<'_, impl Records>,
-    request: UserRequest,
-) -> Result<Value, IamError> {
+pub(super) async fn create(context: &Context<'_>, request: UserRequest) -> Result<Value, IamError> {
     let created = context.identities.update(|| {
         let (record, mut owner) = Owner::find(context, request.user_name.as_deref())?;
         if owner.keys().len() >= KEYS_MAX {
@@ -119,10 +114,7 @@ pub(super) async fn create(
     created.await
 }
 
-pub(super) fn list(
-    context: &Context<'_, impl Records>,
-    request: &ListKeys,
-) -> Result<Value, IamError> {
+pub(super) fn list(context: &Context<'_>, request: &ListKeys) -> Result<Value, IamError> {
     let (_, mut owner) = Owner::find(context, request.user_name.as_deref())?;
     let name = owner.name().to_owned();
     let keys = owner.keys().iter().map(|key| render(&name, key));
@@ -130,7 +122,7 @@ pub(super) fn list(
 }
 
 pub(super) async fn update(
-    context: &Context<'_, impl Records>,
+    context: &Context<'_>,
     request: AccessKeyRequest,
 ) -> Result<Value, IamError> {
     let is_active = match request.status.as_deref() {
@@ -150,7 +142,7 @@ pub(super) async fn update(
 }
 
 pub(super) async fn delete(
-    context: &Context<'_, impl Records>,
+    context: &Context<'_>,
     request: AccessKeyRequest,
 ) -> Result<Value, IamError> {
     let id = &request.access_key_id;
@@ -167,7 +159,7 @@ pub(super) async fn delete(
 }
 
 pub(super) fn last_used(
-    context: &Context<'_, impl Records>,
+    context: &Context<'_>,
     request: &AccessKeyRequest,
 ) -> Result<Value, IamError> {
     let id = &request.access_key_id;

@@ -2,6 +2,7 @@
 
 use serde::Deserialize;
 use serde_json::{Value, json};
+use squorum_records::TypedRecords;
 use squorum_records::{Change, Records};
 
 use super::context::Context;
@@ -40,7 +41,7 @@ pub(super) struct Boundary {
 
 /// Attaches a managed policy to a user or role. Does nothing if the policy is already attached.
 pub(super) async fn attach<H: EntityKind>(
-    context: &Context<'_, impl Records>,
+    context: &Context<'_>,
     request: Attachment,
 ) -> Result<Value, IamError> {
     let arn = &request.policy_arn;
@@ -64,7 +65,7 @@ pub(super) async fn attach<H: EntityKind>(
 }
 
 pub(super) async fn detach<H: EntityKind>(
-    context: &Context<'_, impl Records>,
+    context: &Context<'_>,
     request: Attachment,
 ) -> Result<Value, IamError> {
     let arn = &request.policy_arn;
@@ -82,7 +83,7 @@ pub(super) async fn detach<H: EntityKind>(
 }
 
 pub(super) fn list<H: EntityKind>(
-    context: &Context<'_, impl Records>,
+    context: &Context<'_>,
     request: &ListAttached,
 ) -> Result<Value, IamError> {
     let (_, mut found) = context.find::<H>(&request.entity_name)?;
@@ -100,7 +101,7 @@ pub(super) fn list<H: EntityKind>(
 /// Sets the permissions boundary of a user or role, or removes the boundary if the request does not
 /// specify one.
 pub(super) async fn set_boundary<H: EntityKind>(
-    context: &Context<'_, impl Records>,
+    context: &Context<'_>,
     request: Boundary,
 ) -> Result<Value, IamError> {
     let set = context.identities.update(|| {

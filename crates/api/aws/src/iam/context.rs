@@ -3,22 +3,24 @@
 use prost::Message;
 use serde_json::Value;
 use squorum_identities::{Credential, Identities};
+use squorum_pipeline::Backend;
 use squorum_pipeline::{AccessError, Call};
 use squorum_policy::Identity;
+use squorum_records::TypedRecords;
 use squorum_records::{Change, Record, RecordKey, Records};
 use squorum_types::AccountId;
 
 use super::entity_kind::EntityKind;
 use super::error::IamError;
 
-pub(crate) struct Context<'a, I> {
-    pub(crate) identities: &'a I,
+pub(crate) struct Context<'a> {
+    pub(crate) identities: &'a dyn Backend,
     /// The access key that signed the request.
     pub(crate) credential: &'a Credential,
 }
 
-impl<'a, I: Identities> Context<'a, I> {
-    pub(crate) fn from_call(call: &'a Call<'_, I>) -> Result<Self, IamError> {
+impl<'a> Context<'a> {
+    pub(crate) fn from_call(call: &'a Call<'_>) -> Result<Self, IamError> {
         let credential = call.requester().credential();
         Ok(Context {
             identities: call.backend,
@@ -27,7 +29,7 @@ impl<'a, I: Identities> Context<'a, I> {
     }
 }
 
-impl<I: Records> Context<'_, I> {
+impl Context<'_> {
     /// Returns `true` if the caller uses temporary credentials, including those of a role session.
     pub(crate) fn is_session(&self) -> bool {
         self.credential.principal.token_issued_at_ms.is_some()

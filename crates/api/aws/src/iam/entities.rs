@@ -4,6 +4,7 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 use squorum_identities::new_unique_id;
 use squorum_proto::identity::Entity;
+use squorum_records::TypedRecords;
 use squorum_records::{Change, Record, RecordKey, Records};
 
 use super::context::Context;
@@ -35,7 +36,7 @@ pub(super) struct Listing {
 /// Creates a user or role. The `complete` callback fills in the fields that only users or only
 /// roles have.
 pub(super) async fn create<H: EntityKind>(
-    context: &Context<'_, impl Records>,
+    context: &Context<'_>,
     new: &NewEntity,
     complete: impl Fn(&mut H) -> Result<(), IamError> + Send + Sync,
 ) -> Result<H, IamError> {
@@ -74,7 +75,7 @@ pub(super) async fn create<H: EntityKind>(
 /// Returns one page of the users or roles under a path prefix. The `render` callback converts each
 /// one to the summary that AWS returns in list responses.
 pub(super) fn list<H: EntityKind>(
-    context: &Context<'_, impl Records>,
+    context: &Context<'_>,
     listing: &Listing,
     name: &str,
     render: impl Fn(&mut H) -> Result<Value, IamError>,
@@ -97,7 +98,7 @@ pub(super) fn list<H: EntityKind>(
 /// Fails if the entity still has attached or inline policies. The `check` callback can reject the
 /// deletion for other reasons, for example because a user still has access keys.
 pub(super) async fn delete<H: EntityKind>(
-    context: &Context<'_, impl Records>,
+    context: &Context<'_>,
     name: &str,
     check: impl Fn(&H) -> Result<(), IamError> + Send + Sync,
 ) -> Result<Value, IamError> {

@@ -27,7 +27,7 @@ pub(super) struct Inline {
 
 /// Adds an inline policy, replacing any existing policy with the same name.
 pub(super) async fn put<H: EntityKind>(
-    context: &Context<'_, impl Records>,
+    context: &Context<'_>,
     request: Inline,
 ) -> Result<Value, IamError> {
     let document = documents::validate(&request.policy_document, PolicyKind::Identity)?;
@@ -56,7 +56,7 @@ pub(super) async fn put<H: EntityKind>(
 }
 
 pub(super) fn get<H: EntityKind>(
-    context: &Context<'_, impl Records>,
+    context: &Context<'_>,
     request: &Inline,
 ) -> Result<Value, IamError> {
     let (_, mut found) = context.find::<H>(&request.entity_name)?;
@@ -72,7 +72,7 @@ pub(super) fn get<H: EntityKind>(
 }
 
 pub(super) fn list<H: EntityKind>(
-    context: &Context<'_, impl Records>,
+    context: &Context<'_>,
     request: &Inline,
 ) -> Result<Value, IamError> {
     let (_, mut found) = context.find::<H>(&request.entity_name)?;
@@ -82,7 +82,7 @@ pub(super) fn list<H: EntityKind>(
 }
 
 pub(super) async fn delete<H: EntityKind>(
-    context: &Context<'_, impl Records>,
+    context: &Context<'_>,
     request: Inline,
 ) -> Result<Value, IamError> {
     let edited = context.edit::<H>(&request.entity_name, |principal| {

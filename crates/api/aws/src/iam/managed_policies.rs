@@ -3,6 +3,7 @@
 use serde_json::Value;
 use squorum_identities::{AwsManaged, policy_arn, policy_key};
 use squorum_proto::identity::{ManagedPolicy, PolicyVersion};
+use squorum_records::TypedRecords;
 use squorum_records::{Change, ChangeError, Record, RecordKey, Records};
 use squorum_types::AccountId;
 
@@ -13,7 +14,7 @@ use super::error::IamError;
 /// when AWS created its first managed policies.
 const AWS_CREATED_AT_MS: u64 = 1_423_248_000_000;
 
-impl<I: Records> Context<'_, I> {
+impl Context<'_> {
     /// Looks up a managed policy by its full ARN, on behalf of the caller's account.
     ///
     /// For an AWS managed policy, the usage counts in the result are always zero.

@@ -5,6 +5,7 @@ use std::sync::LazyLock;
 use serde_json::Value;
 use squorum_identities::Identities;
 use squorum_pipeline::{AccessRequest, Call, Category, Permission, Requirement, Signature};
+use squorum_records::TypedRecords;
 use squorum_types::service::Authorized;
 
 use super::{Action, Context, IamError, NAMESPACE, SERVICE, Subject, run};
@@ -67,7 +68,7 @@ impl Operation {
     }
 }
 
-impl<I: Identities> squorum_pipeline::Operation<I> for Operation {
+impl squorum_pipeline::Operation for Operation {
     type Input = Value;
     type Target = Subject;
     /// The result of the action, or null if the action does not return one.
@@ -89,7 +90,7 @@ impl<I: Identities> squorum_pipeline::Operation<I> for Operation {
         Some(request.clone())
     }
 
-    async fn load(&self, call: &Call<'_, I>, request: &Value) -> Result<Subject, IamError> {
+    async fn load(&self, call: &Call<'_>, request: &Value) -> Result<Subject, IamError> {
         let context = Context::from_call(call)?;
         context.reject_plain_session()?;
         Subject::load(&context, self.action, request)
@@ -97,7 +98,7 @@ impl<I: Identities> squorum_pipeline::Operation<I> for Operation {
 
     fn describe<'a>(
         &'a self,
-        call: &'a Call<'_, I>,
+        call: &'a Call<'_>,
         request: &'a Value,
         subject: &'a Subject,
     ) -> Result<AccessRequest<'a>, IamError> {
@@ -112,7 +113,7 @@ impl<I: Identities> squorum_pipeline::Operation<I> for Operation {
 
     async fn execute(
         &self,
-        call: &Call<'_, I>,
+        call: &Call<'_>,
         request: Value,
         subject: Authorized<Subject>,
     ) -> Result<Value, IamError> {

@@ -5,6 +5,7 @@ use serde_json::{Value, json};
 use squorum_identities::{AWS_MANAGED, AwsManaged, new_unique_id};
 use squorum_policy::PolicyKind;
 use squorum_proto::identity::{ManagedPolicy, PolicyVersion, Role, User};
+use squorum_records::TypedRecords;
 use squorum_records::{Change, Record, RecordKey, Records};
 
 use super::context::Context;
@@ -54,10 +55,7 @@ pub(super) struct ListPolicies {
     paging: Paging,
 }
 
-pub(super) async fn create(
-    context: &Context<'_, impl Records>,
-    request: NewPolicy,
-) -> Result<Value, IamError> {
+pub(super) async fn create(context: &Context<'_>, request: NewPolicy) -> Result<Value, IamError> {
     let (text, kind) = (&request.policy_document, PolicyKind::Identity);
     let document = documents::validate_with_limit(text, kind, SIZE_QUOTA, SIZE_MAX)?;
     let tags = validate(&request.tags, "TagsPerPolicy")?;
@@ -93,10 +91,7 @@ pub(super) async fn create(
     created.await
 }
 
-pub(super) fn get(
-    context: &Context<'_, impl Records>,
-    request: &PolicyRequest,
-) -> Result<Value, IamError> {
+pub(super) fn get(context: &Context<'_>, request: &PolicyRequest) -> Result<Value, IamError> {
     let mut policy = context.policy(&request.policy_arn)?;
     if AwsManaged::find(&request.policy_arn).is_some() {
         aws_managed_usage(context)?.write(&mut policy);
@@ -108,10 +103,7 @@ pub(super) fn get(
 }
 
 /// Lists managed policies. AWS managed policies are listed before the account's own policies.
-pub(super) fn list(
-    context: &Context<'_, impl Records>,
-    request: &ListPolicies,
-) -> Result<Value, IamError> {
+pub(super) fn list(context: &Context<'_>, request: &ListPolicies) -> Result<Value, IamError> {
     let scope = request.scope.as_deref().unwrap_or("All");
     let mut aws_managed = BTreeMap::new();
     if scope != "Local" {
@@ -147,7 +139,7 @@ pub(super) fn list(
 }
 
 pub(super) async fn delete(
-    context: &Context<'_, impl Records>,
+    context: &Context<'_>,
     request: PolicyRequest,
 ) -> Result<Value, IamError> {
     let deleted = context.identities.update(|| {
@@ -172,7 +164,7 @@ pub(super) async fn delete(
 /// holds the number of attachments and the number of uses as a permissions boundary.
 struct UsageCounts(BTreeMap<String, (u32, u32)>);
 
-fn aws_managed_usage(context: &Context<'_, impl Records>) -> Result<UsageCounts, IamError> {
+fn aws_managed_usage(context: &Context<'_>) -> Result<UsageCounts, IamError> {
     let mut uses = UsageCounts(BTreeMap::new());
     for user in context.records::<User>(None) {
         uses.add(&mut user?.1);

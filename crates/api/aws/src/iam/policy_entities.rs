@@ -2,6 +2,7 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 use squorum_proto::identity::{Entity, Role, User};
 use squorum_records::Records;
+use squorum_records::TypedRecords;
 
 use super::context::Context;
 use super::entity_kind::EntityKind;
@@ -20,10 +21,7 @@ pub(super) struct ListEntities {
 }
 
 /// Lists the roles and users that have a policy attached or use it as their permissions boundary.
-pub(super) fn list(
-    context: &Context<'_, impl Records>,
-    request: &ListEntities,
-) -> Result<Value, IamError> {
+pub(super) fn list(context: &Context<'_>, request: &ListEntities) -> Result<Value, IamError> {
     context.policy(&request.policy_arn)?;
     let roles = request.entities_of_type::<Role>(context);
     let users = request.entities_of_type::<User>(context);
@@ -45,7 +43,7 @@ pub(super) fn list(
 impl ListEntities {
     fn entities_of_type<H: EntityKind>(
         &self,
-        context: &Context<'_, impl Records>,
+        context: &Context<'_>,
     ) -> impl Iterator<Item = Result<(String, Value), IamError>> {
         let kind = self.entity_filter.as_deref();
         let is_requested = kind.is_none_or(|kind| kind == H::TYPE_NAME);

@@ -37,10 +37,7 @@ pub(super) struct ListVersions {
     paging: Paging,
 }
 
-pub(super) async fn create(
-    context: &Context<'_, impl Records>,
-    request: NewVersion,
-) -> Result<Value, IamError> {
+pub(super) async fn create(context: &Context<'_>, request: NewVersion) -> Result<Value, IamError> {
     let (text, kind) = (&request.policy_document, PolicyKind::Identity);
     let document = documents::validate_with_limit(text, kind, SIZE_QUOTA, SIZE_MAX)?;
     let edited = context.edit_policy(&request.policy_arn, |policy| {
@@ -68,10 +65,7 @@ pub(super) async fn create(
     edited.await
 }
 
-pub(super) fn get(
-    context: &Context<'_, impl Records>,
-    request: &VersionRequest,
-) -> Result<Value, IamError> {
+pub(super) fn get(context: &Context<'_>, request: &VersionRequest) -> Result<Value, IamError> {
     let policy = context.policy(&request.policy_arn);
     let policy = policy.map_err(|error| request.to_version_error(error))?;
     let version = &policy.versions[request.index(&policy)?];
@@ -79,10 +73,7 @@ pub(super) fn get(
 }
 
 /// Lists the versions of a policy, newest first.
-pub(super) fn list(
-    context: &Context<'_, impl Records>,
-    request: &ListVersions,
-) -> Result<Value, IamError> {
+pub(super) fn list(context: &Context<'_>, request: &ListVersions) -> Result<Value, IamError> {
     let policy = context.policy(&request.policy_arn)?;
     let versions = policy.versions.iter().rev().map(|version| {
         let mut rendered = render(&policy, version);
@@ -93,7 +84,7 @@ pub(super) fn list(
 }
 
 pub(super) async fn set_default(
-    context: &Context<'_, impl Records>,
+    context: &Context<'_>,
     request: VersionRequest,
 ) -> Result<Value, IamError> {
     let edited = context.edit_policy(&request.policy_arn, |policy| {
@@ -107,7 +98,7 @@ pub(super) async fn set_default(
 }
 
 pub(super) async fn delete(
-    context: &Context<'_, impl Records>,
+    context: &Context<'_>,
     request: VersionRequest,
 ) -> Result<Value, IamError> {
     let edited = context.edit_policy(&request.policy_arn, |policy| {

@@ -1,5 +1,6 @@
 use prost::Message;
 use squorum_proto::identity::{ManagedPolicy, Role, User};
+use squorum_records::TypedRecords;
 use squorum_records::{RecordKey, RecordKind, Records};
 
 use super::context::Context;
@@ -41,7 +42,7 @@ impl NamedRecord for ManagedPolicy {
     }
 }
 
-impl<I: Records> Context<'_, I> {
+impl Context<'_> {
     /// Iterates over the account's records of type `N`, yielding each record with its lowercase
     /// name.
     ///

@@ -43,10 +43,7 @@ pub(super) struct UpdateTrust {
     policy_document: String,
 }
 
-pub(super) async fn create(
-    context: &Context<'_, impl Records>,
-    request: NewRole,
-) -> Result<Value, IamError> {
+pub(super) async fn create(context: &Context<'_>, request: NewRole) -> Result<Value, IamError> {
     let complete = |role: &mut Role| {
         role.description.clone_from(&request.description);
         let seconds = request.max_session_duration;
@@ -62,10 +59,7 @@ pub(super) async fn create(
     Ok(json!({"Role": rendered}))
 }
 
-pub(super) fn get(
-    context: &Context<'_, impl Records>,
-    request: &RoleRequest,
-) -> Result<Value, IamError> {
+pub(super) fn get(context: &Context<'_>, request: &RoleRequest) -> Result<Value, IamError> {
     let (_, found) = context.find::<Role>(&request.role_name)?;
     let mut rendered = render_full(context, found.value)?;
     // We do not track when a role was last used, so always return an empty object, as AWS does for
@@ -74,10 +68,7 @@ pub(super) fn get(
     Ok(json!({"Role": rendered}))
 }
 
-pub(super) fn list(
-    context: &Context<'_, impl Records>,
-    request: &Listing,
-) -> Result<Value, IamError> {
+pub(super) fn list(context: &Context<'_>, request: &Listing) -> Result<Value, IamError> {
     entities::list::<Role>(context, request, "Roles", |role| {
         let rendered = entities::render::<Role>(role.entity());
         with_details(context, role, rendered)
@@ -85,10 +76,7 @@ pub(super) fn list(
 }
 
 /// Updates a role. Fields that the request omits are left unchanged.
-pub(super) async fn update(
-    context: &Context<'_, impl Records>,
-    request: &UpdateRole,
-) -> Result<Value, IamError> {
+pub(super) async fn update(context: &Context<'_>, request: &UpdateRole) -> Result<Value, IamError> {
     let edited = context.edit::<Role>(&request.role_name, |role| {
         if let Some(description) = &request.description {
             role.description.clone_from(description);
@@ -103,7 +91,7 @@ pub(super) async fn update(
 }
 
 pub(super) async fn update_description(
-    context: &Context<'_, impl Records>,
+    context: &Context<'_>,
     request: UpdateRole,
 ) -> Result<Value, IamError> {
     update(context, &request).await?;
@@ -114,7 +102,7 @@ pub(super) async fn update_description(
 }
 
 pub(super) async fn update_trust(
-    context: &Context<'_, impl Records>,
+    context: &Context<'_>,
     request: UpdateTrust,
 ) -> Result<Value, IamError> {
     let edited = context.edit::<Role>(&request.role_name, |role| {
@@ -123,21 +111,18 @@ pub(super) async fn update_trust(
     edited.await
 }
 
-pub(super) async fn delete(
-    context: &Context<'_, impl Records>,
-    request: RoleRequest,
-) -> Result<Value, IamError> {
+pub(super) async fn delete(context: &Context<'_>, request: RoleRequest) -> Result<Value, IamError> {
     entities::delete::<Role>(context, &request.role_name, |_| Ok(())).await
 }
 
-fn render_full(context: &Context<'_, impl Records>, mut role: Role) -> Result<Value, IamError> {
+fn render_full(context: &Context<'_>, mut role: Role) -> Result<Value, IamError> {
     let rendered = entities::render_full::<Role>(role.entity());
     with_details(context, &role, rendered)
 }
 
 /// Adds the role-specific fields to a rendered entity.
 fn with_details(
-    context: &Context<'_, impl Records>,
+    context: &Context<'_>,
     role: &Role,
     mut rendered: Value,
 ) -> Result<Value, IamError> {

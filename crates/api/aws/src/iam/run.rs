@@ -14,7 +14,7 @@ use super::{
 /// Runs the handler for `action` and returns its result, or null if the action has no result.
 #[allow(clippy::too_many_lines, reason = "one match arm per action")]
 pub(crate) async fn run(
-    context: &Context<'_, impl Records>,
+    context: &Context<'_>,
     action: Action,
     request: Value,
 ) -> Result<Value, IamError> {

@@ -12,6 +12,7 @@ use squorum_policy::{
 };
 use squorum_proto::identity::{Entity, Role, User};
 use squorum_records::Records;
+use squorum_records::TypedRecords;
 use squorum_types::AccountId;
 
 use super::context::Context;
@@ -54,10 +55,7 @@ pub(super) struct Simulation {
 }
 
 /// Evaluates each combination of action and resource until the requested page is full.
-pub(super) fn run(
-    context: &Context<'_, impl Records>,
-    mut request: Simulation,
-) -> Result<Value, IamError> {
+pub(super) fn run(context: &Context<'_>, mut request: Simulation) -> Result<Value, IamError> {
     request.check_size()?;
     let mut sources = Sources::default();
     let principal = principal(context, &request, &mut sources)?;
@@ -192,7 +190,7 @@ impl Simulation {
 
 /// Builds the principal to simulate, and adds the policies from the request to it.
 fn principal(
-    context: &Context<'_, impl Records>,
+    context: &Context<'_>,
     request: &Simulation,
     sources: &mut Sources,
 ) -> Result<Principal, IamError> {
@@ -221,7 +219,7 @@ fn principal(
 /// Loads the principal for an existing user or role in the caller's account, including its
 /// policies.
 fn existing(
-    context: &Context<'_, impl Records>,
+    context: &Context<'_>,
     arn: &str,
     sources: &mut Sources,
 ) -> Result<Principal, IamError> {
@@ -252,7 +250,7 @@ fn existing(
 /// Adds the entity's policy documents to `sources`, and renames its inline policies to match the
 /// names that AWS reports in simulations.
 fn add_sources<H: EntityKind>(
-    context: &Context<'_, impl Records>,
+    context: &Context<'_>,
     entity: &mut Entity,
     sources: &mut Sources,
 ) -> Result<(), IamError> {

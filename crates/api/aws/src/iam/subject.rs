@@ -4,6 +4,7 @@ use serde_json::Value;
 use squorum_identities::policy_arn;
 use squorum_pipeline::{AccessRequest, Resource};
 use squorum_proto::identity::{AccessKeyOwner, Entity, Role, Tag, User};
+use squorum_records::TypedRecords;
 use squorum_records::{RecordKey, Records};
 use squorum_types::Caller;
 
@@ -24,7 +25,7 @@ pub(crate) struct Subject {
 
 impl Subject {
     pub(super) fn load(
-        context: &Context<'_, impl Records>,
+        context: &Context<'_>,
         action: Action,
         request: &Value,
     ) -> Result<Subject, IamError> {
@@ -73,11 +74,7 @@ impl Subject {
     }
 }
 
-fn subject(
-    context: &Context<'_, impl Records>,
-    action: Action,
-    request: &Value,
-) -> Result<Subject, IamError> {
+fn subject(context: &Context<'_>, action: Action, request: &Value) -> Result<Subject, IamError> {
     let text = |name| text(request, name);
     let has = |name: &str| action.members().iter().any(|member| member.name == name);
     let account = context.account().as_str();
@@ -120,7 +117,7 @@ fn subject(
 }
 
 /// Looks up the user or role that a policy simulation is run for.
-fn simulated(context: &Context<'_, impl Records>, arn: &str) -> Result<Subject, IamError> {
+fn simulated(context: &Context<'_>, arn: &str) -> Result<Subject, IamError> {
     let name = arn.rsplit('/').next().unwrap_or_default();
     let found = match arn.split([':', '/']).nth(5) {
         Some("user") => Some(existing::<User>(context, name)?),
@@ -144,10 +141,7 @@ fn created<H: EntityKind>(account: &str, path: Option<&str>, name: Option<&str>)
 /// Looks up the user or role that a request applies to. This succeeds even if the user or role does
 /// not exist. Returning an error before authorization would let unauthorized callers discover which
 /// names exist.
-fn existing<H: EntityKind>(
-    context: &Context<'_, impl Records>,
-    name: &str,
-) -> Result<Subject, IamError> {
+fn existing<H: EntityKind>(context: &Context<'_>, name: &str) -> Result<Subject, IamError> {
     let mut found = match context.find::<H>(name) {
         Ok((_, found)) => found.value,
         Err(IamError::NoSuchEntity { .. }) => {
@@ -163,7 +157,7 @@ fn existing<H: EntityKind>(
     })
 }
 
-fn existing_policy(context: &Context<'_, impl Records>, arn: &str) -> Result<Subject, IamError> {
+fn existing_policy(context: &Context<'_>, arn: &str) -> Result<Subject, IamError> {
     let tags = match context.policy(arn) {
         Ok(policy) => policy.tags,
         Err(IamError::NoSuchPolicy { .. } | IamError::UnsupportedPolicy { .. }) => Vec::new(),

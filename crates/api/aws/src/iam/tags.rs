@@ -2,6 +2,7 @@ use serde::Deserialize;
 use serde_json::Value;
 use squorum_proto::identity::Tag;
 use squorum_records::Records;
+use squorum_records::TypedRecords;
 
 use super::context::Context;
 use super::entity_kind::EntityKind;
@@ -33,7 +34,7 @@ pub(super) struct Tagging {
 }
 
 pub(super) async fn tag<H: EntityKind>(
-    context: &Context<'_, impl Records>,
+    context: &Context<'_>,
     request: Tagging,
 ) -> Result<Value, IamError> {
     let edited = context.edit::<H>(&request.subject, |principal| {
@@ -43,7 +44,7 @@ pub(super) async fn tag<H: EntityKind>(
 }
 
 pub(super) async fn untag<H: EntityKind>(
-    context: &Context<'_, impl Records>,
+    context: &Context<'_>,
     request: Tagging,
 ) -> Result<Value, IamError> {
     let edited = context.edit::<H>(&request.subject, |principal| {
@@ -54,17 +55,14 @@ pub(super) async fn untag<H: EntityKind>(
 }
 
 pub(super) fn list<H: EntityKind>(
-    context: &Context<'_, impl Records>,
+    context: &Context<'_>,
     request: &Tagging,
 ) -> Result<Value, IamError> {
     let (_, mut found) = context.find::<H>(&request.subject)?;
     page(&found.value.entity().tags, &request.paging)
 }
 
-pub(super) async fn tag_policy(
-    context: &Context<'_, impl Records>,
-    request: Tagging,
-) -> Result<Value, IamError> {
+pub(super) async fn tag_policy(context: &Context<'_>, request: Tagging) -> Result<Value, IamError> {
     let edited = context.edit_policy(&request.subject, |policy| {
         add(&mut policy.tags, &request.tags, "TagsPerPolicy")?;
         Ok(Value::Null)
@@ -73,7 +71,7 @@ pub(super) async fn tag_policy(
 }
 
 pub(super) async fn untag_policy(
-    context: &Context<'_, impl Records>,
+    context: &Context<'_>,
     request: Tagging,
 ) -> Result<Value, IamError> {
     let edited = context.edit_policy(&request.subject, |policy| {
@@ -84,7 +82,7 @@ pub(super) async fn untag_policy(
 }
 
 pub(super) fn list_policy_tags(
-    context: &Context<'_, impl Records>,
+    context: &Context<'_>,
     request: &Tagging,
 ) -> Result<Value, IamError> {
     let policy = context.policy(&request.subject)?;

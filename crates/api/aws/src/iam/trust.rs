@@ -13,7 +13,7 @@ const SIZE_MAX: usize = 2_048;
 
 /// Validates a trust policy and stores it in `role`.
 pub(super) fn set(
-    identities: &impl Records,
+    identities: &dyn Records,
     role: &mut Role,
     document: &str,
 ) -> Result<(), IamError> {
@@ -26,7 +26,7 @@ pub(super) fn set(
 
 /// Returns the role's effective trust policy. If the policy refers to a user or role that has since
 /// been deleted, the returned policy contains that principal's unique ID in place of the ARN.
-pub(crate) fn current(identities: &impl Records, role: &Role) -> Result<String, IamError> {
+pub(crate) fn current(identities: &dyn Records, role: &Role) -> Result<String, IamError> {
     Ok(named_principals::effective(
         identities,
         &role.trust_policy,

@@ -22,7 +22,7 @@ pub(super) struct EntityRequest {
 
 /// Returns an empty list. Fails if the request specifies a user or role that does not exist.
 pub(super) fn list(
-    context: &Context<'_, impl Records>,
+    context: &Context<'_>,
     name: &str,
     request: &EntityRequest,
 ) -> Result<Value, IamError> {
@@ -36,7 +36,7 @@ pub(super) fn list(
 }
 
 pub(super) fn delete_login_profile(
-    context: &Context<'_, impl Records>,
+    context: &Context<'_>,
     request: EntityRequest,
 ) -> Result<Value, IamError> {
     let user = context.user_name(request.user_name.as_deref())?;

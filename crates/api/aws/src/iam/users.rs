@@ -1,6 +1,7 @@
 use serde::Deserialize;
 use serde_json::{Value, json};
 use squorum_proto::identity::{AccessKeyOwner, Root, User};
+use squorum_records::TypedRecords;
 use squorum_records::{Change, Record, RecordKey, Records};
 
 use super::context::Context;
@@ -23,18 +24,12 @@ pub(super) struct UpdateUser {
     new_user_name: Option<String>,
 }
 
-pub(super) async fn create(
-    context: &Context<'_, impl Records>,
-    request: NewEntity,
-) -> Result<Value, IamError> {
+pub(super) async fn create(context: &Context<'_>, request: NewEntity) -> Result<Value, IamError> {
     let mut user = entities::create::<User>(context, &request, |_| Ok(())).await?;
     Ok(json!({"User": entities::render_full::<User>(user.entity())}))
 }
 
-pub(super) fn get(
-    context: &Context<'_, impl Records>,
-    request: &UserRequest,
-) -> Result<Value, IamError> {
+pub(super) fn get(context: &Context<'_>, request: &UserRequest) -> Result<Value, IamError> {
     let Some(name) = context.user_name(request.user_name.as_deref())? else {
         return root(context);
     };
@@ -42,7 +37,7 @@ pub(super) fn get(
     Ok(json!({"User": entities::render_full::<User>(found.value.entity())}))
 }
 
-fn root(context: &Context<'_, impl Records>) -> Result<Value, IamError> {
+fn root(context: &Context<'_>) -> Result<Value, IamError> {
     let root = context.get::<Root>(&RecordKey::root(context.account()))?;
     let created_at_ms = root.map_or(0, |root| root.created_at_ms);
     Ok(json!({"User": {
@@ -52,18 +47,12 @@ fn root(context: &Context<'_, impl Records>) -> Result<Value, IamError> {
     }}))
 }
 
-pub(super) fn list(
-    context: &Context<'_, impl Records>,
-    request: &Listing,
-) -> Result<Value, IamError> {
+pub(super) fn list(context: &Context<'_>, request: &Listing) -> Result<Value, IamError> {
     let render = |user: &mut User| Ok(entities::render::<User>(user.entity()));
     entities::list(context, request, "Users", render)
 }
 
-pub(super) async fn update(
-    context: &Context<'_, impl Records>,
-    request: UpdateUser,
-) -> Result<Value, IamError> {
+pub(super) async fn update(context: &Context<'_>, request: UpdateUser) -> Result<Value, IamError> {
     let updated = context.identities.update(|| {
         let (old_key, mut found) = context.find::<User>(&request.user_name)?;
         let entity = found.value.entity();
@@ -95,10 +84,7 @@ pub(super) async fn update(
     updated.await
 }
 
-pub(super) async fn delete(
-    context: &Context<'_, impl Records>,
-    request: UserRequest,
-) -> Result<Value, IamError> {
+pub(super) async fn delete(context: &Context<'_>, request: UserRequest) -> Result<Value, IamError> {
     let name = request.user_name.unwrap_or_default();
     let deleted = entities::delete::<User>(context, &name, |user| match user.access_keys[..] {
         [] => Ok(()),

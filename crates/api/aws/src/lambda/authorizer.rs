@@ -14,11 +14,12 @@ use squorum_pipeline::{
     AccessError, AccessRequest, ConditionKeys, Pipeline, Requirement, Resource,
 };
 use squorum_proto::push::Mapping;
+use squorum_records::TypedRecords;
 use squorum_types::service::QueueInfo;
 use squorum_types::{AccountId, Timestamp};
 
 use super::functions::{self, INVOKE};
-use crate::backend::Backend;
+use squorum_pipeline::Backend;
 
 pub(super) const RECEIVE: &str = "sqs:ReceiveMessage";
 /// The keys that describe the credentials of a request, which a running mapping does not have.
@@ -47,7 +48,7 @@ impl MappingAuthorizer {
     pub fn denial(
         &self,
         pipeline: &Pipeline,
-        backend: &impl Backend,
+        backend: &dyn Backend,
         revision: u64,
         mapping: &Mapping,
         queue: &QueueInfo,
@@ -89,7 +90,7 @@ impl MappingAuthorizer {
 
     fn owner(
         &self,
-        backend: &impl Backend,
+        backend: &dyn Backend,
         revision: u64,
         mapping: &Mapping,
     ) -> Result<Arc<Owner>, AccessError> {

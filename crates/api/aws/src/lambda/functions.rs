@@ -9,7 +9,7 @@ use super::LambdaError;
 use super::error::violation;
 use super::operation::Context;
 use super::route::Action;
-use crate::backend::Backend;
+use squorum_pipeline::Backend;
 
 pub(super) const INVOKE: &str = "lambda:InvokeFunction";
 const NAME_RULE: &str = r"satisfy regular expression pattern: (arn:(aws[a-zA-Z-]*)?:lambda:[a-z0-9-]+:)?(\d{12}:)?(function:)?([a-zA-Z0-9-_]+)(:(\$LATEST|[a-zA-Z0-9-_]+))?";
@@ -25,10 +25,7 @@ pub(super) fn resource(function: &FunctionArn) -> Resource<'_> {
 }
 
 /// Checks that the caller may invoke a function.
-pub(crate) fn authorize_invoke(
-    call: &Call<'_, impl Backend>,
-    function: &FunctionArn,
-) -> Result<(), AccessError> {
+pub(crate) fn authorize_invoke(call: &Call<'_>, function: &FunctionArn) -> Result<(), AccessError> {
     call.authorize(INVOKE, &resource(function).into())?;
     check_not_denied(call, INVOKE, function)
 }
@@ -37,7 +34,7 @@ pub(crate) fn authorize_invoke(
 /// are the same. Any qualifier leads to the unqualified function, and all regions share the same
 /// functions, so a `Deny` on this ARN must apply to those spellings too.
 pub(super) fn canonical(
-    service: &impl PushService,
+    service: &dyn PushService,
     function: &FunctionArn,
     region: &Region,
 ) -> Option<FunctionArn> {
@@ -47,7 +44,7 @@ pub(super) fn canonical(
 
 /// Checks that no policy denies `permission` on the [`canonical`] ARN of a function.
 fn check_not_denied(
-    call: &Call<'_, impl Backend>,
+    call: &Call<'_>,
     permission: &str,
     function: &FunctionArn,
 ) -> Result<(), AccessError> {
@@ -60,7 +57,7 @@ fn check_not_denied(
 }
 
 /// Implements `GetFunction` and `GetFunctionConfiguration`.
-pub(super) fn get(context: &Context<'_, impl Backend>) -> Result<Value, LambdaError> {
+pub(super) fn get(context: &Context<'_>) -> Result<Value, LambdaError> {
     let arn = context
         .target
         .function

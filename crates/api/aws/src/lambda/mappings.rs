@@ -11,6 +11,7 @@ use squorum_identities::Owner;
 use squorum_pipeline::{AccessError, Requirement, Resource};
 use squorum_proto::push::Mapping;
 use squorum_records::RecordKey;
+use squorum_records::TypedRecords;
 use squorum_types::service::{QueueInfo, ServiceError};
 use squorum_types::{Feature, MessageId, QueueArn};
 
@@ -18,13 +19,13 @@ use super::authorizer::{MappingAuthorizer, RECEIVE, consumption};
 use super::error::{invalid, violation};
 use super::operation::Context;
 use super::{LambdaError, authorize_invoke, render, settings, tags};
-use crate::backend::Backend;
+use squorum_pipeline::Backend;
 
 /// Maximum number of mappings in one account and region.
 const MAPPINGS_MAX: usize = 10_000;
 const PAGE_LENGTH: usize = 100;
 
-pub(super) async fn create(context: &Context<'_, impl Backend>) -> Result<Value, LambdaError> {
+pub(super) async fn create(context: &Context<'_>) -> Result<Value, LambdaError> {
     let (backend, caller) = (context.call.backend, &context.call.caller);
     let function = context.target.function.as_ref();
     let function = function.ok_or_else(|| violation("null", "functionName", "not be null"))?;
@@ -75,7 +76,7 @@ pub(super) async fn create(context: &Context<'_, impl Backend>) -> Result<Value,
     Ok(render::in_state(&mapping, state))
 }
 
-pub(super) async fn update(context: &Context<'_, impl Backend>) -> Result<Value, LambdaError> {
+pub(super) async fn update(context: &Context<'_>) -> Result<Value, LambdaError> {
     let backend = context.call.backend;
     // Pausing a mapping must always be possible, even if its queue or its function is gone.
     let only_disables = *context.body == json!({"Enabled": false});
@@ -122,7 +123,7 @@ pub(super) async fn update(context: &Context<'_, impl Backend>) -> Result<Value,
     backend.update(plan).await
 }
 
-pub(super) async fn delete(context: &Context<'_, impl Backend>) -> Result<Value, LambdaError> {
+pub(super) async fn delete(context: &Context<'_>) -> Result<Value, LambdaError> {
     let plan = || {
         let (arn, old) = context.mapping()?;
         Ok((
@@ -133,7 +134,7 @@ pub(super) async fn delete(context: &Context<'_, impl Backend>) -> Result<Value,
     context.call.backend.update(plan).await
 }
 
-pub(super) fn list(context: &Context<'_, impl Backend>) -> Result<Value, LambdaError> {
+pub(super) fn list(context: &Context<'_>) -> Result<Value, LambdaError> {
     let value = |name| context.route.values(name).next();
     let count = value("MaxItems").map(|text| {
         text.parse()
@@ -180,7 +181,7 @@ pub(super) fn list(context: &Context<'_, impl Backend>) -> Result<Value, LambdaE
     Ok(response)
 }
 
-fn own_arn(context: &Context<'_, impl Backend>, uuid: String) -> MappingArn {
+fn own_arn(context: &Context<'_>, uuid: String) -> MappingArn {
     let caller = &context.call.caller;
     MappingArn {
         region: caller.region.clone(),
@@ -190,13 +191,13 @@ fn own_arn(context: &Context<'_, impl Backend>, uuid: String) -> MappingArn {
 }
 
 /// Returns the key prefix of the mappings in the caller's account and region.
-fn own_prefix(context: &Context<'_, impl Backend>) -> RecordKey {
+fn own_prefix(context: &Context<'_>) -> RecordKey {
     records::mapping(&own_arn(context, String::new()))
 }
 
 /// Checks that the caller may invoke a function, and returns its settings.
 fn authorized_function<'a>(
-    context: &Context<'a, impl Backend>,
+    context: &Context<'a>,
     function: &FunctionArn,
 ) -> Result<&'a FunctionSettings, LambdaError> {
     let call = context.call;
@@ -214,7 +215,7 @@ fn authorized_function<'a>(
 /// Checks that the caller may consume a queue, and returns the queue. Without this check, a mapping
 /// could read or empty a queue to which its creator has no access.
 async fn authorized_queue(
-    context: &Context<'_, impl Backend>,
+    context: &Context<'_>,
     arn: &QueueArn,
 ) -> Result<Arc<QueueInfo>, LambdaError> {
     let call = context.call;
@@ -244,7 +245,7 @@ async fn authorized_queue(
 }
 
 /// Makes the caller the owner of a mapping.
-fn set_owner(context: &Context<'_, impl Backend>, mapping: &mut Mapping) {
+fn set_owner(context: &Context<'_>, mapping: &mut Mapping) {
     let call = context.call;
     let is_stored = Feature::MappingGrants.is_enabled_at(call.backend.feature_level());
     let credential = call.requester().credential().filter(|_| is_stored);
@@ -253,7 +254,7 @@ fn set_owner(context: &Context<'_, impl Backend>, mapping: &mut Mapping) {
 }
 
 /// Records the queue for which a mapping has just been authorized.
-fn set_queue(context: &Context<'_, impl Backend>, mapping: &mut Mapping, queue: &QueueInfo) {
+fn set_queue(context: &Context<'_>, mapping: &mut Mapping, queue: &QueueInfo) {
     let call = context.call;
     let is_stored = Feature::MappingGrants.is_enabled_at(call.backend.feature_level());
     mapping.queue_id = is_stored.then_some(queue.id.0);
@@ -265,7 +266,7 @@ fn set_queue(context: &Context<'_, impl Backend>, mapping: &mut Mapping, queue: 
 }
 
 /// Checks that no other mapping connects the same queue and function.
-fn check_unique(backend: &impl Backend, mapping: &Mapping) -> Result<(), LambdaError> {
+fn check_unique(backend: &dyn Backend, mapping: &Mapping) -> Result<(), LambdaError> {
     let other = backend.get::<String>(&records::pair(mapping))?;
     let Some(uuid) = other
         .map(|it| it.value)

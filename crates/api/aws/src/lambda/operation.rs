@@ -5,6 +5,7 @@ use serde_json::{Map, Value};
 use squorum_functions::{FunctionArn, MappingArn, records};
 use squorum_pipeline::{AccessRequest, Call, Requirement, Resource};
 use squorum_proto::push::Mapping;
+use squorum_records::TypedRecords;
 use squorum_records::{ChangeError, Record};
 use squorum_types::Feature;
 use squorum_types::service::Authorized;
@@ -12,8 +13,8 @@ use squorum_types::service::Authorized;
 use super::error::{JSON, invalid, violation};
 use super::route::Action;
 use super::{LambdaError, Route, functions, mappings, render, tags};
-use crate::backend::Backend;
 use crate::protocol::{Response, echo, truncate};
+use squorum_pipeline::Backend;
 
 const KIND: &str = "AWS::Lambda::EventSourceMapping";
 const ARN_RULE: &str = "satisfy regular expression pattern: arn:(aws[a-zA-Z-]*):lambda:.+";
@@ -35,10 +36,10 @@ pub(crate) struct Target {
 }
 
 /// The request that an action handler serves.
-pub(super) struct Context<'a, S> {
+pub(super) struct Context<'a> {
     pub(super) operation: &'a Operation<'a>,
     pub(super) route: &'a Route,
-    pub(super) call: &'a Call<'a, S>,
+    pub(super) call: &'a Call<'a>,
     pub(super) body: &'a Value,
     pub(super) target: Authorized<Target>,
 }
@@ -48,9 +49,9 @@ impl<'r> Operation<'r> {
         Operation { route, body }
     }
 
-    fn access<'a, S: Backend>(
+    fn access<'a>(
         &self,
-        call: &'a Call<'_, S>,
+        call: &'a Call<'_>,
         body: &Value,
         target: &'a Target,
         mapping: Option<&'a Mapping>,
@@ -93,7 +94,7 @@ impl<'r> Operation<'r> {
     }
 }
 
-impl<S: Backend> Context<'_, S> {
+impl Context<'_> {
     /// Returns the current state of the request's mapping.
     pub(super) fn mapping(&self) -> Result<(&MappingArn, Record<Mapping>), LambdaError> {
         let missing = || match self.route.action {
@@ -160,7 +161,7 @@ impl<S: Backend> Context<'_, S> {
     }
 }
 
-impl<S: Backend> squorum_pipeline::Operation<S> for Operation<'_> {
+impl squorum_pipeline::Operation for Operation<'_> {
     type Input = Value;
     type Target = Target;
     /// The response body, or `None` if the action has none.
@@ -205,7 +206,7 @@ impl<S: Backend> squorum_pipeline::Operation<S> for Operation<'_> {
         Some(parameters)
     }
 
-    async fn load(&self, call: &Call<'_, S>, body: &Value) -> Result<Target, LambdaError> {
+    async fn load(&self, call: &Call<'_>, body: &Value) -> Result<Target, LambdaError> {
         call.backend.catch_up().await?;
         let (route, caller) = (&self.route, &call.caller);
         let mut target = Target::default();
@@ -252,7 +253,7 @@ impl<S: Backend> squorum_pipeline::Operation<S> for Operation<'_> {
 
     fn describe<'a>(
         &'a self,
-        call: &'a Call<'_, S>,
+        call: &'a Call<'_>,
         body: &'a Value,
         target: &'a Target,
     ) -> Result<AccessRequest<'a>, LambdaError> {
@@ -262,7 +263,7 @@ impl<S: Backend> squorum_pipeline::Operation<S> for Operation<'_> {
 
     async fn execute(
         &self,
-        call: &Call<'_, S>,
+        call: &Call<'_>,
         body: Value,
         target: Authorized<Target>,
     ) -> Result<Option<Value>, LambdaError> {

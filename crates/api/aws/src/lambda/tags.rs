@@ -6,22 +6,23 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 use squorum_functions::records;
 use squorum_proto::push::Mapping;
+use squorum_records::TypedRecords;
 use squorum_types::limits::{TAG_KEY_CHARACTERS, TAG_VALUE_CHARACTERS};
 
 use super::LambdaError;
 use super::error::invalid;
 use super::operation::Context;
 use super::route::Action;
-use crate::backend::Backend;
+use squorum_pipeline::Backend;
 
 pub(super) const COUNT_MAX: usize = 50;
 
-pub(super) fn list(context: &Context<'_, impl Backend>) -> Result<Value, LambdaError> {
+pub(super) fn list(context: &Context<'_>) -> Result<Value, LambdaError> {
     Ok(json!({"Tags": context.mapping()?.1.value.tags}))
 }
 
 /// Implements `TagResource` and `UntagResource`.
-pub(super) async fn change(context: &Context<'_, impl Backend>) -> Result<(), LambdaError> {
+pub(super) async fn change(context: &Context<'_>) -> Result<(), LambdaError> {
     let plan = || {
         let (arn, old) = context.mapping()?;
         let mut new = old.value.clone();

@@ -11,6 +11,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Instant;
 
+use async_trait::async_trait;
 use bytes::Bytes;
 use squorum_audit::AuditLog;
 use squorum_functions::{EndpointError, PushService, PushSettings};
@@ -46,6 +47,7 @@ impl HasRecords for InstantBackend {
 
 const NOT_MEASURED: ServiceError = ServiceError::Throttled;
 
+#[async_trait]
 impl Quotas for InstantBackend {
     async fn admit_creation(
         &self,
@@ -56,6 +58,7 @@ impl Quotas for InstantBackend {
     }
 }
 
+#[async_trait]
 impl PushService for InstantBackend {
     fn push_settings(&self) -> &PushSettings {
         static NONE: std::sync::LazyLock<PushSettings> =
@@ -72,6 +75,7 @@ impl PushService for InstantBackend {
     }
 }
 
+#[async_trait]
 impl Topics for InstantBackend {
     async fn catch_up(&self) -> Result<(), ServiceError> {
         Err(NOT_MEASURED)
@@ -94,6 +98,7 @@ impl Topics for InstantBackend {
     }
 }
 
+#[async_trait]
 impl Queues for InstantBackend {
     async fn create_queue(
         &self,
@@ -215,6 +220,7 @@ impl Queues for InstantBackend {
     }
 }
 
+#[async_trait]
 impl Messages for InstantBackend {
     async fn send(
         &self,
@@ -262,6 +268,7 @@ impl Messages for InstantBackend {
     }
 }
 
+#[async_trait]
 impl MoveTasks for InstantBackend {
     async fn start_move(
         &self,

@@ -11,17 +11,18 @@ use squorum_pipeline::{
     AccessError, Action, Authentication, Call, Category, Permission, Pipeline, Port, Request,
     Served, Signature,
 };
+use squorum_records::TypedRecords;
 use squorum_types::{Entropy, MessageId, Timestamp};
 
 use super::metrics::PendingRequest;
 use super::route::Route;
-use crate::backend::Backend;
 use crate::hex::uuid;
 use crate::offload::Offload;
 use crate::protocol::{Protocol, Response, protocol_of};
 use crate::sns::Sns;
 use crate::sqs::{ApiError, MissingQueue};
 use crate::{iam, lambda, sns, sqs, sts};
+use squorum_pipeline::Backend;
 
 /// Maximum length of a `Host` header that we will copy into queue URLs. This allows for the longest
 /// DNS name plus a port. A limit is needed because a single response can contain 1,000 URLs.
@@ -33,8 +34,8 @@ const INLINE_BODY_BYTES_MAX: usize = 512 * 1024;
 const INLINE_USER_AGENT_BYTES_MAX: usize = 4 * 1024;
 
 /// State that is shared by all connections to the SQS port.
-pub(crate) struct FrontEnd<S> {
-    pub(super) service: Arc<S>,
+pub(crate) struct FrontEnd {
+    pub(super) service: Arc<dyn Backend>,
     entropy: Arc<dyn Entropy>,
     /// The scheme and host to use in queue URLs. If `None`, the request's `Host` header is used.
     public_url: Option<String>,
@@ -62,13 +63,13 @@ pub(super) enum Entry {
     },
 }
 
-impl<S: Backend> FrontEnd<S> {
+impl FrontEnd {
     pub(crate) fn new(
-        service: Arc<S>,
+        service: Arc<dyn Backend>,
         pipeline: Arc<Pipeline>,
         entropy: Arc<dyn Entropy>,
         public_url: Option<String>,
-    ) -> FrontEnd<S> {
+    ) -> FrontEnd {
         FrontEnd {
             service,
             entropy,
@@ -222,7 +223,7 @@ fn is_large(request: Request<'_>) -> bool {
         || user_agent.is_some_and(|value| value.len() > INLINE_USER_AGENT_BYTES_MAX)
 }
 
-impl<S> fmt::Debug for FrontEnd<S> {
+impl fmt::Debug for FrontEnd {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("FrontEnd")
             .field("public_url", &self.public_url)
@@ -231,8 +232,8 @@ impl<S> fmt::Debug for FrontEnd<S> {
 }
 
 /// A single request on the SQS port.
-struct Exchange<'a, S> {
-    front_end: &'a FrontEnd<S>,
+struct Exchange<'a> {
+    front_end: &'a FrontEnd,
     request: Request<'a>,
     protocol: Protocol,
     connection_info: ConnectionInfo,
@@ -245,8 +246,7 @@ struct Exchange<'a, S> {
     is_overloaded: bool,
 }
 
-impl<S: Backend> Port for Exchange<'_, S> {
-    type Backend = S;
+impl Port for Exchange<'_> {
     type Response = Response;
 
     fn action(&self) -> Action<'_> {
@@ -262,7 +262,7 @@ impl<S: Backend> Port for Exchange<'_, S> {
         }
     }
 
-    async fn authentication(&self, backend: &S) -> Result<Authentication, AccessError> {
+    async fn authentication(&self, backend: &dyn Backend) -> Result<Authentication, AccessError> {
         match self.protocol {
             _ if self.connection_info.lacks_tls => Err(AccessError::PlainHttp),
             _ if self.is_overloaded || backend.is_being_restored() => Err(AccessError::Unavailable),
@@ -280,7 +280,7 @@ impl<S: Backend> Port for Exchange<'_, S> {
         }
     }
 
-    async fn route(self, mut call: Call<'_, S>) -> Served<Response> {
+    async fn route(self, mut call: Call<'_>) -> Served<Response> {
         let Request { head, body, id, .. } = self.request;
         let is_requested = self.create.is_none();
         let route = match self.create {

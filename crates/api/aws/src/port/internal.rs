@@ -17,16 +17,16 @@ use squorum_pipeline::{
 use squorum_types::{AccountId, MessageId, Region};
 
 use super::route::Route;
-use crate::backend::Backend;
 use crate::hex::uuid;
 use crate::protocol::{Response, protocol_of};
 use crate::sns::Sns;
 use crate::sqs::{ApiError, MissingQueue};
 use crate::{iam, lambda, sns, sqs};
+use squorum_pipeline::Backend;
 
 /// A client that acts as the root user of one account, and to which no policy applies.
-pub struct InternalClient<S> {
-    pub service: Arc<S>,
+pub struct InternalClient {
+    pub service: Arc<dyn Backend>,
     pub pipeline: Arc<Pipeline>,
     pub account: AccountId,
     pub region: Region,
@@ -34,7 +34,7 @@ pub struct InternalClient<S> {
     pub base_url: String,
 }
 
-impl<S> std::fmt::Debug for InternalClient<S> {
+impl std::fmt::Debug for InternalClient {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("InternalClient")
             .field("account", &self.account)
@@ -42,8 +42,9 @@ impl<S> std::fmt::Debug for InternalClient<S> {
     }
 }
 
-impl<S: Backend> InternalClient<S> {
+impl InternalClient {
     /// Handles a request. The future is boxed because its type is too deep for a caller to check.
+    #[inline(never)]
     pub fn respond(
         &self,
         request: http::Request<Bytes>,
@@ -87,13 +88,12 @@ impl<S: Backend> InternalClient<S> {
     }
 }
 
-struct Exchange<'a, S> {
-    client: &'a InternalClient<S>,
+struct Exchange<'a> {
+    client: &'a InternalClient,
     request: Request<'a>,
 }
 
-impl<S: Backend> Port for Exchange<'_, S> {
-    type Backend = S;
+impl Port for Exchange<'_> {
     type Response = Response;
 
     fn action(&self) -> Action<'_> {
@@ -106,13 +106,13 @@ impl<S: Backend> Port for Exchange<'_, S> {
         }
     }
 
-    async fn authentication(&self, backend: &S) -> Result<Authentication, AccessError> {
+    async fn authentication(&self, backend: &dyn Backend) -> Result<Authentication, AccessError> {
         // As for any other request, wait until this node's records are up to date.
         backend.access().await?;
         Ok(Authentication::Owner)
     }
 
-    async fn route(self, mut call: Call<'_, S>) -> Served<Response> {
+    async fn route(self, mut call: Call<'_>) -> Served<Response> {
         let Request { head, body, id, .. } = self.request;
         let (protocol, base_url) = (protocol_of(head), &self.client.base_url);
         // The node never creates a queue implicitly, even with `--auto-create-queues`.

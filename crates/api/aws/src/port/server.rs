@@ -2,18 +2,18 @@
 
 use std::future::Future;
 use std::net::SocketAddr;
-use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
 
-use crate::backend::Backend;
 use bytes::Bytes;
+use futures::future::BoxFuture;
 use http::request::Parts;
 use http::{HeaderName, HeaderValue, Request, Response, StatusCode};
 use hyper::body::Incoming;
 use squorum_http::{
     BindError, Connection, Handler, Ingress, LimitCounts, Limits, RequestBodyError, ResponseBody,
 };
+use squorum_pipeline::Backend;
 use squorum_pipeline::Pipeline;
 use squorum_topics::{SubscriptionArn, TopicArn};
 use squorum_types::Entropy;
@@ -51,9 +51,9 @@ pub const LIMITS: Limits = Limits {
 
 /// A server that is bound to its port. It starts serving requests when [`Server::run`] is called.
 #[derive(Debug)]
-pub struct Server<S> {
+pub struct Server {
     http: squorum_http::Server,
-    handler: SqsHandler<S>,
+    handler: SqsHandler,
 }
 
 /// A handle for reading a server's address and metrics. It can be used whether or not the server is
@@ -96,7 +96,7 @@ impl ServerHandle {
     }
 }
 
-impl<S: Backend> Server<S> {
+impl Server {
     /// Binds the listening sockets.
     ///
     /// `public_url` sets the scheme and host of the queue URLs in responses. Use it when clients
@@ -106,10 +106,10 @@ impl<S: Backend> Server<S> {
         ingress: impl Into<Ingress>,
         limits: Limits,
         public_url: Option<String>,
-        service: Arc<S>,
+        service: Arc<dyn Backend>,
         pipeline: Arc<Pipeline>,
         entropy: Arc<dyn Entropy>,
-    ) -> Result<Server<S>, BindError> {
+    ) -> Result<Server, BindError> {
         Ok(Server {
             http: squorum_http::Server::bind(ingress, limits).await?,
             handler: SqsHandler {
@@ -142,7 +142,7 @@ impl<S: Backend> Server<S> {
 
     /// Returns a handler that serves the same APIs on the admin port, and shares this server's
     /// metrics.
-    pub fn admin_endpoint(&self) -> AdminEndpoint<S> {
+    pub fn admin_endpoint(&self) -> AdminEndpoint {
         let sqs_port = self.http.handle().local_address().port();
         AdminEndpoint(Arc::new(SqsHandler {
             front_end: Arc::clone(&self.handler.front_end),
@@ -155,29 +155,32 @@ impl<S: Backend> Server<S> {
 
     /// Serves requests until `shutdown` completes. See [`squorum_http::Server::run`] for details. A
     /// receive request that is interrupted by the shutdown does not consume any messages.
-    pub async fn run(self, shutdown: impl Future<Output = ()>) {
-        self.http.run(Arc::new(self.handler), shutdown).await;
+    pub fn run(
+        self,
+        shutdown: impl Future<Output = ()> + Send + 'static,
+    ) -> BoxFuture<'static, ()> {
+        self.serve(Box::pin(shutdown))
+    }
+
+    /// This function is not generic and boxes its future, so the handlers are compiled in this crate.
+    #[inline(never)]
+    fn serve(self, shutdown: BoxFuture<'static, ()>) -> BoxFuture<'static, ()> {
+        Box::pin(self.http.run(Arc::new(self.handler), shutdown))
     }
 }
 
 /// Serves the SQS, SNS and STS APIs at `POST /aws` on the admin port, for the web console and the
 /// command line.
-#[derive(Debug)]
-pub struct AdminEndpoint<S>(Arc<SqsHandler<S>>);
+#[derive(Clone, Debug)]
+pub struct AdminEndpoint(Arc<SqsHandler>);
 
-impl<S> Clone for AdminEndpoint<S> {
-    fn clone(&self) -> Self {
-        AdminEndpoint(Arc::clone(&self.0))
-    }
-}
-
-impl<S: Backend> AdminEndpoint<S> {
+impl AdminEndpoint {
     /// Handles a request. The future is boxed because its type is too deep for a caller to check.
     pub fn respond<'a>(
         &'a self,
         request: Request<Incoming>,
         connection: &'a Connection,
-    ) -> Pin<Box<dyn Future<Output = Response<ResponseBody>> + Send + 'a>> {
+    ) -> BoxFuture<'a, Response<ResponseBody>> {
         Box::pin(self.0.respond(request, connection))
     }
 
@@ -195,15 +198,15 @@ impl<S: Backend> AdminEndpoint<S> {
 }
 
 #[derive(Debug)]
-struct SqsHandler<S> {
+struct SqsHandler {
     entry: Entry,
-    front_end: Arc<FrontEnd<S>>,
+    front_end: Arc<FrontEnd>,
     requests: Arc<RequestMetrics>,
     date: DateHeader,
     health: Option<HealthCheck>,
 }
 
-impl<S: Backend> Handler for SqsHandler<S> {
+impl Handler for SqsHandler {
     async fn respond(
         &self,
         request: Request<Incoming>,
@@ -243,7 +246,7 @@ impl<S: Backend> Handler for SqsHandler<S> {
     }
 }
 
-impl<S: Backend> SqsHandler<S> {
+impl SqsHandler {
     async fn handle(
         &self,
         head: &Parts,

@@ -9,6 +9,7 @@ use parking_lot::Mutex;
 use prost::Message;
 use squorum_identities::Identities;
 use squorum_proto::topic::{Protocol, Subscription};
+use squorum_records::TypedRecords;
 use squorum_topics::{
     FilterPolicy, SubscriptionArn, SubscriptionId, TopicArn, delivery_queue, records,
 };
@@ -97,7 +98,7 @@ struct Stored {
 impl Catalog {
     pub(super) async fn parsed_topic(
         &self,
-        records: &impl Identities,
+        records: &dyn Identities,
         arn: &TopicArn,
         threads: &Offload,
     ) -> Result<Option<Arc<ParsedTopic>>, SnsError> {
@@ -110,7 +111,7 @@ impl Catalog {
 
     async fn load(
         &self,
-        records: &impl Identities,
+        records: &dyn Identities,
         arn: &TopicArn,
         revision: u64,
         threads: &Offload,
@@ -154,7 +155,7 @@ impl Catalog {
 }
 
 impl Stored {
-    fn read(records: &impl Identities, arn: &TopicArn) -> Result<Option<Stored>, SnsError> {
+    fn read(records: &dyn Identities, arn: &TopicArn) -> Result<Option<Stored>, SnsError> {
         let Some(topic) = Topic::read(records, arn)? else {
             return Ok(None);
         };

@@ -12,8 +12,8 @@ use squorum_types::service::Authorized;
 
 use super::error::SnsError;
 use super::{SERVICE, xml};
-use crate::backend::Backend;
 use crate::protocol::Response;
+use squorum_pipeline::Backend;
 
 const PEM: HeaderValue = HeaderValue::from_static("text/plain");
 
@@ -26,7 +26,7 @@ impl GetCertificate {
     }
 }
 
-impl<S: Backend> Operation<S> for GetCertificate {
+impl Operation for GetCertificate {
     type Input = ();
     type Target = ();
     type Output = Response;
@@ -51,13 +51,13 @@ impl<S: Backend> Operation<S> for GetCertificate {
         None
     }
 
-    async fn load(&self, call: &Call<'_, S>, (): &()) -> Result<(), SnsError> {
+    async fn load(&self, call: &Call<'_>, (): &()) -> Result<(), SnsError> {
         Ok(call.backend.catch_up().await?)
     }
 
     fn describe<'a>(
         &'a self,
-        call: &'a Call<'_, S>,
+        call: &'a Call<'_>,
         (): &'a (),
         (): &'a (),
     ) -> Result<AccessRequest<'a>, SnsError> {
@@ -67,7 +67,7 @@ impl<S: Backend> Operation<S> for GetCertificate {
 
     async fn execute(
         &self,
-        call: &Call<'_, S>,
+        call: &Call<'_>,
         (): (),
         _: Authorized<()>,
     ) -> Result<Response, SnsError> {

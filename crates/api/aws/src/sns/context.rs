@@ -2,6 +2,7 @@
 
 use squorum_pipeline::{Call, Permission};
 use squorum_proto::topic::Subscription;
+use squorum_records::TypedRecords;
 use squorum_topics::TopicArn;
 use squorum_types::service::Authorized;
 use squorum_types::{Caller, MessageId};
@@ -10,11 +11,11 @@ use super::error::{SnsError, internal};
 use super::target::Target;
 use super::topic::Topic;
 use super::{Sns, xml};
-use crate::backend::Backend;
+use squorum_pipeline::Backend;
 
-pub(super) struct Context<'a, S> {
-    pub(super) call: &'a Call<'a, S>,
-    pub(super) service: &'a S,
+pub(super) struct Context<'a> {
+    pub(super) call: &'a Call<'a>,
+    pub(super) service: &'a dyn Backend,
     pub(super) caller: &'a Caller,
     /// The state of the resource at the time the pipeline authorized the request.
     pub(super) target: &'a Authorized<Target>,
@@ -23,7 +24,7 @@ pub(super) struct Context<'a, S> {
     pub(super) base_url: &'a str,
 }
 
-impl<S: Backend> Context<'_, S> {
+impl Context<'_> {
     pub(super) fn new_id(&self) -> MessageId {
         let mut random = [0; 16];
         self.service.entropy().fill(&mut random);

@@ -21,8 +21,8 @@ use super::error::SnsError;
 use super::metrics::TopicCounts;
 use super::topic::Topic;
 use super::validation::message::ValidatedMessage;
-use crate::backend::Backend;
 use crate::offload::Pacer;
+use squorum_pipeline::Backend;
 
 const SEND: &str = "sqs:SendMessage";
 
@@ -69,7 +69,7 @@ impl DeliveryOutcome {
     }
 }
 
-impl<S: Backend> Context<'_, S> {
+impl Context<'_> {
     /// Determines which queues should receive a message, and adds them to the message's list of
     /// recipients. This also signs the message, unless all matching subscriptions use raw delivery
     /// and therefore need no signature.
@@ -259,7 +259,7 @@ impl<S: Backend> Context<'_, S> {
 /// `revision` is the current revision of the record store.
 pub fn may_deliver(
     pipeline: &Pipeline,
-    backend: &impl Backend,
+    backend: &dyn Backend,
     revision: u64,
     topic: &TopicArn,
     queue: &QueueInfo,

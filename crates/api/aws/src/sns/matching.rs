@@ -30,7 +30,7 @@ impl From<SnsError> for MatchError {
 impl Sns {
     pub(crate) async fn matching(
         &self,
-        records: &impl Identities,
+        records: &dyn Identities,
         topic: &TopicArn,
         message: String,
         attributes: serde_json::Value,

@@ -9,9 +9,9 @@ use super::error::{SnsError, invalid};
 use super::target::Target;
 use super::xml::{self, ResultElements};
 use super::{Action, Context, Sns, actions};
-use crate::backend::Backend;
 use crate::protocol::Response;
 use crate::protocol::query::{Parameters, model};
+use squorum_pipeline::Backend;
 
 pub(crate) struct Operation<'r> {
     action: Action,
@@ -53,7 +53,7 @@ pub(crate) fn unknown_action(name: &str, request_id: &str) -> Response {
     xml::failure(&actions::unknown_action(name), request_id)
 }
 
-impl<S: Backend> squorum_pipeline::Operation<S> for Operation<'_> {
+impl squorum_pipeline::Operation for Operation<'_> {
     type Input = Value;
     type Target = Target;
     type Output = ResultElements;
@@ -96,14 +96,14 @@ impl<S: Backend> squorum_pipeline::Operation<S> for Operation<'_> {
         Some(request)
     }
 
-    async fn load(&self, call: &Call<'_, S>, request: &Value) -> Result<Target, SnsError> {
+    async fn load(&self, call: &Call<'_>, request: &Value) -> Result<Target, SnsError> {
         call.backend.catch_up().await?;
         Target::load(call, self.sns, self.action, request).await
     }
 
     fn describe<'a>(
         &'a self,
-        call: &'a Call<'_, S>,
+        call: &'a Call<'_>,
         _: &'a Value,
         target: &'a Target,
     ) -> Result<AccessRequest<'a>, SnsError> {
@@ -112,7 +112,7 @@ impl<S: Backend> squorum_pipeline::Operation<S> for Operation<'_> {
 
     async fn execute(
         &self,
-        call: &Call<'_, S>,
+        call: &Call<'_>,
         request: Value,
         target: Authorized<Target>,
     ) -> Result<ResultElements, SnsError> {

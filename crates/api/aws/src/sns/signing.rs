@@ -12,8 +12,8 @@ use tokio::sync::Mutex;
 use tokio::time::timeout;
 
 use super::error::{SnsError, internal, throttled};
-use crate::backend::Backend;
 use crate::offload::Offload;
+use squorum_pipeline::Backend;
 
 /// Maximum time that a request waits for another request to generate the key.
 const GENERATION_TIMEOUT: Duration = Duration::from_secs(10);
@@ -42,7 +42,7 @@ impl Default for Signing {
 impl Signing {
     pub(super) async fn sign<T: Send + 'static>(
         &self,
-        service: &impl Backend,
+        service: &dyn Backend,
         sign: impl FnOnce(&Signer) -> Result<T, SigningError> + Send + 'static,
     ) -> Result<T, SnsError> {
         let mut signer = self.current(service)?;
@@ -54,7 +54,7 @@ impl Signing {
         self.run_blocking(move || sign(&signer)).await
     }
 
-    fn current(&self, records: &impl Records) -> Result<Option<Arc<Signer>>, SnsError> {
+    fn current(&self, records: &dyn Records) -> Result<Option<Arc<Signer>>, SnsError> {
         let mut ring = cluster_keys::load(records, KeyPurpose::Sns)?.value;
         let Some(key) = ring.keys.pop() else {
             return Ok(None);
@@ -73,7 +73,7 @@ impl Signing {
         Ok(cached.clone())
     }
 
-    async fn generate_key(&self, service: &impl Backend) -> Result<(), SnsError> {
+    async fn generate_key(&self, service: &dyn Backend) -> Result<(), SnsError> {
         let _guard = timeout(GENERATION_TIMEOUT, self.generating.lock())
             .await
             .map_err(|_| throttled())?;

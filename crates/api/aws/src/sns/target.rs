@@ -8,6 +8,7 @@ use squorum_identities::is_same_secret;
 use squorum_pipeline::{AccessRequest, Call, ConditionKeys, Requirement, Resource};
 use squorum_proto::topic::Subscription;
 use squorum_records::Records;
+use squorum_records::TypedRecords;
 use squorum_topics::{SubscriptionArn, TopicArn, notification, records};
 use squorum_types::{Caller, QueueArn};
 
@@ -18,9 +19,9 @@ use super::catalog::ParsedTopic;
 use super::declarations::Scope;
 use super::error::{SnsError, invalid};
 use super::topic::Topic;
-use crate::backend::Backend;
 use crate::protocol::query::model;
 use crate::protocol::truncate;
+use squorum_pipeline::Backend;
 
 const KIND: &str = "AWS::SNS::Topic";
 const ARN_PARTS: usize = 6;
@@ -45,8 +46,8 @@ pub(crate) struct Target {
 }
 
 impl Target {
-    pub(super) async fn load<S: Backend>(
-        call: &Call<'_, S>,
+    pub(super) async fn load(
+        call: &Call<'_>,
         sns: &Sns,
         action: Action,
         request: &Value,
@@ -81,7 +82,7 @@ impl Target {
     /// The topic must be read before the subscription. Every change to a subscription also updates
     /// the topic's revision. If the subscription changes after we read it, the topic revision that
     /// we read earlier will be out of date, so the change can be detected.
-    pub(super) fn reload(&self, records: &impl Records) -> Result<Target, SnsError> {
+    pub(super) fn reload(&self, records: &dyn Records) -> Result<Target, SnsError> {
         let topic = self.topic_arn.as_ref().map(|arn| Topic::read(records, arn));
         let topic = topic.transpose()?.flatten();
         let key = self
@@ -111,7 +112,7 @@ impl Target {
         self.topic.as_ref().map(|topic| topic.record.revision)
     }
 
-    pub(super) fn describe<'a, S: Backend>(&'a self, call: &'a Call<'_, S>) -> AccessRequest<'a> {
+    pub(super) fn describe<'a>(&'a self, call: &'a Call<'_>) -> AccessRequest<'a> {
         let caller = &call.caller;
         let Some(arn) = &self.topic_arn else {
             let arn = TopicArn::prefix(&caller.region, &caller.account) + "*";
@@ -155,7 +156,7 @@ impl Target {
     }
 
     /// Returns `true` if an unsigned request counts as the link from a notification.
-    fn is_unsubscribe_link<S: Backend>(&self, call: &Call<'_, S>) -> bool {
+    fn is_unsubscribe_link(&self, call: &Call<'_>) -> bool {
         // The link of such a subscription has no token. The handler rejects it in the words of AWS.
         if self
             .subscription

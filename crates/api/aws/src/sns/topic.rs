@@ -3,6 +3,7 @@ use std::sync::Arc;
 use squorum_identities::named_principals;
 use squorum_policy::Policy;
 use squorum_proto::topic as proto;
+use squorum_records::TypedRecords;
 use squorum_records::{Change, Record, Records};
 use squorum_topics::records::{self, SUBSCRIPTIONS_MAX};
 use squorum_topics::{SignatureVersion, TopicArn};
@@ -26,7 +27,7 @@ pub(super) struct Topic {
 }
 
 impl Topic {
-    pub(super) fn read(records: &impl Records, arn: &TopicArn) -> Result<Option<Topic>, SnsError> {
+    pub(super) fn read(records: &dyn Records, arn: &TopicArn) -> Result<Option<Topic>, SnsError> {
         let Some(record) = records.get(&records::topic(&arn.to_string()))? else {
             return Ok(None);
         };
@@ -68,7 +69,7 @@ impl Topic {
 
     /// Returns the topic's effective policy. If the policy refers to a user or role that has since
     /// been deleted, the returned policy contains that principal's unique ID in place of the ARN.
-    pub(super) fn current_policy(&self, records: &impl Records) -> Result<String, SnsError> {
+    pub(super) fn current_policy(&self, records: &dyn Records) -> Result<String, SnsError> {
         let principals = &self.record.value.principals;
         Ok(named_principals::effective(
             records,

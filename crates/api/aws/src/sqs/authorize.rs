@@ -11,8 +11,8 @@ use squorum_types::{Caller, Feature, QueueArn, QueueId, QueueTags};
 use super::context::{Context, Queue};
 use super::error::ApiError;
 use super::generated::Action;
-use crate::backend::Backend;
 use crate::offload::Pacer;
+use squorum_pipeline::Backend;
 
 /// Maximum length of a move task's list of allowed destination queues. Queues that currently use
 /// the dead-letter queue are always added to the list, even if the list is already full.
@@ -26,7 +26,7 @@ pub(super) enum Source<'a> {
     New(&'a CreateQueue),
 }
 
-impl<S: Backend> Context<'_, S> {
+impl Context<'_> {
     /// Checks that the caller is allowed to send messages to the destination of a move task.
     pub(super) async fn authorize_destination(&self, arn: &QueueArn) -> Result<(), ApiError> {
         let queue = self.destination(arn).await?;

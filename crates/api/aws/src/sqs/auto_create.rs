@@ -8,11 +8,12 @@ use std::sync::OnceLock;
 use bytes::Bytes;
 use serde_json::json;
 use squorum_pipeline::Call;
+use squorum_records::TypedRecords;
 use squorum_types::QueueName;
 
 use super::generated::{Action, Request};
 use super::target::address;
-use crate::backend::Backend;
+use squorum_pipeline::Backend;
 
 /// The queue that must be created before a request can succeed, if any.
 #[derive(Debug, Default)]
@@ -20,12 +21,7 @@ pub(crate) struct MissingQueue(OnceLock<QueueName>);
 
 impl MissingQueue {
     /// Records the queue of a request that failed because the queue does not exist.
-    pub(super) fn record<S: Backend>(
-        &self,
-        call: &Call<'_, S>,
-        action: Action,
-        request: &Request<'_>,
-    ) {
+    pub(super) fn record(&self, call: &Call<'_>, action: Action, request: &Request<'_>) {
         if !call.options().auto_creates_queues || !creates_queue(action) {
             return;
         }

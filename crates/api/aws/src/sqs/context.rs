@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
+use squorum_pipeline::Backend;
 use squorum_pipeline::Call;
 use squorum_types::Caller;
 use squorum_types::service::{Authorized, QueueInfo};
@@ -12,9 +13,9 @@ use super::message_attributes::trace_header_of;
 /// A queue that the caller has been authorized to perform the requested action on.
 pub(super) type Queue = Authorized<Arc<QueueInfo>>;
 
-pub(super) struct Context<'a, S> {
-    pub(super) call: &'a Call<'a, S>,
-    pub(super) service: &'a S,
+pub(super) struct Context<'a> {
+    pub(super) call: &'a Call<'a>,
+    pub(super) service: &'a dyn Backend,
     pub(super) caller: &'a Caller,
     /// The request parameters as AWS JSON. Strings in the decoded request borrow from this buffer.
     pub(super) source: &'a Bytes,
@@ -22,7 +23,7 @@ pub(super) struct Context<'a, S> {
     pub(super) base_url: &'a str,
 }
 
-impl<S> Context<'_, S> {
+impl<S> Context<'_> {
     pub(super) fn queue_url(&self, queue: &QueueInfo) -> String {
         let account = queue.account.as_str();
         [self.base_url, "/", account, "/", queue.name.as_str()].concat()

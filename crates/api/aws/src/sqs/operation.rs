@@ -11,8 +11,8 @@ use super::error::ApiError;
 use super::generated::{Action, Request};
 use super::target::Target;
 use super::{NAMESPACE, actions};
-use crate::backend::Backend;
 use crate::protocol::{Protocol, Response};
+use squorum_pipeline::Backend;
 
 pub(crate) struct Operation<'r> {
     action: Action,
@@ -41,7 +41,7 @@ impl<'r> Operation<'r> {
     }
 }
 
-impl<'r, S: Backend> squorum_pipeline::Operation<S> for Operation<'r> {
+impl<'r, S: Backend> squorum_pipeline::Operation for Operation<'r> {
     type Input = Request<'r>;
     type Target = Target;
     /// The response, encoded as AWS JSON.
@@ -61,7 +61,7 @@ impl<'r, S: Backend> squorum_pipeline::Operation<S> for Operation<'r> {
         serde_json::to_value(request).ok()
     }
 
-    async fn load(&self, call: &Call<'_, S>, request: &Request<'r>) -> Result<Target, ApiError> {
+    async fn load(&self, call: &Call<'_>, request: &Request<'r>) -> Result<Target, ApiError> {
         let target = Target::load(call, request).await;
         if matches!(target, Err(ApiError::QueueDoesNotExist)) {
             self.missing.record(call, self.action, request);
@@ -71,7 +71,7 @@ impl<'r, S: Backend> squorum_pipeline::Operation<S> for Operation<'r> {
 
     fn describe<'a>(
         &'a self,
-        call: &'a Call<'_, S>,
+        call: &'a Call<'_>,
         request: &'a Request<'r>,
         target: &'a Target,
     ) -> Result<AccessRequest<'a>, ApiError> {
@@ -80,7 +80,7 @@ impl<'r, S: Backend> squorum_pipeline::Operation<S> for Operation<'r> {
 
     async fn execute(
         &self,
-        call: &Call<'_, S>,
+        call: &Call<'_>,
         request: Request<'r>,
         target: Authorized<Target>,
     ) -> Result<Response, ApiError> {

@@ -4,20 +4,21 @@ use squorum_identities::named_principals::{self, BindError};
 use squorum_pipeline::{AccessError, Resource};
 use squorum_policy::{Policy, PolicyKind};
 use squorum_proto::identity::{NamedPrincipal, QueuePrincipals};
+use squorum_records::TypedRecords;
 use squorum_records::{Change, ChangeError, Record, RecordKey};
 use squorum_types::service::ServiceError;
 use squorum_types::{AccountId, Feature, PolicyPrincipal, QueueName};
 
 use super::context::Context;
 use super::error::ApiError;
-use crate::backend::Backend;
+use squorum_pipeline::Backend;
 
 /// Maximum number of principals to carry over from a queue's previous policies when a new policy is
 /// set.
 const PRINCIPALS_KEPT_MAX: usize = 256;
 const INVALID: ApiError = ApiError::AttributeValueInvalid { name: "Policy" };
 
-impl<S: Backend> Context<'_, S> {
+impl Context<'_> {
     /// Validates a queue's new policy and returns the principals to store with it.
     pub(super) async fn bind_principals(
         &self,

@@ -10,9 +10,9 @@ use super::actions::{SOURCE_ARN, TaskHandle, check_start_move, parse_arn, requir
 use super::error::ApiError;
 use super::generated::{Action, Request};
 use super::validation::{QueueAddress, check_tasks_listed};
-use crate::backend::Backend;
 use crate::protocol::truncate;
 use crate::shape::{List, Map, Text};
+use squorum_pipeline::Backend;
 
 #[derive(Debug)]
 pub(crate) enum Target {
@@ -25,10 +25,7 @@ pub(crate) enum Target {
 }
 
 impl Target {
-    pub(super) async fn load<S: Backend>(
-        call: &Call<'_, S>,
-        request: &Request<'_>,
-    ) -> Result<Target, ApiError> {
+    pub(super) async fn load(call: &Call<'_>, request: &Request<'_>) -> Result<Target, ApiError> {
         let Some((address, if_missing)) = address(call, request)? else {
             return Ok(Target::Account);
         };
@@ -46,9 +43,9 @@ impl Target {
         }
     }
 
-    pub(super) fn describe<'a, S: Backend>(
+    pub(super) fn describe<'a>(
         &'a self,
-        call: &'a Call<'_, S>,
+        call: &'a Call<'_>,
         request: &Request<'_>,
     ) -> Result<AccessRequest<'a>, ApiError> {
         let (account, region) = (&call.caller.account, &call.caller.region);
@@ -140,7 +137,7 @@ fn pairs<'a>(
 /// This function also validates a few parameters, because AWS reports errors in those parameters
 /// before it reports a missing queue.
 pub(super) fn address<S>(
-    call: &Call<'_, S>,
+    call: &Call<'_>,
     request: &Request<'_>,
 ) -> Result<Option<(QueueAddress, ApiError)>, ApiError> {
     use Request as R;
@@ -202,7 +199,7 @@ pub(super) fn address<S>(
 }
 
 fn move_source<S>(
-    call: &Call<'_, S>,
+    call: &Call<'_>,
     arn: &str,
 ) -> Result<Option<(QueueAddress, ApiError)>, ApiError> {
     let arn = parse_arn(arn, SOURCE_ARN)?;

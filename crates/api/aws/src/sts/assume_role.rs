@@ -6,6 +6,7 @@ use squorum_identities::role_arn;
 use squorum_pipeline::AccessRequest;
 use squorum_policy::{Identity, Policy, PolicyKind};
 use squorum_proto::identity::{Role, SessionToken};
+use squorum_records::TypedRecords;
 use squorum_records::{ChangeError, RecordKey, Records};
 use squorum_types::{AccountId, Caller, Feature};
 
@@ -56,7 +57,7 @@ pub(crate) struct AssumedRole {
 
 impl AssumedRole {
     pub(super) fn load(
-        context: &Context<'_, impl Records>,
+        context: &Context<'_>,
         request: AssumeRole,
     ) -> Result<AssumedRole, IamError> {
         // AWS validates the parameters before it authorizes the caller.
@@ -95,7 +96,7 @@ impl AssumedRole {
         access
     }
 
-    pub(super) fn assume(&self, context: &Context<'_, impl Records>) -> Result<Value, IamError> {
+    pub(super) fn assume(&self, context: &Context<'_>) -> Result<Value, IamError> {
         // The role must exist at this point. Otherwise, there would have been no trust policy to
         // allow the request, and authorization would have failed.
         let (account, role, _) = self.role.as_ref().ok_or(IamError::Internal)?;
@@ -164,7 +165,7 @@ impl AssumeRole {
     /// Loads the role, its account and its trust policy. Returns `None` if the role does not exist.
     fn role(
         &self,
-        context: &Context<'_, impl Records>,
+        context: &Context<'_>,
     ) -> Result<Option<(AccountId, Role, Arc<Policy>)>, IamError> {
         let (account, path) = self.parse_role_arn()?;
         let Some(account) = AccountId::parse(account) else {
@@ -185,7 +186,7 @@ impl AssumeRole {
         Ok(Some((account, role, Arc::new(trust_policy))))
     }
 
-    fn seconds(&self, context: &Context<'_, impl Records>, role: &Role) -> Result<u32, IamError> {
+    fn seconds(&self, context: &Context<'_>, role: &Role) -> Result<u32, IamError> {
         let seconds = self.duration_seconds.unwrap_or(SECONDS_DEFAULT);
         if context.is_session() && seconds > CHAINED_SECONDS_MAX {
             return Err(IamError::validation(
@@ -204,7 +205,7 @@ impl AssumeRole {
     /// Validates the request's session policies and adds them to `token`.
     fn with_session_policies(
         &self,
-        context: &Context<'_, impl Records>,
+        context: &Context<'_>,
         account: &AccountId,
         token: SessionToken,
     ) -> Result<SessionToken, IamError> {

@@ -73,7 +73,7 @@ impl Operation {
     }
 }
 
-impl<I: Identities> squorum_pipeline::Operation<I> for Operation {
+impl squorum_pipeline::Operation for Operation {
     type Input = Value;
     type Target = Target;
     type Output = Value;
@@ -102,7 +102,7 @@ impl<I: Identities> squorum_pipeline::Operation<I> for Operation {
         web_identity::token(request)
     }
 
-    async fn load(&self, call: &Call<'_, I>, request: &Value) -> Result<Target, IamError> {
+    async fn load(&self, call: &Call<'_>, request: &Value) -> Result<Target, IamError> {
         if !matches!(
             self.action,
             Action::AssumeRole | Action::AssumeRoleWithWebIdentity
@@ -117,7 +117,7 @@ impl<I: Identities> squorum_pipeline::Operation<I> for Operation {
 
     fn describe<'a>(
         &'a self,
-        call: &'a Call<'_, I>,
+        call: &'a Call<'_>,
         request: &'a Value,
         target: &'a Target,
     ) -> Result<AccessRequest<'a>, IamError> {
@@ -129,7 +129,7 @@ impl<I: Identities> squorum_pipeline::Operation<I> for Operation {
 
     async fn execute(
         &self,
-        call: &Call<'_, I>,
+        call: &Call<'_>,
         request: Value,
         target: Authorized<Target>,
     ) -> Result<Value, IamError> {
@@ -166,7 +166,7 @@ impl<I: Identities> squorum_pipeline::Operation<I> for Operation {
 
 /// Returns the result of `GetCallerIdentity`. When authentication is disabled, every caller is
 /// reported as the root user of the account in its request.
-fn caller_identity(call: &Call<'_, impl Identities>) -> Value {
+fn caller_identity(call: &Call<'_>) -> Value {
     let (account, region) = (&call.caller.account, &call.caller.region);
     let (arn, id) = match call.requester().credential() {
         Some(credential) => (credential.principal.arn(), credential.principal.unique_id()),

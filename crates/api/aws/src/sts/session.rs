@@ -4,6 +4,7 @@ use serde_json::{Value, json};
 use squorum_identities::cluster_keys::{self, KeyPurpose};
 use squorum_identities::{AccessKeyKind, new_access_key_id, sign_token};
 use squorum_proto::identity::{Access, SessionToken};
+use squorum_records::TypedRecords;
 use squorum_records::{RecordKey, Records};
 use squorum_types::AccountId;
 
@@ -12,7 +13,7 @@ use crate::iam::{Context, IamError, formatting};
 /// Starts a session and returns its temporary credentials. `token` specifies the session's owner
 /// and restrictions.
 pub(super) fn start(
-    context: &Context<'_, impl Records>,
+    context: &Context<'_>,
     account: &AccountId,
     seconds: u32,
     token: SessionToken,

@@ -21,10 +21,7 @@ pub(super) struct GetSessionToken {
 }
 
 /// Issues temporary credentials for the caller's own identity. This action requires no permission.
-pub(super) fn get(
-    context: &Context<'_, impl Records>,
-    request: &GetSessionToken,
-) -> Result<Value, IamError> {
+pub(super) fn get(context: &Context<'_>, request: &GetSessionToken) -> Result<Value, IamError> {
     if context.is_session() {
         let text = "Cannot call GetSessionToken with session credentials";
         return Err(IamError::AccessDenied(text.to_owned()));

@@ -6,6 +6,7 @@ use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
+use async_trait::async_trait;
 use squorum_functions::{EndpointError, PushService, PushSettings};
 use squorum_records::testing::{HasRecords, InMemory};
 use squorum_topics::{Publish, Topics, notification};
@@ -167,6 +168,7 @@ impl PendingReceive for CountedReceive {
     }
 }
 
+#[async_trait]
 impl Queues for Fake {
     async fn create_queue(
         &self,
@@ -378,6 +380,7 @@ impl HasRecords for Fake {
     }
 }
 
+#[async_trait]
 impl Quotas for Fake {
     async fn admit_creation(
         &self,
@@ -388,6 +391,7 @@ impl Quotas for Fake {
     }
 }
 
+#[async_trait]
 impl PushService for Fake {
     fn push_settings(&self) -> &PushSettings {
         static NONE: std::sync::LazyLock<PushSettings> =
@@ -404,6 +408,7 @@ impl PushService for Fake {
     }
 }
 
+#[async_trait]
 impl Topics for Fake {
     async fn catch_up(&self) -> Result<(), ServiceError> {
         self.state().failure.take().map_or(Ok(()), Err)
@@ -437,6 +442,7 @@ impl Topics for Fake {
     }
 }
 
+#[async_trait]
 impl Messages for Fake {
     async fn send(
         &self,
@@ -559,6 +565,7 @@ impl Messages for Fake {
     }
 }
 
+#[async_trait]
 impl MoveTasks for Fake {
     async fn start_move(
         &self,

@@ -10,6 +10,7 @@ mod wire;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
+use squorum_records::TypedRecords;
 use squorum_types::{QueueId, Timestamp};
 
 pub use self::ring::Sample;

@@ -9,6 +9,7 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
+use async_trait::async_trait;
 use futures::FutureExt;
 use futures::future::select_all;
 use parking_lot::Mutex;
@@ -44,6 +45,7 @@ impl PushState {
     }
 }
 
+#[async_trait]
 impl PushService for Gateway {
     fn push_settings(&self) -> &PushSettings {
         &self.push.settings
@@ -58,6 +60,7 @@ impl PushService for Gateway {
     }
 }
 
+#[async_trait]
 impl PushHost for Gateway {
     fn push_activity(&self) -> &Activity {
         &self.push.activity

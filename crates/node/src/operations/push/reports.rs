@@ -6,6 +6,7 @@ use futures::future::join_all;
 use squorum_proto::gateway::ReadJobsRequest;
 use squorum_proto::push::{DropReport, JobReport, PushReport};
 use squorum_records::Records;
+use squorum_records::TypedRecords;
 use squorum_topics::records;
 use squorum_types::NodeId;
 use tokio::time::Instant;

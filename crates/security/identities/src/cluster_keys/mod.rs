@@ -14,6 +14,7 @@ mod tests;
 use bytes::Bytes;
 use squorum_proto::identity::{Access, ClusterKey, KeyRing};
 use squorum_proto::topic::SigningKey;
+use squorum_records::TypedRecords;
 use squorum_records::{Change, ChangeError, Record, RecordError, RecordKey, RecordKind, Records};
 use squorum_types::{Entropy, Timestamp};
 
@@ -26,7 +27,7 @@ pub use crate::key_purpose::KeyPurpose;
 ///
 /// Note that this function only reads records. The cluster's original receipt handle key is stored
 /// elsewhere, so the caller has to add that key to the ring.
-pub fn load(records: &impl Records, purpose: KeyPurpose) -> Result<Record<KeyRing>, RecordError> {
+pub fn load(records: &dyn Records, purpose: KeyPurpose) -> Result<Record<KeyRing>, RecordError> {
     let stored = records.get::<KeyRing>(&purpose.record_key())?;
     let mut ring = stored.unwrap_or_else(|| Record::new(KeyRing::default()));
     if ring.value.keys.is_empty() {
@@ -36,7 +37,7 @@ pub fn load(records: &impl Records, purpose: KeyPurpose) -> Result<Record<KeyRin
 }
 
 fn original_key(
-    records: &impl Records,
+    records: &dyn Records,
     purpose: KeyPurpose,
 ) -> Result<Option<ClusterKey>, RecordError> {
     Ok(match purpose {
@@ -102,7 +103,7 @@ pub fn valid_until(key: &ClusterKey) -> Timestamp {
 /// cluster does not have a deduplication key yet, one is created.
 ///
 /// Returns 0, meaning that no key is used, if the cluster cannot store the key in encrypted form.
-pub async fn current_deduplication_key(records: &impl Records) -> Result<u32, ChangeError> {
+pub async fn current_deduplication_key(records: &dyn Records) -> Result<u32, ChangeError> {
     if !is_always_encrypted(records)? {
         return Ok(0);
     }

@@ -8,6 +8,7 @@ use std::sync::Arc;
 use futures::future::LocalBoxFuture;
 use squorum_consensus::ApplyOn;
 use squorum_node::{Node, NodeOptions};
+use squorum_records::TypedRecords;
 use squorum_types::{GroupId, NodeId, Random};
 
 use super::client::Client;

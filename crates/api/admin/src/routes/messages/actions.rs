@@ -10,6 +10,7 @@ use squorum_admin_api::message_actions::{MessageResults, MessageSelection, POSIT
 use squorum_node::{Gateway, MessageAddress, Selection};
 use squorum_pipeline::{AccessError, Call};
 use squorum_proto::queue::MessageAction;
+use squorum_records::TypedRecords;
 use squorum_types::service::{Authorized, QueueInfo};
 use squorum_types::{Feature, Region};
 
@@ -38,7 +39,7 @@ pub(super) enum ActionError {
 }
 
 pub(in crate::routes) async fn act(
-    call: &Call<'_, Gateway>,
+    call: &Call<'_>,
     mut request: Request,
     action: MessageAction,
 ) -> Result<Response, AccessError> {
@@ -118,7 +119,7 @@ fn check_feature_level(gateway: &Gateway) -> Result<(), RequestError> {
 /// Records the ID of each message in the audit event, before the action removes the message. Returns
 /// the IDs, and the outcomes of the messages that must be left alone because they were not found.
 async fn identify(
-    call: &Call<'_, Gateway>,
+    call: &Call<'_>,
     queue: &QueueInfo,
     addresses: &[Option<MessageAddress>],
 ) -> (Vec<Option<String>>, BTreeMap<MessageAddress, Explained>) {
@@ -139,7 +140,7 @@ async fn identify(
 }
 
 async fn perform(
-    call: &Call<'_, Gateway>,
+    call: &Call<'_>,
     queue: &Authorized<Arc<QueueInfo>>,
     action: MessageAction,
     body: &MessageSelection,

@@ -8,6 +8,7 @@ use axum::http::StatusCode;
 use squorum_admin_api::message_actions::MessageOutcome;
 use squorum_node::{Gateway, MessageAddress};
 use squorum_pipeline::{AccessError, Call};
+use squorum_records::TypedRecords;
 use squorum_types::QueueArn;
 use squorum_types::service::{Authorized, QueueInfo, ServiceError};
 
@@ -19,7 +20,7 @@ use super::{RequestError, invalid};
 pub(super) type Destination = Result<Authorized<Arc<QueueInfo>>, Explained>;
 
 pub(super) struct Destinations<'a> {
-    pub(super) call: &'a Call<'a, Gateway>,
+    pub(super) call: &'a Call<'a>,
     pub(super) source: &'a QueueInfo,
 }
 

@@ -11,6 +11,7 @@ use squorum_identities::{CredentialError, Identities, role_principal, user_princ
 use squorum_pipeline::Simulation;
 use squorum_policy::{PolicyDecision, Principal};
 use squorum_proto::identity::{Role, User};
+use squorum_records::TypedRecords;
 use squorum_records::{RecordError, RecordKey};
 use thiserror::Error;
 
@@ -97,10 +98,7 @@ async fn evaluate(running: &Running, query: ExplainQuery) -> Result<Explanation,
     })
 }
 
-fn principal(
-    identities: &impl Identities,
-    query: &ExplainQuery,
-) -> Result<Principal, ExplainError> {
+fn principal(identities: &dyn Identities, query: &ExplainQuery) -> Result<Principal, ExplainError> {
     let account = &query.account;
     let unknown = |subject: String| {
         ExplainError::Unknown(format!("{subject} does not exist in account {account}"))

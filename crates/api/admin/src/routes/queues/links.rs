@@ -11,6 +11,7 @@ use squorum_node::monitor::Freshness;
 use squorum_node::{Gateway, QueuesOverview};
 use squorum_proto::topic::Subscription;
 use squorum_records::Records;
+use squorum_records::TypedRecords;
 use squorum_topics::{SubscriptionArn, records};
 use squorum_types::QueueArn;
 use squorum_types::service::{Authorized, QueueInfo};
@@ -70,7 +71,7 @@ fn target_of(queue: &QueueInfo) -> Option<&QueueArn> {
 
 /// Finds the subscriptions of a queue. They are stored by topic, so this reads all of them.
 async fn subscriptions(
-    store: &impl Records,
+    store: &dyn Records,
     queue: &str,
 ) -> Result<Vec<QueueSubscription>, Unavailable> {
     let (mut found, mut after, all) = (Vec::new(), None, records::subscription(""));

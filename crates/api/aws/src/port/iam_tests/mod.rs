@@ -30,7 +30,7 @@ const NOW_MS: u64 = 1_767_323_045_000;
 /// A test account. Requests are signed as its root user by default.
 struct Account {
     identities: Arc<Fake>,
-    front_end: FrontEnd<Fake>,
+    front_end: FrontEnd,
     root: Credentials,
 }
 

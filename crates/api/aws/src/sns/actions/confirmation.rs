@@ -14,6 +14,7 @@ use serde::Deserialize;
 use sha2::{Digest, Sha256};
 use squorum_proto::topic::{ConfirmationToken, Notification, Subscription};
 use squorum_records::Change;
+use squorum_records::TypedRecords;
 use squorum_topics::notification::{Confirmation, ConfirmationKind};
 use squorum_topics::{
     Publication, Publish, Recipient, SubscriptionArn, SubscriptionId, TopicArn, records,
@@ -22,13 +23,13 @@ use squorum_types::QueueArn;
 use squorum_types::service::{Authorized, QueueInfo};
 
 use super::ActionResult;
-use crate::backend::Backend;
 use crate::hex::hex;
 use crate::sns::Context;
 use crate::sns::delivery::DeliveryFailure;
 use crate::sns::error::{SnsError, invalid};
 use crate::sns::topic::Topic;
 use crate::sns::xml::text;
+use squorum_pipeline::Backend;
 
 const RANDOM_BYTES: usize = 32;
 const TOKEN_LIFETIME_MS: u64 = 48 * 60 * 60 * 1000;
@@ -50,7 +51,7 @@ pub(in crate::sns) fn subscription_of_token(token: &str) -> Result<SubscriptionA
     arn.ok_or_else(|| invalid("Token"))
 }
 
-pub(super) async fn confirm(context: &Context<'_, impl Backend>, request: Request) -> ActionResult {
+pub(super) async fn confirm(context: &Context<'_>, request: Request) -> ActionResult {
     let unknown = || invalid("Token");
     let arn = subscription_of_token(&request.token)?;
     let digest = digest_of(&decode_hex(&request.token).ok_or_else(unknown)?);
@@ -90,10 +91,7 @@ pub(super) async fn confirm(context: &Context<'_, impl Backend>, request: Reques
 
 /// Issues a new confirmation token and marks the subscription as pending. Earlier tokens remain
 /// valid.
-pub(super) fn new_token(
-    context: &Context<'_, impl Backend>,
-    subscription: &mut Subscription,
-) -> String {
+pub(super) fn new_token(context: &Context<'_>, subscription: &mut Subscription) -> String {
     let mut token = vec![0; RANDOM_BYTES];
     context.service.entropy().fill(&mut token);
     token.extend(subscription.arn.bytes());
@@ -112,7 +110,7 @@ pub(super) fn new_token(
 
 /// Sends a confirmation token to a subscribed queue or a delivery queue.
 pub(super) async fn send_token(
-    context: &Context<'_, impl Backend>,
+    context: &Context<'_>,
     topic: &Topic,
     queue: Authorized<Arc<QueueInfo>>,
     kind: ConfirmationKind,
@@ -176,7 +174,7 @@ pub(super) async fn send_token(
 /// Looks up the queue that a confirmation message should go to. Returns `None` if the queue does
 /// not accept messages from the topic, and fails if the KMS denies access to the queue's key.
 pub(super) async fn recipient(
-    context: &Context<'_, impl Backend>,
+    context: &Context<'_>,
     topic: &TopicArn,
     queue: &QueueArn,
 ) -> Result<Option<Authorized<Arc<QueueInfo>>>, SnsError> {

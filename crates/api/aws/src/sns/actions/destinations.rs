@@ -8,9 +8,9 @@ use squorum_pipeline::{AccessRequest, Requirement, Resource};
 use squorum_types::QueueArn;
 use squorum_types::service::ServiceError;
 
-use crate::backend::Backend;
 use crate::sns::Context;
 use crate::sns::error::SnsError;
+use squorum_pipeline::Backend;
 
 /// The keys that identify a delivering topic. A queue's policy often denies every sender except one
 /// topic, which must not keep a user from subscribing the queue to that topic.
@@ -25,7 +25,7 @@ const DELIVERY_KEYS: &[&str] = &[
 /// Authorizes the dead-letter queue that the attributes name, if they name one. The attributes are
 /// validated later.
 pub(super) async fn authorize_redrive<'a>(
-    context: &Context<'_, impl Backend>,
+    context: &Context<'_>,
     attributes: impl IntoIterator<Item = (&'a String, &'a String)>,
 ) -> Result<(), SnsError> {
     let policy = attributes.into_iter().find(|it| it.0 == "RedrivePolicy");
@@ -37,10 +37,7 @@ pub(super) async fn authorize_redrive<'a>(
 }
 
 /// Authorizes a queue, which does not have to exist.
-pub(super) async fn authorize_queue(
-    context: &Context<'_, impl Backend>,
-    arn: &QueueArn,
-) -> Result<(), SnsError> {
+pub(super) async fn authorize_queue(context: &Context<'_>, arn: &QueueArn) -> Result<(), SnsError> {
     let call = context.call;
     if !call.requester().has_policies() {
         return Ok(());

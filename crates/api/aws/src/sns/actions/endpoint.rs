@@ -5,10 +5,10 @@ use squorum_proto::topic::Protocol;
 use squorum_topics::TopicArn;
 use squorum_types::{Feature, QueueArn};
 
-use crate::backend::Backend;
 use crate::lambda;
 use crate::sns::Context;
 use crate::sns::error::{SnsError, invalid};
+use squorum_pipeline::Backend;
 
 /// The protocols that Amazon SNS supports and Squorum does not.
 const UNSUPPORTED: [&str; 5] = ["application", "email", "email-json", "firehose", "sms"];
@@ -70,7 +70,7 @@ impl Endpoint {
     }
 
     /// Checks that messages can be delivered to the endpoint, and that the caller may cause that.
-    pub(super) async fn check(&self, context: &Context<'_, impl Backend>) -> Result<(), SnsError> {
+    pub(super) async fn check(&self, context: &Context<'_>) -> Result<(), SnsError> {
         let service = context.service;
         match self {
             Endpoint::Queue(queue) if queue.account == context.caller.account => {
@@ -103,7 +103,7 @@ impl Endpoint {
     }
 }
 
-async fn check_url(service: &impl Backend, url: &EndpointUrl) -> Result<(), SnsError> {
+async fn check_url(service: &dyn Backend, url: &EndpointUrl) -> Result<(), SnsError> {
     // Check the list first, so that a caller cannot make the node look up arbitrary names.
     if !service.push_settings().allows(url) {
         return Err(SnsError::EndpointNotAllowed(format!(

@@ -8,13 +8,14 @@ use serde::Deserialize;
 use squorum_functions::mask_password;
 use squorum_proto::topic::{Subscription, Topic};
 use squorum_records::RecordKey;
+use squorum_records::TypedRecords;
 use squorum_topics::{TopicArn, records};
 
 use super::ActionResult;
-use crate::backend::Backend;
 use crate::sns::Context;
 use crate::sns::error::{SnsError, invalid};
 use crate::sns::xml::{Element, list, text};
+use squorum_pipeline::Backend;
 
 const PAGE_LENGTH: usize = 100;
 
@@ -24,7 +25,7 @@ pub(super) struct Request {
     next_token: String,
 }
 
-pub(super) fn topics(context: &Context<'_, impl Backend>, request: &Request) -> ActionResult {
+pub(super) fn topics(context: &Context<'_>, request: &Request) -> ActionResult {
     let prefix = TopicArn::prefix(&context.caller.region, &context.caller.account);
     let (topics, token) = page(context, request, &prefix, records::topic, |it: &Topic| {
         &it.arn
@@ -35,10 +36,7 @@ pub(super) fn topics(context: &Context<'_, impl Backend>, request: &Request) -> 
     Ok([list("Topics", topics)].into_iter().chain(token).collect())
 }
 
-pub(super) fn subscriptions(
-    context: &Context<'_, impl Backend>,
-    request: &Request,
-) -> ActionResult {
+pub(super) fn subscriptions(context: &Context<'_>, request: &Request) -> ActionResult {
     let key = |arn: &str| {
         records::owned_subscription(&context.caller.region, context.caller.account.as_str(), arn)
     };
@@ -58,10 +56,7 @@ pub(super) fn subscriptions(
         .collect())
 }
 
-pub(super) fn subscriptions_of_topic(
-    context: &Context<'_, impl Backend>,
-    request: &Request,
-) -> ActionResult {
+pub(super) fn subscriptions_of_topic(context: &Context<'_>, request: &Request) -> ActionResult {
     let topic = context.topic()?;
     let prefix = format!("{}:", topic.arn);
     let (found, token) = page(
@@ -80,7 +75,7 @@ pub(super) fn subscriptions_of_topic(
 /// Returns one page of the records whose ARNs start with `prefix`, along with a pagination token if
 /// more records remain.
 fn page<T: Message + Default>(
-    context: &Context<'_, impl Backend>,
+    context: &Context<'_>,
     request: &Request,
     prefix: &str,
     key: impl Fn(&str) -> RecordKey,
@@ -112,7 +107,7 @@ fn page<T: Message + Default>(
 }
 
 fn render(
-    context: &Context<'_, impl Backend>,
+    context: &Context<'_>,
     subscriptions: &[Subscription],
 ) -> Result<Element<'static>, SnsError> {
     let now = context.service.now();

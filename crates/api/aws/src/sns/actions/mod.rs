@@ -18,7 +18,7 @@ use serde_json::Value;
 use super::error::{SnsError, internal};
 use super::xml::ResultElements;
 use super::{Action, Context};
-use crate::backend::Backend;
+use squorum_pipeline::Backend;
 
 pub(super) use self::confirmation::subscription_of_token;
 pub(super) use self::publish::publish_target;
@@ -27,11 +27,7 @@ pub(super) use self::unsupported::unknown_action;
 
 type ActionResult = Result<ResultElements, SnsError>;
 
-pub(super) async fn run(
-    context: &Context<'_, impl Backend>,
-    action: Action,
-    request: Value,
-) -> ActionResult {
+pub(super) async fn run(context: &Context<'_>, action: Action, request: Value) -> ActionResult {
     use Action as A;
     match action {
         A::Publish => publish::single(context, parse(request)?).await,

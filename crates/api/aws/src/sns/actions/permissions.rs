@@ -7,11 +7,11 @@ use squorum_types::AccountId;
 
 use super::ActionResult;
 use super::topics::set_attribute;
-use crate::backend::Backend;
 use crate::sns::Context;
 use crate::sns::error::{SnsError, invalid};
 use crate::sns::topic::Topic;
 use crate::sns::validation::policy;
+use squorum_pipeline::Backend;
 
 #[derive(Debug, Default, Deserialize)]
 #[serde(default, rename_all = "PascalCase")]
@@ -24,7 +24,7 @@ pub(super) struct Request {
     actions: Vec<String>,
 }
 
-pub(super) async fn add(context: &Context<'_, impl Backend>, request: Request) -> ActionResult {
+pub(super) async fn add(context: &Context<'_>, request: Request) -> ActionResult {
     let root = |account: &String| Some(AccountId::parse(account)?.root_arn(&context.caller.region));
     let roots: Option<Vec<_>> = request.accounts.iter().map(root).collect();
     let roots = roots
@@ -48,7 +48,7 @@ pub(super) async fn add(context: &Context<'_, impl Backend>, request: Request) -
     edit_statements(context, append).await
 }
 
-pub(super) async fn remove(context: &Context<'_, impl Backend>, request: Request) -> ActionResult {
+pub(super) async fn remove(context: &Context<'_>, request: Request) -> ActionResult {
     let remove_statement = |statements: &mut Vec<Value>| {
         statements.retain(|known| known["Sid"] != request.label);
         Ok(())
@@ -57,7 +57,7 @@ pub(super) async fn remove(context: &Context<'_, impl Backend>, request: Request
 }
 
 async fn edit_statements(
-    context: &Context<'_, impl Backend>,
+    context: &Context<'_>,
     edit: impl Fn(&mut Vec<Value>) -> Result<(), SnsError> + Send + Sync,
 ) -> ActionResult {
     let edit = |topic: &mut Topic| {

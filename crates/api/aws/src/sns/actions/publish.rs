@@ -10,7 +10,6 @@ use squorum_types::service::Authorized;
 use squorum_types::service::SentMessage;
 
 use super::ActionResult;
-use crate::backend::Backend;
 use crate::offload::Pacer;
 use crate::protocol::echo;
 use crate::sns::Context;
@@ -20,6 +19,7 @@ use crate::sns::error::{SnsError, invalid};
 use crate::sns::validation::message::{MessageInput, ValidatedMessage};
 use crate::sns::xml::{ResultElements, list, text};
 use crate::sqs::message_attributes::trace_header_of;
+use squorum_pipeline::Backend;
 
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "PascalCase")]
@@ -36,10 +36,7 @@ struct Entry {
     message: MessageInput,
 }
 
-pub(super) async fn single(
-    context: &Context<'_, impl Backend>,
-    message: MessageInput,
-) -> ActionResult {
+pub(super) async fn single(context: &Context<'_>, message: MessageInput) -> ActionResult {
     let parsed_topic = parsed_topic(context)?;
     message.check_subject()?;
     let message = check(context, &parsed_topic, message)?;
@@ -50,10 +47,7 @@ pub(super) async fn single(
     Ok(sent.iter().flat_map(render).collect())
 }
 
-pub(super) async fn batch(
-    context: &Context<'_, impl Backend>,
-    request: BatchRequest,
-) -> ActionResult {
+pub(super) async fn batch(context: &Context<'_>, request: BatchRequest) -> ActionResult {
     let parsed_topic = parsed_topic(context)?;
     check_ids(&request.entries)?;
     let (mut failed, mut ids, mut messages, mut bytes) = (Vec::new(), Vec::new(), Vec::new(), 0);
@@ -117,9 +111,7 @@ fn is_phone_number(text: &str) -> bool {
     (2..=15).contains(&digits.len()) && digits.bytes().all(|byte| byte.is_ascii_digit())
 }
 
-fn parsed_topic(
-    context: &Context<'_, impl Backend>,
-) -> Result<Authorized<Arc<ParsedTopic>>, SnsError> {
+fn parsed_topic(context: &Context<'_>) -> Result<Authorized<Arc<ParsedTopic>>, SnsError> {
     let target = context.target.as_ref();
     target.try_map(|target| {
         target
@@ -130,7 +122,7 @@ fn parsed_topic(
 }
 
 fn check(
-    context: &Context<'_, impl Backend>,
+    context: &Context<'_>,
     parsed_topic: &ParsedTopic,
     message: MessageInput,
 ) -> Result<ValidatedMessage, SnsError> {
@@ -162,7 +154,7 @@ fn check_ids(entries: &[Entry]) -> Result<(), SnsError> {
 }
 
 async fn publish(
-    context: &Context<'_, impl Backend>,
+    context: &Context<'_>,
     parsed_topic: Authorized<Arc<ParsedTopic>>,
     messages: Vec<ValidatedMessage>,
 ) -> Result<Vec<SentMessage>, SnsError> {

@@ -5,6 +5,7 @@ use squorum_functions::{mask_password, mask_secrets};
 use squorum_proto::push::{EndpointSecret, PushSubscription};
 use squorum_proto::topic::Subscription;
 use squorum_records::Change;
+use squorum_records::TypedRecords;
 use squorum_topics::notification::ConfirmationKind;
 use squorum_topics::{SubscriptionArn, delivery_queue, records};
 use squorum_types::Feature;
@@ -15,12 +16,12 @@ use super::endpoint::Endpoint;
 use super::subscriptions::check_filter_count;
 use super::topics::DELETE_BATCH_SIZE;
 use super::{ActionResult, confirmation};
-use crate::backend::Backend;
 use crate::sns::Context;
 use crate::sns::error::{SnsError, internal, invalid};
 use crate::sns::topic::Topic;
 use crate::sns::validation::subscription_attributes;
 use crate::sns::xml::text;
+use squorum_pipeline::Backend;
 
 #[derive(Debug, Default, Deserialize)]
 #[serde(default, rename_all = "PascalCase")]
@@ -31,7 +32,7 @@ pub(super) struct Request {
     return_subscription_arn: bool,
 }
 
-pub(super) async fn run(context: &Context<'_, impl Backend>, request: Request) -> ActionResult {
+pub(super) async fn run(context: &Context<'_>, request: Request) -> ActionResult {
     let endpoint = Endpoint::parse(&context.topic()?.arn, &request.protocol, &request.endpoint)?;
     Box::pin(endpoint.check(context)).await?;
     Box::pin(authorize_redrive(context, &request.attributes)).await?;
@@ -67,7 +68,7 @@ pub(super) async fn run(context: &Context<'_, impl Backend>, request: Request) -
 type Subscribed = (Topic, String, Option<String>);
 
 fn plan(
-    context: &Context<'_, impl Backend>,
+    context: &Context<'_>,
     request: &Request,
     endpoint: &Endpoint,
 ) -> Result<(Change, Subscribed), SnsError> {
@@ -126,7 +127,7 @@ fn plan(
 /// Returns a change that deletes up to [`DELETE_BATCH_SIZE`] expired subscriptions, along with a
 /// list of the topic's unexpired subscriptions.
 fn without_expired(
-    context: &Context<'_, impl Backend>,
+    context: &Context<'_>,
     topic: &Topic,
 ) -> Result<(Change, Vec<Subscription>), SnsError> {
     let all = records::subscriptions_of(context.service, &topic.arn)?.into_iter();
@@ -147,7 +148,7 @@ fn without_expired(
 /// If the subscription already exists with the requested attributes, it is returned unchanged. If
 /// it exists with different attributes, this fails.
 fn requested_subscription(
-    context: &Context<'_, impl Backend>,
+    context: &Context<'_>,
     topic: &Topic,
     request: &Request,
     endpoint: &Endpoint,

@@ -3,18 +3,19 @@
 use serde::Deserialize;
 use squorum_proto::topic::Subscription;
 use squorum_records::Change;
+use squorum_records::TypedRecords;
 use squorum_topics::notification::ConfirmationKind;
 use squorum_topics::{DeliveryPolicy, delivery_queue, records};
 use squorum_types::service::Authorized;
 
 use super::destinations::authorize_redrive;
 use super::{ActionResult, confirmation};
-use crate::backend::Backend;
 use crate::sns::Context;
 use crate::sns::error::{SnsError, invalid};
 use crate::sns::topic::Topic;
 use crate::sns::validation::subscription_attributes;
 use crate::sns::xml::map;
+use squorum_pipeline::Backend;
 
 /// Maximum number of filter policies per topic.
 const FILTER_POLICIES_MAX: usize = 200;
@@ -28,12 +29,12 @@ pub(super) struct Request {
 }
 
 /// Returns the request's subscription, unless it has been deleted or cancelled.
-fn find_active(context: &Context<'_, impl Backend>) -> Result<(Topic, Subscription), SnsError> {
+fn find_active(context: &Context<'_>) -> Result<(Topic, Subscription), SnsError> {
     let found = context.find_subscription()?;
     found.filter(|(_, it)| !it.is_deactivated).ok_or(NOT_FOUND)
 }
 
-pub(super) fn get(context: &Context<'_, impl Backend>) -> ActionResult {
+pub(super) fn get(context: &Context<'_>) -> ActionResult {
     let (topic, it) = find_active(context)?;
     let scope = match it.filters_body {
         _ if it.filter_policy.is_empty() => "",
@@ -74,7 +75,7 @@ pub(super) fn get(context: &Context<'_, impl Backend>) -> ActionResult {
     )])
 }
 
-pub(super) async fn set(context: &Context<'_, impl Backend>, request: Request) -> ActionResult {
+pub(super) async fn set(context: &Context<'_>, request: Request) -> ActionResult {
     let attribute = (&request.attribute_name, &request.attribute_value);
     Box::pin(authorize_redrive(context, [attribute])).await?;
     let plan = || {
@@ -93,7 +94,7 @@ pub(super) async fn set(context: &Context<'_, impl Backend>, request: Request) -
     context.service.update(plan).await
 }
 
-pub(super) async fn unsubscribe(context: &Context<'_, impl Backend>) -> ActionResult {
+pub(super) async fn unsubscribe(context: &Context<'_>) -> ActionResult {
     let is_link = !context.caller.is_signed();
     let is_anonymous = context.call.requester().is_enforced() && is_link;
     let plan = || {

@@ -3,14 +3,15 @@
 use std::collections::BTreeSet;
 
 use serde::Deserialize;
+use squorum_records::TypedRecords;
 use squorum_types::limits::TAGS_MAX;
 
 use super::ActionResult;
-use crate::backend::Backend;
 use crate::sns::Context;
 use crate::sns::error::{SnsError, invalid};
 use crate::sns::topic::Topic;
 use crate::sns::xml::{self, text};
+use squorum_pipeline::Backend;
 
 #[derive(Debug, Default, Deserialize)]
 #[serde(default, rename_all = "PascalCase")]
@@ -33,12 +34,12 @@ impl Tag {
     }
 }
 
-pub(super) async fn tag(context: &Context<'_, impl Backend>, request: Request) -> ActionResult {
+pub(super) async fn tag(context: &Context<'_>, request: Request) -> ActionResult {
     let edit = |topic: &mut Topic| add(context, topic, &request.tags);
     context.edit(edit).await.map_err(to_resource_error)
 }
 
-pub(super) async fn untag(context: &Context<'_, impl Backend>, request: Request) -> ActionResult {
+pub(super) async fn untag(context: &Context<'_>, request: Request) -> ActionResult {
     let edit = |topic: &mut Topic| {
         topic
             .record
@@ -50,7 +51,7 @@ pub(super) async fn untag(context: &Context<'_, impl Backend>, request: Request)
     context.edit(edit).await.map_err(to_resource_error)
 }
 
-pub(super) fn list(context: &Context<'_, impl Backend>) -> ActionResult {
+pub(super) fn list(context: &Context<'_>) -> ActionResult {
     let topic = context.topic().map_err(to_resource_error)?;
     let tags = topic.record.value.tags.into_iter();
     Ok(vec![xml::list(
@@ -59,11 +60,7 @@ pub(super) fn list(context: &Context<'_, impl Backend>) -> ActionResult {
     )])
 }
 
-pub(super) fn add(
-    context: &Context<'_, impl Backend>,
-    topic: &mut Topic,
-    given: &[Tag],
-) -> Result<(), SnsError> {
+pub(super) fn add(context: &Context<'_>, topic: &mut Topic, given: &[Tag]) -> Result<(), SnsError> {
     if BTreeSet::from_iter(given.iter().map(|tag| &tag.key)).len() < given.len() {
         return Err(invalid("Duplicated keys are not allowed."));
     }

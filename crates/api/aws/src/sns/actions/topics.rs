@@ -7,6 +7,7 @@ use serde_json::Value;
 use squorum_identities::cluster_keys::current_deduplication_key;
 use squorum_identities::named_principals;
 use squorum_proto::topic as proto;
+use squorum_records::TypedRecords;
 use squorum_records::{Change, Record};
 use squorum_topics::{TopicArn, records};
 use squorum_types::Caller;
@@ -14,13 +15,13 @@ use squorum_types::service::NewResource;
 
 use super::ActionResult;
 use super::tags::{self, Tag};
-use crate::backend::Backend;
 use crate::resource_policy;
 use crate::sns::Context;
 use crate::sns::error::{SnsError, invalid, throttled};
 use crate::sns::topic::Topic;
 use crate::sns::validation::{delivery_policy, policy, topic_attributes};
 use crate::sns::xml::{map, text};
+use squorum_pipeline::Backend;
 
 /// Maximum number of subscriptions to delete at a time. A limit is needed because a single change
 /// to the record store can modify at most 64 records.
@@ -56,10 +57,7 @@ pub(in crate::sns) fn new_topic_arn(
     arn.ok_or_else(|| invalid("Topic Name"))
 }
 
-pub(super) async fn create(
-    context: &Context<'_, impl Backend>,
-    mut request: CreateRequest,
-) -> ActionResult {
+pub(super) async fn create(context: &Context<'_>, mut request: CreateRequest) -> ActionResult {
     request.attributes.remove("FifoTopic");
     let arn = context.topic_arn()?;
     let new = NewResource::Topic {
@@ -108,7 +106,7 @@ pub(super) async fn create(
 }
 
 fn new_topic(
-    context: &Context<'_, impl Backend>,
+    context: &Context<'_>,
     arn: &TopicArn,
     request: &CreateRequest,
 ) -> Result<Topic, SnsError> {
@@ -136,7 +134,7 @@ fn new_topic(
 /// Deletes a topic and its subscriptions. The subscriptions are deleted in batches, and the topic
 /// is deleted together with the last batch. If the request is interrupted, the topic still exists,
 /// so the client can retry to finish the deletion.
-pub(super) async fn delete(context: &Context<'_, impl Backend>) -> ActionResult {
+pub(super) async fn delete(context: &Context<'_>) -> ActionResult {
     let arn = context.topic_arn()?;
     let plan = || {
         let Some(topic) = context.find_topic()? else {
@@ -164,7 +162,7 @@ pub(super) async fn delete(context: &Context<'_, impl Backend>) -> ActionResult 
     Err(throttled())
 }
 
-pub(super) fn get(context: &Context<'_, impl Backend>) -> ActionResult {
+pub(super) fn get(context: &Context<'_>) -> ActionResult {
     let topic = context.topic()?;
     let mut subscriptions = records::subscriptions_of(context.service, &topic.arn)?;
     subscriptions.retain(|it| !records::has_expired(it, context.service.now()));
@@ -210,7 +208,7 @@ pub(super) fn get(context: &Context<'_, impl Backend>) -> ActionResult {
     Ok(vec![map("Attributes", attributes)])
 }
 
-pub(super) async fn set(context: &Context<'_, impl Backend>, request: Request) -> ActionResult {
+pub(super) async fn set(context: &Context<'_>, request: Request) -> ActionResult {
     let edit = |topic: &mut Topic| {
         set_attribute(
             context,
@@ -235,7 +233,7 @@ pub(super) async fn set(context: &Context<'_, impl Backend>, request: Request) -
 }
 
 pub(super) fn set_attribute(
-    context: &Context<'_, impl Backend>,
+    context: &Context<'_>,
     topic: &mut Topic,
     name: &str,
     value: &str,
@@ -253,7 +251,7 @@ pub(super) fn set_attribute(
     Ok(())
 }
 
-pub(super) fn get_data_protection(context: &Context<'_, impl Backend>) -> ActionResult {
+pub(super) fn get_data_protection(context: &Context<'_>) -> ActionResult {
     let topic = context.topic()?;
     Ok(vec![text(
         "DataProtectionPolicy",
@@ -261,10 +259,7 @@ pub(super) fn get_data_protection(context: &Context<'_, impl Backend>) -> Action
     )])
 }
 
-pub(super) async fn put_data_protection(
-    context: &Context<'_, impl Backend>,
-    request: Request,
-) -> ActionResult {
+pub(super) async fn put_data_protection(context: &Context<'_>, request: Request) -> ActionResult {
     let edit = |topic: &mut Topic| set_data_protection(topic, &request.data_protection_policy);
     context.edit(edit).await
 }

@@ -1,13 +1,13 @@
 use super::required;
-use crate::backend::Backend;
 use crate::protocol::Response;
 use crate::sqs::context::{Context, Queue};
 use crate::sqs::error::ApiError;
 use crate::sqs::generated::AddPermissionRequest;
 use crate::sqs::validation;
+use squorum_pipeline::Backend;
 
-pub(super) async fn handle<S: Backend>(
-    context: &Context<'_, S>,
+pub(super) async fn handle(
+    context: &Context<'_>,
     request: AddPermissionRequest<'_>,
     queue: &Queue,
 ) -> Result<Response, ApiError> {

@@ -2,15 +2,15 @@ use squorum_types::service::MoveTask;
 
 use super::move_task::TaskHandle;
 use super::required;
-use crate::backend::Backend;
 use crate::protocol::Response;
 use crate::shape::Integer;
 use crate::sqs::context::{Context, Queue};
 use crate::sqs::error::ApiError;
 use crate::sqs::generated::{CancelMessageMoveTaskRequest, CancelMessageMoveTaskResult};
+use squorum_pipeline::Backend;
 
-pub(super) async fn handle<S: Backend>(
-    context: &Context<'_, S>,
+pub(super) async fn handle(
+    context: &Context<'_>,
     request: CancelMessageMoveTaskRequest<'_>,
     queue: &Queue,
 ) -> Result<Response, ApiError> {

@@ -1,15 +1,15 @@
 use squorum_types::service::ChangeVisibilityEntry;
 
 use super::{required, single};
-use crate::backend::Backend;
 use crate::protocol::Response;
 use crate::sqs::context::{Context, Queue};
 use crate::sqs::error::ApiError;
 use crate::sqs::generated::ChangeMessageVisibilityRequest;
 use crate::sqs::validation::check_new_visibility;
+use squorum_pipeline::Backend;
 
-pub(super) async fn handle<S: Backend>(
-    context: &Context<'_, S>,
+pub(super) async fn handle(
+    context: &Context<'_>,
     request: ChangeMessageVisibilityRequest<'_>,
     queue: &Queue,
 ) -> Result<Response, ApiError> {

@@ -1,7 +1,6 @@
 use squorum_types::service::ChangeVisibilityEntry;
 
 use super::{expect_count, failed};
-use crate::backend::Backend;
 use crate::protocol::Response;
 use crate::shape::Text;
 use crate::sqs::context::{Context, Queue};
@@ -11,6 +10,7 @@ use crate::sqs::generated::{
     ChangeMessageVisibilityBatchResult, ChangeMessageVisibilityBatchResultEntry,
 };
 use crate::sqs::validation::{Batch, check_batch, check_new_visibility};
+use squorum_pipeline::Backend;
 
 impl Batch for ChangeMessageVisibilityBatchRequestEntry<'_> {
     const ENTRY: &'static str = "ChangeMessageVisibilityBatchRequestEntry";
@@ -25,8 +25,8 @@ impl Batch for ChangeMessageVisibilityBatchRequestEntry<'_> {
     }
 }
 
-pub(super) async fn handle<S: Backend>(
-    context: &Context<'_, S>,
+pub(super) async fn handle(
+    context: &Context<'_>,
     request: ChangeMessageVisibilityBatchRequest<'_>,
     queue: &Queue,
 ) -> Result<Response, ApiError> {

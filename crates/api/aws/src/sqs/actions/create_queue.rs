@@ -5,7 +5,6 @@ use squorum_types::service::Authorized;
 use squorum_types::service::{CreateQueue, NewResource, QueueInfo, ServiceError};
 
 use super::required;
-use crate::backend::Backend;
 use crate::protocol::Response;
 use crate::resource_policy::are_equivalent;
 use crate::sqs::authorize::Source;
@@ -13,11 +12,12 @@ use crate::sqs::context::Context;
 use crate::sqs::error::ApiError;
 use crate::sqs::generated::{CreateQueueRequest, CreateQueueResult};
 use crate::sqs::validation;
+use squorum_pipeline::Backend;
 
 const POLICY: &str = "Policy";
 
-pub(super) async fn handle<S: Backend>(
-    context: &Context<'_, S>,
+pub(super) async fn handle(
+    context: &Context<'_>,
     request: CreateQueueRequest<'_>,
     allowed: Authorized<()>,
 ) -> Result<Response, ApiError> {
@@ -55,8 +55,8 @@ pub(super) async fn handle<S: Backend>(
 /// policies differ only in notation. If the policies are equivalent, we repeat the request with the
 /// stored policy's exact text. The state machine can then go on to compare the remaining
 /// attributes.
-async fn retry_with_stored_policy<S: Backend>(
-    context: &Context<'_, S>,
+async fn retry_with_stored_policy(
+    context: &Context<'_>,
     create: Authorized<CreateQueue>,
 ) -> Result<Arc<QueueInfo>, ServiceError> {
     // Clear the attempt ID. Otherwise, the new command would be mistaken for a retry of the one

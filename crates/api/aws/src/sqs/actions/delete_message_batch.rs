@@ -1,5 +1,4 @@
 use super::{expect_count, failed};
-use crate::backend::Backend;
 use crate::protocol::Response;
 use crate::shape::Text;
 use crate::sqs::context::{Context, Queue};
@@ -9,6 +8,7 @@ use crate::sqs::generated::{
     DeleteMessageBatchResultEntry,
 };
 use crate::sqs::validation::{Batch, check_batch};
+use squorum_pipeline::Backend;
 
 impl Batch for DeleteMessageBatchRequestEntry<'_> {
     const ENTRY: &'static str = "DeleteMessageBatchRequestEntry";
@@ -23,8 +23,8 @@ impl Batch for DeleteMessageBatchRequestEntry<'_> {
     }
 }
 
-pub(super) async fn handle<S: Backend>(
-    context: &Context<'_, S>,
+pub(super) async fn handle(
+    context: &Context<'_>,
     request: DeleteMessageBatchRequest<'_>,
     queue: &Queue,
 ) -> Result<Response, ApiError> {

@@ -3,7 +3,6 @@ use squorum_pipeline::AccessError;
 use squorum_types::service::QueueDescription;
 use squorum_types::{DeduplicationScope, FifoThroughputLimit, QueueAttributes, RedrivePolicy};
 
-use crate::backend::Backend;
 use crate::protocol::Response;
 use crate::resource_policy;
 use crate::shape::{List, Text};
@@ -12,9 +11,10 @@ use crate::sqs::error::ApiError;
 use crate::sqs::generated::{
     GetQueueAttributesRequest, GetQueueAttributesResult, QueueAttributeName,
 };
+use squorum_pipeline::Backend;
 
-pub(super) async fn handle<S: Backend>(
-    context: &Context<'_, S>,
+pub(super) async fn handle(
+    context: &Context<'_>,
     request: GetQueueAttributesRequest<'_>,
     queue: &Queue,
 ) -> Result<Response, ApiError> {

@@ -2,7 +2,6 @@ use squorum_types::QueueArn;
 use squorum_types::service::{MoveFailure, MoveStatus, MoveTask};
 
 use super::move_task::TaskHandle;
-use crate::backend::Backend;
 use crate::protocol::Response;
 use crate::shape::Integer;
 use crate::sqs::context::{Context, Queue};
@@ -11,9 +10,10 @@ use crate::sqs::generated::{
     ListMessageMoveTasksRequest, ListMessageMoveTasksResult, ListMessageMoveTasksResultEntry,
 };
 use crate::sqs::validation::check_tasks_listed;
+use squorum_pipeline::Backend;
 
-pub(super) async fn handle<S: Backend>(
-    context: &Context<'_, S>,
+pub(super) async fn handle(
+    context: &Context<'_>,
     request: ListMessageMoveTasksRequest<'_>,
     queue: &Queue,
 ) -> Result<Response, ApiError> {

@@ -1,14 +1,11 @@
-use crate::backend::Backend;
 use crate::protocol::Response;
 use crate::shape::Text;
 use crate::sqs::context::{Context, Queue};
 use crate::sqs::error::ApiError;
 use crate::sqs::generated::ListQueueTagsResult;
+use squorum_pipeline::Backend;
 
-pub(super) async fn handle<S: Backend>(
-    context: &Context<'_, S>,
-    queue: &Queue,
-) -> Result<Response, ApiError> {
+pub(super) async fn handle(context: &Context<'_>, queue: &Queue) -> Result<Response, ApiError> {
     let tags = context.service.list_queue_tags(context.caller, queue);
     let tags = tags.await?.into_iter();
     let tags: Vec<_> = tags

@@ -1,15 +1,15 @@
 use squorum_types::service::{Authorized, ListQueues};
 
 use super::paging::Paging;
-use crate::backend::Backend;
 use crate::protocol::Response;
 use crate::shape::Text;
 use crate::sqs::context::Context;
 use crate::sqs::error::ApiError;
 use crate::sqs::generated::{ListQueuesRequest, ListQueuesResult};
+use squorum_pipeline::Backend;
 
-pub(super) async fn handle<S: Backend>(
-    context: &Context<'_, S>,
+pub(super) async fn handle(
+    context: &Context<'_>,
     request: ListQueuesRequest<'_>,
     allowed: Authorized<()>,
 ) -> Result<Response, ApiError> {

@@ -35,13 +35,13 @@ use super::context::Context;
 use super::error::ApiError;
 use super::generated::{BatchResultErrorEntry, Request};
 use super::target::Target;
-use crate::backend::Backend;
 use crate::protocol::Response;
 use crate::shape::Text;
+use squorum_pipeline::Backend;
 
 /// Dispatches an authorized request to its handler.
-pub(super) async fn execute<S: Backend>(
-    cx: &Context<'_, S>,
+pub(super) async fn execute(
+    cx: &Context<'_>,
     request: Request<'_>,
     target: Authorized<Target>,
 ) -> Result<Response, ApiError> {

@@ -1,8 +1,8 @@
 //! Pagination for actions that list queues.
 
-use crate::backend::Backend;
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use squorum_pipeline::Backend;
 use squorum_types::QueueName;
 use squorum_types::limits::LIST_QUEUES_MAX;
 use squorum_types::service::{Page, QueueList};
@@ -45,9 +45,9 @@ impl Paging {
     }
 
     /// Returns the queue URLs on this page and the token for the next page, if any.
-    pub(super) fn render<S: Backend>(
+    pub(super) fn render(
         &self,
-        context: &Context<'_, S>,
+        context: &Context<'_>,
         list: &QueueList,
     ) -> (List<Text<'static>>, Option<Text<'static>>) {
         let last = list.queues.last();

@@ -5,7 +5,6 @@ use squorum_types::service::{QueueInfo, ReceiveRequest, ReceivedMessage, Service
 use crate::hex::{hex, uuid};
 use tokio::time::Instant;
 
-use crate::backend::Backend;
 use crate::protocol::Response;
 use crate::shape::{Blob, List, Map, Text};
 use crate::sqs::context::{Context, Queue};
@@ -18,6 +17,7 @@ use crate::sqs::message_attributes::{self, Attribute, Filter, Value, digest_attr
 use crate::sqs::validation::{
     check_identifier, check_messages_max, check_visibility_timeout, check_wait_time,
 };
+use squorum_pipeline::Backend;
 
 const ATTEMPT_ID_RULE: &str = "ReceiveRequestAttemptId can only include alphanumeric and \
                                punctuation characters. 1 to 128 in length.";
@@ -26,8 +26,8 @@ const REAUTHORIZE_AFTER: Duration = Duration::from_millis(100);
 /// Estimated JSON overhead per message, including the receipt handle and the digests.
 const MESSAGE_OVERHEAD_BYTES: usize = 512;
 
-pub(super) async fn handle<S: Backend>(
-    context: &Context<'_, S>,
+pub(super) async fn handle(
+    context: &Context<'_>,
     request: ReceiveMessageRequest<'_>,
     queue: &Queue,
 ) -> Result<Response, ApiError> {

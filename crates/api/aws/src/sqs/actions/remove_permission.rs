@@ -2,15 +2,15 @@ use squorum_types::PermissionError;
 use squorum_types::service::ServiceError;
 
 use super::required;
-use crate::backend::Backend;
 use crate::protocol::Response;
 use crate::sqs::context::{Context, Queue};
 use crate::sqs::error::ApiError;
 use crate::sqs::generated::RemovePermissionRequest;
 use crate::sqs::validation;
+use squorum_pipeline::Backend;
 
-pub(super) async fn handle<S: Backend>(
-    context: &Context<'_, S>,
+pub(super) async fn handle(
+    context: &Context<'_>,
     request: RemovePermissionRequest<'_>,
     queue: &Queue,
 ) -> Result<Response, ApiError> {

@@ -1,14 +1,14 @@
 use super::{required, single};
-use crate::backend::Backend;
 use crate::hex::{hex, uuid};
 use crate::protocol::Response;
 use crate::sqs::context::{Context, Queue};
 use crate::sqs::error::ApiError;
 use crate::sqs::generated::{SendMessageRequest, SendMessageResult};
 use crate::sqs::validation::OutgoingMessage;
+use squorum_pipeline::Backend;
 
-pub(super) async fn handle<S: Backend>(
-    context: &Context<'_, S>,
+pub(super) async fn handle(
+    context: &Context<'_>,
     request: SendMessageRequest<'_>,
     queue: &Queue,
 ) -> Result<Response, ApiError> {

@@ -2,7 +2,6 @@ use squorum_types::limits::BATCH_BYTES_MAX;
 use squorum_types::service::{QueueInfo, SendEntry, SentMessage};
 
 use super::{expect_count, failed};
-use crate::backend::Backend;
 use crate::hex::{hex, uuid};
 use crate::protocol::Response;
 use crate::shape::Text;
@@ -13,6 +12,7 @@ use crate::sqs::generated::{
     SendMessageBatchResultEntry,
 };
 use crate::sqs::validation::{Batch, MessageDigests, OutgoingMessage, check_batch};
+use squorum_pipeline::Backend;
 
 impl Batch for SendMessageBatchRequestEntry<'_> {
     const ENTRY: &'static str = "SendMessageBatchRequestEntry";
@@ -26,8 +26,8 @@ impl Batch for SendMessageBatchRequestEntry<'_> {
     }
 }
 
-pub(super) async fn handle<S: Backend>(
-    context: &Context<'_, S>,
+pub(super) async fn handle(
+    context: &Context<'_>,
     request: SendMessageBatchRequest<'_>,
     queue: &Queue,
 ) -> Result<Response, ApiError> {
@@ -92,8 +92,8 @@ fn check_send_batch(
     Ok(())
 }
 
-fn prepare<S: Backend>(
-    context: &Context<'_, S>,
+fn prepare(
+    context: &Context<'_>,
     queue: &QueueInfo,
     position: usize,
     message: OutgoingMessage<'_>,

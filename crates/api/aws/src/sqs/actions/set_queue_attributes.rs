@@ -1,15 +1,15 @@
 use squorum_types::QueueAttributes;
 
-use crate::backend::Backend;
 use crate::protocol::Response;
 use crate::sqs::authorize::Source;
 use crate::sqs::context::{Context, Queue};
 use crate::sqs::error::ApiError;
 use crate::sqs::generated::SetQueueAttributesRequest;
 use crate::sqs::validation;
+use squorum_pipeline::Backend;
 
-pub(super) async fn handle<S: Backend>(
-    context: &Context<'_, S>,
+pub(super) async fn handle(
+    context: &Context<'_>,
     request: SetQueueAttributesRequest<'_>,
     queue: &Queue,
 ) -> Result<Response, ApiError> {

@@ -2,17 +2,17 @@ use squorum_types::QueueArn;
 use squorum_types::service::{MoveTask, StartMove};
 
 use super::move_task::{TaskHandle, parse_arn};
-use crate::backend::Backend;
 use crate::protocol::Response;
 use crate::sqs::context::{Context, Queue};
 use crate::sqs::error::ApiError;
 use crate::sqs::generated::{StartMessageMoveTaskRequest, StartMessageMoveTaskResult};
 use crate::sqs::validation::check_moves_per_second;
+use squorum_pipeline::Backend;
 
 const DESTINATION_ARN: &str = "DestinationArn";
 
-pub(super) async fn handle<S: Backend>(
-    context: &Context<'_, S>,
+pub(super) async fn handle(
+    context: &Context<'_>,
     request: StartMessageMoveTaskRequest<'_>,
     queue: &Queue,
 ) -> Result<Response, ApiError> {

@@ -1,12 +1,12 @@
-use crate::backend::Backend;
 use crate::protocol::Response;
 use crate::sqs::context::{Context, Queue};
 use crate::sqs::error::ApiError;
 use crate::sqs::generated::TagQueueRequest;
 use crate::sqs::validation;
+use squorum_pipeline::Backend;
 
-pub(super) async fn handle<S: Backend>(
-    context: &Context<'_, S>,
+pub(super) async fn handle(
+    context: &Context<'_>,
     request: TagQueueRequest<'_>,
     queue: &Queue,
 ) -> Result<Response, ApiError> {

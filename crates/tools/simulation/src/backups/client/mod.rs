@@ -17,6 +17,7 @@ use std::time::Duration;
 
 use futures::FutureExt;
 use squorum_node::Node;
+use squorum_records::TypedRecords;
 use squorum_types::Random;
 use tokio::time::sleep;
 

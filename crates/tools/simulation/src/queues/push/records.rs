@@ -4,6 +4,7 @@ use squorum_functions::{FunctionArn, MappingArn};
 use squorum_node::Gateway;
 use squorum_proto::push::{Mapping, PushSubscription};
 use squorum_proto::topic::{Protocol, Subscription, Topic};
+use squorum_records::TypedRecords;
 use squorum_records::{Change, ChangeError, Records};
 use squorum_topics::{SubscriptionArn, TopicArn, Topics, delivery_queue, records};
 use squorum_types::service::ServiceError;
