@@ -75,6 +75,7 @@ AREAS = {
             "client",
             "cluster",
             "consensus",
+            "management",
             "node",
             "peer",
             "records",

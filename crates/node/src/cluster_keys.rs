@@ -18,7 +18,7 @@ use crate::error::{internal, unavailable};
 use crate::records::{RecordStore, read_error, service_error};
 
 /// The keys that sign receipt handles and derive deduplication digests.
-pub(crate) struct ClusterKeys {
+pub struct ClusterKeys {
     records: Arc<RecordStore>,
     /// The cached receipt-handle keys. They are paired with the revision of the record store, so
     /// that we can tell when they need to be reloaded.
@@ -80,7 +80,7 @@ impl ClusterKeys {
     ///
     /// Unlike [`cluster_keys::load`], this falls back to the original receipt-handle key if no
     /// receipt-handle keys have been stored.
-    pub(crate) fn key_ring(&self, purpose: KeyPurpose) -> Result<Record<KeyRing>, RecordError> {
+    pub fn key_ring(&self, purpose: KeyPurpose) -> Result<Record<KeyRing>, RecordError> {
         let mut ring = cluster_keys::load(&*self.records, purpose)?;
         if purpose == KeyPurpose::ReceiptHandle && ring.value.keys.is_empty() {
             // Read the key from the store, because a restore replaces it.

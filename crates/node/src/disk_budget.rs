@@ -57,10 +57,10 @@ pub(crate) enum SpaceLevel {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Budget {
+pub struct Budget {
     pub(crate) level: SpaceLevel,
     /// Space available for new messages.
-    pub(crate) usable_bytes: u64,
+    pub usable_bytes: u64,
     /// Space reserved for all writes other than sends.
     pub(crate) reserve_bytes: u64,
     /// Space available for the output files of a compaction.
@@ -76,7 +76,7 @@ pub(crate) struct Budget {
 }
 
 impl Budget {
-    pub(crate) fn new(space: Space, needs: DiskNeeds) -> Budget {
+    pub fn new(space: Space, needs: DiskNeeds) -> Budget {
         let log_bytes = (space.total_bytes / 16).clamp(4 * MIB, 64 * MIB);
         let rewrite_bytes_max = space.free_bytes.saturating_sub(needs.flush_bytes);
         let rewrite_bytes = rewrite_bytes_max.saturating_sub(log_bytes);

@@ -15,7 +15,7 @@ const WINDOW: Duration = Duration::from_secs(30);
 
 /// The times at which this node saw each group start its most recent terms.
 #[derive(Debug, Default)]
-pub(crate) struct RecentElections(Mutex<BTreeMap<GroupId, VecDeque<Instant>>>);
+pub struct RecentElections(Mutex<BTreeMap<GroupId, VecDeque<Instant>>>);
 
 impl RecentElections {
     pub(crate) fn record(&self, group: GroupId, now: Instant) {
@@ -28,7 +28,7 @@ impl RecentElections {
     }
 
     /// Returns `true` if any group is unstable.
-    pub(crate) fn are_frequent(&self, now: Instant) -> bool {
+    pub fn are_frequent(&self, now: Instant) -> bool {
         let is_unstable =
             |times: &VecDeque<Instant>| times.len() == TERMS_MAX && now - times[0] < WINDOW;
         self.0.lock().values().any(is_unstable)

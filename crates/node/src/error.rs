@@ -29,11 +29,11 @@ pub enum NodeError {
     MetaNotBootstrapped { reason: String },
 }
 
-pub(crate) fn unavailable(reason: &'static str) -> ServiceError {
+pub fn unavailable(reason: &'static str) -> ServiceError {
     ServiceError::Unavailable { reason }
 }
 
-pub(crate) fn internal(reason: &str) -> ServiceError {
+pub fn internal(reason: &str) -> ServiceError {
     ServiceError::Internal {
         reason: reason.to_owned(),
     }
@@ -42,7 +42,7 @@ pub(crate) fn internal(reason: &str) -> ServiceError {
 /// Converts a failed read from the state store into the error returned to the client.
 ///
 /// The caller does not need to do anything else, because a state store failure stops the node.
-pub(crate) fn failed_read(error: StoreError) -> ServiceError {
+pub fn failed_read(error: StoreError) -> ServiceError {
     ServiceError::Internal {
         reason: error.to_string(),
     }
@@ -50,7 +50,7 @@ pub(crate) fn failed_read(error: StoreError) -> ServiceError {
 
 /// Builds the error to return when the metadata group responds to a command with the wrong kind of
 /// outcome.
-pub(crate) fn unexpected_outcome(outcome: &Outcome) -> ServiceError {
+pub fn unexpected_outcome(outcome: &Outcome) -> ServiceError {
     tracing::debug!(
         ?outcome,
         "a metadata command returned an unexpected outcome"

@@ -7,10 +7,10 @@
 //!  QueueService ──► operations
 //!                     │ queue lookup          │ command                   ▲ receive permit
 //!                     ▼                       ▼                           │
-//!              proposals::meta          proposals::session          replicas::readiness
+//!              proposals::meta          shards::session             replicas::readiness
 //!                     │                       │ batches                   ▲
 //!                     ▼ work items            ▼                           │
-//!                  workers    leader ◄── proposals::route                 │ partition status
+//!                  workers    leader ◄── shards::route                    │ partition status
 //!                               │             ▼ if this node leads        │
 //!    other nodes' gateways ──►  └───►  proposals::proposer ──► group ──► replicas::shard_state
 //!                                                       entries   applied
@@ -18,34 +18,39 @@
 //!
 //! The queue and metadata logic is implemented by the deterministic state machines in
 //! `squorum_queue` and `squorum_meta`. This crate provides the I/O and timers around them.
+//!
+//! The code for operators is in `squorum_management`, which builds on the public modules.
 
-mod administration;
-pub mod backup;
+#![allow(
+    missing_debug_implementations,
+    reason = "the components are public only for `squorum_management`, and several hold keys"
+)]
+
 mod ballast;
 mod cluster_keys;
-mod disk_admission;
-mod disk_budget;
+pub mod disk_admission;
+pub mod disk_budget;
 mod elections;
-mod encryption;
-mod error;
+pub mod encryption;
+pub mod error;
 mod health;
 mod metrics;
-pub mod monitor;
 mod node;
-mod observe;
-mod operations;
+pub mod operations;
 mod options;
-mod proposals;
+pub mod proposals;
 mod quotas;
-mod records;
-mod replica_reads;
-mod replicas;
-mod routing;
-mod shards;
+pub mod records;
+pub mod replicas;
+pub mod requests;
+mod restore_fence;
+pub mod routing;
+pub mod shards;
 mod start;
-mod testing;
-mod traffic;
-mod workers;
+#[doc(hidden)]
+pub mod testing;
+pub mod traffic;
+pub mod workers;
 
 pub use squorum_cluster::{
     AvailabilityProbe, BootstrapError, ClusterHealth, ClusterStatus, Disk, DiskSpace,
@@ -59,28 +64,15 @@ pub use squorum_meta::{Placement, QueueKey, ReplicationFactor};
 pub use squorum_proto::identity::EncryptionStart;
 pub use squorum_queue::Discards;
 
-pub use self::administration::{
-    AdministrationError, ClusterKeyInfo, ExposureReport, KeyOverview, KmsKeyUse, MessageScan,
-    NeededKmsKeys, NodeKeys, Secret, UpgradeError, certificate_finding,
-};
-pub use self::administration::{Assumptions, PlacementError, RebalanceForecast, RecoveryError};
 pub use self::ballast::Ballast;
 pub use self::encryption::KmsOptions;
 pub use self::error::NodeError;
 pub use self::health::Health;
 pub use self::metrics::{AdmissionObservation, CommandCounts};
-pub use self::monitor::{QueueMessages, QueueOverview, QueuesOverview};
 pub use self::node::{Node, NodeParts, Removal};
-pub use self::observe::{
-    DeliveryCounts, EncryptionObservation, GroupObservation, LogObservation, MemberCounts,
-    MessageTotals, NamedQueue, Observation, PlacementObservation, PushObservation, QueuesByName,
-    ReplicaLag,
-};
-pub use self::operations::{Gateway, PartitionPlacement};
-pub use self::operations::{
-    GroupOverview, GroupPosition, GroupsOverview, MessageAddress, Selection, SelectionResults,
-};
+pub use self::operations::{Gateway, Management};
 pub use self::options::{BootstrapKeys, CheckpointOptions, NodeOptions, RebalanceOptions};
 pub use self::quotas::{QuotaObservation, QuotaOptions};
 pub use self::records::{is_bootstrapped, requires_peer_tls};
+pub use self::restore_fence::RestoreFence;
 pub use self::traffic::{Client, LastCall, QueueCounters, QueueCounts, QueueTraffic, RecentCalls};

@@ -15,7 +15,7 @@ use crate::elections::RecentElections;
 
 /// The counters and histograms that all components of a node share.
 #[derive(Debug, Default)]
-pub(crate) struct NodeMetrics {
+pub struct NodeMetrics {
     pub(crate) entries_proposed: Counter,
     pub(crate) commands_proposed: Counter,
     pub(crate) commands_applied: Counter,
@@ -28,11 +28,11 @@ pub(crate) struct NodeMetrics {
     pub(crate) sends_rejected_by_disk: Counter,
     pub(crate) receives_rejected: Counter,
     pub(crate) polls_waiting: Gauge,
-    pub(crate) checkpoints: DurationHistogram,
+    pub checkpoints: DurationHistogram,
     /// Counters for discarded messages. They are only incremented on the leader that proposed the
     /// entry, so that a message is not counted again by every replica.
-    pub(crate) discards: Mutex<Discards>,
-    pub(crate) elections: Arc<RecentElections>,
+    pub discards: Mutex<Discards>,
+    pub elections: Arc<RecentElections>,
     // This lock is only taken when a group starts and when metrics are collected.
     leader_changes: Mutex<BTreeMap<GroupId, Arc<Counter>>>,
 }
@@ -50,12 +50,12 @@ impl NodeMetrics {
         ));
     }
 
-    pub(crate) fn leader_changes(&self, group: GroupId) -> u64 {
+    pub fn leader_changes(&self, group: GroupId) -> u64 {
         let counters = self.leader_changes.lock();
         counters.get(&group).map_or(0, |counter| counter.get())
     }
 
-    pub(crate) fn commands(&self) -> CommandCounts {
+    pub fn commands(&self) -> CommandCounts {
         CommandCounts {
             entries_proposed: self.entries_proposed.get(),
             commands_proposed: self.commands_proposed.get(),
@@ -68,7 +68,7 @@ impl NodeMetrics {
         }
     }
 
-    pub(crate) fn admission(&self) -> AdmissionObservation {
+    pub fn admission(&self) -> AdmissionObservation {
         AdmissionObservation {
             sends_rejected: self.sends_rejected.get(),
             sends_rejected_by_disk: self.sends_rejected_by_disk.get(),

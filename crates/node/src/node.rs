@@ -1,4 +1,4 @@
-//! The public handle to a running node.
+//! A running node.
 
 use std::fmt;
 use std::sync::Arc;
@@ -7,10 +7,10 @@ use futures::stream::BoxStream;
 use squorum_cluster::{ClusterPeers, Disk};
 use squorum_consensus::{RaftGroup, RaftTransport};
 use squorum_identities::AccessState;
+use squorum_identities::Identities;
 use squorum_log::Log;
 use squorum_meta::MemberState;
 use squorum_peer::{BoxedIo, Dialer, PeerTls};
-use squorum_records::TypedRecords;
 use squorum_store::{StateStore, Store};
 use squorum_types::{Clock, Entropy, NodeId};
 use tokio::sync::watch;
@@ -19,7 +19,7 @@ use tokio::task::JoinSet;
 use crate::health::Health;
 use crate::operations::Gateway;
 use crate::options::RebalanceOptions;
-use crate::replicas::RestoreFence;
+use crate::restore_fence::RestoreFence;
 use crate::workers::{SYNC_SLOW, transfer_all_leaderships};
 
 /// The external dependencies of a node: storage, network, clock and randomness.
@@ -47,20 +47,16 @@ pub enum Removal {
     WhileOffline,
 }
 
-/// A handle to a running node. Cloning the handle is cheap.
+/// A running node.
 pub struct Node {
-    pub(crate) inner: Arc<Inner>,
-}
-
-pub(crate) struct Inner {
-    pub(crate) members: ClusterPeers,
+    pub members: ClusterPeers,
     pub(crate) gateway: Arc<Gateway>,
-    pub(crate) log: Log,
-    pub(crate) transport: Arc<RaftTransport>,
+    pub log: Log,
+    pub transport: Arc<RaftTransport>,
     /// The highest feature level that this binary supports.
-    pub(crate) feature_level: u32,
-    pub(crate) rebalance: RebalanceOptions,
-    pub(crate) peer_tls: Option<PeerTls>,
+    pub feature_level: u32,
+    pub rebalance: RebalanceOptions,
+    pub peer_tls: Option<PeerTls>,
     pub(crate) stop: watch::Sender<bool>,
     pub(crate) tasks: tokio::sync::Mutex<JoinSet<()>>,
 }
@@ -68,17 +64,17 @@ pub(crate) struct Inner {
 impl Node {
     /// Returns the gateway, which executes client requests.
     pub fn gateway(&self) -> &Arc<Gateway> {
-        &self.inner.gateway
+        &self.gateway
     }
 
     /// Returns whether the node is ready to serve reads and writes and, if it is not, the reason.
     pub fn health(&self) -> Health {
-        let Inner {
+        let Node {
             members,
             gateway,
             log,
             ..
-        } = &*self.inner;
+        } = self;
         let log = log.health();
         if let Some(error) = log.failure {
             return Health::not_ready(error.to_string());
@@ -138,7 +134,7 @@ impl Node {
 
     /// Returns the cluster's authentication state according to the local replica.
     pub fn access(&self) -> AccessState {
-        let access = self.inner.gateway.access_now();
+        let access = self.gateway.access_now();
         // The read fails if this node does not have the key to decrypt the authentication record.
         // That record only exists once access keys have been created, so we report that
         // authentication is enabled.
@@ -148,8 +144,8 @@ impl Node {
     /// Waits until another member reports that this node has been removed from the cluster. The
     /// cluster ignores the node from then on.
     pub async fn removed(&self) -> Removal {
-        self.inner.members.view.wait_until_removed().await;
-        if self.inner.members.view.has_reached_any_peer() {
+        self.members.view.wait_until_removed().await;
+        if self.members.view.has_reached_any_peer() {
             Removal::WhileRunning
         } else {
             Removal::WhileOffline
@@ -158,15 +154,15 @@ impl Node {
 
     /// Returns `true` if this node has seen all of its shards move to other members.
     pub fn is_drained(&self) -> bool {
-        let members = &self.inner.members;
+        let members = &self.members;
         members.membership.get().is_drained(members.node_id())
     }
 
     /// Waits until this node has fully replaced the member `lost`. At that point the old
     /// member is no longer a voter in any Raft group.
     pub async fn replaced(&self, lost: NodeId) {
-        let mut membership = self.inner.members.membership.clone();
-        let node = self.inner.members.node_id();
+        let mut membership = self.members.membership.clone();
+        let node = self.members.node_id();
         loop {
             let now = membership.get();
             if now.is_removed(lost) && now.active().any(|active| active == node) {
@@ -181,7 +177,7 @@ impl Node {
     ///
     /// Call this before [`shutdown`](Self::shutdown).
     pub async fn transfer_leadership(&self) {
-        let gateway = &self.inner.gateway;
+        let gateway = &self.gateway;
         gateway.dispatch.draining.send_replace(true);
         transfer_all_leaderships(
             &gateway.groups.meta,
@@ -197,10 +193,10 @@ impl Node {
     pub async fn shutdown(&self) {
         // Sending fails only if there are no receivers, in which case all tasks have already
         // stopped.
-        let _ = self.inner.stop.send(true);
-        let mut tasks = self.inner.tasks.lock().await;
+        let _ = self.stop.send(true);
+        let mut tasks = self.tasks.lock().await;
         while tasks.join_next().await.is_some() {}
-        let groups = &self.inner.gateway.groups;
+        let groups = &self.gateway.groups;
         for replica in groups.shards.replicas() {
             replica.stop().await;
         }
@@ -225,15 +221,7 @@ impl fmt::Debug for NodeParts {
 impl fmt::Debug for Node {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Node")
-            .field("cluster", &self.inner.gateway.cluster.id)
+            .field("cluster", &self.gateway.cluster.id)
             .finish_non_exhaustive()
-    }
-}
-
-impl Clone for Node {
-    fn clone(&self) -> Self {
-        Node {
-            inner: Arc::clone(&self.inner),
-        }
     }
 }

@@ -7,7 +7,7 @@ use squorum_proto::queue::{Configure, DeadLetters, QueueSettings, TransferTarget
 use squorum_types::service::QueueInfo;
 use squorum_types::{DeduplicationHash, PartitionId};
 
-pub(crate) fn partitions(queue: &QueueInfo) -> impl Iterator<Item = PartitionId> + Clone + use<> {
+pub fn partitions(queue: &QueueInfo) -> impl Iterator<Item = PartitionId> + Clone + use<> {
     let queue_id = queue.id;
     (0..queue.partition_count.max(1)).map(move |index| PartitionId {
         queue: queue_id,
@@ -75,7 +75,7 @@ fn dead_letters(queue: &QueueInfo, target: &QueueInfo, shard_count: u16) -> Opti
 }
 
 /// Returns the information that a shard needs to transfer messages to `queue`.
-pub(crate) fn transfer_target(queue: &QueueInfo, shard_count: u16) -> TransferTarget {
+pub fn transfer_target(queue: &QueueInfo, shard_count: u16) -> TransferTarget {
     TransferTarget {
         queue: queue.id.0,
         partition_count: queue.partition_count.max(1).into(),

@@ -6,7 +6,6 @@ use anyhow::Context;
 use squorum_aws_client::{Section, parse_ini, process_credentials};
 use squorum_identities::{CredentialError, Identities, Profile, bootstrap_change, check_root_keys};
 use squorum_node::{BootstrapKeys, ChangeRecords, Gateway};
-use squorum_records::TypedRecords;
 use squorum_store::StateStore;
 use squorum_types::{AccountId, Clock, Entropy};
 

@@ -15,10 +15,11 @@ use squorum_admin::{AdminPort, AdminState, OwnerToken, Running};
 use squorum_aws::Server;
 use squorum_http::Ingress;
 use squorum_log::Log;
-use squorum_node::{CheckpointOptions, FileSystemDisk, Node, NodeOptions, NodeParts};
+use squorum_management::ManagedNode;
+use squorum_node::{CheckpointOptions, FileSystemDisk, NodeOptions, NodeParts};
 use squorum_peer::Dialer;
 use squorum_pipeline::Pipeline;
-use squorum_store::{StateStore, Store};
+use squorum_store::StateStore;
 use squorum_types::{Entropy, NodeId};
 use tokio::runtime::{Builder, Runtime};
 use tokio::sync::watch;
@@ -181,7 +182,7 @@ async fn serve(
 
 fn open_pipeline(
     configuration: &Configuration,
-    node: &Node,
+    node: &ManagedNode,
     node_id: NodeId,
 ) -> anyhow::Result<Arc<Pipeline>> {
     let audit = audit::open(configuration, node_id)?;
@@ -215,7 +216,7 @@ fn open_data_directory(configuration: &Configuration) -> anyhow::Result<DataDire
 
 /// Waits until this node has rejoined the cluster under its new ID and replaced the old one, then
 /// deletes the quarantined data.
-async fn delete_quarantined(node: Node, lost: NodeId, directory: DataDirectory) {
+async fn delete_quarantined(node: Arc<ManagedNode>, lost: NodeId, directory: DataDirectory) {
     node.replaced(lost).await;
     let path = directory.path().display();
     match directory.delete_quarantined() {
@@ -230,7 +231,7 @@ async fn start(
     dialer: Arc<dyn Dialer>,
     entropy: Arc<dyn Entropy>,
     progress: watch::Sender<Option<String>>,
-) -> anyhow::Result<(Node, Log, StateStore)> {
+) -> anyhow::Result<(Arc<ManagedNode>, Log, StateStore)> {
     let links = Links::open(&configuration, dialer)?;
     let opened = storage::open(&configuration, &entropy, &links.dialer, &progress).await?;
     let (log, store) = (opened.log.clone(), opened.store.clone());
@@ -289,7 +290,7 @@ async fn start(
             fatal(&reason)
         }),
     };
-    let node = Node::start(options, parts, progress).await;
+    let node = ManagedNode::start(options, parts, progress).await;
     let node = node.inspect_err(|_| corruption.write_marker())?;
     if let Some(keys) = keys {
         keys.warn_if_ignored(node.gateway());

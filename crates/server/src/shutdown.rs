@@ -2,9 +2,11 @@
 //! cluster.
 
 use std::path::Path;
+use std::sync::Arc;
 
 use sd_notify::NotifyState;
-use squorum_node::{Node, Removal};
+use squorum_management::ManagedNode;
+use squorum_node::Removal;
 use tokio::runtime::Runtime;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::{oneshot, watch};
@@ -53,7 +55,7 @@ pub(crate) async fn stopped(mut stop: watch::Receiver<bool>) {
 /// first transfers leadership of all Raft groups to other nodes, so that clients see no
 /// interruption. The returned receiver reports whether the node was removed.
 pub(crate) fn transfer_leadership_on_stop(
-    node: Node,
+    node: Arc<ManagedNode>,
     stop: watch::Receiver<bool>,
     raft: &Runtime,
 ) -> (

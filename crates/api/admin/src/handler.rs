@@ -8,7 +8,6 @@ use squorum_admin_api::session::{AWS_PATH, CONSOLE_DISABLED};
 use squorum_aws::AdminEndpoint;
 use squorum_http::{Connection, Handler, RequestBodyError, ResponseBody};
 use squorum_identities::AccessState;
-use squorum_node::Gateway;
 use squorum_pipeline::AccessError;
 use squorum_records::Records;
 use squorum_types::MessageId;

@@ -11,15 +11,12 @@ use http::{HeaderMap, StatusCode};
 use serde_json::Value;
 use squorum_admin_api::SERVICE;
 use squorum_admin_api::session::SessionCaller;
-use squorum_identities::{AccessState, Identities};
-use squorum_node::Gateway;
+use squorum_identities::AccessState;
 use squorum_pipeline::Backend;
 use squorum_pipeline::{
     AccessError, AccessRequest, Action, Authentication, Call, Operation, Port, Requirement,
     Resource, Served,
 };
-use squorum_records::TypedRecords;
-use squorum_topics::Topics;
 use squorum_types::service::Authorized;
 use squorum_types::service::ServiceError;
 use squorum_types::{AccountId, QueueArn, QueueName, Region};
@@ -91,7 +88,12 @@ impl RouteCall<'_> {
             .insert(self.matched.allowed.clone());
         let response = match (&self.matched.route.handler, call) {
             (RouteHandler::Plain(handler), _) => Ok(handler(request, self.state.clone()).await),
-            (RouteHandler::WithCall(handler), Some(call)) => handler(call, request).await,
+            (RouteHandler::WithCall(handler), Some(call)) => {
+                if let Some(running) = self.state.running() {
+                    request.extensions_mut().insert(running.node);
+                }
+                handler(call, request).await
+            }
             (RouteHandler::WithCall(_), None) => Err(AccessError::Unavailable),
         };
         match response {
@@ -202,7 +204,14 @@ impl Operation for RouteCall<'_> {
             return Ok(loaded);
         };
         let found = match rule {
-            Rule::Messages(_) => call.backend.confirmed_queue(account, region, name).await,
+            Rule::Messages(_) => {
+                let running = self.state.running().ok_or(AccessError::Unavailable)?;
+                running
+                    .node
+                    .gateway()
+                    .confirmed_queue(account, region, name)
+                    .await
+            }
             // This lookup only reads the local replica, so it works without a quorum.
             _ => {
                 call.backend
@@ -264,7 +273,7 @@ impl Operation for RouteCall<'_> {
             self.state.running(),
         ) {
             let cluster = self.describe(call, &(), &loaded)?;
-            let visible = visible_queues(call, running.node.gateway(), permission, cluster).await?;
+            let visible = visible_queues(call, &running.node.monitor, permission, cluster).await?;
             loaded = loaded.map(|mut loaded| {
                 loaded.target.visible_queues = visible;
                 loaded

@@ -4,7 +4,8 @@ use std::sync::Arc;
 
 use squorum_admin_api::problems::ResourceProblem;
 use squorum_aws::{AdminEndpoint, Server, ServerHandle};
-use squorum_node::{Finding, Gateway, Health, Node};
+use squorum_management::ManagedNode;
+use squorum_node::{Finding, Health};
 use squorum_pipeline::Pipeline;
 use squorum_tls::ServedCertificate;
 use tokio::sync::watch;
@@ -18,14 +19,14 @@ use crate::{OwnerToken, handover};
 /// Handles to the components that exist only while the node is running.
 #[derive(Clone, Debug)]
 pub struct Running {
-    pub node: Node,
+    pub node: Arc<ManagedNode>,
     pub server: ServerHandle,
     pub aws: AdminEndpoint,
     pub pipeline: Arc<Pipeline>,
 }
 
 impl Running {
-    pub fn new(node: Node, server: &Server, pipeline: Arc<Pipeline>) -> Running {
+    pub fn new(node: Arc<ManagedNode>, server: &Server, pipeline: Arc<Pipeline>) -> Running {
         Running {
             node,
             server: server.handle(),
@@ -100,7 +101,7 @@ impl AdminState {
         check: impl Fn() -> F,
         lacks_leader: impl Fn(&T) -> bool,
     ) -> T {
-        let is_stable = |running: Running| !running.node.has_frequent_elections();
+        let is_stable = |running: Running| !running.node.observer.has_frequent_elections();
         let may_be_handover =
             |result: &T| lacks_leader(result) && self.running().is_some_and(is_stable);
         handover::outlast(check, may_be_handover).await
@@ -128,7 +129,7 @@ impl AdminState {
             .and_then(|it| it.clone());
         if let Some(running) = running {
             tokio::join!(
-                running.node.gateway().record_history(),
+                running.node.monitor.record_history(),
                 self.subscriptions.run(&running)
             );
         }
@@ -149,13 +150,17 @@ impl AdminState {
                 .map(CertificateMetrics::for_clients),
             cluster_certificate: running
                 .as_ref()
-                .and_then(|running| running.node.peer_tls())
+                .and_then(|running| running.node.administration.peer_tls())
                 .map(|encryption| CertificateMetrics::for_peers(encryption.identity())),
-            node: running.as_ref().map(|running| running.node.observe()),
-            placement: running.as_ref().and_then(|it| it.node.observe_placement()),
+            node: running
+                .as_ref()
+                .map(|running| running.node.observer.observe()),
+            placement: running
+                .as_ref()
+                .and_then(|it| it.node.observer.observe_placement()),
             backup_age: running
                 .as_ref()
-                .and_then(|running| running.node.backup_age()),
+                .and_then(|running| running.node.backups.backup_age()),
             audit_lost_lines: running
                 .as_ref()
                 .map(|running| running.pipeline.audit().lost_lines()),

@@ -11,9 +11,9 @@ use std::time::Duration;
 use squorum_admin_api::topics::SubscriptionProblem;
 use squorum_aws::may_deliver;
 use squorum_identities::AccessState;
+use squorum_identities::Identities;
 use squorum_node::{Finding, FindingKind};
 use squorum_records::Records;
-use squorum_records::TypedRecords;
 use squorum_topics::{TopicArn, Topics, records};
 use squorum_types::service::ServiceError;
 use squorum_types::{QueueArn, Timestamp};
@@ -91,7 +91,7 @@ impl SubscriptionWatch {
     pub(crate) async fn run(&self, running: &Running) {
         let mut scanned = None;
         loop {
-            let (version, started_at) = (running.node.gateway().metadata_version(), Instant::now());
+            let (version, started_at) = (running.node.monitor.metadata_version(), Instant::now());
             if scanned != Some(version) {
                 match self.scan(running).await {
                     Ok(()) => scanned = Some(version),

@@ -3,8 +3,8 @@
 use std::collections::HashSet;
 use std::sync::Arc;
 
-use squorum_node::Gateway;
-use squorum_node::monitor::Freshness;
+use squorum_management::Monitor;
+use squorum_management::monitor::Freshness;
 use squorum_pipeline::{AccessRequest, Call, Requirement};
 use squorum_types::QueueId;
 
@@ -17,7 +17,7 @@ use crate::operation::RouteError;
 /// other denied request if there are none, or if a policy denies the permission on the cluster.
 pub(crate) async fn visible_queues(
     call: &Call<'_>,
-    gateway: &Arc<Gateway>,
+    monitor: &Arc<Monitor>,
     permission: &str,
     mut cluster: AccessRequest<'_>,
 ) -> Result<Option<HashSet<QueueId>>, RouteError> {
@@ -26,7 +26,7 @@ pub(crate) async fn visible_queues(
         cluster.requirement = requirement;
         call.allows(permission, &cluster)
     };
-    let select = |requirement| select(call, gateway, permission, requirement);
+    let select = |requirement| select(call, monitor, permission, requirement);
     if call.requester().is_enforced() {
         if meets(requirement)? {
             if call.requester().principal().has_denials() {
@@ -47,11 +47,11 @@ pub(crate) async fn visible_queues(
 /// Returns the queues for which the caller meets `requirement`.
 async fn select(
     call: &Call<'_>,
-    gateway: &Arc<Gateway>,
+    monitor: &Arc<Monitor>,
     permission: &str,
     requirement: Requirement,
 ) -> Result<HashSet<QueueId>, RouteError> {
-    let overview = gateway.queues(Freshness::Recent).await;
+    let overview = monitor.queues(Freshness::Recent).await;
     let overview = overview.map_err(RouteError::Service)?;
     let mut visible = HashSet::new();
     for queue in overview.queues.iter().map(|it| &it.queue) {

@@ -5,7 +5,6 @@ use serde_json::Value;
 use squorum_audit::{
     ABANDONED, AuditLog, AuditedDecision, Detail, Event, EventError, UserIdentity,
 };
-use squorum_identities::Identities;
 use squorum_policy::Principal;
 use squorum_records::Records;
 use squorum_sigv4::read_claim;

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use crate::Backend;
 use parking_lot::Mutex;
-use squorum_identities::{AccessState, Credential, Identities, ObservedDenial};
+use squorum_identities::{AccessState, Credential, ObservedDenial};
 use squorum_policy::{Identity, Principal};
 use squorum_types::service::Authorized;
 use squorum_types::{AccountId, Caller};

@@ -7,10 +7,11 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use squorum_http::Origin;
-use squorum_identities::{AccessState, Credential, Identities};
+use squorum_identities::{AccessState, Credential};
 use squorum_policy::{Identity, KeyValue, Keys, PolicyDecision, Principal};
 use squorum_types::{AccountId, Region};
 
+use crate::Backend;
 use crate::authorize::{AuthorizationOutcome, Evaluator};
 use crate::{
     AccessError, Call, ConditionKeys, Operation, Permission, Pipeline, Request, Requester,

@@ -8,7 +8,6 @@ use std::time::Duration;
 use crate::Backend;
 use squorum_audit::{AuditLog, SignatureThrottle};
 use squorum_identities::{Credential, ObservedDenials};
-use squorum_records::TypedRecords;
 use tokio::time::Instant;
 
 use crate::metrics::Rejections;

@@ -7,8 +7,6 @@ use bytes::Bytes;
 use http::header::{ORIGIN, USER_AGENT};
 use http::request::Parts;
 use squorum_http::Origin;
-use squorum_identities::Identities;
-use squorum_records::TypedRecords;
 
 use crate::{AccessError, Action, Authentication, Call, Served};
 

@@ -9,8 +9,7 @@ use parking_lot::RwLock;
 use squorum_identities::named_principals;
 use squorum_policy::Policy;
 use squorum_records::Records;
-use squorum_records::TypedRecords;
-use squorum_types::service::{QueueInfo, Queues};
+use squorum_types::service::QueueInfo;
 use squorum_types::{AccountId, QueueId, Region};
 
 use crate::{AccessError, Call, Pipeline, Resource};

@@ -1,6 +1,5 @@
 //! Authenticates a caller by an OIDC token in the request's parameters.
 
-use squorum_identities::Identities;
 use squorum_policy::{Identity, WebUser};
 use squorum_types::AccountId;
 

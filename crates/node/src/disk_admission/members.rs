@@ -12,7 +12,7 @@ use crate::disk_budget::Budget;
 
 impl DiskAdmission {
     /// Returns each live member and its usable space in bytes.
-    pub(crate) fn usable_bytes(&self) -> Vec<(NodeId, u64)> {
+    pub fn usable_bytes(&self) -> Vec<(NodeId, u64)> {
         let disks = self.members().into_iter().map(|member| member.disk);
         disks.map(|disk| (disk.node, disk.usable_bytes)).collect()
     }

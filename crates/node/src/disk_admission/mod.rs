@@ -35,16 +35,16 @@ const CHECK_INTERVAL: Duration = Duration::from_millis(250);
 /// so it is done less often than the disk space check.
 const MEASURE_INTERVAL: Duration = Duration::from_secs(1);
 /// A queue ID that is never assigned, so that it is treated as an empty queue.
-pub(crate) const EMPTY_QUEUE: QueueId = QueueId(u64::MAX);
+pub const EMPTY_QUEUE: QueueId = QueueId(u64::MAX);
 
 /// Admits or rejects sends based on the free disk space of the members.
-pub(crate) struct DiskAdmission {
+pub struct DiskAdmission {
     store: StateStore,
     log: Log,
     shards: Shards,
     view: ClusterView,
     membership: MembershipWatch,
-    pub(crate) standby: Standby,
+    pub standby: Standby,
     // This lock is only held briefly, and never during I/O.
     last: Mutex<LastCheck>,
 }
@@ -105,12 +105,7 @@ impl DiskAdmission {
 
     /// Admits `bytes` of new messages for the partitions of `queue` in `shard`, or returns
     /// [`ServiceError::DiskFull`].
-    pub(crate) fn admit(
-        &self,
-        shard: ShardId,
-        queue: QueueId,
-        bytes: u64,
-    ) -> Result<(), ServiceError> {
+    pub fn admit(&self, shard: ShardId, queue: QueueId, bytes: u64) -> Result<(), ServiceError> {
         self.restrictions().map_or(Ok(()), |restrictions| {
             let mut disks = restrictions.of(shard).iter();
             disks.try_for_each(|disk| disk.admit(queue, bytes))
@@ -130,7 +125,7 @@ impl DiskAdmission {
 
     /// Returns the shards whose disks are so full that even an empty queue cannot accept a message,
     /// each with the reason.
-    pub(crate) fn full_shards(&self) -> Vec<(ShardId, String)> {
+    pub fn full_shards(&self) -> Vec<(ShardId, String)> {
         let shards = (0..).map(ShardId).take(self.shards.count().into());
         let full = shards.filter_map(|shard| match self.admit(shard, EMPTY_QUEUE, 1) {
             Err(ServiceError::DiskFull { reason }) => Some((shard, reason)),
@@ -157,7 +152,7 @@ impl DiskAdmission {
     }
 
     /// Returns `true` if this node has to free all the disk space that it can.
-    pub(crate) fn is_tight(&self) -> bool {
+    pub fn is_tight(&self) -> bool {
         let budget = |space| Budget::new(space, self.store.disk_needs());
         let level = self.log.space().map(|space| budget(space).level);
         level > Some(SpaceLevel::Plenty)

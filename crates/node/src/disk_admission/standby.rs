@@ -13,13 +13,13 @@ use squorum_proto::cluster::SpaceReport;
 /// Tracks whether this node is in standby. It is updated by the background worker that monitors the
 /// disk.
 #[derive(Debug, Default)]
-pub(crate) struct Standby {
+pub struct Standby {
     is_on: AtomicBool,
     report: Mutex<Option<SpaceReport>>,
 }
 
 impl Standby {
-    pub(crate) fn is_on(&self) -> bool {
+    pub fn is_on(&self) -> bool {
         self.is_on.load(Ordering::Relaxed)
     }
 

@@ -21,7 +21,7 @@ const NO_DIGEST: [u8; 16] = [0; 16];
 
 /// An error returned when a stored message cannot be decoded or decrypted.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
-pub(crate) enum DecryptError {
+pub enum DecryptError {
     /// The key is unavailable. A later attempt, or another node, may be able to decrypt the
     /// message.
     #[error(transparent)]
@@ -69,7 +69,7 @@ impl Encryptor {
     ///
     /// A message that was published to a topic is returned in the form that its subscription
     /// delivers. If a key has to be fetched from the KMS, this waits no longer than `kms_deadline`.
-    pub(crate) async fn decrypt_message(
+    pub async fn decrypt_message(
         &self,
         queue: &QueueInfo,
         stored: &StoredMessage,
@@ -98,13 +98,13 @@ impl Encryptor {
 
 /// Returns the client-visible message ID and the message group ID. No key is needed, because
 /// neither field is encrypted.
-pub(crate) fn id_and_group(stored: &StoredMessage) -> Option<(MessageId, String)> {
+pub fn id_and_group(stored: &StoredMessage) -> Option<(MessageId, String)> {
     let (envelope, labels) = decode(stored).ok()?;
     Some((labels.message_id(envelope.id)?, envelope.group_id))
 }
 
 /// Returns the client-visible message ID and send time. No key is needed.
-pub(crate) fn id_and_sent_at(stored: &StoredMessage) -> Option<(MessageId, Timestamp)> {
+pub fn id_and_sent_at(stored: &StoredMessage) -> Option<(MessageId, Timestamp)> {
     let (envelope, labels) = decode(stored).ok()?;
     Some((
         labels.message_id(envelope.id)?,
@@ -114,7 +114,7 @@ pub(crate) fn id_and_sent_at(stored: &StoredMessage) -> Option<(MessageId, Times
 
 /// Returns `true` if the stored envelope contains the body exactly as consumers see it. This is not
 /// the case if the message is encrypted, was published to a topic, or is corrupt.
-pub(crate) fn has_literal_body(stored: &StoredMessage) -> bool {
+pub fn has_literal_body(stored: &StoredMessage) -> bool {
     let envelope = proto::MessageEnvelope::decode(stored.envelope.clone());
     envelope.is_ok_and(|it| {
         it.key_id.is_empty() && it.addressee.is_none() && it.body_md5 != NO_DIGEST[..]

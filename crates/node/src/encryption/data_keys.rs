@@ -27,9 +27,9 @@ pub(super) fn is_kms_data_key(name: &str) -> bool {
 }
 
 #[derive(Clone, Debug)]
-pub(crate) struct UnwrappedKey {
+pub struct UnwrappedKey {
     pub(super) key: Arc<AccountKey>,
-    pub(crate) kms_key_arn: Option<Arc<str>>,
+    pub kms_key_arn: Option<Arc<str>>,
 }
 
 impl From<DecryptedKey> for UnwrappedKey {
@@ -42,7 +42,7 @@ impl From<DecryptedKey> for UnwrappedKey {
 }
 
 #[derive(Debug)]
-pub(crate) struct DataKeys {
+pub struct DataKeys {
     kms: Option<Arc<Kms>>,
     /// The ID that the KMS binds keys to. A restored cluster uses the ID of the original cluster.
     cluster: Mutex<ClusterId>,
@@ -86,7 +86,7 @@ impl DataKeys {
     ///
     /// If the KMS has not responded by `deadline`, the request continues in the background and its
     /// result is cached for the next caller.
-    pub(crate) async fn get(
+    pub async fn get(
         self: &Arc<Self>,
         name: &str,
         age_max: Duration,

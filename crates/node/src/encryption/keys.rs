@@ -156,10 +156,7 @@ impl Encryptor {
 
     /// Creates a new version of an account key and returns its name. Subsequent messages are
     /// encrypted with the new version.
-    pub(crate) async fn rotate_account_key(
-        &self,
-        account: &AccountId,
-    ) -> Result<String, ChangeError> {
+    pub async fn rotate_account_key(&self, account: &AccountId) -> Result<String, ChangeError> {
         if self
             .records
             .get::<EncryptionRecord>(&RecordKey::encryption())?

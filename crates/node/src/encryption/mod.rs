@@ -30,9 +30,8 @@ use parking_lot::Mutex;
 use squorum_encryption::MasterKeyRing;
 use squorum_meta::ClusterId;
 
-pub(crate) use self::content::{
-    DecryptError, has_literal_body, id_and_group, id_and_sent_at, kms_data_key_of,
-};
+pub(crate) use self::content::kms_data_key_of;
+pub use self::content::{DecryptError, has_literal_body, id_and_group, id_and_sent_at};
 use self::data_keys::DataKeys;
 use self::keys::AccountKeyCache;
 pub(crate) use self::keys::MessageKey;
@@ -42,14 +41,14 @@ use self::state::KmsState;
 use crate::records::RecordStore;
 
 /// Encrypts and decrypts messages, and caches the keys that it needs to do so.
-pub(crate) struct Encryptor {
+pub struct Encryptor {
     records: Arc<RecordStore>,
-    pub(crate) kms_options: Option<KmsOptions>,
+    pub kms_options: Option<KmsOptions>,
     // This lock is only held for a single lookup or insertion.
     account_keys: Mutex<AccountKeyCache>,
     queue_keys: QueueKeys,
-    pub(crate) data_keys: Arc<DataKeys>,
-    pub(crate) kms_state: Mutex<KmsState>,
+    pub data_keys: Arc<DataKeys>,
+    pub kms_state: Mutex<KmsState>,
     /// Held while master keys are being fetched from the KMS and added to the key ring.
     pub(crate) kms_round: tokio::sync::Mutex<()>,
     /// Caches the name of the cluster's master key, if it has one. The name is paired with the

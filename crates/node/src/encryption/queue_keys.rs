@@ -92,7 +92,7 @@ impl Encryptor {
     }
 
     /// Returns the queues that fall back to the account key because their KMS key does not exist.
-    pub(crate) fn queues_with_unknown_keys(&self) -> Vec<Arc<QueueInfo>> {
+    pub fn queues_with_unknown_keys(&self) -> Vec<Arc<QueueInfo>> {
         let mut queues = Vec::new();
         self.queue_keys.unknown.lock().retain(|id, key_id| {
             let queue = self.records.meta.queue(*id).ok().flatten();

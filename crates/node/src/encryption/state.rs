@@ -8,7 +8,7 @@ use std::sync::atomic::Ordering;
 use squorum_proto::cluster::EncryptionReport;
 use squorum_proto::identity::EncryptionRecord;
 use squorum_records::TypedRecords;
-use squorum_records::{RecordError, RecordKey, Records};
+use squorum_records::{RecordError, RecordKey};
 
 use super::Encryptor;
 
@@ -17,9 +17,9 @@ pub(super) const AWAITING_ENCRYPTION: &str =
 
 /// The results of this node's attempts to obtain master keys from the KMS.
 #[derive(Debug, Default)]
-pub(crate) struct KmsState {
+pub struct KmsState {
     /// The ARN of the KMS key that wraps each master key, indexed by master key ID.
-    pub(crate) arns: BTreeMap<String, String>,
+    pub arns: BTreeMap<String, String>,
     /// The error from the most recent attempt to unwrap, verify or create a master key.
     pub(crate) failure: Option<String>,
 }
@@ -48,7 +48,7 @@ impl Encryptor {
 
     /// Checks whether this node is missing the cluster's master key, and returns the name of the
     /// key if so.
-    pub(crate) fn missing_master_key(&self) -> Option<String> {
+    pub fn missing_master_key(&self) -> Option<String> {
         let (current, keys) = (self.current_master_key().ok()??, self.records.master_keys());
         let has_key = keys.is_some_and(|keys| keys.names().any(|name| name == &*current));
         (!has_key).then(|| current.to_string())
@@ -77,7 +77,7 @@ impl Encryptor {
         failure.or_else(|| kms_options.kms.outage())
     }
 
-    pub(crate) fn encryption_report(&self) -> EncryptionReport {
+    pub fn encryption_report(&self) -> EncryptionReport {
         let kms_options = self.kms_options.as_ref();
         EncryptionReport {
             is_configured: self.records.master_keys().is_some(),

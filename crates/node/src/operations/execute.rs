@@ -1,24 +1,29 @@
 //! Executes an operation on a single partition, retrying if the shard rejects it for a temporary
 //! reason.
+//!
+//! Lets receives and deletes share the log entry of a send. See ADR 29.
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use squorum_proto::queue::command::Operation;
 use squorum_proto::queue::outcome::Kind;
-use squorum_proto::queue::{EntryResult, RejectionReason};
+use squorum_proto::queue::{EntryResult, RejectionReason, Send as SendMessages};
+use squorum_types::limits::RECEIVE_MESSAGES;
 use squorum_types::service::{MessageError, QueueInfo, ServiceError};
 use squorum_types::{PartitionId, restore_of_version};
 
 use crate::error::{internal, unavailable};
 use crate::operations::Gateway;
-use crate::proposals::{CommandResult, OperationError, RequestOptions, unexpected};
-use crate::shards::ShardHandle;
+use crate::requests::{CommandResult, OperationError, RequestOptions, unexpected};
+use crate::shards::{ShardHandle, Sharing};
 
 /// Maximum number of times to try an operation. A temporary rejection normally clears within a few
 /// attempts.
 const ATTEMPTS_MAX: usize = 16;
 const WINDOW_FULL_PAUSE: Duration = Duration::from_millis(10);
+/// With more messages than this in flight, consumers may be limited by the speed of their deletes.
+const LIGHT_LOAD_IN_FLIGHT_MAX: u64 = 32;
 
 impl Gateway {
     /// Proposes the operation that `build` returns, and waits for the shard to apply it.
@@ -28,7 +33,7 @@ impl Gateway {
     /// `build` is called again, so it must read all queue attributes from its argument.
     ///
     /// Returns the result, together with the version of the queue that the shard used.
-    pub(super) async fn execute(
+    pub async fn execute(
         &self,
         queue: &Arc<QueueInfo>,
         partition: PartitionId,
@@ -106,7 +111,7 @@ impl Gateway {
     }
 
     /// Returns the shard that stores a partition of `queue`.
-    pub(crate) fn shard_of(
+    pub fn shard_of(
         &self,
         queue: &QueueInfo,
         partition: PartitionId,
@@ -123,7 +128,7 @@ impl Gateway {
 
     /// Like [`shard_of`](Self::shard_of), but looks up the queue in the local metadata. Fails if
     /// this node has not learned of the partition yet.
-    pub(crate) fn find_shard(&self, partition: PartitionId) -> Result<&ShardHandle, ServiceError> {
+    pub fn find_shard(&self, partition: PartitionId) -> Result<&ShardHandle, ServiceError> {
         let count = self.cluster.shard_count;
         if !self.cluster.membership.get().policy().stores_queue_shards {
             return self.groups.shards.require(partition.shard(count));
@@ -135,6 +140,48 @@ impl Gateway {
             "this node has not learned of the partition yet",
         ))?;
         self.groups.shards.require(found.shard)
+    }
+
+    /// Decides whether `operation` shares its entry. For a send, this claims the waiting polls.
+    pub(super) fn plan_sharing(
+        &self,
+        queue: &QueueInfo,
+        shard: &ShardHandle,
+        partition: PartitionId,
+        operation: &Operation,
+    ) -> Sharing {
+        match operation {
+            Operation::Send(send)
+                if shard.has_waiters(partition) && self.may_hand_off(queue, shard, send) =>
+            {
+                let messages = send.messages.iter();
+                let visible = messages.filter(|it| it.delay_ms == 0 && it.deliver_at_ms == 0);
+                let readiness = shard.readiness(partition);
+                Sharing::WithReceives(readiness.claim_waiters(
+                    partition,
+                    send.version,
+                    visible.count(),
+                ))
+            }
+            // A late response costs no throughput while other consumers are idle. In a FIFO queue,
+            // however, it would keep the message's group locked.
+            Operation::Delete(_)
+                if !queue.attributes.is_fifo()
+                    && shard.has_waiters(partition)
+                    && shard.status(partition).in_flight <= LIGHT_LOAD_IN_FLIGHT_MAX =>
+            {
+                Sharing::WithNextSend
+            }
+            _ => Sharing::None,
+        }
+    }
+
+    fn may_hand_off(&self, queue: &QueueInfo, shard: &ShardHandle, send: &SendMessages) -> bool {
+        let received_max = send.messages.len() as u64 + RECEIVE_MESSAGES.end().unsigned_abs();
+        shard.has_leader()
+            && self
+                .in_flight_capacity(queue)
+                .is_ok_and(|it| it >= received_max)
     }
 }
 

@@ -1,29 +1,32 @@
-//! The state that all client operations share.
+//! The state that all client operations share, and the traits that the gateway implements by
+//! delegating to it.
 
 use std::fmt;
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 
+use async_trait::async_trait;
+use bytes::Bytes;
 use squorum_cluster::{ClusterView, MembershipWatch};
-use squorum_identities::ObservedDenials;
+use squorum_consensus::ApplyOn;
+use squorum_identities::{Access, Credential, CredentialError, Identities, ObservedDenials};
 use squorum_meta::ClusterId;
+use squorum_records::{Change, ChangeError, RecordError, RecordKey, Records};
 use squorum_store::StateStore;
-use squorum_types::Entropy;
+use squorum_types::{Entropy, Timestamp};
 use tokio::sync::watch;
 
 use super::limits::Limits;
 use super::push::PushState;
 use super::receive::{ReadinessTrust, Turns};
-use crate::backup::HeldSnapshots;
 use crate::cluster_keys::ClusterKeys;
 use crate::disk_admission::DiskAdmission;
 use crate::encryption::Encryptor;
 use crate::metrics::NodeMetrics;
-use crate::monitor::Monitor;
-use crate::proposals::{LeaderClient, MetaHandle, WorkDriver};
-use crate::quotas::AccountQuotas;
+use crate::proposals::{LeaderClient, MetaHandle};
+use crate::quotas::{AccountQuotas, QuotaObservation};
 use crate::records::RecordStore;
-use crate::shards::Shards;
+use crate::shards::{Shards, WorkDriver};
 use crate::traffic::Traffic;
 
 /// Executes the requests of the clients that are connected to this node.
@@ -31,42 +34,42 @@ use crate::traffic::Traffic;
 /// The gateway implements [`QueueService`](squorum_types::service::QueueService) on top of the
 /// metadata group and the shards. It can serve any request, regardless of which nodes are leaders.
 pub struct Gateway {
-    pub(crate) cluster: ClusterContext,
-    pub(crate) groups: LocalGroups,
-    pub(crate) records: Arc<RecordStore>,
-    pub(crate) encryptor: Encryptor,
-    pub(crate) cluster_keys: Arc<ClusterKeys>,
-    pub(crate) disks: Arc<DiskAdmission>,
-    pub(crate) quotas: Arc<AccountQuotas>,
-    pub(crate) limits: Limits,
+    pub cluster: ClusterContext,
+    pub groups: LocalGroups,
+    pub records: Arc<RecordStore>,
+    pub encryptor: Encryptor,
+    pub cluster_keys: Arc<ClusterKeys>,
+    pub disks: Arc<DiskAdmission>,
+    pub quotas: Arc<AccountQuotas>,
+    pub limits: Limits,
     pub(crate) dispatch: Dispatch,
-    pub(crate) activity: Activity,
-    pub(crate) monitor: Monitor,
+    pub activity: Activity,
     pub(crate) push: PushState,
-    pub(crate) snapshots: Arc<HeldSnapshots>,
-    pub(crate) entropy: Arc<dyn Entropy>,
+    pub entropy: Arc<dyn Entropy>,
 }
 
 /// Information about the cluster that this node belongs to, along with an RPC client for reaching
 /// the other members.
-pub(crate) struct ClusterContext {
-    pub(crate) id: ClusterId,
-    pub(crate) shard_count: u16,
+pub struct ClusterContext {
+    pub id: ClusterId,
+    pub shard_count: u16,
     /// Number of CPU cores of this node. The other nodes are assumed to have the same number.
     pub(crate) cores: u16,
-    pub(crate) membership: MembershipWatch,
-    pub(crate) view: ClusterView,
+    pub membership: MembershipWatch,
+    pub view: ClusterView,
     /// The RPC client for requests that another node must serve, usually because it is the leader.
-    pub(crate) leaders: LeaderClient,
+    pub leaders: LeaderClient,
 }
 
 /// This node's replicas of the Raft groups, and the state store that they share.
-pub(crate) struct LocalGroups {
-    pub(crate) meta: MetaHandle,
-    pub(crate) shards: Shards,
+pub struct LocalGroups {
+    pub meta: MetaHandle,
+    pub shards: Shards,
     /// Propagates changes to a queue from the metadata group to the shards.
     pub(crate) work: WorkDriver,
-    pub(crate) store: StateStore,
+    pub store: StateStore,
+    /// Where blocking reads of the store run.
+    pub apply_on: ApplyOn,
 }
 
 /// State that the gateway uses to spread requests across partitions and to manage long polls.
@@ -83,10 +86,10 @@ pub(crate) struct Dispatch {
 }
 
 /// Statistics about the requests that this node has handled.
-pub(crate) struct Activity {
-    pub(crate) metrics: Arc<NodeMetrics>,
-    pub(crate) traffic: Arc<Traffic>,
-    pub(crate) denials: Arc<ObservedDenials>,
+pub struct Activity {
+    pub metrics: Arc<NodeMetrics>,
+    pub traffic: Arc<Traffic>,
+    pub denials: Arc<ObservedDenials>,
 }
 
 impl fmt::Debug for Gateway {
@@ -94,5 +97,69 @@ impl fmt::Debug for Gateway {
         f.debug_struct("Gateway")
             .field("cluster", &self.cluster.id)
             .finish_non_exhaustive()
+    }
+}
+
+#[async_trait]
+impl Records for Gateway {
+    fn read(&self, key: &RecordKey) -> Result<Option<(u64, Bytes)>, RecordError> {
+        self.records.read(key)
+    }
+
+    fn scan(
+        &self,
+        prefix: &RecordKey,
+        after: Option<&RecordKey>,
+        count_max: usize,
+    ) -> Result<Vec<(u64, Bytes)>, RecordError> {
+        self.records.scan(prefix, after, count_max)
+    }
+
+    async fn commit(&self, change: Change) -> Result<(), ChangeError> {
+        self.records.commit(change).await
+    }
+
+    fn feature_level(&self) -> u32 {
+        self.records.feature_level()
+    }
+
+    fn now(&self) -> Timestamp {
+        self.records.now()
+    }
+
+    fn entropy(&self) -> &dyn Entropy {
+        self.records.entropy()
+    }
+}
+
+#[async_trait]
+impl Identities for Gateway {
+    async fn access(&self) -> Result<Access, RecordError> {
+        self.records.access().await
+    }
+
+    fn access_now(&self) -> Result<Access, RecordError> {
+        self.records.access_now()
+    }
+
+    fn credential(
+        &self,
+        access_key_id: &str,
+        token: Option<&str>,
+    ) -> Result<Arc<Credential>, CredentialError> {
+        self.records.credential(access_key_id, token)
+    }
+}
+
+impl Gateway {
+    /// Returns the quota metrics of this node.
+    pub fn observe_quotas(&self) -> QuotaObservation {
+        self.quotas.observe(&self.groups.store)
+    }
+
+    /// Returns the table in which this node records the requests that it would deny if
+    /// authentication were enabled.
+    pub fn local_denials(&self) -> &Arc<ObservedDenials> {
+        &self.activity.denials
     }
 }

@@ -26,14 +26,14 @@ const RETRY_PAUSE: Duration = Duration::from_millis(20);
 const LEADER_GRACE: Duration = Duration::from_secs(1);
 
 /// The error message returned when the limit on concurrent peeks has been reached.
-pub(super) const TOO_MANY_PEEKS: &str = "too many peek requests are in progress; try again later";
+pub const TOO_MANY_PEEKS: &str = "too many peek requests are in progress; try again later";
 
 impl Gateway {
     /// Processes the expired timers of a partition, then runs `read` on the local replica.
     ///
     /// Returns `Ok(None)` if the deadline passes while waiting for other peeks to finish. Fails if
     /// this node is not the leader. The error contains the current leader, if known.
-    pub(super) async fn inspect_as_leader<T: Send + 'static>(
+    pub async fn inspect_as_leader<T: Send + 'static>(
         &self,
         partition: PartitionId,
         deadline: Instant,
@@ -65,7 +65,7 @@ impl Gateway {
     }
 
     /// Runs `read` on the local replica of a partition. Returns `None` if the read fails.
-    pub(super) async fn inspect_replica<T: Send + 'static>(
+    pub async fn inspect_replica<T: Send + 'static>(
         &self,
         shard: ShardId,
         partition: PartitionId,
@@ -86,7 +86,7 @@ impl Gateway {
     ///
     /// `local` is tried first. If it fails and another node is the leader, `remote` is called with
     /// that node's ID.
-    pub(super) async fn query_leader<T, Local, Remote>(
+    pub async fn query_leader<T, Local, Remote>(
         &self,
         partition: PartitionId,
         deadline: Instant,

@@ -7,34 +7,29 @@ use futures::stream::BoxStream;
 use prost::Message;
 use squorum_proto::gateway::gateway_server::Gateway as GatewayRpc;
 use squorum_proto::gateway::{
-    ConfirmMetaRequest, ConfirmMetaResponse, CountRequest, CountResponse, PeekRequest,
-    PeekResponse, ProposeMetaRequest, ProposeMetaResponse, ReadJobsRequest, ReadJobsResponse,
-    ReadRefusalsRequest, ReadRefusalsResponse, ReadTrafficRequest, ReadTrafficResponse,
-    SubmitRequest, SubmitResponse, confirm_meta_response, count_response, list_groups_response,
-    peek_response, propose_meta_response, read_sources_response,
+    ConfirmMetaRequest, ConfirmMetaResponse, CountRequest, CountResponse, ProposeMetaRequest,
+    ProposeMetaResponse, SubmitRequest, SubmitResponse, confirm_meta_response, count_response,
+    propose_meta_response,
 };
 use squorum_proto::{decode_shard, gateway as proto, meta, queue};
-use squorum_queue::SELECTED_MESSAGES_MAX;
 use squorum_types::PartitionId;
 use tokio::time::Instant;
 use tonic::{Request, Response, Status, Streaming};
 
-use super::denials;
-use super::leader_reads::TOO_MANY_PEEKS;
 use super::{Gateway, WeakGateway};
 use crate::proposals::leader::convert::{self, not_leader_message};
-use crate::proposals::leader::peek;
 use crate::proposals::{MetaHandle, SubmitError};
 use crate::shards::{Replica, report_leader, serve_mirror};
 
 /// Timeout for RPCs that do not specify their own deadline.
-const TIMEOUT: Duration = Duration::from_secs(2);
+pub const RPC_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The server for the `Gateway` service that is defined in `gateway.proto`. It runs on the peer
 /// port.
 pub(crate) struct LeaderService {
     pub(crate) started: WeakGateway,
     pub(crate) starting_meta: StartingMeta,
+    pub(crate) management: Arc<dyn Management>,
 }
 
 /// Provides access to the metadata group while the node is still starting.
@@ -43,6 +38,8 @@ pub(crate) struct LeaderService {
 /// the bootstrap command itself. In that case another node sends it the command. The leader has to
 /// accept the command even though it has not created its gateway yet.
 pub(crate) type StartingMeta = Arc<OnceLock<Weak<MetaHandle>>>;
+
+type MirrorStream = BoxStream<'static, Result<proto::MirrorUpdate, Status>>;
 
 impl LeaderService {
     fn gateway(&self) -> Result<Arc<Gateway>, Status> {
@@ -55,11 +52,8 @@ impl LeaderService {
         let replica = self.gateway()?.groups.shards.replica(shard);
         replica.ok_or_else(|| Status::unavailable("the node has no replica of the shard"))
     }
-}
 
-#[tonic::async_trait]
-impl GatewayRpc for LeaderService {
-    async fn submit(
+    async fn serve_submit(
         &self,
         request: Request<SubmitRequest>,
     ) -> Result<Response<SubmitResponse>, Status> {
@@ -79,7 +73,7 @@ impl GatewayRpc for LeaderService {
         Ok(Response::new(convert::submit_response(outcomes)))
     }
 
-    async fn find_leader(
+    async fn serve_find_leader(
         &self,
         request: Request<proto::FindLeaderRequest>,
     ) -> Result<Response<proto::ShardLeader>, Status> {
@@ -88,31 +82,18 @@ impl GatewayRpc for LeaderService {
         Ok(Response::new(report_leader(&replica, request).await))
     }
 
-    async fn inspect_survivor(
-        &self,
-        request: Request<proto::InspectSurvivorRequest>,
-    ) -> Result<Response<proto::SurvivorState>, Status> {
-        let shard = decode_shard(request.into_inner().shard).map_err(|_| malformed("shard"))?;
-        let state = self.gateway()?.inspect_survivor(shard);
-        state
-            .map(Response::new)
-            .map_err(|error| Status::unavailable(error.to_string()))
-    }
-
-    type WatchMirrorStream = BoxStream<'static, Result<proto::MirrorUpdate, Status>>;
-
-    async fn watch_mirror(
+    async fn serve_watch_mirror(
         &self,
         request: Request<Streaming<proto::MirrorRequest>>,
-    ) -> Result<Response<Self::WatchMirrorStream>, Status> {
+    ) -> Result<Response<MirrorStream>, Status> {
         let mut requests = request.into_inner();
-        let first = tokio::time::timeout(TIMEOUT, requests.message()).await;
+        let first = tokio::time::timeout(RPC_TIMEOUT, requests.message()).await;
         let first = first.unwrap_or(Ok(None))?.ok_or(malformed("stream"))?;
         let replica = self.replica(first.shard)?;
         Ok(Response::new(serve_mirror(replica, first, requests)))
     }
 
-    async fn count(
+    async fn serve_count(
         &self,
         request: Request<CountRequest>,
     ) -> Result<Response<CountResponse>, Status> {
@@ -126,63 +107,7 @@ impl GatewayRpc for LeaderService {
         }))
     }
 
-    async fn peek(&self, request: Request<PeekRequest>) -> Result<Response<PeekResponse>, Status> {
-        let query = peek::decode_request(&request.into_inner()).map_err(malformed)?;
-        let deadline = Instant::now() + TIMEOUT;
-        let result = match self.gateway()?.peek_locally(&query, deadline).await {
-            Ok(Some(peeked)) => {
-                peek_response::Result::Messages(peek::encode_response(peeked, &query))
-            }
-            Ok(None) => return Err(Status::resource_exhausted(TOO_MANY_PEEKS)),
-            Err(leader) => peek_response::Result::NotLeader(not_leader_message(leader)),
-        };
-        Ok(Response::new(PeekResponse {
-            result: Some(result),
-        }))
-    }
-
-    async fn list_groups(
-        &self,
-        request: Request<proto::ListGroupsRequest>,
-    ) -> Result<Response<proto::ListGroupsResponse>, Status> {
-        let (request, gateway) = (request.into_inner(), self.gateway()?);
-        let (partition, deadline) = (partition_of(request.partition)?, Instant::now() + TIMEOUT);
-        let result = match gateway
-            .list_groups_locally(partition, request, deadline)
-            .await
-        {
-            Ok(Some(groups)) => list_groups_response::Result::Groups(groups),
-            Ok(None) => return Err(Status::resource_exhausted(TOO_MANY_PEEKS)),
-            Err(leader) => list_groups_response::Result::NotLeader(not_leader_message(leader)),
-        };
-        Ok(Response::new(proto::ListGroupsResponse {
-            result: Some(result),
-        }))
-    }
-
-    async fn read_sources(
-        &self,
-        request: Request<proto::ReadSourcesRequest>,
-    ) -> Result<Response<proto::ReadSourcesResponse>, Status> {
-        let (request, gateway) = (request.into_inner(), self.gateway()?);
-        if request.seqs.len() > SELECTED_MESSAGES_MAX {
-            return Err(malformed("sequence numbers"));
-        }
-        let (partition, deadline) = (partition_of(request.partition)?, Instant::now() + TIMEOUT);
-        let result = match gateway
-            .read_sources_locally(partition, request.seqs, request.with_ids, deadline)
-            .await
-        {
-            Ok(Some(sources)) => read_sources_response::Result::Sources(sources),
-            Ok(None) => return Err(Status::resource_exhausted(TOO_MANY_PEEKS)),
-            Err(leader) => read_sources_response::Result::NotLeader(not_leader_message(leader)),
-        };
-        Ok(Response::new(proto::ReadSourcesResponse {
-            result: Some(result),
-        }))
-    }
-
-    async fn propose_meta(
+    async fn serve_propose_meta(
         &self,
         request: Request<ProposeMetaRequest>,
     ) -> Result<Response<ProposeMetaResponse>, Status> {
@@ -209,11 +134,11 @@ impl GatewayRpc for LeaderService {
         }))
     }
 
-    async fn confirm_meta(
+    async fn serve_confirm_meta(
         &self,
         request: Request<ConfirmMetaRequest>,
     ) -> Result<Response<ConfirmMetaResponse>, Status> {
-        let deadline = Instant::now() + TIMEOUT;
+        let deadline = Instant::now() + RPC_TIMEOUT;
         let request = request.into_inner();
         let result = match self
             .gateway()?
@@ -230,120 +155,88 @@ impl GatewayRpc for LeaderService {
         }))
     }
 
-    async fn read_traffic(
-        &self,
-        request: Request<ReadTrafficRequest>,
-    ) -> Result<Response<ReadTrafficResponse>, Status> {
-        let report = self.gateway()?.local_report(request.get_ref());
-        Ok(Response::new(report.into()))
-    }
-
-    async fn read_history(
-        &self,
-        request: Request<proto::ReadHistoryRequest>,
-    ) -> Result<Response<proto::ReadHistoryResponse>, Status> {
-        let page = self.gateway()?.monitor.history_page(request.get_ref());
-        Ok(Response::new(page))
-    }
-
-    async fn read_replicas(
+    async fn serve_read_replicas(
         &self,
         request: Request<proto::ReadReplicasRequest>,
     ) -> Result<Response<proto::ReadReplicasResponse>, Status> {
         let (request, gateway) = (request.into_inner(), self.gateway()?);
         Ok(Response::new(gateway.read_local_replicas(request).await))
     }
+}
 
-    async fn read_overview(
-        &self,
-        request: Request<proto::ReadOverviewRequest>,
-    ) -> Result<Response<proto::ReadOverviewResponse>, Status> {
-        let (request, gateway) = (request.into_inner(), self.gateway()?);
-        gateway.serve_overview(request).await.map(Response::new)
+/// Implements the gRPC service by listing the method that serves each RPC.
+macro_rules! route {
+    (
+        node { $($rpc:ident($request:ty) -> $response:ty => $method:ident;)* }
+        management { $($managed:ident($managed_request:ident) -> $managed_response:ident;)* }
+    ) => {
+        /// The services for operators that are built on top of a node.
+        ///
+        /// Their RPCs belong to the same gRPC service as the node's own, so the node passes them on.
+        #[tonic::async_trait]
+        pub trait Management: Send + Sync {
+            /// Forgets which queue each ID belongs to. The node calls this after a restore, before it
+            /// serves requests again.
+            async fn forget_queues(&self);
+
+            $(async fn $managed(
+                &self,
+                request: Request<proto::$managed_request>,
+            ) -> Result<Response<proto::$managed_response>, Status>;)*
+        }
+
+        #[tonic::async_trait]
+        impl GatewayRpc for LeaderService {
+            type WatchMirrorStream = MirrorStream;
+
+            $(async fn $rpc(&self, request: Request<$request>) -> Result<Response<$response>, Status> {
+                self.$method(request).await
+            })*
+
+            $(async fn $managed(
+                &self,
+                request: Request<proto::$managed_request>,
+            ) -> Result<Response<proto::$managed_response>, Status> {
+                self.management.$managed(request).await
+            })*
+        }
+    };
+}
+
+route! {
+    node {
+        submit(SubmitRequest) -> SubmitResponse => serve_submit;
+        find_leader(proto::FindLeaderRequest) -> proto::ShardLeader => serve_find_leader;
+        watch_mirror(Streaming<proto::MirrorRequest>) -> MirrorStream => serve_watch_mirror;
+        count(CountRequest) -> CountResponse => serve_count;
+        propose_meta(ProposeMetaRequest) -> ProposeMetaResponse => serve_propose_meta;
+        confirm_meta(ConfirmMetaRequest) -> ConfirmMetaResponse => serve_confirm_meta;
+        read_replicas(proto::ReadReplicasRequest) -> proto::ReadReplicasResponse => serve_read_replicas;
     }
-
-    async fn read_series(
-        &self,
-        request: Request<proto::ReadSeriesRequest>,
-    ) -> Result<Response<proto::ReadSeriesResponse>, Status> {
-        let (request, gateway) = (request.into_inner(), self.gateway()?);
-        gateway.serve_series(&request).map(Response::new)
-    }
-
-    async fn read_jobs(
-        &self,
-        request: Request<ReadJobsRequest>,
-    ) -> Result<Response<ReadJobsResponse>, Status> {
-        let jobs = self.gateway()?.local_jobs(request.get_ref());
-        Ok(Response::new(ReadJobsResponse { jobs }))
-    }
-
-    async fn pause_groups(
-        &self,
-        request: Request<proto::PauseGroupsRequest>,
-    ) -> Result<Response<proto::PauseGroupsResponse>, Status> {
-        let gateway = self.gateway()?;
-        Ok(Response::new(
-            gateway.pause_groups(request.into_inner()).await,
-        ))
-    }
-
-    async fn resume_groups(
-        &self,
-        request: Request<proto::ResumeGroupsRequest>,
-    ) -> Result<Response<proto::ResumeGroupsResponse>, Status> {
-        let gateway = self.gateway()?;
-        Ok(Response::new(
-            gateway.resume_groups(request.into_inner()).await,
-        ))
-    }
-
-    async fn list_chunks(
-        &self,
-        request: Request<proto::ChunksRequest>,
-    ) -> Result<Response<proto::ListChunksResponse>, Status> {
-        let snapshots = &self.gateway()?.snapshots;
-        Ok(Response::new(
-            snapshots.list_chunks(request.into_inner()).await,
-        ))
-    }
-
-    async fn read_chunk(
-        &self,
-        request: Request<proto::ChunksRequest>,
-    ) -> Result<Response<proto::ReadChunkResponse>, Status> {
-        let snapshots = &self.gateway()?.snapshots;
-        Ok(Response::new(
-            snapshots.read_chunk(request.into_inner()).await,
-        ))
-    }
-
-    async fn release_snapshot(
-        &self,
-        request: Request<proto::ReleaseSnapshotRequest>,
-    ) -> Result<Response<proto::ReleaseSnapshotResponse>, Status> {
-        self.gateway()?
-            .snapshots
-            .release(&request.get_ref().snapshot);
-        Ok(Response::new(proto::ReleaseSnapshotResponse {}))
-    }
-
-    async fn read_refusals(
-        &self,
-        _request: Request<ReadRefusalsRequest>,
-    ) -> Result<Response<ReadRefusalsResponse>, Status> {
-        let denials = self.gateway()?.activity.denials.read().into_iter();
-        Ok(Response::new(ReadRefusalsResponse {
-            denials: denials.map(denials::message).collect(),
-        }))
+    management {
+        inspect_survivor(InspectSurvivorRequest) -> SurvivorState;
+        peek(PeekRequest) -> PeekResponse;
+        list_groups(ListGroupsRequest) -> ListGroupsResponse;
+        read_sources(ReadSourcesRequest) -> ReadSourcesResponse;
+        read_traffic(ReadTrafficRequest) -> ReadTrafficResponse;
+        read_history(ReadHistoryRequest) -> ReadHistoryResponse;
+        read_overview(ReadOverviewRequest) -> ReadOverviewResponse;
+        read_series(ReadSeriesRequest) -> ReadSeriesResponse;
+        read_jobs(ReadJobsRequest) -> ReadJobsResponse;
+        pause_groups(PauseGroupsRequest) -> PauseGroupsResponse;
+        resume_groups(ResumeGroupsRequest) -> ResumeGroupsResponse;
+        list_chunks(ChunksRequest) -> ListChunksResponse;
+        read_chunk(ChunksRequest) -> ReadChunkResponse;
+        release_snapshot(ReleaseSnapshotRequest) -> ReleaseSnapshotResponse;
+        read_refusals(ReadRefusalsRequest) -> ReadRefusalsResponse;
     }
 }
 
-fn partition_of(partition: Option<queue::Partition>) -> Result<PartitionId, Status> {
+pub fn partition_of(partition: Option<queue::Partition>) -> Result<PartitionId, Status> {
     let partition = partition.ok_or(malformed("partition"))?;
     PartitionId::try_from(&partition).map_err(|_| malformed("partition"))
 }
 
-fn malformed(field: &'static str) -> Status {
+pub fn malformed(field: &'static str) -> Status {
     Status::invalid_argument(format!("malformed {field}"))
 }

@@ -10,12 +10,12 @@ use crate::options::NodeOptions;
 /// disk and is never urgent.
 const PEEKS_MAX: usize = 2;
 
-pub(crate) struct Limits {
+pub struct Limits {
     /// Limits the total size of pending sends. Each permit represents 1 KiB.
     pub(super) send_kibibytes: Arc<Semaphore>,
     /// Limits the number of concurrent receives, including waiting long polls.
     pub(super) receives: Arc<Semaphore>,
-    pub(super) peeks: Semaphore,
+    pub peeks: Semaphore,
     /// Maximum number of in-flight messages per queue.
     pub(super) in_flight_max: u64,
     /// Whether to skip the 60-second wait that normally applies before a deleted queue can be

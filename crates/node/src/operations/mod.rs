@@ -1,53 +1,41 @@
 //! The client operations that the [`Gateway`] executes. Each file implements one API action or a
 //! few related actions.
 //!
-//! - Queue management (`queues`, `tags`, `permissions`, `moves`) proposes a command to the metadata
+//! - Queue management (`queues`, `queue_settings`, `moves`) proposes a command to the metadata
 //!   group, and then propagates the change to the shards if they are affected.
-//! - Message operations (`send`, `receive`, `delete`, `change_visibility`) use `execute` to run one
+//! - Message operations (`send`, `receive`, `receipts`) use `execute` to run one
 //!   operation on each partition involved.
-//! - `peek` and `groups` read from the leader of a partition, and `selected` acts on the messages
-//!   that a peek returned.
+//! - `leader_reads` reads from the leader of a partition, and `replica_reads` from any replica.
 //! - `publish` proposes a single operation to the topic's shard.
 //! - `push` supports the runner of mappings and subscriptions, which is otherwise an ordinary
 //!   consumer.
 
-mod attempts;
-mod change_visibility;
-mod delegation;
-mod delete;
-mod denials;
-mod entry_sharing;
+mod creation;
 mod execute;
 mod gateway;
-mod groups;
 mod leader_reads;
 mod leader_service;
 mod limits;
-mod locate;
 mod moves;
-mod new_partitions;
 mod partition_order;
-mod peek;
-mod permissions;
 mod publish;
 mod publish_routes;
 mod push;
 mod queue_service;
+mod queue_settings;
 mod queues;
-mod quotas;
+mod receipts;
 mod receive;
-mod selected;
+pub mod replica_reads;
 mod send;
 mod started;
-mod tags;
-mod topic_service;
 
-pub use self::gateway::Gateway;
-pub(crate) use self::gateway::{Activity, ClusterContext, Dispatch, LocalGroups};
-pub use self::groups::{GroupOverview, GroupPosition, GroupsOverview};
+pub(crate) use self::gateway::Dispatch;
+pub use self::gateway::{Activity, ClusterContext, Gateway, LocalGroups};
+pub use self::leader_reads::TOO_MANY_PEEKS;
 pub(crate) use self::leader_service::{LeaderService, StartingMeta};
-pub(crate) use self::limits::Limits;
-pub use self::locate::PartitionPlacement;
+pub use self::leader_service::{Management, RPC_TIMEOUT, malformed, partition_of};
+pub use self::limits::Limits;
 pub(crate) use self::push::PushState;
-pub use self::selected::{MessageAddress, Selection, SelectionResults};
+pub use self::send::sequence_number;
 pub(crate) use self::started::WeakGateway;

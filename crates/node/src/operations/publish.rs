@@ -1,4 +1,4 @@
-//! Implements `Publish` and `PublishBatch`.
+//! Implements `Publish`, `PublishBatch` and the rest of the [`Topics`] trait.
 //!
 //! The gateway proposes a single command to the topic's shard. That shard's outbox relay then
 //! delivers the copies to the subscribed queues.
@@ -6,23 +6,26 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use async_trait::async_trait;
 use bytes::Bytes;
 use prost::Message;
+use squorum_meta::QueueKey;
 use squorum_proto::queue as proto;
 use squorum_proto::queue::command::Operation;
 use squorum_proto::queue::outcome::Kind;
-use squorum_topics::{Publication, Publish, Recipient, notification};
-use squorum_types::service::{SentMessage, ServiceError};
-use squorum_types::{Feature, Partition, ShardId, tenant_of};
+use squorum_topics::{Publication, Publish, Recipient, SubscriptionArn, Topics, notification};
+use squorum_types::service::{Authorized, QueueInfo, SentMessage, ServiceError};
+use squorum_types::{Caller, Feature, Partition, QueueArn, ShardId, tenant_of};
 use tokio::time::timeout;
 
 use super::send::reported_id;
 use crate::encryption::MessageKey;
 use crate::error::unavailable;
 use crate::operations::Gateway;
-use crate::proposals::{RequestOptions, Sharing, unexpected};
 use crate::quotas::Reservation;
+use crate::requests::{RequestOptions, unexpected};
 use crate::routing;
+use crate::shards::Sharing;
 
 /// Maximum time that a publish waits for the message to reach the subscribed queues. This is long
 /// enough to cover a leader election. If the wait times out, the message is still delivered later.
@@ -185,5 +188,51 @@ fn check_size(bytes: usize) -> Result<(), ServiceError> {
                  subscribed queues use, and the copies exceed 8 MiB in total"
                 .to_owned(),
         }),
+    }
+}
+
+#[async_trait]
+impl Topics for Gateway {
+    async fn catch_up(&self) -> Result<(), ServiceError> {
+        self.groups.meta.catch_up().await
+    }
+
+    async fn recipient(&self, queue: &QueueArn) -> Result<Arc<QueueInfo>, ServiceError> {
+        let queue = self.groups.meta.find_locally(&QueueKey::from(queue))?;
+        queue.ok_or(ServiceError::QueueDoesNotExist)
+    }
+
+    async fn check_key(&self, queue: &QueueInfo) -> Result<(), ServiceError> {
+        if self.encryptor.kms_key_id(queue).is_some() {
+            Box::pin(self.encryptor.message_key(queue)).await?;
+        }
+        Ok(())
+    }
+
+    fn new_topic_shard(&self, topic_id: u128) -> Option<ShardId> {
+        self.choose_topic_shard(topic_id)
+    }
+
+    fn record_drop(&self, subscription: &SubscriptionArn, reason: &str) -> Option<u64> {
+        let (arn, now) = (subscription.to_string(), self.groups.meta.wall());
+        self.push.drops.lock().record(arn, reason, now)
+    }
+
+    async fn publish(
+        &self,
+        caller: &Caller,
+        publish: Authorized<Publish>,
+    ) -> Result<Vec<SentMessage>, ServiceError> {
+        let sent = self.fan_out(&publish).await?;
+        let publications = publish.publications.iter().zip(&sent);
+        for (new, _) in publications.filter(|(publication, sent)| publication.id == sent.id) {
+            let size = new.notification.message.len();
+            for recipient in &new.recipients {
+                self.activity
+                    .traffic
+                    .sent(&recipient.queue, caller, [size].into_iter());
+            }
+        }
+        Ok(sent)
     }
 }

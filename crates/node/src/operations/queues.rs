@@ -2,24 +2,29 @@
 //!
 //! Each change is committed by the metadata group first. It is then propagated to the shards before
 //! the response is sent.
+//!
+//! Handles a retried request whose queue no longer exists. We cannot simply return an error,
+//! because an earlier attempt of the request may have succeeded. For example, the earlier attempt
+//! may have deleted the queue.
 
 use std::sync::Arc;
 
 use futures::future::try_join_all;
 use squorum_meta::command::{
-    CreateQueue as CreateQueueCommand, CreateQueueOutcome, DeleteQueue, DeleteQueueOutcome, Purge,
-    PurgeOutcome, RequestId, SetAttributes, SetAttributesOutcome,
+    CancelMoveOutcome, CreateQueue as CreateQueueCommand, CreateQueueOutcome, DeleteQueue,
+    DeleteQueueOutcome, PermissionOutcome, Purge, PurgeOutcome, RequestId, SetAttributes,
+    SetAttributesOutcome, StartMoveOutcome, TagsOutcome,
 };
 use squorum_meta::{Command, Outcome, QueueKey, WorkKind};
 use squorum_proto::gateway::Counts;
 use squorum_types::limits::LIST_QUEUES_MAX;
 use squorum_types::service::{
-    CreateQueue, ListQueues, Page, QueueCounters, QueueDescription, QueueInfo, QueueList,
+    CreateQueue, Effect, ListQueues, Page, QueueCounters, QueueDescription, QueueInfo, QueueList,
     ServiceError,
 };
 use squorum_types::{
-    AccountId, AttributeChanges, Caller, NodeId, PartitionId, QueueName, RedriveError,
-    RedrivePolicy,
+    AccountId, AttributeChanges, Caller, NodeId, PartitionId, QueueId, QueueName, RedriveError,
+    RedrivePolicy, Region,
 };
 use tokio::time::Instant;
 
@@ -31,6 +36,10 @@ use crate::routing;
 /// When a dead-letter queue changes, at most this many of its source queues are reconfigured
 /// concurrently.
 const CONCURRENT_SOURCES_MAX: usize = 32;
+/// An ID that is never assigned to a queue. A command that uses this ID has no effect, but the
+/// metadata group still treats it as an attempt of the client's request. We can therefore propose
+/// such a command to find out the outcome of an earlier attempt.
+const NO_QUEUE: QueueId = QueueId(0);
 
 impl Gateway {
     pub(crate) async fn create_queue(
@@ -288,6 +297,52 @@ impl Gateway {
         let mut bytes = [0; 16];
         self.entropy.fill(&mut bytes);
         RequestId(bytes)
+    }
+
+    /// Looks up a queue. The result reflects every change that was acknowledged before the call.
+    pub async fn confirmed_queue(
+        &self,
+        account: AccountId,
+        region: Region,
+        name: QueueName,
+    ) -> Result<Arc<QueueInfo>, ServiceError> {
+        let key = QueueKey {
+            account,
+            region,
+            name,
+        };
+        let meta = &self.groups.meta;
+        let found = meta.find(&key).await?;
+        meta.confirm().await?;
+        let current = meta.queue(found.id)?;
+        current.ok_or(ServiceError::QueueDoesNotExist)
+    }
+
+    /// Checks whether another attempt of this request has already been applied, and returns its
+    /// effect if so.
+    pub(crate) async fn effect_of_attempts(
+        &self,
+        caller: &Caller,
+    ) -> Result<Option<Effect>, ServiceError> {
+        if !self.groups.meta.may_have_other_attempts(caller)? {
+            return Ok(None);
+        }
+        let nothing = Command::DeleteQueue(DeleteQueue { queue: NO_QUEUE });
+        let task = match self.groups.meta.propose_for(caller, &nothing).await? {
+            Outcome::DeleteQueue(DeleteQueueOutcome::Dropping(queue)) => {
+                self.groups.work.drive(queue, WorkKind::Drop).await?;
+                None
+            }
+            Outcome::DeleteQueue(_) => return Ok(None),
+            Outcome::StartMove(StartMoveOutcome::Started(task))
+            | Outcome::CancelMove(CancelMoveOutcome::Cancelling(task)) => Some(*task),
+            Outcome::SetAttributes(SetAttributesOutcome::Set)
+            | Outcome::Purge(PurgeOutcome::Purging { .. })
+            | Outcome::Permission(PermissionOutcome::Changed)
+            | Outcome::Tags(TagsOutcome::Changed) => None,
+            other => return Err(unexpected_outcome(&other)),
+        };
+        Ok(Some(Effect { task }))
     }
 }
 

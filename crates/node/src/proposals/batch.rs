@@ -4,7 +4,7 @@ use squorum_proto::gateway::SubmitRequest;
 use squorum_types::NodeId;
 use thiserror::Error;
 
-use super::outcome::CommandResult;
+use crate::requests::outcome::CommandResult;
 
 /// A batch of commands from one gateway session. The same type is used whether the leader is local
 /// or remote.
@@ -36,7 +36,7 @@ impl CommandResponse {
 pub(crate) type SubmittedBatch = Result<Vec<CommandResponse>, SubmitError>;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
-pub(crate) enum SubmitError {
+pub enum SubmitError {
     /// The node is not the leader, so nothing was proposed.
     #[error("the node is not the leader")]
     NotLeader { leader: Option<NodeId> },

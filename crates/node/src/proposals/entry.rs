@@ -20,7 +20,7 @@ pub(crate) const ENTRY_COMMANDS_MAX: usize = 1024;
 const ENTRY_BATCHES: u32 = 3;
 const BATCH_COMMANDS: u32 = 4;
 
-pub(super) fn encode(batches: &[Batch], stamp: Stamp, first_stamp: bool) -> EntryBuffer {
+pub(crate) fn encode(batches: &[Batch], stamp: Stamp, first_stamp: bool) -> EntryBuffer {
     let entry_head = Entry {
         now_ms: stamp.now.0,
         first_stamp,

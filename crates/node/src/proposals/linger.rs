@@ -25,7 +25,7 @@ const TIMEOUTS_MAX: usize = 3;
 const SKIPPED_ROUNDS: usize = 16;
 
 #[derive(Debug)]
-pub(super) struct Linger {
+pub(crate) struct Linger {
     /// The linger time is limited to the previous round-trip time divided by this value.
     divisor: u32,
     /// Number of commands to wait for, or `None` when not lingering.
@@ -37,13 +37,13 @@ pub(super) struct Linger {
 }
 
 impl Linger {
-    pub(super) fn for_session() -> Linger {
+    pub(crate) fn for_session() -> Linger {
         Linger::new(1)
     }
 
     /// Creates the linger state for a proposer. A proposer lingers for less time than a session,
     /// because it delays the whole shard.
-    pub(super) fn for_proposer() -> Linger {
+    pub(crate) fn for_proposer() -> Linger {
         Linger::new(2)
     }
 
@@ -59,7 +59,7 @@ impl Linger {
 
     /// Records the completion of a round trip that started at `began`. `completed` is the number of
     /// commands that completed, and `waiting` is the number that are still queued.
-    pub(super) fn record_round(&mut self, completed: usize, waiting: usize, began: Instant) {
+    pub(crate) fn record_round(&mut self, completed: usize, waiting: usize, began: Instant) {
         let (commands, now) = (completed + waiting, Instant::now());
         let waits = self.skips_left == 0 && commands >= COMMANDS_MIN;
         // Do not wait for the slowest 10% of clients.
@@ -70,7 +70,7 @@ impl Linger {
 
     /// Returns how many commands to wait for, given that `waiting` are already queued. Returns
     /// `None` if the batch should be submitted now.
-    pub(super) fn target(&mut self, waiting: usize) -> Option<usize> {
+    pub(crate) fn target(&mut self, waiting: usize) -> Option<usize> {
         if waiting >= self.target? {
             (self.target, self.timeouts) = (None, 0);
         } else if Instant::now() >= self.until {
@@ -84,7 +84,7 @@ impl Linger {
         self.target
     }
 
-    pub(super) async fn expired(&self) {
+    pub(crate) async fn expired(&self) {
         tokio::time::sleep_until(self.until).await;
     }
 }

@@ -1,41 +1,27 @@
-//! Sends commands from a gateway to the leader of a Raft group and returns their outcomes.
+//! Delivers commands to the leader of a Raft group, which builds log entries from them.
 //!
 //! ```text
-//!  ShardHandle::session ──► route ──► proposer (local leader) ──► entry ──► group
+//!  shards::session ───────► route ──► proposer (local leader) ──► entry ──► group
 //!  MetaHandle ────────────────┴─────► LeaderClient (remote leader)
 //! ```
 
-mod batch;
-mod entry;
+pub(crate) mod batch;
+pub(crate) mod entry;
 mod entry_builder;
-pub(crate) mod leader;
-mod levels;
-mod linger;
+pub mod leader;
+pub(crate) mod linger;
 mod meta;
-mod numbers;
-mod outcome;
 mod pause;
-mod pending_sends;
 mod proposer;
-mod request;
-mod route;
-mod session;
-mod work;
 
 use std::time::Duration;
 
-pub(crate) use self::batch::SubmitError;
-pub(crate) use self::leader::{Client, LeaderClient, PeekQuery};
-pub(crate) use self::levels::feature_levels;
-pub(crate) use self::meta::MetaHandle;
-pub(crate) use self::outcome::{CommandResult, OperationError, unexpected};
-pub(crate) use self::pause::{Pause, ProposalGate};
-pub(crate) use self::pending_sends::PendingSends;
-pub(crate) use self::proposer::{Proposer, ProposerHandle};
-pub(crate) use self::request::{Admission, Reply, RequestOptions};
-pub(crate) use self::route::{Route, RouteError};
-pub(crate) use self::session::{GatewaySession, SessionHandle, Sharing};
-pub(crate) use self::work::WorkDriver;
+pub use self::batch::SubmitError;
+pub use self::leader::{Client, LeaderClient, PeekQuery};
+pub use self::meta::MetaHandle;
+pub use self::pause::{Pause, ProposalGate};
+pub(crate) use self::proposer::Proposer;
+pub use self::proposer::ProposerHandle;
 
 /// Maximum time that an operation is retried while no leader is available.
-pub(crate) const PROPOSAL_TIMEOUT: Duration = Duration::from_secs(5);
+pub const PROPOSAL_TIMEOUT: Duration = Duration::from_secs(5);

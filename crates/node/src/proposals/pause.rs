@@ -5,7 +5,7 @@ use tokio::time::{Instant, timeout_at};
 
 /// The gate that every proposal to one group passes. Cheap to clone.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct ProposalGate(watch::Sender<State>);
+pub struct ProposalGate(watch::Sender<State>);
 
 #[derive(Clone, Copy, Debug, Default)]
 struct State {
@@ -20,7 +20,7 @@ pub(crate) struct InFlight(ProposalGate);
 
 /// Keeps the gate closed until it is dropped or its deadline passes.
 #[derive(Debug)]
-pub(crate) struct Pause {
+pub struct Pause {
     gate: ProposalGate,
     until: Instant,
 }
@@ -63,7 +63,7 @@ impl ProposalGate {
     }
 
     /// Pauses the group until the given time at the latest. Returns `None` if it is already paused.
-    pub(crate) fn pause(&self, until: Instant) -> Option<Pause> {
+    pub fn pause(&self, until: Instant) -> Option<Pause> {
         let is_new = self.0.send_if_modified(|state| {
             let is_new = state.pause_end().is_none();
             if is_new {
@@ -78,7 +78,7 @@ impl ProposalGate {
 
 impl Pause {
     /// Waits until no entry is in flight. Returns `false` if the pause ends first.
-    pub(crate) async fn drained(&self) -> bool {
+    pub async fn drained(&self) -> bool {
         let mut states = self.gate.0.subscribe();
         let drained = states.wait_for(|state| state.in_flight == 0);
         timeout_at(self.until, drained).await.is_ok()

@@ -24,10 +24,10 @@ use tokio::time::{Instant, timeout};
 use super::batch::{Batch, CommandResponse, SubmitError, SubmittedBatch};
 use super::entry_builder::{AdmittedBatch, EntryBuilder, is_large};
 use super::linger::Linger;
-use super::outcome::CommandResult;
 use super::pause::{InFlight, ProposalGate};
 use crate::metrics::NodeMetrics;
 use crate::replicas::{Arrivals, LoadMeter, Outcomes, ReadinessIndex};
+use crate::requests::outcome::CommandResult;
 
 /// Maximum number of queued batches. Senders wait when the queue is full.
 const BATCHES_MAX: usize = 256;
@@ -50,10 +50,10 @@ const ARRIVAL_TIMEOUT: Duration = Duration::from_millis(100);
 
 /// A handle for submitting batches to a shard's proposer on the leader.
 #[derive(Clone, Debug)]
-pub(crate) struct ProposerHandle {
+pub struct ProposerHandle {
     submissions: mpsc::Sender<Submission>,
     arrivals: Arrivals,
-    pub(crate) gate: ProposalGate,
+    pub gate: ProposalGate,
 }
 
 #[derive(Debug)]

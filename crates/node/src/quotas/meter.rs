@@ -5,7 +5,6 @@ use std::ops::ControlFlow;
 use std::sync::{Arc, Weak};
 
 use squorum_queue::{Generation, SizeChange, read_generations, scan_sizes, size_changes};
-use squorum_records::TypedRecords;
 use squorum_store::{Overlay, StateStore, Store, StoreError, View};
 use squorum_types::ShardId;
 use tokio::runtime::Handle;

@@ -21,8 +21,9 @@ use squorum_types::service::{MoveTask, QueueInfo, QuotaError, ResourceKind, Serv
 use squorum_types::{AccountId, Region};
 use tokio::sync::Mutex;
 
+pub(crate) use self::cluster_usage::ClusterUsage;
 pub(crate) use self::meter::Meter;
-pub(crate) use self::refresh::UsageRefresher;
+pub(crate) use self::refresh::REJECT_AGE_MAX;
 pub(crate) use self::stored_bytes::{Reservation, StoredBytes};
 
 /// Number of locks that serialize the creation of queues and topics. Each account maps to one lock.
@@ -54,7 +55,7 @@ pub struct QuotaObservation {
 }
 
 #[derive(Debug)]
-pub(crate) struct AccountQuotas {
+pub struct AccountQuotas {
     options: QuotaOptions,
     pub(crate) stored_bytes: Option<Arc<StoredBytes>>,
     creation_locks: [Arc<Mutex<()>>; CREATION_LOCKS],
@@ -99,7 +100,7 @@ impl AccountQuotas {
     }
 
     /// Returns `true` if `to` is a different account that has reached its storage quota.
-    pub(crate) fn blocks_move(&self, from: &AccountId, to: &AccountId) -> bool {
+    pub fn blocks_move(&self, from: &AccountId, to: &AccountId) -> bool {
         let stored = self.stored_bytes.as_ref();
         stored.is_some_and(|stored| to != from && stored.is_full(to))
     }

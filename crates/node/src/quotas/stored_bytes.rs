@@ -27,10 +27,10 @@ pub(crate) struct StoredBytes {
     /// completed. To avoid deadlock, always lock `ledger` before this field.
     reserved: Mutex<BTreeMap<AccountId, i64>>,
     /// The usage of all shards, or `None` if the ledger covers them all. This lock is taken last.
-    pub(super) cluster: Mutex<Option<ClusterUsage>>,
+    pub cluster: Mutex<Option<ClusterUsage>>,
     /// Notified to request a refresh of `cluster`, and after each refresh.
-    pub(super) wanted: Notify,
-    pub(super) refreshed: Notify,
+    pub wanted: Notify,
+    pub refreshed: Notify,
     /// Held during the initial scan of a shard, so that only one shard is scanned at a time.
     pub(super) scan_lock: Arc<tokio::sync::Mutex<()>>,
 }

@@ -6,7 +6,7 @@ use async_trait::async_trait;
 use squorum_identities::{Access, AccessState, Credential, CredentialError, Identities, resolve};
 use squorum_proto::identity;
 use squorum_records::TypedRecords;
-use squorum_records::{RecordError, RecordKey, Records};
+use squorum_records::{RecordError, RecordKey};
 
 use super::{RecordStore, age_max, record_error};
 

@@ -11,6 +11,7 @@ use bytes::Bytes;
 use squorum_cluster::{ClusterView, MembershipWatch};
 use squorum_encryption::MasterKeyRing;
 use squorum_identities::AccessState;
+use squorum_identities::Identities;
 use squorum_meta::command::{ChangeRecords, RecordsOutcome};
 use squorum_meta::{Command, Outcome, read};
 use squorum_proto::identity;
@@ -43,7 +44,7 @@ fn age_max(state: AccessState) -> Duration {
 /// Reads records from the local replica of the metadata group, and writes them through its leader.
 ///
 /// Records that contain secrets are encrypted on write and decrypted on read.
-pub(crate) struct RecordStore {
+pub struct RecordStore {
     pub(crate) meta: MetaHandle,
     pub(crate) store: StateStore,
     pub(crate) membership: MembershipWatch,
@@ -129,7 +130,7 @@ pub fn requires_peer_tls(store: &StateStore) -> Result<bool, StoreError> {
 
 impl RecordStore {
     /// Returns `true` if the feature level allows the metadata group to store records.
-    pub(crate) fn stores_records(&self) -> bool {
+    pub fn stores_records(&self) -> bool {
         Feature::Records.is_enabled_at(*self.meta.feature_level.borrow())
     }
 
@@ -186,7 +187,7 @@ impl RecordStore {
 
     /// Waits until every member that can still serve requests has applied all of the record changes
     /// that this node has seen. This guarantee holds even while authentication is disabled.
-    pub(crate) async fn await_propagation(&self) -> Result<(), RecordError> {
+    pub async fn await_propagation(&self) -> Result<(), RecordError> {
         self.await_members(age_max(self.access_now()?.state)).await;
         Ok(())
     }
@@ -217,7 +218,7 @@ impl RecordStore {
     }
 }
 
-pub(crate) fn read_error(error: StoreError) -> RecordError {
+pub fn read_error(error: StoreError) -> RecordError {
     record_error(failed_read(error))
 }
 

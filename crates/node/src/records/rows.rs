@@ -41,7 +41,7 @@ pub(crate) fn encrypt_row(
 }
 
 impl RecordStore {
-    pub(crate) fn master_keys(&self) -> Option<Arc<MasterKeys>> {
+    pub fn master_keys(&self) -> Option<Arc<MasterKeys>> {
         self.master_key_ring.as_ref().map(|ring| ring.keys())
     }
 
@@ -54,7 +54,7 @@ impl RecordStore {
 
     /// Returns the number of secret records that are encrypted with each master key. Plaintext
     /// records are counted under an empty name.
-    pub(crate) fn secrets_by_key(&self) -> Result<Vec<(String, usize)>, RecordError> {
+    pub fn secrets_by_key(&self) -> Result<Vec<(String, usize)>, RecordError> {
         let mut counts = BTreeMap::<String, usize>::new();
         for kind in RecordKind::SECRET {
             let all = RecordKey::all_of(kind);
@@ -85,7 +85,7 @@ impl RecordStore {
     }
 
     /// Decrypts a record's value. A plaintext value is returned unchanged.
-    pub(crate) fn decrypt_row(&self, key: &[u8], value: Bytes) -> Result<Bytes, RecordError> {
+    pub fn decrypt_row(&self, key: &[u8], value: Bytes) -> Result<Bytes, RecordError> {
         let Some((name, encrypted)) = split_encrypted(&value) else {
             return Ok(value);
         };

@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 
 use squorum_proto::queue::TransferReference;
-use squorum_records::TypedRecords;
 use squorum_types::ShardId;
 use tokio::sync::watch;
 

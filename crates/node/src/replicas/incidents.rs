@@ -13,7 +13,7 @@ use squorum_queue::CommandOutcome;
 use squorum_types::{PartitionId, QueueId, Timestamp};
 
 /// A message becomes a suspect when it has been received this many times.
-pub(crate) const SUSPECT_RECEIVES: u64 = 3;
+pub const SUSPECT_RECEIVES: u64 = 3;
 const SUSPECTS_PER_PARTITION: usize = 8;
 /// Maximum number of partitions with suspects, and of queues with expired messages.
 const ENTRIES_MAX: usize = 4_096;
@@ -40,7 +40,7 @@ pub struct Expiry {
 }
 
 impl Expiry {
-    pub(crate) fn add(&mut self, other: Expiry) {
+    pub fn add(&mut self, other: Expiry) {
         self.messages += other.messages;
         self.first_at = self.first_at.min(other.first_at);
         self.last_at = self.last_at.max(other.last_at);

@@ -14,14 +14,14 @@ use squorum_store::{Overlay, StateStore, StoreError};
 use squorum_types::Feature;
 use tokio::sync::{Notify, watch};
 
-use super::RestoreFence;
 use super::directory::Directory;
 use super::identities::IdentityCache;
 use super::recent_outcomes::RecentOutcomes;
+use crate::restore_fence::RestoreFence;
 
 /// The index and outcome of an applied metadata entry. Each entry contains exactly one command.
 #[derive(Clone, Debug)]
-pub(crate) struct AppliedCommand {
+pub struct AppliedCommand {
     pub(crate) index: u64,
     pub(crate) outcome: Outcome,
 }

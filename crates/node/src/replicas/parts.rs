@@ -16,7 +16,7 @@ use tokio::sync::watch;
 
 use crate::metrics::NodeMetrics;
 use crate::quotas::AccountQuotas;
-use crate::replicas::RestoreFence;
+use crate::restore_fence::RestoreFence;
 
 #[derive(Clone)]
 pub(crate) struct GroupParts {

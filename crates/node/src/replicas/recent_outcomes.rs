@@ -10,7 +10,6 @@ use std::sync::Arc;
 
 use parking_lot::Mutex;
 use squorum_meta::Outcome;
-use squorum_records::TypedRecords;
 use tokio::sync::Notify;
 
 use super::meta_state::AppliedCommand;

@@ -8,13 +8,13 @@ use squorum_types::ShardId;
 use super::leader_search::search_on_request;
 use super::mirror::watch_mirror;
 use super::{Link, ShardContext};
-use crate::proposals::{GatewaySession, PendingSends, Route, SessionHandle};
+use crate::shards::{GatewaySession, PendingSends, Route, SessionHandle};
 
 /// A handle for proposing operations to a shard. It works whether or not this node has a replica.
-pub(crate) struct ShardHandle {
+pub struct ShardHandle {
     link: Arc<Link>,
     /// The session through which this node's gateway reaches the current leader.
-    pub(crate) session: SessionHandle,
+    pub session: SessionHandle,
     /// A separate session that is used only for publishes. A publish has to wait for other shards,
     /// and would hold up other operations if it shared their session.
     pub(crate) publish_session: SessionHandle,

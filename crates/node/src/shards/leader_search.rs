@@ -12,7 +12,6 @@ use futures::future::join_all;
 use futures::stream::FuturesUnordered;
 use squorum_consensus::Leadership;
 use squorum_proto::gateway::{FindLeaderRequest, ShardLeader};
-use squorum_records::TypedRecords;
 use squorum_types::{Feature, NodeId};
 use tokio::sync::{Notify, watch};
 use tokio::time::{Instant, sleep, timeout, timeout_at};

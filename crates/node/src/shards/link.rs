@@ -6,7 +6,6 @@ use std::time::Duration;
 use parking_lot::RwLock;
 use squorum_consensus::Leadership;
 use squorum_queue::PartitionStatus;
-use squorum_records::TypedRecords;
 use squorum_types::{Feature, GroupId, NodeId, PartitionId, ShardId, Timestamp};
 use tokio::sync::watch;
 use tokio::time::Instant;
@@ -23,8 +22,8 @@ const CHECK_INTERVAL: Duration = Duration::from_millis(100);
 /// The view that this node has of a shard. It comes from the local replica while that is
 /// [current](Self::current_replica), and from other nodes otherwise. Either way it is only a hint,
 /// because the leader checks every request.
-pub(crate) struct Link {
-    pub(crate) id: ShardId,
+pub struct Link {
+    pub id: ShardId,
     pub(crate) context: ShardContext,
     // This lock is only held to copy or replace the value.
     local: RwLock<Local>,
@@ -109,7 +108,7 @@ impl Link {
 
     /// Returns the leader for display or for a request that is not retried. Without a current
     /// replica, this asks the replicas, and returns the last known leader if none responds in time.
-    pub(crate) async fn find_leader(&self) -> Option<NodeId> {
+    pub async fn find_leader(&self) -> Option<NodeId> {
         if self.current_replica().is_none() {
             refresh(self).await;
         }
@@ -147,7 +146,7 @@ impl Link {
 
     /// Returns `false` if a majority of the shard's replicas is down, while the rest of the cluster
     /// may still work.
-    pub(crate) fn is_available(&self) -> bool {
+    pub fn is_available(&self) -> bool {
         self.context.view.is_group_available(self.group_id())
     }
 
@@ -171,7 +170,7 @@ impl Link {
     }
 
     /// Returns `true` if it is safe to propose commands that need `feature`.
-    pub(crate) fn has_feature(&self, feature: Feature) -> bool {
+    pub fn has_feature(&self, feature: Feature) -> bool {
         let local = self.with_current(|replica| *replica.feature_level.borrow());
         let is_enabled = feature.is_enabled_at(local.unwrap_or_else(|| self.hint.feature_level()));
         if !is_enabled {

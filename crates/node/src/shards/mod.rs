@@ -12,14 +12,26 @@
 
 mod handle;
 mod leader_search;
+mod levels;
 mod link;
 mod mirror;
+mod pending_sends;
 mod replica;
+mod route;
+mod session;
 mod table;
+mod work;
 
-pub(crate) use self::handle::ShardHandle;
+pub use self::handle::ShardHandle;
 pub(crate) use self::leader_search::report_leader;
-pub(crate) use self::link::Link;
+pub use self::levels::feature_levels;
+pub use self::link::Link;
 pub(crate) use self::mirror::serve_mirror;
-pub(crate) use self::replica::Replica;
-pub(crate) use self::table::{ShardContext, Shards};
+pub(crate) use self::pending_sends::PendingSends;
+pub use self::replica::Replica;
+pub(crate) use self::route::{Route, RouteError};
+pub use self::session::SessionHandle;
+pub(crate) use self::session::{GatewaySession, Sharing};
+pub(crate) use self::table::ShardContext;
+pub use self::table::Shards;
+pub(crate) use self::work::WorkDriver;

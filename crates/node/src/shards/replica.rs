@@ -18,14 +18,14 @@ const BACKLOG_AGE_MS: u64 = 10_000;
 
 /// The local replica of a shard, and the in-memory state that is derived from it.
 #[derive(Debug)]
-pub(crate) struct Replica {
+pub struct Replica {
     pub(crate) id: ShardId,
-    pub(crate) group: Group<Outcomes>,
-    pub(crate) readiness: ReadinessIndex,
-    pub(crate) log_clock: LogClock,
+    pub group: Group<Outcomes>,
+    pub readiness: ReadinessIndex,
+    pub log_clock: LogClock,
     pub(crate) digests: Digests,
     /// Number of messages in the outbox that are waiting for transfer to other shards.
-    pub(crate) transfers: watch::Receiver<u64>,
+    pub transfers: watch::Receiver<u64>,
     pub(crate) arrivals: Arrivals,
     pub(crate) incidents: Incidents,
     pub(crate) load: LoadMeter,
@@ -33,7 +33,7 @@ pub(crate) struct Replica {
     /// regardless of which node is the leader.
     pub(crate) feature_level: watch::Receiver<u32>,
     /// The proposer, which accepts batches from all gateways while this node is the leader.
-    pub(crate) proposer: ProposerHandle,
+    pub proposer: ProposerHandle,
     /// Stops the replica's tasks. Each of them holds a receiver until it has ended.
     stop: watch::Sender<bool>,
     node_shutdown: watch::Receiver<bool>,

@@ -12,7 +12,7 @@ use super::{Replica, ShardHandle};
 use crate::error::unavailable;
 use crate::metrics::NodeMetrics;
 use crate::proposals::LeaderClient;
-use crate::replicas::RestoreFence;
+use crate::restore_fence::RestoreFence;
 
 /// The parts of the node that every shard handle uses.
 #[derive(Clone)]
@@ -31,7 +31,7 @@ pub(crate) struct ShardContext {
 
 /// The handles of all shards, each of which is created on first use. Cheap to clone.
 #[derive(Clone)]
-pub(crate) struct Shards(Arc<Table>);
+pub struct Shards(Arc<Table>);
 
 struct Table {
     context: ShardContext,
@@ -62,12 +62,12 @@ impl Shards {
     }
 
     /// Returns the number of shards, including those that are not open yet.
-    pub(crate) fn count(&self) -> u16 {
+    pub fn count(&self) -> u16 {
         self.membership().placement.shard_count()
     }
 
     /// Returns the handle of a shard, or `None` if this node has not heard of the shard.
-    pub(crate) fn get(&self, id: ShardId) -> Option<&ShardHandle> {
+    pub fn get(&self, id: ShardId) -> Option<&ShardHandle> {
         let slot = self.0.handles.get(usize::from(id.0))?;
         slot.get().or_else(|| {
             let start = || ShardHandle::start(id, &self.0.context);
@@ -94,13 +94,13 @@ impl Shards {
                 .all(|it| it.has_feature(feature) || !it.is_open())
     }
 
-    pub(crate) fn replica(&self, id: ShardId) -> Option<Arc<Replica>> {
+    pub fn replica(&self, id: ShardId) -> Option<Arc<Replica>> {
         self.0.handles.get(usize::from(id.0))?.get()?.replica()
     }
 
     /// Returns the replicas that are running on this node, ordered by shard. A replica that is
     /// being added may still be empty.
-    pub(crate) fn replicas(&self) -> Vec<Arc<Replica>> {
+    pub fn replicas(&self) -> Vec<Arc<Replica>> {
         let handles = self.0.handles.iter().filter_map(OnceLock::get);
         handles.filter_map(|shard| shard.replica()).collect()
     }

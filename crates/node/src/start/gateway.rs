@@ -6,18 +6,16 @@ use squorum_log::Log;
 use squorum_meta::Cluster;
 
 use super::groups::Groups;
-use crate::backup::HeldSnapshots;
 use crate::cluster_keys::ClusterKeys;
 use crate::disk_admission::DiskAdmission;
 use crate::encryption::Encryptor;
-use crate::monitor::Monitor;
 use crate::operations::{
     Activity, ClusterContext, Dispatch, Gateway, Limits, LocalGroups, PushState,
 };
 use crate::options::NodeOptions;
-use crate::proposals::WorkDriver;
 use crate::records::RecordStore;
 use crate::replicas::GroupParts;
+use crate::shards::WorkDriver;
 
 pub(super) fn new_gateway(
     options: &NodeOptions,
@@ -62,6 +60,7 @@ pub(super) fn new_gateway(
             work: WorkDriver::new(groups.meta.clone(), groups.shards.clone()),
             meta: groups.meta,
             shards: groups.shards,
+            apply_on: options.apply_on,
             store: parts.store.clone(),
         },
         quotas: Arc::clone(&parts.quotas),
@@ -72,9 +71,7 @@ pub(super) fn new_gateway(
             traffic: Arc::default(),
             denials: Arc::default(),
         },
-        monitor: Monitor::default(),
         push: PushState::new(Arc::clone(&options.push)),
-        snapshots: Arc::new(HeldSnapshots::new(options.apply_on)),
         entropy: Arc::clone(&parts.entropy),
     }
 }

@@ -13,6 +13,7 @@ mod workers;
 
 use std::sync::Arc;
 
+use futures::future::BoxFuture;
 use squorum_cluster::{ClusterPeers, Incarnations, Introducer, Reporter, Seeds, stopped};
 use squorum_consensus::{FatalHook, RaftTransport};
 use squorum_log::Log;
@@ -29,12 +30,13 @@ use self::groups::{Groups, bootstrap_meta, is_bootstrap_node, record_started, st
 use self::initial_records::InitialRecords;
 use self::workers::Workers;
 use crate::error::NodeError;
-use crate::node::{Inner, Node, NodeParts};
-use crate::operations::{StartingMeta, WeakGateway};
+use crate::node::{Node, NodeParts};
+use crate::operations::{Management, StartingMeta, WeakGateway};
 use crate::options::NodeOptions;
 use crate::proposals::LeaderClient;
 use crate::quotas::AccountQuotas;
-use crate::replicas::{GroupParts, RestoreFence};
+use crate::replicas::GroupParts;
+use crate::restore_fence::RestoreFence;
 use crate::workers::bootstrap_shard_levels;
 
 impl Node {
@@ -45,12 +47,23 @@ impl Node {
     /// waiting for. The value is reset to `None` once the node is part of its cluster.
     ///
     /// Dropping the returned future before it completes is equivalent to a crash.
-    pub async fn start(
+    #[inline(never)]
+    pub fn start(
         options: NodeOptions,
         parts: NodeParts,
+        management: Arc<dyn Management>,
+        progress: watch::Sender<Option<String>>,
+    ) -> BoxFuture<'static, Result<Node, NodeError>> {
+        Box::pin(Node::start_with(options, parts, management, progress))
+    }
+
+    async fn start_with(
+        options: NodeOptions,
+        parts: NodeParts,
+        management: Arc<dyn Management>,
         progress: watch::Sender<Option<String>>,
     ) -> Result<Node, NodeError> {
-        let mut starting = Starting::serve(options, parts)?;
+        let mut starting = Starting::serve(options, parts, management)?;
         starting.spawn_disk_worker();
         let joined = starting.join(progress.clone()).await?;
         let parts = starting.group_parts(&joined);
@@ -101,6 +114,7 @@ struct Starting {
     transport: Arc<RaftTransport>,
     started: WeakGateway,
     starting_meta: StartingMeta,
+    management: Arc<dyn Management>,
     tasks: JoinSet<()>,
     stop: watch::Sender<bool>,
     shutdown: watch::Receiver<bool>,
@@ -177,11 +191,12 @@ impl Starting {
             members: &members,
             gateway: &gateway,
             started: self.started.clone(),
+            management: self.management,
             on_fatal: self.on_fatal,
         };
         workers.spawn(&self.shutdown, &mut self.tasks);
         self.started.set(&gateway);
-        let inner = Arc::new(Inner {
+        Node {
             members,
             gateway,
             log: self.log,
@@ -191,8 +206,7 @@ impl Starting {
             peer_tls: options.peer_tls,
             stop: self.stop,
             tasks: tokio::sync::Mutex::new(self.tasks),
-        });
-        Node { inner }
+        }
     }
 }
 

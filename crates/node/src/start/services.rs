@@ -16,13 +16,17 @@ use super::Starting;
 use super::reports::Reports;
 use crate::error::NodeError;
 use crate::node::NodeParts;
-use crate::operations::{LeaderService, StartingMeta, WeakGateway};
+use crate::operations::{LeaderService, Management, StartingMeta, WeakGateway};
 use crate::options::NodeOptions;
 use crate::workers::DiskManager;
 
 impl Starting {
     /// Starts serving RPCs from other nodes.
-    pub(super) fn serve(options: NodeOptions, parts: NodeParts) -> Result<Starting, NodeError> {
+    pub(super) fn serve(
+        options: NodeOptions,
+        parts: NodeParts,
+        management: Arc<dyn Management>,
+    ) -> Result<Starting, NodeError> {
         let node = options.node;
         let record = load_verified_record(&parts.store, node, &parts.log.groups())?;
         let seeds = Seeds::new(&options.seeds);
@@ -63,7 +67,7 @@ impl Starting {
             .for_anyone(introducer.service())
             .for_members(transport.service())
             .for_any_incarnation(gossip)
-            .for_members(leader_service(&started, &starting_meta));
+            .for_members(leader_service(&started, &starting_meta, &management));
         let signal = shutdown_signal(&shutdown);
         let served = squorum_peer::serve(peers.clone(), parts.incoming, services, signal);
         tasks.spawn(served);
@@ -82,6 +86,7 @@ impl Starting {
             transport,
             started,
             starting_meta,
+            management,
             tasks,
             stop,
             shutdown,
@@ -131,10 +136,12 @@ fn shutdown_signal(shutdown: &watch::Receiver<bool>) -> impl Future<Output = ()>
 fn leader_service(
     started: &WeakGateway,
     starting_meta: &StartingMeta,
+    management: &Arc<dyn Management>,
 ) -> GatewayServer<LeaderService> {
     let service = LeaderService {
         started: started.clone(),
         starting_meta: Arc::clone(starting_meta),
+        management: Arc::clone(management),
     };
     GatewayServer::new(service)
         .max_decoding_message_size(MESSAGE_BYTES_MAX)

@@ -6,14 +6,14 @@ use squorum_log::Log;
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 
-use crate::operations::{Gateway, WeakGateway};
+use crate::operations::{Gateway, Management, WeakGateway};
 use crate::options::NodeOptions;
-use crate::quotas::UsageRefresher;
 use crate::replicas::GroupParts;
 use crate::workers::{
     Checkpointer, Confirmer, Controller, KeyRewrapper, KeyUseRecorder, KmsKeyManager,
     LevelUpgrader, LoadSampler, MembershipWorker, Mover, NodeLeaderships, PrincipalSweeper,
-    Rebalancer, ReplicaManager, RestoreFollower, ShardOpener, TlsEnforcer, Watchdog, Widener,
+    Rebalancer, ReplicaManager, RestoreFollower, ShardOpener, TlsEnforcer, UsageRefresher,
+    Watchdog, Widener,
 };
 
 /// Spawns the background workers after the Raft groups have started.
@@ -24,6 +24,7 @@ pub(super) struct Workers<'a> {
     pub(super) members: &'a ClusterPeers,
     pub(super) gateway: &'a Gateway,
     pub(super) started: WeakGateway,
+    pub(super) management: Arc<dyn Management>,
     pub(super) on_fatal: Arc<dyn Fn(String) + Send + Sync>,
 }
 
@@ -65,7 +66,14 @@ impl Workers<'_> {
         };
         tasks.spawn(controller.run(shutdown.clone()));
         let gateway = self.started.clone();
-        tasks.spawn(RestoreFollower { gateway }.run(shutdown.clone()));
+        let management = Arc::clone(&self.management);
+        tasks.spawn(
+            RestoreFollower {
+                gateway,
+                management,
+            }
+            .run(shutdown.clone()),
+        );
         let gateway = self.started.clone();
         tasks.spawn(UsageRefresher { gateway }.run(shutdown.clone()));
         self.spawn_security_workers(shutdown, tasks);

@@ -15,7 +15,6 @@ use std::time::Duration;
 
 use parking_lot::{Mutex, RwLock};
 use squorum_meta::QueueKey;
-use squorum_records::TypedRecords;
 use squorum_types::service::QueueInfo;
 use squorum_types::{Caller, QueueId};
 use tokio::time::Instant;
@@ -25,7 +24,7 @@ pub use self::calls::{Client, LastCall, RecentCalls};
 use self::counters::Counters;
 pub use self::counters::{QueueCounters, QueueCounts};
 use self::sliding_window::SlidingWindow;
-pub(crate) use self::wire::{from_proto, to_proto};
+pub use self::wire::{from_proto, to_proto};
 
 /// Maximum number of queues for which statistics are kept. The least recently used queues are
 /// evicted first.
@@ -34,7 +33,7 @@ const QUEUES_MAX: usize = 16 * 1024;
 const DECAY_TIME: Duration = Duration::from_secs(2 * 60);
 
 #[derive(Debug)]
-pub(crate) struct Traffic {
+pub struct Traffic {
     started_at: Instant,
     // The write lock is only taken to add or evict queues, so a metrics scrape does not block
     // requests.
@@ -131,7 +130,7 @@ impl Traffic {
 
     /// Returns the statistics of every queue that this node tracks, or only of those whose
     /// statistics may have changed within the given time.
-    pub(crate) fn read(&self, changed_within: Option<Duration>) -> Vec<(QueueId, QueueTraffic)> {
+    pub fn read(&self, changed_within: Option<Duration>) -> Vec<(QueueId, QueueTraffic)> {
         let now = self.started_at.elapsed();
         let since = changed_within.map_or(Duration::ZERO, |time| now.saturating_sub(time));
         let queues = self.queues.read();
@@ -145,7 +144,7 @@ impl Traffic {
     }
 
     /// Returns the statistics of one queue, including its senders and receivers.
-    pub(crate) fn read_clients(&self, queue: QueueId) -> Option<QueueTraffic> {
+    pub fn read_clients(&self, queue: QueueId) -> Option<QueueTraffic> {
         let (now, activity) = (
             self.started_at.elapsed(),
             self.queues.read().get(&queue).cloned()?,
@@ -158,7 +157,7 @@ impl Traffic {
     }
 
     /// Returns the per-queue counters that are exported as metrics.
-    pub(crate) fn counters(&self) -> QueueCounters {
+    pub fn counters(&self) -> QueueCounters {
         let now = self.started_at.elapsed();
         let queues = self.queues.read();
         self.counters.lock().read(&queues, now)
@@ -231,7 +230,7 @@ impl QueueActivity {
 
 impl QueueTraffic {
     /// Merges in another node's statistics for the same queue, which were read `age` ago.
-    pub(crate) fn add(&mut self, other: &QueueTraffic, age: Duration) {
+    pub fn add(&mut self, other: &QueueTraffic, age: Duration) {
         self.sent.add(&other.sent, age);
         self.received.add(&other.received, age);
         self.deleted.add(&other.deleted, age);
@@ -240,4 +239,4 @@ impl QueueTraffic {
 }
 
 #[cfg(test)]
-pub(crate) mod tests;
+mod tests;

@@ -1,26 +1,9 @@
 #![allow(clippy::unwrap_used)]
 
-use squorum_types::{AccountId, QueueAttributes, QueueName, Region, Timestamp};
+use squorum_types::{AccountId, Region};
 
 use super::*;
-
-pub(crate) fn queue(id: u64, name: &str) -> QueueInfo {
-    QueueInfo {
-        id: QueueId(id),
-        account: AccountId::default(),
-        region: Region::default(),
-        name: QueueName::parse(name).unwrap(),
-        version: 1,
-        attributes: QueueAttributes::standard(),
-        deduplicates_by_group: false,
-        deduplication_key: 0,
-        partition_count: 1,
-        created_at: Timestamp(0),
-        modified_at: Timestamp(0),
-        extra_active_partitions: 0,
-        shards: Vec::new(),
-    }
-}
+use crate::testing::queue;
 
 fn caller(principal: &str) -> Caller {
     Caller {

@@ -7,7 +7,7 @@ use squorum_types::QueueId;
 
 use super::{Client, LastCall, QueueTraffic, RecentCalls};
 
-pub(crate) fn to_proto(queue: QueueId, traffic: QueueTraffic) -> proto::QueueTraffic {
+pub fn to_proto(queue: QueueId, traffic: QueueTraffic) -> proto::QueueTraffic {
     proto::QueueTraffic {
         queue: queue.0,
         sent: Some(calls_message(traffic.sent)),
@@ -17,7 +17,7 @@ pub(crate) fn to_proto(queue: QueueId, traffic: QueueTraffic) -> proto::QueueTra
     }
 }
 
-pub(crate) fn from_proto(message: proto::QueueTraffic) -> (QueueId, QueueTraffic) {
+pub fn from_proto(message: proto::QueueTraffic) -> (QueueId, QueueTraffic) {
     let traffic = QueueTraffic {
         sent: message.sent.map(calls).unwrap_or_default(),
         received: message.received.map(calls).unwrap_or_default(),

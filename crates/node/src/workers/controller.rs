@@ -7,7 +7,8 @@ use squorum_cluster::stopped;
 use squorum_meta::WorkItem;
 use tokio::sync::watch;
 
-use crate::proposals::{MetaHandle, WorkDriver};
+use crate::proposals::MetaHandle;
+use crate::shards::WorkDriver;
 
 /// Maximum number of work items to read and process at a time.
 const ITEMS_MAX: usize = 256;

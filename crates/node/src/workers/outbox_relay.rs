@@ -25,7 +25,9 @@ use tokio::time::timeout;
 
 use crate::disk_admission::DiskAdmission;
 use crate::error::{failed_read, unavailable};
-use crate::proposals::{MetaHandle, OperationError, WorkDriver, unexpected};
+use crate::proposals::MetaHandle;
+use crate::requests::{OperationError, unexpected};
+use crate::shards::WorkDriver;
 use crate::shards::{Replica, Shards};
 use crate::traffic::Traffic;
 

@@ -15,8 +15,9 @@ use super::shard_restart::{pending_restart, restart_alone};
 use super::ticker::Ticker;
 use crate::disk_admission::DiskAdmission;
 use crate::error::NodeError;
-use crate::proposals::{MetaHandle, WorkDriver};
+use crate::proposals::MetaHandle;
 use crate::replicas::GroupParts;
+use crate::shards::WorkDriver;
 use crate::shards::{Replica, ShardHandle, Shards};
 use crate::traffic::Traffic;
 

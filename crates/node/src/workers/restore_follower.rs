@@ -1,17 +1,19 @@
 //! Empties this node's caches after a restore, and then lets it serve requests again.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use squorum_cluster::stopped;
 use tokio::sync::watch;
 use tokio::time::sleep;
 
-use crate::operations::{Gateway, WeakGateway};
+use crate::operations::{Gateway, Management, WeakGateway};
 
 const STARTUP_INTERVAL: Duration = Duration::from_millis(20);
 
 pub(crate) struct RestoreFollower {
     pub(crate) gateway: WeakGateway,
+    pub(crate) management: Arc<dyn Management>,
 }
 
 impl RestoreFollower {
@@ -19,7 +21,7 @@ impl RestoreFollower {
         let follow = async {
             loop {
                 match self.gateway.get() {
-                    Some(gateway) => adopt_next_restore(&gateway).await,
+                    Some(gateway) => adopt_next_restore(&gateway, &*self.management).await,
                     None => sleep(STARTUP_INTERVAL).await,
                 }
             }
@@ -31,14 +33,14 @@ impl RestoreFollower {
     }
 }
 
-async fn adopt_next_restore(gateway: &Gateway) {
+async fn adopt_next_restore(gateway: &Gateway, management: &dyn Management) {
     let meta = &gateway.groups.meta;
     let restore = meta.fence.next_finished().await;
     let kms_cluster_id = restore.kms_cluster_id.unwrap_or(gateway.cluster.id);
     gateway.encryptor.forget_keys(kms_cluster_id).await;
     gateway.cluster_keys.forget_cached();
     gateway.activity.traffic.forget_queues();
-    gateway.monitor.forget_queues().await;
+    management.forget_queues().await;
     if let Some(stored_bytes) = &gateway.quotas.stored_bytes {
         stored_bytes.forget_owners();
     }

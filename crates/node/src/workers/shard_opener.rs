@@ -3,9 +3,16 @@
 
 use std::time::Duration;
 
+use crate::error::{failed_read, unavailable};
+use crate::restore_fence::RestoreFence;
 use squorum_cluster::{MembershipWatch, stopped};
 use squorum_meta::Command;
+use squorum_meta::RestoreState;
 use squorum_meta::command::PlacementChange;
+use squorum_proto::queue::command::Operation;
+use squorum_proto::queue::outcome::Kind;
+use squorum_proto::queue::restore::Step;
+use squorum_proto::queue::{Done, Restore};
 use squorum_types::service::ServiceError;
 use squorum_types::{Feature, ShardId};
 use tokio::sync::watch;
@@ -57,9 +64,33 @@ async fn open(gateway: &Gateway, id: ShardId) -> Result<(), ServiceError> {
         replica.group.can_serve_locally() && Feature::Placement.is_enabled_at(level)
     });
     if is_ready {
-        gateway.adopt_restore(id).await?;
+        adopt_restore(gateway, id).await?;
         let open = Command::ChangePlacement(PlacementChange::OpenShard(id));
         meta.propose(&open).await?;
     }
     Ok(())
+}
+
+/// Makes a shard that is not open yet accept commands that name the cluster's last restore. This
+/// must succeed before the shard is opened, and it fails while a restore is in progress.
+async fn adopt_restore(gateway: &Gateway, shard: ShardId) -> Result<(), ServiceError> {
+    let state = RestoreState::read(&gateway.groups.store).map_err(failed_read)?;
+    if state.is_in_progress() {
+        return Err(unavailable(RestoreFence::REASON));
+    }
+    if state.number == 0 {
+        return Ok(());
+    }
+    // Cancelling a restore records its number and changes nothing else. It has no effect on a
+    // shard that has taken part in this restore or a later one.
+    let cancel = Operation::Restore(Restore {
+        number: state.number,
+        step: Some(Step::Cancel(Done {})),
+    });
+    let not_ready = || unavailable("the new shard is not ready");
+    let handle = gateway.groups.shards.get(shard).ok_or_else(not_ready)?;
+    match handle.session.propose(cancel).await.map(|it| it.kind) {
+        Ok(Kind::Restore(_)) => Ok(()),
+        _ => Err(not_ready()),
+    }
 }

@@ -9,9 +9,9 @@ use squorum_proto::queue::Tick;
 use squorum_proto::queue::command::Operation;
 use tokio::sync::watch;
 
-use crate::proposals::SessionHandle;
 use crate::replicas::{Outcomes, ReadinessIndex};
 use crate::shards::Replica;
+use crate::shards::SessionHandle;
 
 /// Maximum number of partitions in one tick.
 const PARTITIONS_MAX: usize = 256;

@@ -10,7 +10,8 @@ use futures::StreamExt;
 use futures::future::join_all;
 use parking_lot::Mutex;
 use squorum_consensus::testing::small_log;
-use squorum_node::{FileSystemDisk, Node, NodeOptions, NodeParts};
+use squorum_management::ManagedNode;
+use squorum_node::{FileSystemDisk, NodeOptions, NodeParts};
 use squorum_peer::{TcpDialer, accept};
 use squorum_queue::Limits;
 use squorum_store::Store;
@@ -45,7 +46,7 @@ struct Machine {
     seeds: Vec<String>,
     replaces: Option<NodeId>,
     starting: Option<Starting>,
-    running: Option<(Runtime, Node)>,
+    running: Option<(Runtime, Arc<ManagedNode>)>,
     is_killed: Arc<AtomicBool>,
 }
 
@@ -182,7 +183,7 @@ impl Cluster {
                 }),
             };
             let progress = watch::Sender::new(None);
-            Node::start(options, parts, progress).await.unwrap()
+            ManagedNode::start(options, parts, progress).await.unwrap()
         });
         Starting { runtime, node }
     }
@@ -216,7 +217,7 @@ impl Cluster {
         self.machines[index].id
     }
 
-    pub(crate) fn node(&self, index: usize) -> Node {
+    pub(crate) fn node(&self, index: usize) -> Arc<ManagedNode> {
         let running = self.machines[index].running.as_ref();
         running.expect("the node should be running").1.clone()
     }
@@ -280,11 +281,11 @@ impl Cluster {
 
 struct Starting {
     runtime: Runtime,
-    node: tokio::task::JoinHandle<Node>,
+    node: tokio::task::JoinHandle<Arc<ManagedNode>>,
 }
 
 impl Starting {
-    fn finish(self) -> (Runtime, Node) {
+    fn finish(self) -> (Runtime, Arc<ManagedNode>) {
         let with_timeout = async { tokio::time::timeout(TIMEOUT, self.node).await };
         let node = self.runtime.block_on(with_timeout).unwrap().unwrap();
         (self.runtime, node)
@@ -293,7 +294,7 @@ impl Starting {
 
 /// A client that sends all of its requests to one node.
 #[derive(Clone)]
-pub(crate) struct Client(pub(crate) Node);
+pub(crate) struct Client(pub(crate) Arc<ManagedNode>);
 
 pub(crate) fn caller() -> Caller {
     Caller {
@@ -386,7 +387,7 @@ impl Client {
             };
             let page = self
                 .0
-                .gateway()
+                .inspector
                 .peek(queue, MessageState::Visible, start, 1);
             used += page.await.unwrap().messages.len();
         }

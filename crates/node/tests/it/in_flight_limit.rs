@@ -22,7 +22,7 @@ fn cluster() -> Cluster {
 /// Waits until the given node has caught up with the rest of the cluster. On a busy machine, a
 /// follower can fall arbitrarily far behind.
 async fn wait_until_caught_up(cluster: &Cluster, index: usize) {
-    let applied = |index: usize| cluster.node(index).observe().groups;
+    let applied = |index: usize| cluster.node(index).observer.observe().groups;
     let wanted: Vec<_> = (0..NODES).flat_map(applied).collect();
     let started = Instant::now();
     loop {

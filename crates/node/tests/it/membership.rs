@@ -6,7 +6,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
-use squorum_node::{AdministrationError, ClusterStatus, MembershipStatus, Removal};
+use squorum_management::AdministrationError;
+use squorum_node::{ClusterStatus, MembershipStatus, Removal};
 use squorum_types::NodeId;
 use squorum_types::service::QueueInfo;
 
@@ -52,7 +53,7 @@ fn wait_for_members(cluster: &Cluster, observer: usize, nodes: &[NodeId]) -> Clu
     let expected: BTreeSet<_> = nodes.iter().map(ToString::to_string).collect();
     let deadline = Instant::now() + TIMEOUT;
     loop {
-        let status = cluster.node(observer).status();
+        let status = cluster.node(observer).observer.status();
         let members = status.nodes.iter();
         let active = members.filter(|node| node.membership == MembershipStatus::Active);
         let active: BTreeSet<_> = active.map(|node| node.id.clone()).collect();
@@ -71,7 +72,7 @@ fn wait_for_members(cluster: &Cluster, observer: usize, nodes: &[NodeId]) -> Clu
 fn wait_for_join_request(cluster: &Cluster, observer: usize, node: NodeId) {
     let deadline = Instant::now() + TIMEOUT;
     let waits = |status: ClusterStatus| status.waiting.iter().any(|one| one.id == node.to_string());
-    while !waits(cluster.node(observer).status()) {
+    while !waits(cluster.node(observer).observer.status()) {
         assert!(
             Instant::now() < deadline,
             "node {node} did not request to join"
@@ -94,7 +95,14 @@ fn a_node_whose_disk_is_lost_is_replaced_under_load() {
         cluster.kill(victim);
         let new = cluster.start_empty(victim, None);
         wait_for_join_request(&cluster, survivor, new);
-        let replace = || block_on(cluster.node(survivor).replace_node(lost, None));
+        let replace = || {
+            block_on(
+                cluster
+                    .node(survivor)
+                    .administration
+                    .replace_node(lost, None),
+            )
+        };
         assert_eq!(replace().unwrap(), new);
         assert_eq!(replace().unwrap(), new);
         cluster.finish(victim);
@@ -129,15 +137,18 @@ fn a_node_joins_and_another_is_drained() {
     let load = Load::begin(Client(cluster.node(1)), queue.clone(), 0);
     let new = cluster.start_empty(NODES, None);
     wait_for_join_request(&cluster, 1, new);
-    let nobody = block_on(cluster.node(1).add_node(NodeId(77))).unwrap_err();
+    let nobody = block_on(cluster.node(1).administration.add_node(NodeId(77))).unwrap_err();
     assert!(matches!(nobody, AdministrationError::NotWaiting(_)));
-    assert_eq!(block_on(cluster.node(1).add_node(new)).unwrap(), new);
+    assert_eq!(
+        block_on(cluster.node(1).administration.add_node(new)).unwrap(),
+        new
+    );
     cluster.finish(NODES);
     let all: Vec<_> = (0..=NODES).map(|index| cluster.id(index)).collect();
     wait_for_members(&cluster, NODES, &all);
 
     let leaving = cluster.node(0);
-    block_on(cluster.node(1).drain_node(cluster.id(0))).unwrap();
+    block_on(cluster.node(1).administration.drain_node(cluster.id(0))).unwrap();
     wait_for_members(&cluster, NODES, &all[1..]);
     assert_eq!(block_on(leaving.removed()), Removal::WhileRunning);
     let sent = load.end();
@@ -150,10 +161,10 @@ fn a_node_joins_and_another_is_drained() {
 fn a_removed_node_is_rejected_when_it_restarts() {
     let mut cluster = Cluster::start();
     let lost = cluster.id(0);
-    let alive = block_on(cluster.node(1).remove_node(lost)).unwrap_err();
+    let alive = block_on(cluster.node(1).administration.remove_node(lost)).unwrap_err();
     assert!(matches!(alive, AdministrationError::IsAlive(_)));
     cluster.kill(0);
-    block_on(cluster.node(1).remove_node(lost)).unwrap();
+    block_on(cluster.node(1).administration.remove_node(lost)).unwrap();
     let rest = [cluster.id(1), cluster.id(2)];
     wait_for_members(&cluster, 1, &rest);
     // The list of removed nodes must survive a restart.

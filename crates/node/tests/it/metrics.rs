@@ -2,13 +2,13 @@
 
 use std::time::Instant;
 
-use squorum_node::Observation;
+use squorum_management::Observation;
 
 use crate::cluster::{Client, Cluster, NODES, TIMEOUT, block_on};
 
 fn observe_all(cluster: &Cluster) -> Vec<Observation> {
     (0..NODES)
-        .map(|index| cluster.node(index).observe())
+        .map(|index| cluster.node(index).observer.observe())
         .collect()
 }
 
@@ -122,7 +122,7 @@ fn surviving_nodes_report_a_failure() {
     let survivors: Vec<_> = (0..NODES).filter(|index| *index != victim).collect();
     let deadline = Instant::now() + TIMEOUT;
     let is_seen = |index: usize| {
-        let now = cluster.node(index).observe();
+        let now = cluster.node(index).observer.observe();
         let changed = now.groups.iter().zip(&before[victim].groups);
         let mut changed = changed.filter(|(_, group)| group.is_leader);
         let past = &before[index].groups;

@@ -24,7 +24,7 @@ async fn peek_all(
     loop {
         let page = client
             .0
-            .gateway()
+            .inspector
             .peek(queue, state, position, page_size)
             .await;
         let page = page.unwrap();
@@ -149,7 +149,7 @@ fn peek_returns_only_new_messages_after_a_purge_between_pages() {
         let (state, start) = (MessageState::Visible, PeekPosition::default());
         let page = client
             .0
-            .gateway()
+            .inspector
             .peek(&queue, state, start, 4)
             .await
             .unwrap();
@@ -164,7 +164,7 @@ fn peek_returns_only_new_messages_after_a_purge_between_pages() {
         let next = page.next.unwrap();
         let page = client
             .0
-            .gateway()
+            .inspector
             .peek(&queue, state, next, 4)
             .await
             .unwrap();

@@ -20,7 +20,6 @@ use futures::future::BoxFuture;
 use squorum_functions::records::is_granted;
 use squorum_functions::{Assignment, PushHost};
 use squorum_proto::push::Mapping;
-use squorum_records::TypedRecords;
 use squorum_types::Timestamp;
 use squorum_types::service::QueueInfo;
 use tokio::sync::watch;

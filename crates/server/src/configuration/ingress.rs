@@ -7,7 +7,6 @@ use std::sync::Arc;
 use anyhow::Context;
 use ipnet::IpNet;
 use squorum_http::{Ingress, Listener, is_endpoint_name};
-use squorum_records::TypedRecords;
 
 use super::address::{AddressError, ListenAddress};
 use super::{PORT_DEFAULT, ServeArguments, local};

@@ -11,7 +11,6 @@ use squorum_audit::AuditLog;
 use squorum_aws::InternalClient;
 use squorum_client::aws::{CallError, Client, Service, Transport};
 use squorum_client::transport::TIMEOUT;
-use squorum_node::Gateway;
 use squorum_pipeline::Pipeline;
 use squorum_types::Region;
 

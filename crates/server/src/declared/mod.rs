@@ -19,7 +19,6 @@ use std::time::Duration;
 use squorum_admin::{AdminState, DeclaredResources, Running};
 use squorum_node::Finding;
 use squorum_records::Records;
-use squorum_records::TypedRecords;
 use squorum_resources::{Action, Change, Kind, RequestFailed, Scope, Target};
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};

@@ -22,6 +22,8 @@ const ALIASES: &[(&str, &str)] = &[
     ("squorum_iam", "squorum_policy"),
     ("squorum_kms", "squorum_aws_client::kms"),
     ("squorum_log::writer::room", "squorum_log::writer::space"),
+    ("squorum_node::administration", "squorum_management::administration"),
+    ("squorum_node::backup", "squorum_management::backup"),
     ("squorum_node::checkpointer", "squorum_node::workers::checkpointer"),
     ("squorum_node::cluster", "squorum_cluster"),
     ("squorum_node::controller", "squorum_node::workers::controller"),
@@ -30,15 +32,22 @@ const ALIASES: &[(&str, &str)] = &[
     ("squorum_node::hand_over", "squorum_node::workers::leadership_transfer"),
     ("squorum_node::membership", "squorum_node::workers::membership"),
     ("squorum_node::meta", "squorum_node::proposals::meta"),
+    ("squorum_node::monitor", "squorum_management::monitor"),
     ("squorum_node::mover", "squorum_node::workers::mover"),
+    ("squorum_node::observe", "squorum_management::observe"),
     ("squorum_node::operations::sealing", "squorum_node::encryption"),
     ("squorum_node::proposals::meta::near_misses", "squorum_node::proposals::meta::region_mismatches"),
-    ("squorum_node::proposals::session::answers", "squorum_node::proposals::session::responses"),
+    ("squorum_node::proposals::outcome", "squorum_node::requests::outcome"),
+    ("squorum_node::proposals::route", "squorum_node::shards::route"),
+    ("squorum_node::proposals::session", "squorum_node::shards::session"),
+    ("squorum_node::proposals::session::answers", "squorum_node::shards::session::responses"),
+    ("squorum_node::proposals::work", "squorum_node::shards::work"),
     ("squorum_node::pump", "squorum_node::workers::outbox_relay"),
+    ("squorum_node::replica_reads", "squorum_node::operations::replica_reads"),
     ("squorum_node::service", "squorum_node::operations"),
     ("squorum_node::shard::proposer", "squorum_node::proposals::proposer"),
-    ("squorum_node::shard::route", "squorum_node::proposals::route"),
-    ("squorum_node::shard::session", "squorum_node::proposals::session"),
+    ("squorum_node::shard::route", "squorum_node::shards::route"),
+    ("squorum_node::shard::session", "squorum_node::shards::session"),
     ("squorum_node::shard::ticker", "squorum_node::workers::ticker"),
     ("squorum_node::watchdog", "squorum_node::workers::watchdog"),
     ("squorum_node::workers::encrypter", "squorum_node::workers::tls_enforcer"),
@@ -72,7 +81,9 @@ mod tests {
     #[test]
     fn released_targets_map_to_current_ones() {
         let names = |target| new_names(target).collect::<Vec<_>>();
-        assert_eq!(names("squorum_node"), ["squorum_cluster"]);
+        let of_node = names("squorum_node");
+        assert!(of_node.contains(&"squorum_cluster".to_owned()));
+        assert!(of_node.contains(&"squorum_management::backup".to_owned()));
         assert_eq!(
             names("squorum_node::cluster::gossip"),
             ["squorum_cluster::gossip"]

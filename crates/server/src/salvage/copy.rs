@@ -13,7 +13,7 @@ use std::sync::Arc;
 use anyhow::{Context, anyhow, bail};
 use rustix::fs::{FlockOperation, flock};
 use squorum_log::{Log, RealFileSystem};
-use squorum_node::backup::salvage::Survivor;
+use squorum_management::backup::salvage::Survivor;
 use squorum_store::Store;
 use squorum_store_rocksdb::RocksStore;
 use squorum_types::NodeId;

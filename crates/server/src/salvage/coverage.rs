@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use squorum_management::backup::salvage::{Salvaged, SalvagedGroup};
 use squorum_meta::ClusterMembership;
-use squorum_node::backup::salvage::{Salvaged, SalvagedGroup};
 use squorum_types::{GroupId, NodeId};
 
 /// Returns the groups that may have held data. A shard that was never opened has none.

@@ -7,8 +7,7 @@ use std::collections::BTreeMap;
 
 use anyhow::{Context, bail};
 use bytes::Bytes;
-use squorum_node::backup::salvage::salvage;
-use squorum_records::TypedRecords;
+use squorum_management::backup::salvage::salvage;
 use squorum_repository::commands::{SalvageRequest, Salvaged, SalvagedGroup};
 use squorum_repository::{Capture, ChunkPage, LocalSource, Progress, RepositoryError, Source};
 use squorum_store::StateStore;

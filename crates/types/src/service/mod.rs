@@ -26,7 +26,6 @@ pub use request::{
     SendEntry, SentMessage,
 };
 
-use std::future::Future;
 use std::sync::Arc;
 
 use crate::{AccountId, AttributeChanges, Caller, Permission, QueueName, QueueTags};
@@ -223,10 +222,10 @@ pub trait MoveTasks: Send + Sync + 'static {
     ) -> Result<Vec<MoveTask>, ServiceError>;
 
     /// Requests that a task stop. Messages that have already been moved are not moved back.
-    fn cancel_move(
+    async fn cancel_move(
         &self,
         caller: &Caller,
         queue: &Authorized<Arc<QueueInfo>>,
         task_id: [u8; 16],
-    ) -> impl Future<Output = Result<MoveTask, ServiceError>> + Send;
+    ) -> Result<MoveTask, ServiceError>;
 }

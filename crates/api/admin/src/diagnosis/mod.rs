@@ -11,7 +11,7 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, HashSet};
 
 use squorum_admin_api::problems::{Diagnosis, Problem, ProblemList, ResourceProblem};
-use squorum_node::QueuesOverview;
+use squorum_management::QueuesOverview;
 use squorum_types::{QueueId, Timestamp};
 
 pub(crate) use self::deliveries::{of_drops, of_job, of_subscribed_queue};

@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use squorum_admin_api::problems::{Diagnosis, Problem as Kind};
-use squorum_node::QueueOverview;
-use squorum_node::monitor::{self, Expiry, PROCESSING_TIME_TAG, Problem, StuckMessage};
+use squorum_management::QueueOverview;
+use squorum_management::monitor::{self, Expiry, PROCESSING_TIME_TAG, Problem, StuckMessage};
 use squorum_types::Timestamp;
 
 use super::text::{argument, count, duration};

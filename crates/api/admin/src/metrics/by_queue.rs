@@ -3,7 +3,8 @@
 
 use std::fmt;
 
-use squorum_node::{QueueCounts, QueueKey, QueuesByName};
+use squorum_management::QueuesByName;
+use squorum_node::{QueueCounts, QueueKey};
 
 use super::encoder::MetricsEncoder;
 

@@ -4,7 +4,7 @@
 use std::fmt;
 
 use squorum_aws::{TopicCounters, TopicCounts};
-use squorum_node::{DeliveryCounts, PushObservation};
+use squorum_management::{DeliveryCounts, PushObservation};
 
 use super::by_queue::OTHERS;
 use super::encoder::MetricsEncoder;

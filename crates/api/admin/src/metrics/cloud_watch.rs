@@ -9,7 +9,7 @@ use std::fmt;
 
 use prometheus_client::collector::Collector;
 use prometheus_client::encoding::DescriptorEncoder;
-use squorum_node::QueueOverview;
+use squorum_management::QueueOverview;
 
 use super::encoder::MetricsEncoder;
 

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use squorum_node::EncryptionObservation;
+use squorum_management::EncryptionObservation;
 use squorum_types::QueueArn;
 
 use super::encoder::MetricsEncoder;

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use squorum_node::{GroupObservation, Observation};
+use squorum_management::{GroupObservation, Observation};
 
 use super::encoder::MetricsEncoder;
 

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use squorum_node::{LogObservation, Observation};
+use squorum_management::{LogObservation, Observation};
 
 use super::encoder::MetricsEncoder;
 

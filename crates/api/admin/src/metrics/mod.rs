@@ -31,7 +31,7 @@ use prometheus_client::encoding::{DescriptorEncoder, text};
 use prometheus_client::registry::Registry;
 use squorum_admin_api::problems::ResourceProblem;
 use squorum_aws::{ActionCounts, TopicCounters};
-use squorum_node::{Observation, PlacementObservation, QueueOverview};
+use squorum_management::{Observation, PlacementObservation, QueueOverview};
 use squorum_pipeline::RejectionCounts;
 
 pub(crate) use self::certificate::CertificateMetrics;

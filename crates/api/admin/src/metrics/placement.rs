@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use squorum_node::PlacementObservation;
+use squorum_management::PlacementObservation;
 
 use super::encoder::MetricsEncoder;
 

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use squorum_node::{DeliveryCounts, PushObservation};
+use squorum_management::{DeliveryCounts, PushObservation};
 
 use super::by_queue::OTHERS;
 use super::encoder::MetricsEncoder;

@@ -2,7 +2,8 @@
 
 use std::fmt;
 
-use squorum_node::{CommandCounts, Observation, QueueMessages};
+use squorum_management::{Observation, QueueMessages};
+use squorum_node::CommandCounts;
 
 use super::encoder::MetricsEncoder;
 

@@ -4,10 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use squorum_aws::ResponseClass;
+use squorum_management::{
+    DeliveryCounts, EncryptionObservation, GroupObservation, LogObservation, MemberCounts,
+    MessageTotals, NamedQueue, PushObservation, QueueMessages, QueuesByName, ReplicaLag,
+};
 use squorum_node::{
-    AdmissionObservation, CommandCounts, DeliveryCounts, EncryptionObservation, GroupObservation,
-    LogObservation, MemberCounts, MessageTotals, NamedQueue, PushObservation, QueueCounters,
-    QueueCounts, QueueKey, QueueMessages, QueuesByName, ReplicaLag, SnapshotCounts,
+    AdmissionObservation, CommandCounts, QueueCounters, QueueCounts, QueueKey, SnapshotCounts,
 };
 use squorum_topics::TopicArn;
 use squorum_types::measure::DurationHistogram;

@@ -2,7 +2,6 @@
 //! authentication, and check which clients would be denied.
 
 use std::collections::BTreeSet;
-use std::sync::Arc;
 
 use axum::extract::State;
 use axum::http::StatusCode;
@@ -13,8 +12,9 @@ use squorum_admin_api::access::{
 use squorum_identities::{
     AccessState, AuthSetupError, Identities, enable_authentication, new_root_key, prepare,
 };
-use squorum_node::monitor::Freshness;
-use squorum_node::{Gateway, QueuesOverview};
+use squorum_management::ManagedNode;
+use squorum_management::QueuesOverview;
+use squorum_management::monitor::Freshness;
 use squorum_policy::Policy;
 use squorum_records::{ChangeError, RecordError};
 use squorum_topics::TopicArn;
@@ -33,7 +33,7 @@ pub(crate) async fn change(
     let Some(running) = state.running() else {
         return rejection(StatusCode::SERVICE_UNAVAILABLE, &state.startup_status());
     };
-    match apply_step(running.node.gateway(), step).await {
+    match apply_step(&running.node, step).await {
         Ok(keys) => json(&RootKeys {
             root_keys: keys.into_iter().map(to_root_key).collect(),
         }),
@@ -70,15 +70,15 @@ impl<E: Into<AuthSetupError>> From<E> for AccessChangeError {
 }
 
 async fn apply_step(
-    shared: &Arc<Gateway>,
+    node: &ManagedNode,
     step: AccessStep,
 ) -> Result<Vec<squorum_identities::RootKey>, AccessChangeError> {
-    let gateway = &**shared;
+    let gateway = &**node.gateway();
     // Wait for the local replica to catch up with changes that were made through other nodes.
     gateway.access().await?;
     match step {
         AccessStep::Prepare => {
-            let accounts = accounts(shared).await?;
+            let accounts = accounts(node).await?;
             Ok(prepare(gateway, accounts).await?)
         }
         AccessStep::Enable => Ok(enable_authentication(gateway).await.map(|()| Vec::new())?),
@@ -99,14 +99,15 @@ fn internal_error(error: ServiceError) -> RecordError {
 }
 
 /// Returns the accounts that own queues or topics.
-async fn accounts(gateway: &Arc<Gateway>) -> Result<BTreeSet<AccountId>, RecordError> {
-    let overview = gateway
+async fn accounts(node: &ManagedNode) -> Result<BTreeSet<AccountId>, RecordError> {
+    let overview = node
+        .monitor
         .queues(Freshness::Current)
         .await
         .map_err(internal_error)?;
     let queues = overview.queues.iter();
     let mut accounts: BTreeSet<_> = queues.map(|queue| queue.queue.account.clone()).collect();
-    for topic in topic_access::all_topics(&**gateway) {
+    for topic in topic_access::all_topics(&**node.gateway()) {
         accounts.extend(TopicArn::parse(&topic?.arn).map(|arn| arn.account));
     }
     Ok(accounts)
@@ -127,7 +128,7 @@ pub(crate) async fn report(State(state): State<AdminState>) -> Response {
     let gateway = running.node.gateway();
     let (access, overview) = match (
         gateway.access().await,
-        gateway.queues(Freshness::Current).await,
+        running.node.monitor.queues(Freshness::Current).await,
     ) {
         (Ok(access), Ok(overview)) => (access, overview),
         (Err(error), _) => return rejection(StatusCode::SERVICE_UNAVAILABLE, &error.to_string()),
@@ -141,7 +142,7 @@ pub(crate) async fn report(State(state): State<AdminState>) -> Response {
         Ok(triggers) => triggers,
         Err(error) => return rejection(StatusCode::SERVICE_UNAVAILABLE, &error.to_string()),
     };
-    let (denials, unreachable) = gateway.denials().await;
+    let (denials, unreachable) = running.node.inspector.denials().await;
     let denials = denials.into_iter().map(|denial| DeniedRequest {
         access_key_id: denial.access_key_id,
         source_address: denial.source_address,

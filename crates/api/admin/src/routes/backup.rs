@@ -4,6 +4,7 @@
 //! reveals. This matters while root keys exist but authentication is not enabled yet, because only
 //! POST requests are authorized in that state.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use axum::extract::{Query, State};
@@ -14,8 +15,8 @@ use squorum_admin_api::backup::{
     BackupBegun, BackupEnded, BackupStep, CHUNK_CONTENT_TYPE, CapturedGroup, ChunkList, ListedChunk,
 };
 use squorum_admin_api::parse_node_id;
-use squorum_node::Node;
-use squorum_node::backup::{BackupError, ChunkPlace, Moment, SnapshotId};
+use squorum_management::ManagedNode;
+use squorum_management::backup::{BackupError, ChunkPlace, Moment, SnapshotId};
 use squorum_types::{GroupId, Timestamp};
 
 use super::request::JsonBody;
@@ -25,7 +26,7 @@ use crate::state::AdminState;
 /// Runs `handle` on the running node, and converts its error to a response.
 pub(super) async fn on_node<F: Future<Output = Result<Response, BackupError>>>(
     state: &AdminState,
-    handle: impl FnOnce(Node) -> F,
+    handle: impl FnOnce(Arc<ManagedNode>) -> F,
 ) -> Response {
     let Some(running) = state.running() else {
         return rejection(StatusCode::SERVICE_UNAVAILABLE, &state.startup_status());
@@ -35,7 +36,10 @@ pub(super) async fn on_node<F: Future<Output = Result<Response, BackupError>>>(
         Err(BackupError::Unavailable(reason)) => (StatusCode::SERVICE_UNAVAILABLE, reason),
         Err(BackupError::Rejected(reason)) => (StatusCode::CONFLICT, reason),
     };
-    rejection(status, &running.node.member_names().replace_ids(&reason))
+    rejection(
+        status,
+        &running.node.observer.member_names().replace_ids(&reason),
+    )
 }
 
 pub(crate) async fn step(
@@ -45,7 +49,9 @@ pub(crate) async fn step(
     on_node(&state, |node| async move {
         match step {
             BackupStep::Begin { max_pause_ms } => {
-                let moment = node.capture_moment(Duration::from_millis(max_pause_ms));
+                let moment = node
+                    .backups
+                    .capture_moment(Duration::from_millis(max_pause_ms));
                 Ok(json(&begun(moment.await?)))
             }
             BackupStep::End {
@@ -55,9 +61,9 @@ pub(crate) async fn step(
                 let Some(snapshot) = parse_snapshot(&snapshot) else {
                     return Ok(rejection(StatusCode::BAD_REQUEST, "invalid snapshot ID"));
                 };
-                node.release_moment(snapshot).await;
+                node.backups.release_moment(snapshot).await;
                 let is_recorded = match taken_at_ms {
-                    Some(at_ms) => node.record_backup(Timestamp(at_ms)).await?,
+                    Some(at_ms) => node.backups.record_backup(Timestamp(at_ms)).await?,
                     None => false,
                 };
                 Ok(json(&BackupEnded { is_recorded }))
@@ -122,7 +128,7 @@ pub(crate) async fn list_chunks(
         return invalid_place();
     };
     on_node(&state, |node| async move {
-        let page = node.list_chunks(place).await?;
+        let page = node.backups.list_chunks(place).await?;
         let chunks = page.chunks.into_iter().map(|(start, chunk)| ListedChunk {
             start: hex::encode(start),
             digest: hex::encode(chunk.digest),
@@ -133,7 +139,7 @@ pub(crate) async fn list_chunks(
         Ok(json(&ChunkList {
             chunks: chunks.collect(),
             next: page.next.map(hex::encode),
-            applied_entries: node.applied_entries(),
+            applied_entries: node.backups.applied_entries(),
         }))
     })
     .await
@@ -147,7 +153,7 @@ pub(crate) async fn read_chunk(
         return invalid_place();
     };
     on_node(&state, |node| async move {
-        let chunk = node.read_chunk(place).await?;
+        let chunk = node.backups.read_chunk(place).await?;
         Ok(([(header::CONTENT_TYPE, CHUNK_CONTENT_TYPE)], chunk).into_response())
     })
     .await

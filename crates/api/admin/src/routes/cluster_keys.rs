@@ -9,13 +9,14 @@ use squorum_admin_api::keys::{
 };
 use squorum_identities::cluster_keys::{KeyPurpose, RotationError};
 use squorum_identities::exposure::Exposure;
-use squorum_node::{ClusterKeyInfo, EncryptionStart, ExposureReport, Node, Secret};
+use squorum_management::{ClusterKeyInfo, ExposureReport, ManagedNode, Secret};
+use squorum_node::EncryptionStart;
 
 use super::keys::change_error_response;
 use super::response::{json, rejection};
 
 pub(super) async fn rotate(
-    node: &Node,
+    node: &ManagedNode,
     kinds: &BTreeSet<ClusterKeyKind>,
     revoke: bool,
 ) -> Response {
@@ -23,8 +24,8 @@ pub(super) async fn rotate(
     let purposes = purposes
         .filter(|it| kinds.contains(&kind_of(*it)))
         .collect();
-    let rotated = Box::pin(node.rotate_cluster_keys(&purposes, revoke)).await;
-    match rotated.and_then(|()| Ok(node.cluster_keys()?)) {
+    let rotated = Box::pin(node.administration.rotate_cluster_keys(&purposes, revoke)).await;
+    match rotated.and_then(|()| Ok(node.administration.cluster_keys()?)) {
         Ok(keys) => {
             let keys = keys.into_iter().map(to_cluster_key);
             let cluster_keys = keys.filter(|key| kinds.contains(&key.kind)).collect();

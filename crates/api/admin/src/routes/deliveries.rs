@@ -5,7 +5,8 @@ use std::collections::BTreeMap;
 
 use squorum_admin_api::functions::{Delivery, DeliveryState};
 use squorum_functions::has_problem;
-use squorum_node::{Gateway, QueueMessages};
+use squorum_management::ManagedNode;
+use squorum_management::QueueMessages;
 use squorum_proto::push::JobReport;
 use squorum_topics::{SubscriptionArn, Topics, delivery_queue};
 use squorum_types::service::ServiceError;
@@ -20,11 +21,11 @@ pub(super) struct Deliveries {
 
 impl Deliveries {
     /// Asks every member for its jobs whose IDs start with `prefix`.
-    pub(super) async fn collect(gateway: &Gateway, prefix: &str) -> Deliveries {
-        let jobs = gateway.jobs(prefix).await.into_iter();
+    pub(super) async fn collect(node: &ManagedNode, prefix: &str) -> Deliveries {
+        let jobs = node.inspector.jobs(prefix).await.into_iter();
         Deliveries {
             jobs: jobs.map(|job| (job.1.id.clone(), job)).collect(),
-            messages: gateway.backlogs().await,
+            messages: node.monitor.backlogs().await,
         }
     }
 

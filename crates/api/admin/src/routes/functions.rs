@@ -37,7 +37,7 @@ async fn functions(state: &AdminState) -> Result<Vec<FunctionDetails>, Unavailab
     let gateway = &**running.node.gateway();
     let (settings, deliveries) = (
         gateway.push_settings(),
-        Deliveries::collect(gateway, "").await,
+        Deliveries::collect(&running.node, "").await,
     );
     let names = settings.functions.keys();
     let mut by_name = BTreeMap::from_iter(names.map(|name| (name.clone(), Vec::new())));

@@ -4,7 +4,7 @@ use axum::Extension;
 use axum::extract::{Query, State};
 use axum::response::Response;
 use squorum_admin_api::history::History;
-use squorum_node::monitor::{Sample, Series};
+use squorum_management::monitor::{Sample, Series};
 use squorum_types::service::Authorized;
 
 use super::Target;
@@ -16,9 +16,7 @@ const TREND_POINTS_MAX: usize = 60;
 
 pub(crate) async fn of_cluster(State(state): State<AdminState>) -> Response {
     match state.running() {
-        Some(running) => json(&to_history(
-            &running.node.gateway().history(&[None]).await[0],
-        )),
+        Some(running) => json(&to_history(&running.node.monitor.history(&[None]).await[0])),
         None => starting(&state),
     }
 }
@@ -30,7 +28,7 @@ pub(crate) async fn of_queue(
 ) -> Response {
     match existing(&state, &target) {
         Ok((running, queue)) => {
-            let series = running.node.gateway().history(&[Some(queue.id)]).await;
+            let series = running.node.monitor.history(&[Some(queue.id)]).await;
             json(&to_history(&series[0]))
         }
         Err(response) => *response,

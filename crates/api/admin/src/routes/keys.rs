@@ -8,7 +8,7 @@ use squorum_admin_api::keys::{
     AccountKey, KeyReport, KeyRotated, KeyRotation, KmsKey, KmsMessageScan, MemberKeys,
     SecretRecords,
 };
-use squorum_node::{KeyOverview, NeededKmsKeys, Node, NodeKeys};
+use squorum_management::{KeyOverview, ManagedNode, NeededKmsKeys, NodeKeys};
 use squorum_records::{ChangeError, RecordError};
 use squorum_types::AccountId;
 
@@ -31,12 +31,19 @@ pub(crate) async fn show(
     let Some(running) = state.running() else {
         return rejection(StatusCode::SERVICE_UNAVAILABLE, &state.startup_status());
     };
-    match running.node.key_overview() {
+    match running.node.administration.key_overview() {
         Ok(overview) => {
-            let needed = running.node.needed_kms_keys(&overview, query.messages);
+            let needed = running
+                .node
+                .administration
+                .needed_kms_keys(&overview, query.messages);
             let needed = needed.await;
-            let own_keys = running.node.cluster_keys().unwrap_or_default();
-            let exposure = running.node.exposure_report().await;
+            let own_keys = running
+                .node
+                .administration
+                .cluster_keys()
+                .unwrap_or_default();
+            let exposure = running.node.administration.exposure_report().await;
             json(&KeyReport {
                 cluster_keys: own_keys.into_iter().map(to_cluster_key).collect(),
                 exposure: exposure.ok().map(to_exposure),
@@ -65,11 +72,11 @@ pub(crate) async fn rotate(
     }
 }
 
-async fn rotate_account_key(node: &Node, account: &str) -> Response {
+async fn rotate_account_key(node: &ManagedNode, account: &str) -> Response {
     let Some(account) = AccountId::parse(account) else {
         return rejection(StatusCode::BAD_REQUEST, "the account ID must be 12 digits");
     };
-    match node.rotate_account_key(&account).await {
+    match node.administration.rotate_account_key(&account).await {
         Ok(account_key) => json(&KeyRotated { account_key }),
         Err(ChangeError::FeatureNotEnabled) => {
             let reason = "encryption at rest is not enabled yet; start all nodes with the same \

@@ -4,7 +4,7 @@ use axum::extract::{Query, State};
 use axum::http::{HeaderMap, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use serde::Deserialize;
-use squorum_node::monitor::Freshness;
+use squorum_management::monitor::Freshness;
 
 use super::queues::overview;
 use super::response::rejection;

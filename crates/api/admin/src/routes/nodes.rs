@@ -6,9 +6,8 @@ use axum::extract::State;
 use axum::http::StatusCode;
 use axum::response::Response;
 use squorum_admin_api::{NodeChange, NodeChanged, parse_node_id};
-use squorum_node::{
-    AdministrationError, ClusterHealth, ClusterStatus, MembershipStatus, Node, NodeStatus,
-};
+use squorum_management::{AdministrationError, ManagedNode};
+use squorum_node::{ClusterHealth, ClusterStatus, MembershipStatus, NodeStatus};
 use squorum_types::NodeId;
 use squorum_types::service::ServiceError;
 
@@ -30,7 +29,7 @@ pub(crate) async fn change(
         return rejection(StatusCode::SERVICE_UNAVAILABLE, &state.startup_status());
     };
     let result = apply_change(&running.node, &change).await;
-    let status = running.node.status();
+    let status = running.node.observer.status();
     match result {
         Ok(node) => {
             let node = node.to_string();
@@ -56,7 +55,7 @@ pub(crate) async fn change(
                 AdministrationError::Service(_) => StatusCode::SERVICE_UNAVAILABLE,
                 _ => StatusCode::CONFLICT,
             };
-            let names = running.node.member_names();
+            let names = running.node.observer.member_names();
             rejection(status, &names.replace_ids(&error.to_string()))
         }
     }
@@ -127,36 +126,40 @@ enum NodeChangeError {
 }
 
 /// Applies a membership change and returns the ID of the node that is joining or leaving.
-async fn apply_change(node: &Node, change: &NodeChange) -> Result<NodeId, NodeChangeError> {
+async fn apply_change(node: &ManagedNode, change: &NodeChange) -> Result<NodeId, NodeChangeError> {
     let id = |text: &str| parse_node_id(text).map_err(NodeChangeError::Malformed);
-    let member =
-        |text: &str| member(&node.status().nodes, text).map_err(NodeChangeError::Malformed);
+    let member = |text: &str| {
+        member(&node.observer.status().nodes, text).map_err(NodeChangeError::Malformed)
+    };
     let departing = |text: &str, allow_fewer_replicas: bool| {
         let leaving = member(text)?;
         if !allow_fewer_replicas {
-            check_replication_factor(&node.status(), leaving)?;
+            check_replication_factor(&node.observer.status(), leaving)?;
         }
         Ok(leaving)
     };
     let result = match change {
-        NodeChange::Add { node: new } => node.add_node(id(new)?).await,
+        NodeChange::Add { node: new } => node.administration.add_node(id(new)?).await,
         NodeChange::Replace { lost, with } => {
             let with = with.as_deref().map(id).transpose()?;
-            node.replace_node(member(lost)?, with).await
+            node.administration.replace_node(member(lost)?, with).await
         }
         NodeChange::Drain {
             node: leaving,
             allow_fewer_replicas,
         } => {
             let leaving = departing(leaving, *allow_fewer_replicas)?;
-            node.drain_node(leaving).await.map(|()| leaving)
+            node.administration
+                .drain_node(leaving)
+                .await
+                .map(|()| leaving)
         }
         NodeChange::Remove {
             node: lost,
             allow_fewer_replicas,
         } => {
             let lost = departing(lost, *allow_fewer_replicas)?;
-            node.remove_node(lost).await.map(|()| lost)
+            node.administration.remove_node(lost).await.map(|()| lost)
         }
     };
     result.map_err(NodeChangeError::Rejected)

@@ -6,7 +6,7 @@ use axum::http::StatusCode;
 use axum::response::Response;
 use serde::Deserialize;
 use squorum_admin_api::queues::LIMIT;
-use squorum_node::monitor::Freshness;
+use squorum_management::monitor::Freshness;
 use squorum_types::service::Authorized;
 
 use super::Target;

@@ -1,5 +1,7 @@
 //! Handlers for `POST /cluster` and `/rebalance`, which control where replicas are stored.
 
+use std::sync::Arc;
+
 use axum::extract::{Query, State};
 use axum::http::StatusCode;
 use axum::response::Response;
@@ -7,10 +9,8 @@ use squorum_admin_api::rebalance::{
     BlockedGroup, ClusterChange, NodeShare, RebalanceStatus, RebalanceStep, ReplicaMove,
     parse_group,
 };
-use squorum_node::{
-    Assumptions, ClusterStatus, Node, Obstacle, Placement, PlacementError, RebalanceForecast,
-    ReplicationFactor,
-};
+use squorum_management::{Assumptions, ManagedNode, PlacementError, RebalanceForecast};
+use squorum_node::{ClusterStatus, Obstacle, Placement, ReplicationFactor};
 use squorum_types::service::ServiceError;
 use squorum_types::{GroupId, NodeId};
 
@@ -29,7 +29,7 @@ pub(crate) async fn show(
     Query(parameters): Query<Vec<(String, String)>>,
 ) -> Response {
     respond(&state, async |node| {
-        let (mut assumptions, members) = (Assumptions::default(), node.status().nodes);
+        let (mut assumptions, members) = (Assumptions::default(), node.observer.status().nodes);
         for (name, value) in &parameters {
             match name.as_str() {
                 "replication-factor" => {
@@ -55,7 +55,9 @@ pub(crate) async fn change_cluster(
     JsonBody(change): JsonBody<ClusterChange>,
 ) -> Response {
     respond(&state, async |node| {
-        let result = node.set_replication_factor(factor(change.replication_factor)?);
+        let result = node
+            .administration
+            .set_replication_factor(factor(change.replication_factor)?);
         result.await.map_err(Failure::Rejected)?;
         Ok(Assumptions::default())
     })
@@ -68,14 +70,14 @@ pub(crate) async fn step(
 ) -> Response {
     respond(&state, async |node| {
         let result = match step {
-            RebalanceStep::Pause => node.pause_rebalancing(true).await,
-            RebalanceStep::Resume => node.pause_rebalancing(false).await,
+            RebalanceStep::Pause => node.administration.pause_rebalancing(true).await,
+            RebalanceStep::Resume => node.administration.pause_rebalancing(false).await,
             RebalanceStep::Move { group, from, to } => {
                 let group = parse_group(&group).map_err(Failure::Malformed)?;
-                let members = node.status().nodes;
+                let members = node.observer.status().nodes;
                 let [from, to] =
                     [from, to].map(|it| member(&members, &it).map_err(Failure::Malformed));
-                node.move_replica(group, from?, to?).await
+                node.administration.move_replica(group, from?, to?).await
             }
         };
         result.map_err(Failure::Rejected)?;
@@ -91,7 +93,7 @@ fn factor(value: u32) -> Result<ReplicationFactor, Failure> {
 /// Runs `action`, and responds with the state of rebalancing under the assumptions that it returns.
 async fn respond(
     state: &AdminState,
-    action: impl AsyncFnOnce(Node) -> Result<Assumptions, Failure>,
+    action: impl AsyncFnOnce(Arc<ManagedNode>) -> Result<Assumptions, Failure>,
 ) -> Response {
     let Some(node) = state.running().map(|running| running.node) else {
         return rejection(StatusCode::SERVICE_UNAVAILABLE, &state.startup_status());
@@ -99,9 +101,9 @@ async fn respond(
     let error = match action(node.clone()).await {
         Ok(assumptions) => {
             let planner = node.clone();
-            let forecast = move || planner.rebalance_forecast(&assumptions);
+            let forecast = move || planner.administration.rebalance_forecast(&assumptions);
             match tokio::task::spawn_blocking(forecast).await {
-                Ok(Ok(forecast)) => return json(&status(&forecast, &node.status())),
+                Ok(Ok(forecast)) => return json(&status(&forecast, &node.observer.status())),
                 Ok(Err(error)) => error,
                 Err(_) => {
                     return rejection(StatusCode::SERVICE_UNAVAILABLE, "the node is stopping");
@@ -116,7 +118,10 @@ async fn respond(
         PlacementError::Service(_) => StatusCode::SERVICE_UNAVAILABLE,
         _ => StatusCode::CONFLICT,
     };
-    rejection(code, &node.member_names().replace_ids(&error.to_string()))
+    rejection(
+        code,
+        &node.observer.member_names().replace_ids(&error.to_string()),
+    )
 }
 
 fn ids<'a>(nodes: impl IntoIterator<Item = &'a NodeId>) -> Vec<String> {

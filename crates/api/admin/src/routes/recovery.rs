@@ -6,7 +6,8 @@ use axum::extract::State;
 use axum::http::StatusCode;
 use axum::response::Response;
 use squorum_admin_api::recovery::{RecoveredShard, RecoveryRequest, ShardRecoveryPlan};
-use squorum_node::{Node, PlacementError, RecoveryError, RecoveryPlan};
+use squorum_management::{ManagedNode, PlacementError, RecoveryError};
+use squorum_node::RecoveryPlan;
 use squorum_types::service::ServiceError;
 use squorum_types::{GroupId, NodeId};
 
@@ -19,7 +20,10 @@ pub(crate) async fn plan(State(state): State<AdminState>) -> Response {
     let Some(running) = state.running() else {
         return rejection(StatusCode::SERVICE_UNAVAILABLE, &state.startup_status());
     };
-    respond(&running.node, running.node.plan_recovery().await)
+    respond(
+        &running.node,
+        running.node.administration.plan_recovery().await,
+    )
 }
 
 pub(crate) async fn recover(
@@ -29,20 +33,23 @@ pub(crate) async fn recover(
     let Some(running) = state.running() else {
         return rejection(StatusCode::SERVICE_UNAVAILABLE, &state.startup_status());
     };
-    let members = running.node.status().nodes;
+    let members = running.node.observer.status().nodes;
     let lost = request.lost.iter().map(|text| member(&members, text));
     match lost.collect() {
-        Ok(lost) => respond(&running.node, running.node.recover_shards(lost).await),
+        Ok(lost) => respond(
+            &running.node,
+            running.node.administration.recover_shards(lost).await,
+        ),
         Err(reason) => rejection(StatusCode::BAD_REQUEST, &reason),
     }
 }
 
-fn respond(node: &Node, result: Result<RecoveryPlan, RecoveryError>) -> Response {
+fn respond(node: &ManagedNode, result: Result<RecoveryPlan, RecoveryError>) -> Response {
     let error = match result {
         Ok(plan) => return json(&describe(&plan)),
         Err(error) => error,
     };
-    let mut reason = node.member_names().replace_ids(&error.to_string());
+    let mut reason = node.observer.member_names().replace_ids(&error.to_string());
     let code = match error {
         RecoveryError::Placement(PlacementError::Service(ServiceError::Internal { .. })) => {
             StatusCode::INTERNAL_SERVER_ERROR

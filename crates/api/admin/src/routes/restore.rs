@@ -1,5 +1,7 @@
 //! Handlers for the routes under `/restore`.
 
+use std::sync::Arc;
+
 use axum::extract::{Query, Request, State};
 use axum::http::StatusCode;
 use axum::response::Response;
@@ -10,8 +12,8 @@ use squorum_admin_api::restore::{
     BackupDescription, GroupProgress, RestoreFinished, RestoreNumber, RestoreStatus, RestoreStep,
     RestoredAccessKey,
 };
-use squorum_node::Node;
-use squorum_node::backup::{self, BackupError, RestorePlan, RestoredKey, WrappedKey};
+use squorum_management::ManagedNode;
+use squorum_management::backup::{self, BackupError, RestorePlan, RestoredKey, WrappedKey};
 use squorum_types::GroupId;
 
 use super::backup::on_node;
@@ -23,11 +25,11 @@ const ID_CHARACTERS_MAX: usize = 128;
 
 pub(crate) async fn status(State(state): State<AdminState>) -> Response {
     on_node(&state, |node| async move {
-        let restore = node.restore_state().await?;
+        let restore = node.backups.restore_state().await?;
         Ok(json(&RestoreStatus {
-            cluster_id: node.cluster_id().to_string(),
+            cluster_id: node.backups.cluster_id().to_string(),
             is_in_progress: restore.is_in_progress(),
-            is_authentication_enabled: node.is_authentication_enabled()?,
+            is_authentication_enabled: node.backups.is_authentication_enabled()?,
             backup: Some(restore.backup).filter(|id| !id.is_empty()),
         }))
     })
@@ -41,17 +43,17 @@ pub(crate) async fn step(
     on_node(&state, |node| run_step(node, step)).await
 }
 
-async fn run_step(node: Node, step: RestoreStep) -> Result<Response, BackupError> {
+async fn run_step(node: Arc<ManagedNode>, step: RestoreStep) -> Result<Response, BackupError> {
     Ok(match step {
         RestoreStep::Begin { backup } => match plan(backup) {
             Some(plan) => {
-                let restore = node.begin_restore(plan).await?;
+                let restore = node.backups.begin_restore(plan).await?;
                 json(&RestoreNumber { restore })
             }
             None => rejection(StatusCode::BAD_REQUEST, "invalid backup ID or wrapped key"),
         },
         RestoreStep::Prepare { restore, group } => {
-            progress(node.prepare_group(restore, GroupId(group)).await?)
+            progress(node.backups.prepare_group(restore, GroupId(group)).await?)
         }
         RestoreStep::FinishShard {
             restore,
@@ -59,12 +61,17 @@ async fn run_step(node: Node, step: RestoreStep) -> Result<Response, BackupError
             chunks,
             clock_ms,
         } => {
-            node.finish_shard(restore, GroupId(group), chunks, clock_ms)
+            node.backups
+                .finish_shard(restore, GroupId(group), chunks, clock_ms)
                 .await?;
             json(&RestoreNumber { restore })
         }
         RestoreStep::Finish { restore, chunks } => {
-            let keys = node.finish_restore(restore, chunks).await?.into_iter();
+            let keys = node
+                .backups
+                .finish_restore(restore, chunks)
+                .await?
+                .into_iter();
             let keys = keys.map(|RestoredKey { id, account, user }| RestoredAccessKey {
                 id,
                 account,
@@ -138,7 +145,9 @@ pub(crate) async fn load_chunk(
         .unwrap_or_default()
         .to_bytes();
     on_node(&state, |node| async move {
-        let loaded = node.load_chunk(query.restore, GroupId(query.group), query.index, chunk);
+        let loaded =
+            node.backups
+                .load_chunk(query.restore, GroupId(query.group), query.index, chunk);
         Ok(progress(loaded.await?))
     })
     .await

@@ -14,7 +14,6 @@ use serde_json::Value;
 use squorum_admin_api::SERVICE;
 use squorum_admin_api::message_actions::MessageSelection;
 use squorum_admin_api::session::SessionCaller;
-use squorum_node::Gateway;
 use squorum_pipeline::{AccessError, Action, Call, Category, Permission, Signature};
 use squorum_types::QueueId;
 use squorum_types::service::QueueInfo;

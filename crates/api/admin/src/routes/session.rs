@@ -26,7 +26,7 @@ pub(super) async fn show(
             AccessState::Closed => AuthenticationMode::Enabled,
         },
         caller: target.caller.clone(),
-        feature_level: running.node.status().feature_level,
+        feature_level: running.node.observer.status().feature_level,
         version: state.version.to_owned(),
         node_name: state.node_name.to_string(),
     })

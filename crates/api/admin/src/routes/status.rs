@@ -7,9 +7,8 @@ use axum::response::Response;
 use serde::Deserialize;
 use squorum_admin_api::status::{Certificate, CertificatePurpose, StatusReport};
 use squorum_admin_api::{PartitionLocation, QueueLocation};
-use squorum_node::{
-    ClusterStatus, FindingKind, PartitionPlacement, certificate_finding, status_during_startup,
-};
+use squorum_management::{PartitionPlacement, certificate_finding};
+use squorum_node::{ClusterStatus, FindingKind, status_during_startup};
 use squorum_records::Records;
 use squorum_types::service::ServiceError;
 use squorum_types::{AccountId, QueueName, Region};
@@ -21,7 +20,7 @@ use crate::state::AdminState;
 pub(crate) async fn status(State(state): State<AdminState>) -> Response {
     let mut status = match state.running() {
         Some(running) => {
-            let check = || running.node.current_status();
+            let check = || running.node.observer.current_status();
             state.settled(check, awaits_election).await
         }
         None => status_during_startup(state.startup_status()),
@@ -38,7 +37,9 @@ pub(crate) async fn status(State(state): State<AdminState>) -> Response {
     unconfirmed
         .into_iter()
         .for_each(|finding| status.add(finding));
-    let last_backup_at = state.running().and_then(|it| it.node.last_backup_at());
+    let last_backup_at = state
+        .running()
+        .and_then(|it| it.node.backups.last_backup_at());
     json(&StatusReport {
         cluster: status,
         certificates: certificates(&state),
@@ -48,7 +49,9 @@ pub(crate) async fn status(State(state): State<AdminState>) -> Response {
 
 fn certificates(state: &AdminState) -> Vec<Certificate> {
     let running = state.running();
-    let peer_tls = running.as_ref().and_then(|it| it.node.peer_tls());
+    let peer_tls = running
+        .as_ref()
+        .and_then(|it| it.node.administration.peer_tls());
     let expiries = [
         (
             CertificatePurpose::Clients,
@@ -95,8 +98,8 @@ pub(crate) async fn queue(
     let Some(running) = state.running() else {
         return rejection(StatusCode::SERVICE_UNAVAILABLE, &state.startup_status());
     };
-    let gateway = running.node.gateway();
-    let locate = || gateway.locate_queue(account.clone(), region.clone(), name.clone());
+    let inspector = &running.node.inspector;
+    let locate = || inspector.locate_queue(account.clone(), region.clone(), name.clone());
     let places = state.settled(locate, |places| {
         places.iter().flatten().any(|place| place.leader.is_none())
     });

@@ -13,7 +13,7 @@ use squorum_admin_api::topics::{
     SubscriptionDetails, SubscriptionProblem, TopicDetails, TopicList, TopicSummary,
 };
 use squorum_functions::mask_secrets;
-use squorum_node::monitor::Freshness;
+use squorum_management::monitor::Freshness;
 use squorum_proto::topic::{Protocol, Subscription, Topic};
 use squorum_records::Records;
 use squorum_records::TypedRecords;
@@ -92,7 +92,7 @@ async fn page(state: &AdminState, after: Option<&str>) -> Result<TopicList, Unav
         .gateway()
         .list::<Topic>(&all, after.as_ref(), PAGE_LENGTH)?;
     let deliveries = deliveries(&running, "arn:").await?;
-    let drops = running.node.gateway().drops().await;
+    let drops = running.node.monitor.drops().await;
     let mut topics = Vec::new();
     for arn in found.iter().filter_map(|it| TopicArn::parse(&it.value.arn)) {
         let subscriptions = subscriptions(&running, &arn, &deliveries).await?;
@@ -119,7 +119,7 @@ async fn topic(state: &AdminState, topic: &TopicArn) -> Result<Option<TopicDetai
     let deliveries = deliveries(&running, &format!("{arn}:")).await?;
     let mut subscriptions = subscriptions(&running, topic, &deliveries).await?;
     if subscriptions.iter().any(|it| it.problem.is_some()) {
-        let overview = running.node.gateway().queues(Freshness::Current).await?;
+        let overview = running.node.monitor.queues(Freshness::Current).await?;
         for it in &mut subscriptions {
             let since = state.subscriptions.since(&it.arn).unwrap_or(overview.at);
             it.diagnosis = match overview.failing_jobs.iter().find(|job| job.id == it.arn) {
@@ -130,7 +130,7 @@ async fn topic(state: &AdminState, topic: &TopicArn) -> Result<Option<TopicDetai
             };
         }
     }
-    for drops in running.node.gateway().drops().await {
+    for drops in running.node.monitor.drops().await {
         if let Some(it) = subscriptions
             .iter_mut()
             .find(|it| it.arn == drops.subscription)
@@ -151,7 +151,7 @@ async fn deliveries(running: &Running, prefix: &str) -> Result<Deliveries, Unava
     {
         return Ok(Deliveries::default());
     }
-    Ok(Deliveries::collect(gateway, prefix).await)
+    Ok(Deliveries::collect(&running.node, prefix).await)
 }
 
 async fn subscriptions(

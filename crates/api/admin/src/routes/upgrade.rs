@@ -4,7 +4,7 @@ use axum::extract::State;
 use axum::http::StatusCode;
 use axum::response::Response;
 use squorum_admin_api::{UpgradeStep, Upgraded};
-use squorum_node::UpgradeError;
+use squorum_management::UpgradeError;
 use squorum_types::service::ServiceError;
 
 use super::request::JsonBody;
@@ -19,7 +19,7 @@ pub(crate) async fn upgrade(
         return rejection(StatusCode::SERVICE_UNAVAILABLE, &state.startup_status());
     };
     let finished = match step {
-        UpgradeStep::Finish => running.node.finish_upgrade().await,
+        UpgradeStep::Finish => running.node.administration.finish_upgrade().await,
     };
     match finished {
         Ok(feature_level) => json(&Upgraded { feature_level }),
@@ -31,7 +31,7 @@ pub(crate) async fn upgrade(
                 }
                 UpgradeError::Service(_) => StatusCode::SERVICE_UNAVAILABLE,
             };
-            let names = running.node.member_names();
+            let names = running.node.observer.member_names();
             rejection(status, &names.replace_ids(&error.to_string()))
         }
     }

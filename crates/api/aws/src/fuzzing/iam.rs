@@ -5,7 +5,6 @@ use squorum_sigv4::{Credentials, sign};
 
 use super::FuzzHarness;
 use crate::{iam, sts};
-use squorum_pipeline::Backend;
 
 /// Maximum number of requests to send for one fuzz input. Each line of the input is a request.
 const LINES_MAX: usize = 16;

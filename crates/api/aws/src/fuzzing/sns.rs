@@ -8,7 +8,6 @@ use squorum_records::Change;
 use squorum_topics::{FilterPolicy, Filterable, Signer, records};
 
 use super::FuzzHarness;
-use squorum_pipeline::Backend;
 
 /// Maximum number of lines to read from each fuzz input.
 const LINES_MAX: usize = 8;

@@ -4,7 +4,7 @@ use squorum_identities::exposure::is_always_encrypted;
 use squorum_identities::{AccessKeyKind, new_access_key_id, new_secret};
 use squorum_proto::identity::{AccessKey, AccessKeyOwner, KeyUse, Root, User};
 use squorum_records::TypedRecords;
-use squorum_records::{Change, Record, RecordKey, Records};
+use squorum_records::{Change, Record, RecordKey};
 
 use super::context::Context;
 use super::error::IamError;

@@ -2,8 +2,8 @@
 
 use serde::Deserialize;
 use serde_json::{Value, json};
+use squorum_records::Change;
 use squorum_records::TypedRecords;
-use squorum_records::{Change, Records};
 
 use super::context::Context;
 use super::entity_kind::EntityKind;

@@ -2,12 +2,12 @@
 
 use prost::Message;
 use serde_json::Value;
-use squorum_identities::{Credential, Identities};
+use squorum_identities::Credential;
 use squorum_pipeline::Backend;
 use squorum_pipeline::{AccessError, Call};
 use squorum_policy::Identity;
 use squorum_records::TypedRecords;
-use squorum_records::{Change, Record, RecordKey, Records};
+use squorum_records::{Change, Record, RecordKey};
 use squorum_types::AccountId;
 
 use super::entity_kind::EntityKind;

@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 use squorum_identities::new_unique_id;
 use squorum_proto::identity::Entity;
 use squorum_records::TypedRecords;
-use squorum_records::{Change, Record, RecordKey, Records};
+use squorum_records::{Change, Record, RecordKey};
 
 use super::context::Context;
 use super::entity_kind::EntityKind;

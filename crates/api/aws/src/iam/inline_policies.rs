@@ -4,7 +4,6 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 use squorum_policy::PolicyKind;
 use squorum_proto::identity::InlinePolicy;
-use squorum_records::Records;
 
 use super::context::Context;
 use super::entity_kind::EntityKind;

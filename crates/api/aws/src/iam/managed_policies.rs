@@ -4,7 +4,7 @@ use serde_json::Value;
 use squorum_identities::{AwsManaged, policy_arn, policy_key};
 use squorum_proto::identity::{ManagedPolicy, PolicyVersion};
 use squorum_records::TypedRecords;
-use squorum_records::{Change, ChangeError, Record, RecordKey, Records};
+use squorum_records::{Change, ChangeError, Record, RecordKey};
 use squorum_types::AccountId;
 
 use super::context::Context;

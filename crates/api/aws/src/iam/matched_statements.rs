@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 
 use serde_json::{Value, json};
 use squorum_policy::Reason;
-use squorum_records::TypedRecords;
 
 /// The policy ID that AWS reports for the `ResourcePolicy` parameter.
 const RESOURCE_POLICY: &str = "ResourcePolicy";

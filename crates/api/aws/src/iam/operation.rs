@@ -3,9 +3,7 @@
 use std::sync::LazyLock;
 
 use serde_json::Value;
-use squorum_identities::Identities;
 use squorum_pipeline::{AccessRequest, Call, Category, Permission, Requirement, Signature};
-use squorum_records::TypedRecords;
 use squorum_types::service::Authorized;
 
 use super::{Action, Context, IamError, NAMESPACE, SERVICE, Subject, run};

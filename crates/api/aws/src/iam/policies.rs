@@ -6,7 +6,7 @@ use squorum_identities::{AWS_MANAGED, AwsManaged, new_unique_id};
 use squorum_policy::PolicyKind;
 use squorum_proto::identity::{ManagedPolicy, PolicyVersion, Role, User};
 use squorum_records::TypedRecords;
-use squorum_records::{Change, Record, RecordKey, Records};
+use squorum_records::{Change, Record, RecordKey};
 
 use super::context::Context;
 use super::documents;

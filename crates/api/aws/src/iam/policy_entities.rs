@@ -1,8 +1,6 @@
 use serde::Deserialize;
 use serde_json::{Value, json};
 use squorum_proto::identity::{Entity, Role, User};
-use squorum_records::Records;
-use squorum_records::TypedRecords;
 
 use super::context::Context;
 use super::entity_kind::EntityKind;

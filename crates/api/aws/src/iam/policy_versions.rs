@@ -2,7 +2,6 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 use squorum_policy::PolicyKind;
 use squorum_proto::identity::{ManagedPolicy, PolicyVersion};
-use squorum_records::Records;
 
 use super::context::Context;
 use super::documents;

@@ -1,7 +1,7 @@
 use prost::Message;
 use squorum_proto::identity::{ManagedPolicy, Role, User};
 use squorum_records::TypedRecords;
-use squorum_records::{RecordKey, RecordKind, Records};
+use squorum_records::{RecordKey, RecordKind};
 
 use super::context::Context;
 use super::entity_kind::EntityKind;

@@ -1,7 +1,6 @@
 use serde::Deserialize;
 use serde_json::{Value, json};
 use squorum_proto::identity::Role;
-use squorum_records::Records;
 
 use super::context::Context;
 use super::entities::{self, Listing, NewEntity};

@@ -1,7 +1,6 @@
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 use squorum_proto::identity::{Role, User};
-use squorum_records::Records;
 
 use super::context::Context;
 use super::error::IamError;

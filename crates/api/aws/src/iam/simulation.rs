@@ -11,8 +11,6 @@ use squorum_policy::{
     evaluate_within,
 };
 use squorum_proto::identity::{Entity, Role, User};
-use squorum_records::Records;
-use squorum_records::TypedRecords;
 use squorum_types::AccountId;
 
 use super::context::Context;

@@ -4,8 +4,7 @@ use serde_json::Value;
 use squorum_identities::policy_arn;
 use squorum_pipeline::{AccessRequest, Resource};
 use squorum_proto::identity::{AccessKeyOwner, Entity, Role, Tag, User};
-use squorum_records::TypedRecords;
-use squorum_records::{RecordKey, Records};
+use squorum_records::RecordKey;
 use squorum_types::Caller;
 
 use super::context::Context;

@@ -7,7 +7,6 @@
 use serde::Deserialize;
 use serde_json::Value;
 use squorum_proto::identity::{Role, User};
-use squorum_records::Records;
 
 use super::context::Context;
 use super::error::IamError;

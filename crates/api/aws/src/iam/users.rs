@@ -2,7 +2,7 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 use squorum_proto::identity::{AccessKeyOwner, Root, User};
 use squorum_records::TypedRecords;
-use squorum_records::{Change, Record, RecordKey, Records};
+use squorum_records::{Change, Record, RecordKey};
 
 use super::context::Context;
 use super::entities::{self, Listing, NewEntity};

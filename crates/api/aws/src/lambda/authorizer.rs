@@ -14,7 +14,6 @@ use squorum_pipeline::{
     AccessError, AccessRequest, ConditionKeys, Pipeline, Requirement, Resource,
 };
 use squorum_proto::push::Mapping;
-use squorum_records::TypedRecords;
 use squorum_types::service::QueueInfo;
 use squorum_types::{AccountId, Timestamp};
 

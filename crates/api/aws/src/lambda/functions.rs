@@ -9,7 +9,6 @@ use super::LambdaError;
 use super::error::violation;
 use super::operation::Context;
 use super::route::Action;
-use squorum_pipeline::Backend;
 
 pub(super) const INVOKE: &str = "lambda:InvokeFunction";
 const NAME_RULE: &str = r"satisfy regular expression pattern: (arn:(aws[a-zA-Z-]*)?:lambda:[a-z0-9-]+:)?(\d{12}:)?(function:)?([a-zA-Z0-9-_]+)(:(\$LATEST|[a-zA-Z0-9-_]+))?";

@@ -14,7 +14,6 @@ use super::error::{JSON, invalid, violation};
 use super::route::Action;
 use super::{LambdaError, Route, functions, mappings, render, tags};
 use crate::protocol::{Response, echo, truncate};
-use squorum_pipeline::Backend;
 
 const KIND: &str = "AWS::Lambda::EventSourceMapping";
 const ARN_RULE: &str = "satisfy regular expression pattern: arn:(aws[a-zA-Z-]*):lambda:.+";

@@ -13,7 +13,6 @@ use super::LambdaError;
 use super::error::invalid;
 use super::operation::Context;
 use super::route::Action;
-use squorum_pipeline::Backend;
 
 pub(super) const COUNT_MAX: usize = 50;
 

@@ -11,7 +11,6 @@ use squorum_pipeline::{
     AccessError, Action, Authentication, Call, Category, Permission, Pipeline, Port, Request,
     Served, Signature,
 };
-use squorum_records::TypedRecords;
 use squorum_types::{Entropy, MessageId, Timestamp};
 
 use super::metrics::PendingRequest;

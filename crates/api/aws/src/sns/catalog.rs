@@ -9,7 +9,6 @@ use parking_lot::Mutex;
 use prost::Message;
 use squorum_identities::Identities;
 use squorum_proto::topic::{Protocol, Subscription};
-use squorum_records::TypedRecords;
 use squorum_topics::{
     FilterPolicy, SubscriptionArn, SubscriptionId, TopicArn, delivery_queue, records,
 };

@@ -13,7 +13,6 @@ use squorum_types::service::Authorized;
 use super::error::SnsError;
 use super::{SERVICE, xml};
 use crate::protocol::Response;
-use squorum_pipeline::Backend;
 
 const PEM: HeaderValue = HeaderValue::from_static("text/plain");
 

@@ -11,7 +11,6 @@ use super::xml::{self, ResultElements};
 use super::{Action, Context, Sns, actions};
 use crate::protocol::Response;
 use crate::protocol::query::{Parameters, model};
-use squorum_pipeline::Backend;
 
 pub(crate) struct Operation<'r> {
     action: Action,

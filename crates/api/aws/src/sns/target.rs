@@ -21,7 +21,6 @@ use super::error::{SnsError, invalid};
 use super::topic::Topic;
 use crate::protocol::query::model;
 use crate::protocol::truncate;
-use squorum_pipeline::Backend;
 
 const KIND: &str = "AWS::SNS::Topic";
 const ARN_PARTS: usize = 6;

@@ -12,7 +12,6 @@ use super::context::{Context, Queue};
 use super::error::ApiError;
 use super::generated::Action;
 use crate::offload::Pacer;
-use squorum_pipeline::Backend;
 
 /// Maximum length of a move task's list of allowed destination queues. Queues that currently use
 /// the dead-letter queue are always added to the list, even if the list is already full.

@@ -8,12 +8,10 @@ use std::sync::OnceLock;
 use bytes::Bytes;
 use serde_json::json;
 use squorum_pipeline::Call;
-use squorum_records::TypedRecords;
 use squorum_types::QueueName;
 
 use super::generated::{Action, Request};
 use super::target::address;
-use squorum_pipeline::Backend;
 
 /// The queue that must be created before a request can succeed, if any.
 #[derive(Debug, Default)]

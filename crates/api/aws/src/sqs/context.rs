@@ -23,7 +23,7 @@ pub(super) struct Context<'a> {
     pub(super) base_url: &'a str,
 }
 
-impl<S> Context<'_> {
+impl Context<'_> {
     pub(super) fn queue_url(&self, queue: &QueueInfo) -> String {
         let account = queue.account.as_str();
         [self.base_url, "/", account, "/", queue.name.as_str()].concat()

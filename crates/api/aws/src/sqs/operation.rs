@@ -12,7 +12,6 @@ use super::generated::{Action, Request};
 use super::target::Target;
 use super::{NAMESPACE, actions};
 use crate::protocol::{Protocol, Response};
-use squorum_pipeline::Backend;
 
 pub(crate) struct Operation<'r> {
     action: Action,
@@ -41,7 +40,7 @@ impl<'r> Operation<'r> {
     }
 }
 
-impl<'r, S: Backend> squorum_pipeline::Operation for Operation<'r> {
+impl<'r> squorum_pipeline::Operation for Operation<'r> {
     type Input = Request<'r>;
     type Target = Target;
     /// The response, encoded as AWS JSON.

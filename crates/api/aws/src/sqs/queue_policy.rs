@@ -11,7 +11,6 @@ use squorum_types::{AccountId, Feature, PolicyPrincipal, QueueName};
 
 use super::context::Context;
 use super::error::ApiError;
-use squorum_pipeline::Backend;
 
 /// Maximum number of principals to carry over from a queue's previous policies when a new policy is
 /// set.

@@ -12,7 +12,6 @@ use super::generated::{Action, Request};
 use super::validation::{QueueAddress, check_tasks_listed};
 use crate::protocol::truncate;
 use crate::shape::{List, Map, Text};
-use squorum_pipeline::Backend;
 
 #[derive(Debug)]
 pub(crate) enum Target {
@@ -136,7 +135,7 @@ fn pairs<'a>(
 ///
 /// This function also validates a few parameters, because AWS reports errors in those parameters
 /// before it reports a missing queue.
-pub(super) fn address<S>(
+pub(super) fn address(
     call: &Call<'_>,
     request: &Request<'_>,
 ) -> Result<Option<(QueueAddress, ApiError)>, ApiError> {
@@ -198,10 +197,7 @@ pub(super) fn address<S>(
     Ok(Some((address, ApiError::QueueDoesNotExist)))
 }
 
-fn move_source<S>(
-    call: &Call<'_>,
-    arn: &str,
-) -> Result<Option<(QueueAddress, ApiError)>, ApiError> {
+fn move_source(call: &Call<'_>, arn: &str) -> Result<Option<(QueueAddress, ApiError)>, ApiError> {
     let arn = parse_arn(arn, SOURCE_ARN)?;
     let parameter = SOURCE_ARN;
     let if_missing = ApiError::ResourceDoesNotExist { parameter };

@@ -6,8 +6,7 @@ use squorum_identities::role_arn;
 use squorum_pipeline::AccessRequest;
 use squorum_policy::{Identity, Policy, PolicyKind};
 use squorum_proto::identity::{Role, SessionToken};
-use squorum_records::TypedRecords;
-use squorum_records::{ChangeError, RecordKey, Records};
+use squorum_records::{ChangeError, RecordKey};
 use squorum_types::{AccountId, Caller, Feature};
 
 use super::session;

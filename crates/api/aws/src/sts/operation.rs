@@ -1,7 +1,6 @@
 //! Connects STS to the request pipeline.
 
 use serde_json::{Value, json};
-use squorum_identities::Identities;
 use squorum_pipeline::{AccessRequest, Call, Category, Permission, Signature};
 use squorum_types::AccountId;
 use squorum_types::service::Authorized;

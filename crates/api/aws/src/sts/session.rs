@@ -4,8 +4,7 @@ use serde_json::{Value, json};
 use squorum_identities::cluster_keys::{self, KeyPurpose};
 use squorum_identities::{AccessKeyKind, new_access_key_id, sign_token};
 use squorum_proto::identity::{Access, SessionToken};
-use squorum_records::TypedRecords;
-use squorum_records::{RecordKey, Records};
+use squorum_records::RecordKey;
 use squorum_types::AccountId;
 
 use crate::iam::{Context, IamError, formatting};

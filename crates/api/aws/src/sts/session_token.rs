@@ -2,7 +2,6 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 use squorum_policy::Identity;
 use squorum_proto::identity::SessionToken;
-use squorum_records::Records;
 
 use super::session;
 use crate::iam::{Context, IamError};

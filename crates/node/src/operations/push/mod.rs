@@ -1,11 +1,12 @@
 //! Implements the traits through which `squorum-push` and the API front end reach this node in order
 //! to make outgoing calls.
+//!
+//! Resolves the host of a subscription's URL, and gathers the facts that the address rules need.
 
 mod drops;
-mod endpoints;
 mod reports;
 
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr, UdpSocket};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -13,11 +14,14 @@ use async_trait::async_trait;
 use futures::FutureExt;
 use futures::future::select_all;
 use parking_lot::Mutex;
+use squorum_functions::address::{self, MemberAddresses};
 use squorum_functions::{Activity, Assignment, EndpointError, PushHost, PushService, PushSettings};
 use squorum_identities::Identities;
 use squorum_records::RecordError;
 use squorum_types::service::{QueueInfo, ServiceError};
+use tokio::net::lookup_host;
 use tokio::sync::watch;
+use tokio::time::timeout;
 
 use self::drops::Drops;
 use crate::operations::Gateway;
@@ -25,6 +29,8 @@ use crate::operations::Gateway;
 /// Maximum time between checks of the assignment. No notification is sent for some changes, such as
 /// the end of a network partition.
 const RECHECK_INTERVAL: Duration = Duration::from_secs(1);
+const LOOKUP_TIMEOUT: Duration = Duration::from_secs(4);
+const ADDRESSES_MAX: usize = 16;
 
 /// The settings and statistics of this node's outgoing calls.
 pub(crate) struct PushState {
@@ -120,4 +126,71 @@ impl Gateway {
             leads_shard: leads.map(|leads| is_active && leads).collect(),
         }
     }
+
+    /// Returns the addresses of a host. Fails if any of them is forbidden.
+    pub(super) async fn checked_addresses(
+        &self,
+        host: &str,
+        port: u16,
+    ) -> Result<Vec<SocketAddr>, EndpointError> {
+        let addresses = lookup(host, port).await?;
+        let members = self.members_using(port).await;
+        for address in addresses.iter().copied() {
+            let is_local = !members.is_empty() && is_local(address.ip());
+            if let Some(reason) = address::rejection(address, is_local, &members) {
+                return Err(EndpointError::Forbidden { address, reason });
+            }
+        }
+        Ok(addresses)
+    }
+
+    /// Returns the addresses of the members that listen on `port`.
+    async fn members_using(&self, port: u16) -> Vec<MemberAddresses> {
+        let own_ports = &self.push.settings.own_ports;
+        let mut found = Vec::from_iter(own_ports.contains(&port).then(|| MemberAddresses {
+            ips: Vec::new(),
+            ports: own_ports.clone(),
+            is_local: true,
+        }));
+        let membership = self.cluster.membership.get();
+        for member in &membership.members {
+            let Some((host, peer_port)) = member.address.rsplit_once(':') else {
+                continue;
+            };
+            // Assume that a member that has not reported its ports uses the same ones as this node.
+            let report = self.cluster.view.report(member.node);
+            let mut ports = match report.as_ref().and_then(|report| report.push.as_ref()) {
+                Some(push) => push.ports.iter().map(|port| *port as u16).collect(),
+                None => own_ports.clone(),
+            };
+            ports.extend(peer_port.parse::<u16>());
+            if ports.contains(&port) {
+                // A member whose name does not resolve is down, so a subscription cannot reach it.
+                let addresses = lookup(host.trim_matches(['[', ']']), port).await;
+                let ips = Vec::from_iter(addresses.iter().flatten().map(SocketAddr::ip));
+                let is_local = ips.iter().copied().any(is_local);
+                found.push(MemberAddresses {
+                    ips,
+                    ports,
+                    is_local,
+                });
+            }
+        }
+        found
+    }
+}
+
+async fn lookup(host: &str, port: u16) -> Result<Vec<SocketAddr>, EndpointError> {
+    match timeout(LOOKUP_TIMEOUT, lookup_host((host, port))).await {
+        Ok(Ok(addresses)) => Ok(addresses.take(ADDRESSES_MAX).collect()),
+        Ok(Err(error)) => Err(EndpointError::Unresolvable(error.to_string())),
+        Err(_) => Err(EndpointError::Unresolvable(
+            "the lookup timed out".to_owned(),
+        )),
+    }
+}
+
+/// Returns `true` if this machine has the address. Only then can a socket be bound to it.
+fn is_local(ip: IpAddr) -> bool {
+    UdpSocket::bind((ip.to_canonical(), 0)).is_ok()
 }

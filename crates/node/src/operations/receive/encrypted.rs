@@ -22,7 +22,7 @@ use tokio::time::Instant;
 
 use super::ReceiveParams;
 use crate::operations::Gateway;
-use crate::proposals::RequestOptions;
+use crate::requests::RequestOptions;
 
 const DEFER_MS: u64 = 2_000;
 const KMS_WAIT: Duration = Duration::from_secs(1);

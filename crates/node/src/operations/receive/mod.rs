@@ -11,7 +11,6 @@
 //!
 //! Polls prefer the partitions that this node leads, and [`turns`] keeps the others from starving.
 
-mod dead_letters;
 mod delivery;
 mod encrypted;
 mod fill;

@@ -14,9 +14,10 @@ use tokio::time::Instant;
 use super::ReceiveParams;
 use crate::error::unavailable;
 use crate::operations::Gateway;
-use crate::proposals::{CommandResult, OperationError, RequestOptions, RouteError};
 use crate::replicas::ReceivePermit;
+use crate::requests::{CommandResult, OperationError, RequestOptions};
 use crate::shards::Replica;
+use crate::shards::RouteError;
 
 /// Maximum time to wait for the local replica to catch up after the leader reports an empty
 /// partition. Giving up is harmless, because at worst it causes an extra query to the leader.

@@ -13,8 +13,8 @@ use super::ReceiveParams;
 use super::registration::Registration;
 use crate::error::unavailable;
 use crate::operations::Gateway;
-use crate::proposals::{OperationError, Reply};
 use crate::replicas::Wakeup;
+use crate::requests::{OperationError, Reply};
 use crate::routing;
 
 /// Initial delay before a long poll tries again after it was woken but found no messages. The delay

@@ -18,7 +18,7 @@ use super::execute::message_error;
 use crate::encryption::MessageKey;
 use crate::error::internal;
 use crate::operations::Gateway;
-use crate::proposals::{Admission, RequestOptions, unexpected};
+use crate::requests::{Admission, RequestOptions, unexpected};
 
 /// The lowest FIFO sequence number. It is chosen so that sequence numbers have 20 digits and fall
 /// in the same range as those from SQS.
@@ -27,7 +27,7 @@ const SEQUENCE_NUMBER_STEP: u128 = 256;
 
 /// Returns the `SequenceNumber` of the FIFO message at position `seq`. The number increases within
 /// a partition, and therefore within each message group.
-pub(super) fn sequence_number(seq: u64) -> u128 {
+pub fn sequence_number(seq: u64) -> u128 {
     SEQUENCE_NUMBER_BASE + u128::from(seq) * SEQUENCE_NUMBER_STEP
 }
 

@@ -21,7 +21,7 @@ use super::convert::{decode_responses, not_leader};
 use crate::proposals::PROPOSAL_TIMEOUT;
 use crate::proposals::batch::{Batch, SubmitError, SubmittedBatch};
 
-pub(crate) type Client = GatewayClient<Connection>;
+pub type Client = GatewayClient<Connection>;
 
 /// Checks at compile time that the largest possible response to a batch fits in one RPC message.
 ///
@@ -37,7 +37,7 @@ const TIMEOUT_MIN: Duration = Duration::from_millis(100);
 
 /// A client for the gateway service of other nodes. Cheap to clone.
 #[derive(Clone, Debug)]
-pub(crate) struct LeaderClient {
+pub struct LeaderClient {
     peers: Peers,
 }
 
@@ -127,7 +127,7 @@ impl LeaderClient {
 
     /// Fetches the per-queue traffic counters of another node. The node does not have to be a
     /// leader.
-    pub(crate) async fn traffic(
+    pub async fn traffic(
         &self,
         node: NodeId,
         request: ReadTrafficRequest,
@@ -138,7 +138,7 @@ impl LeaderClient {
     }
 
     /// Fetches the requests that another node would have denied if authentication were enabled.
-    pub(crate) async fn denials(
+    pub async fn denials(
         &self,
         node: NodeId,
         deadline: Instant,
@@ -149,7 +149,7 @@ impl LeaderClient {
     }
 
     /// Returns one page of the jobs that `node` runs.
-    pub(crate) async fn jobs(
+    pub async fn jobs(
         &self,
         node: NodeId,
         request: ReadJobsRequest,
@@ -174,7 +174,7 @@ impl LeaderClient {
     }
 
     /// Like [`send_rpc`](Self::send_rpc), but uses the given connection to the node.
-    pub(crate) async fn send_on<T, F>(
+    pub async fn send_on<T, F>(
         &self,
         lane: Lane,
         leader: NodeId,

@@ -8,7 +8,7 @@ use squorum_queue::StoredMessage;
 use squorum_types::{NodeId, ShardId, Timestamp};
 
 use crate::proposals::batch::{Batch, CommandResponse, SubmitError, SubmittedBatch};
-use crate::proposals::outcome::CommandResult;
+use crate::requests::outcome::CommandResult;
 
 /// Validates a batch from another node and returns its shard. On failure, returns the name of the
 /// invalid field.
@@ -123,7 +123,7 @@ pub(crate) fn not_leader(hint: &proto::NotLeader) -> SubmitError {
     }
 }
 
-pub(crate) fn not_leader_message(leader: Option<NodeId>) -> proto::NotLeader {
+pub fn not_leader_message(leader: Option<NodeId>) -> proto::NotLeader {
     proto::NotLeader {
         leader: leader.map(|leader| leader.0),
     }

@@ -15,7 +15,7 @@ use super::{Client, LeaderClient};
 use crate::proposals::SubmitError;
 
 impl LeaderClient {
-    pub(crate) async fn peek(
+    pub async fn peek(
         &self,
         leader: NodeId,
         query: &PeekQuery,
@@ -55,7 +55,7 @@ impl LeaderClient {
         }
     }
 
-    pub(crate) async fn list_groups(
+    pub async fn list_groups(
         &self,
         leader: NodeId,
         request: ListGroupsRequest,
@@ -69,7 +69,7 @@ impl LeaderClient {
         }
     }
 
-    pub(crate) async fn read_sources(
+    pub async fn read_sources(
         &self,
         leader: NodeId,
         request: ReadSourcesRequest,

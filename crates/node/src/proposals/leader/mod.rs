@@ -6,10 +6,10 @@
 //! ```
 
 mod client;
-pub(crate) mod convert;
+pub mod convert;
 mod inspection;
-pub(crate) mod peek;
+pub mod peek;
 mod remote_shards;
 
-pub(crate) use self::client::{Client, LeaderClient};
-pub(crate) use self::peek::PeekQuery;
+pub use self::client::{Client, LeaderClient};
+pub use self::peek::PeekQuery;

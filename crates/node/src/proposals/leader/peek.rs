@@ -9,12 +9,12 @@ use super::convert::{message_of, stored_message};
 
 /// The parameters of a peek at one partition.
 #[derive(Clone, Debug)]
-pub(crate) struct PeekQuery {
-    pub(crate) partition: PartitionId,
-    pub(crate) filter: PeekFilter,
-    pub(crate) from: Option<PeekPlace>,
+pub struct PeekQuery {
+    pub partition: PartitionId,
+    pub filter: PeekFilter,
+    pub from: Option<PeekPlace>,
     /// Maximum number of messages to return.
-    pub(crate) count_max: usize,
+    pub count_max: usize,
 }
 
 impl From<&PeekQuery> for proto::PeekRequest {
@@ -34,7 +34,7 @@ impl From<&PeekQuery> for proto::PeekRequest {
 }
 
 /// Decodes a peek request. On failure, returns the name of the invalid field.
-pub(crate) fn decode_request(request: &proto::PeekRequest) -> Result<PeekQuery, &'static str> {
+pub fn decode_request(request: &proto::PeekRequest) -> Result<PeekQuery, &'static str> {
     let partition = request.partition.as_ref().ok_or("partition")?;
     let id = match &request.message_id[..] {
         [] => None,
@@ -53,7 +53,7 @@ pub(crate) fn decode_request(request: &proto::PeekRequest) -> Result<PeekQuery, 
     })
 }
 
-pub(crate) fn encode_response(peeked: Peeked, query: &PeekQuery) -> proto::PeekedMessages {
+pub fn encode_response(peeked: Peeked, query: &PeekQuery) -> proto::PeekedMessages {
     let messages = peeked.messages.into_iter().map(|row| proto::PeekedMessage {
         message: Some(message_of(row.message)),
         receive_count: row.receive_count,

@@ -23,7 +23,7 @@ impl LeaderClient {
         self.send_rpc(replica, deadline, rpc).await
     }
 
-    pub(crate) async fn inspect_survivor(
+    pub async fn inspect_survivor(
         &self,
         node: NodeId,
         request: InspectSurvivorRequest,

@@ -39,7 +39,7 @@ impl Confirmations {
 impl MetaHandle {
     /// Waits until the local replica has applied every write that was acknowledged before this
     /// call.
-    pub(crate) async fn confirm(&self) -> Result<(), ServiceError> {
+    pub async fn confirm(&self) -> Result<(), ServiceError> {
         self.confirm_with(ConfirmMetaRequest { by_lease: false })
             .await
     }
@@ -66,7 +66,7 @@ impl MetaHandle {
     /// This method is cheaper because it relies on the leader's lease, and because it combines
     /// concurrent calls. If a confirmation is already in progress, new callers wait for it to
     /// finish and then share a single new confirmation.
-    pub(crate) async fn catch_up(&self) -> Result<(), ServiceError> {
+    pub async fn catch_up(&self) -> Result<(), ServiceError> {
         let requested_at = Instant::now();
         let (request, deadline) = (
             ConfirmMetaRequest { by_lease: true },

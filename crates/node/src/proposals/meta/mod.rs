@@ -34,9 +34,10 @@ use super::proposer::submit_error;
 use crate::error::{NodeError, failed_read, unavailable};
 use crate::proposals::LeaderClient;
 use crate::replicas::{
-    AppliedCommand, Directory, GroupParts, IdentityCache, MetaState, RecentOutcomes, RestoreFence,
-    StoredLevel, TaskNotifiers,
+    AppliedCommand, Directory, GroupParts, IdentityCache, MetaState, RecentOutcomes, StoredLevel,
+    TaskNotifiers,
 };
+use crate::restore_fence::RestoreFence;
 use crate::routing;
 
 /// How long to sleep before retrying, in cases where no notification would wake us.
@@ -48,15 +49,15 @@ const _: () = assert!(2 * PROPOSAL_TIMEOUT.as_millis() <= CALL_RETENTION_MS as u
 
 /// A handle for reading from and proposing to the metadata group. Cheap to clone.
 #[derive(Clone)]
-pub(crate) struct MetaHandle {
-    pub(crate) group: Group<AppliedCommand>,
+pub struct MetaHandle {
+    pub group: Group<AppliedCommand>,
     /// The feature level of the local replica. It is safe to propose any command that this level
     /// enables.
-    pub(crate) feature_level: watch::Receiver<u32>,
+    pub feature_level: watch::Receiver<u32>,
     pub(crate) stored_level: StoredLevel,
     pub(crate) identities: IdentityCache,
-    pub(crate) fence: RestoreFence,
-    pub(crate) gate: ProposalGate,
+    pub fence: RestoreFence,
+    pub gate: ProposalGate,
     confirmed: Confirmations,
     store: StateStore,
     directory: Directory,
@@ -120,7 +121,7 @@ impl MetaHandle {
     /// Every retry carries the same request ID, so the metadata group executes the command once and
     /// returns the original outcome for duplicates. When this method succeeds, the local replica
     /// has applied the command.
-    pub(crate) async fn propose(&self, command: &Command) -> Result<Outcome, ServiceError> {
+    pub async fn propose(&self, command: &Command) -> Result<Outcome, ServiceError> {
         self.propose_repeatedly(command, None).await
     }
 
@@ -193,7 +194,7 @@ impl MetaHandle {
     }
 
     /// Returns the wall-clock time that the members agree on.
-    pub(crate) fn wall(&self) -> Timestamp {
+    pub fn wall(&self) -> Timestamp {
         self.log_clock.wall()
     }
 
@@ -264,7 +265,7 @@ impl MetaHandle {
 
     /// Looks up a queue by name. If the local replica does not have the queue, confirms with a
     /// quorum that it does not exist.
-    pub(crate) async fn find(&self, key: &QueueKey) -> Result<Arc<QueueInfo>, ServiceError> {
+    pub async fn find(&self, key: &QueueKey) -> Result<Arc<QueueInfo>, ServiceError> {
         if let Some(info) = self.find_locally(key)? {
             return Ok(info);
         }
@@ -276,10 +277,7 @@ impl MetaHandle {
     }
 
     /// Looks up a queue by name in the local replica, which may be stale.
-    pub(crate) fn find_locally(
-        &self,
-        key: &QueueKey,
-    ) -> Result<Option<Arc<QueueInfo>>, ServiceError> {
+    pub fn find_locally(&self, key: &QueueKey) -> Result<Option<Arc<QueueInfo>>, ServiceError> {
         let missing = match self.directory.get(key) {
             Ok(info) => return Ok(Some(info)),
             Err(missing) => missing,
@@ -307,7 +305,7 @@ impl MetaHandle {
 
     /// Returns the feature level to record for a new member whose binary supports `level`. The
     /// result never exceeds the cluster's current level.
-    pub(crate) fn admitted_level(&self, level: u32) -> u32 {
+    pub fn admitted_level(&self, level: u32) -> u32 {
         level.min(*self.feature_level.borrow())
     }
 
@@ -338,17 +336,14 @@ impl MetaHandle {
 
     /// Looks up a queue in the local replica. Returns `None` if the queue has been deleted or is
     /// being deleted.
-    pub(crate) fn live_queue(
-        &self,
-        queue: QueueId,
-    ) -> Result<Option<Arc<QueueInfo>>, ServiceError> {
+    pub fn live_queue(&self, queue: QueueId) -> Result<Option<Arc<QueueInfo>>, ServiceError> {
         let record = read::queue(&self.store, queue).map_err(failed_read)?;
         let record = record.filter(|record| !record.dropping);
         Ok(record.map(|record| Arc::new(record.info)))
     }
 
     /// Returns a queue's tags from the local replica, or `None` if the queue has been deleted.
-    pub(crate) fn tags(&self, queue: QueueId) -> Result<Option<QueueTags>, ServiceError> {
+    pub fn tags(&self, queue: QueueId) -> Result<Option<QueueTags>, ServiceError> {
         read::tags(&self.store, queue).map_err(failed_read)
     }
 
@@ -365,7 +360,7 @@ impl MetaHandle {
     }
 
     /// Lists the queues that use `target` as their dead-letter queue.
-    pub(crate) fn list_dead_letter_sources(
+    pub fn list_dead_letter_sources(
         &self,
         target: &QueueKey,
         page: &Page,

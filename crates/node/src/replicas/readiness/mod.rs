@@ -28,7 +28,7 @@ pub(crate) use self::waiter::{Waiter, Wakeup};
 
 /// The readiness index of one shard. Cheap to clone.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct ReadinessIndex {
+pub struct ReadinessIndex {
     shared: Arc<Shared>,
 }
 
@@ -51,16 +51,16 @@ struct Inner {
 
 /// Message counts summed over a set of partitions.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) struct ReadinessTotals {
+pub struct ReadinessTotals {
     pub(crate) visible: u64,
     pub(crate) in_flight: u64,
     pub(crate) delayed: u64,
     /// Number of partitions that contain messages.
-    pub(crate) partitions: u64,
+    pub partitions: u64,
     pub(crate) oldest_sent_at: Option<Timestamp>,
     /// Number of tenants that are being deprioritized as noisy. A tenant is counted once for each
     /// partition in which it is noisy.
-    pub(crate) noisy_tenants: u64,
+    pub noisy_tenants: u64,
 }
 
 impl ReadinessTotals {
@@ -272,7 +272,7 @@ impl ReadinessIndex {
     }
 
     /// Returns the message counts summed over all partitions.
-    pub(crate) fn totals(&self) -> ReadinessTotals {
+    pub fn totals(&self) -> ReadinessTotals {
         let mut totals = ReadinessTotals::default();
         self.walk(|_, status| totals.add(status));
         totals

@@ -7,7 +7,7 @@ use squorum_types::PartitionId;
 use tokio::sync::{mpsc, oneshot};
 
 use super::{ReadinessIndex, ReceivePermit};
-use crate::proposals::Reply;
+use crate::requests::Reply;
 
 /// A waiting long poll. It is registered on several partitions, but accepts only one wakeup.
 #[derive(Clone, Debug)]

@@ -10,7 +10,8 @@ use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 
 use super::shards::raise;
-use crate::proposals::{MetaHandle, feature_levels};
+use crate::proposals::MetaHandle;
+use crate::shards::feature_levels;
 use crate::shards::{ShardHandle, Shards};
 
 const INTERVAL: Duration = Duration::from_millis(250);

@@ -27,8 +27,9 @@ use tokio::sync::watch;
 use tokio::time::Instant;
 
 use self::state::TaskState;
-use crate::proposals::{MetaHandle, OperationError, unexpected};
+use crate::proposals::MetaHandle;
 use crate::quotas::AccountQuotas;
+use crate::requests::{OperationError, unexpected};
 use crate::shards::Shards;
 
 /// Maximum number of tasks that run concurrently. Additional tasks wait until others finish.

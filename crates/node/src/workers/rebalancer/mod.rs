@@ -18,7 +18,7 @@ use squorum_types::NodeId;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 
-pub(crate) use self::observe::{changed_zones, observe};
+pub use self::observe::{changed_zones, observe};
 pub(crate) use self::sampler::LoadSampler;
 pub(crate) use self::widener::Widener;
 use crate::options::RebalanceOptions;

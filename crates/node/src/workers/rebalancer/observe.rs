@@ -12,7 +12,7 @@ use squorum_proto::decode_shard;
 use crate::options::RebalanceOptions;
 
 /// Returns the planner's input, except for the leader of the metadata group.
-pub(crate) fn observe(
+pub fn observe(
     peers: &ClusterPeers,
     members: &[ObservedMember],
     options: RebalanceOptions,
@@ -48,7 +48,7 @@ pub(crate) fn observe(
 }
 
 /// Returns the change that stores the zones of the members, if a running member reports a new one.
-pub(crate) fn changed_zones(
+pub fn changed_zones(
     membership: &ClusterMembership,
     members: &[ObservedMember],
 ) -> Option<PlacementChange> {

@@ -1,6 +1,7 @@
 #![allow(clippy::unwrap_used)]
 
 use squorum_log::Log;
+use squorum_store::Store;
 use squorum_store::memory::MemoryStore;
 use tempfile::TempDir;
 

@@ -141,7 +141,11 @@ async fn a_backlog_is_applied_without_being_held_in_memory() {
     node.parts.machine.apply(backlog).await.unwrap();
     let all = futures::stream::iter((0..ENTRIES - 1).map(large).map(committed));
     reference.parts.machine.apply(all).await.unwrap();
-    let summary = |node: &Adapters| Ledger::open(&node.store, GroupId(1)).unwrap().summary();
+    let summary = |node: &Adapters| {
+        Ledger::open(&node.store.handle(), GroupId(1))
+            .unwrap()
+            .summary()
+    };
     assert_eq!(summary(&node), summary(&reference));
 
     // Once the backlog is gone, entries are read only once again.

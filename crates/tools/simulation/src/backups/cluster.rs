@@ -7,8 +7,8 @@ use std::sync::Arc;
 
 use futures::future::LocalBoxFuture;
 use squorum_consensus::ApplyOn;
-use squorum_node::{Node, NodeOptions};
-use squorum_records::TypedRecords;
+use squorum_management::ManagedNode;
+use squorum_node::NodeOptions;
 use squorum_types::{GroupId, NodeId, Random};
 
 use super::client::Client;
@@ -29,7 +29,7 @@ const BOOTSTRAP_MS_MAX: u64 = 20_000;
 const HEALED_MS_MAX: u64 = 60_000;
 
 /// A request that runs in a node's process.
-pub(super) type Call = Box<dyn FnOnce(Node) -> LocalBoxFuture<'static, ()>>;
+pub(super) type Call = Box<dyn FnOnce(Arc<ManagedNode>) -> LocalBoxFuture<'static, ()>>;
 
 /// The state that a cluster's nodes, its clients and the simulation driver share.
 pub(super) struct Cluster {

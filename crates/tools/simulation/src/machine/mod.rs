@@ -23,7 +23,6 @@ use parking_lot::Mutex;
 use squorum_log::sim::SimDisk;
 use squorum_log::{Log, OpenError, Options, Stepper};
 use squorum_peer::Incarnation;
-use squorum_records::TypedRecords;
 use squorum_store::memory::MemoryStore;
 use squorum_store::{Buffered, SpillOn};
 use squorum_store::{StateStore, Store};

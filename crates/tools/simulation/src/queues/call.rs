@@ -2,8 +2,10 @@
 //! end.
 
 use std::net::{IpAddr, Ipv4Addr};
+use std::sync::Arc;
 
-use squorum_node::{Gateway, Node, UpgradeError};
+use squorum_management::{ManagedNode, UpgradeError};
+use squorum_node::Gateway;
 use squorum_topics::{Publication, Publish, Recipient, SubscriptionId, Topics};
 use squorum_types::service::{
     Authorized, ChangeVisibilityEntry, CreateQueue, MessageError, Messages, MoveTasks, Queues,
@@ -90,7 +92,7 @@ pub(super) enum Call {
 
 /// Serves a call. The call is cancelled if its client stops waiting.
 #[allow(clippy::too_many_lines, reason = "one short match arm per call")]
-pub(super) async fn serve(node: Node, call: Call) {
+pub(super) async fn serve(node: Arc<ManagedNode>, call: Call) {
     let (caller, gateway) = (caller(), node.gateway());
     match call {
         Call::Create { queue, respond: to } => {
@@ -206,7 +208,7 @@ pub(super) async fn serve(node: Node, call: Call) {
         Call::Redrive {
             redrive,
             respond: to,
-        } => respond(to, redrive.run(gateway, &caller)).await,
+        } => respond(to, redrive.run(&node, &caller)).await,
         Call::Connect {
             plan,
             route,
@@ -214,7 +216,7 @@ pub(super) async fn serve(node: Node, call: Call) {
         } => respond(to, push::connect(gateway, &plan, route)).await,
         Call::FinishUpgrade { respond: to } => {
             respond(to, async {
-                match node.finish_upgrade().await {
+                match node.administration.finish_upgrade().await {
                     Ok(_) => Ok(()),
                     Err(UpgradeError::Service(error)) => Err(error),
                     Err(UpgradeError::Straggler(_)) => Err(ServiceError::Unavailable {

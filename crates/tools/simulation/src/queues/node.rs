@@ -6,10 +6,9 @@ use std::time::Duration;
 
 use futures::StreamExt;
 use squorum_consensus::ApplyOn;
+use squorum_management::ManagedNode;
 use squorum_meta::MEMBERS_MAX;
-use squorum_node::{
-    CheckpointOptions, Disk, DiskSpace, Node, NodeOptions, NodeParts, RebalanceOptions,
-};
+use squorum_node::{CheckpointOptions, Disk, DiskSpace, NodeOptions, NodeParts, RebalanceOptions};
 use squorum_types::{FEATURE_LEVEL, Feature, Random};
 use tokio::sync::watch;
 
@@ -41,7 +40,11 @@ pub(super) async fn run(machine: Machine, shared: Shared) -> turmoil::Result {
 }
 
 /// Serves the calls of the clients.
-pub(super) async fn serve(node: Node, machine: &Machine, shared: &Shared) -> turmoil::Result {
+pub(super) async fn serve(
+    node: Arc<ManagedNode>,
+    machine: &Machine,
+    shared: &Shared,
+) -> turmoil::Result {
     push::start_runner(&node, shared, machine.number());
     let mut calls = shared.endpoints[machine.number()].open();
     while let Some(call) = calls.recv().await {
@@ -61,7 +64,7 @@ pub(super) async fn start(
     machine: &Machine,
     shared: &Shared,
     feature_level: u32,
-) -> Result<Node, Box<dyn Error>> {
+) -> Result<Arc<ManagedNode>, Box<dyn Error>> {
     let process = machine.boot()?;
     let push = shared.plan.push.as_ref().map(PushPlan::settings);
     let layout = shared.plan.layout;
@@ -105,7 +108,7 @@ pub(crate) async fn start_process(
     machine: &Machine,
     mut process: Process,
     options: NodeOptions,
-) -> Result<Node, Box<dyn Error>> {
+) -> Result<Arc<ManagedNode>, Box<dyn Error>> {
     let writer_random = Random::new(process.random.next_u64());
     tokio::spawn(write_log(
         process.stepper,
@@ -127,5 +130,5 @@ pub(crate) async fn start_process(
         on_fatal,
     };
     let (progress, _progress) = watch::channel(None);
-    Ok(Node::start(options, parts, progress).await?)
+    Ok(ManagedNode::start(options, parts, progress).await?)
 }

@@ -3,7 +3,8 @@
 use std::ops::RangeInclusive;
 use std::sync::Arc;
 
-use squorum_node::{Gateway, MessageAddress, Selection};
+use squorum_management::ManagedNode;
+use squorum_management::{MessageAddress, Selection};
 use squorum_proto::queue::{ActionResult, MessageAction};
 use squorum_types::service::{Authorized, Queues, ServiceError};
 use squorum_types::{Caller, QueueName};
@@ -22,10 +23,10 @@ impl Redrive {
     /// Returns the number of messages that are known to have been moved.
     pub(super) async fn run(
         self,
-        gateway: &Gateway,
+        node: &ManagedNode,
         caller: &Caller,
     ) -> Result<usize, ServiceError> {
-        let find = |name| gateway.find_queue(caller, &caller.account, name);
+        let find = |name| node.gateway().find_queue(caller, &caller.account, name);
         let (queue, destination) = (find(&self.queue).await?, find(&self.destination).await?);
         let addresses = (0..queue.partition_count.max(1))
             .flat_map(|partition| SEQS.map(move |seq| MessageAddress { partition, seq }));
@@ -35,7 +36,8 @@ impl Redrive {
             messages: addresses.map(|address| (address, destination())).collect(),
             include_in_flight: false,
         };
-        let results = gateway
+        let results = node
+            .inspector
             .act_on_messages(&Authorized::new(queue), &selection)
             .await;
         Ok(results

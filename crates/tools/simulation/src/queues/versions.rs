@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use parking_lot::Mutex;
-use squorum_records::TypedRecords;
 use squorum_types::{FEATURE_LEVEL, Random};
 
 /// The feature level of the previous version.

@@ -7,10 +7,10 @@ use axum::extract::{FromRequest, Query, Request};
 use axum::http::StatusCode;
 use axum::response::Response;
 use squorum_admin_api::message_actions::{MessageResults, MessageSelection, POSITIONS_MAX};
-use squorum_node::{Gateway, MessageAddress, Selection};
+use squorum_management::ManagedNode;
+use squorum_management::{MessageAddress, Selection};
 use squorum_pipeline::{AccessError, Call};
 use squorum_proto::queue::MessageAction;
-use squorum_records::TypedRecords;
 use squorum_types::service::{Authorized, QueueInfo};
 use squorum_types::{Feature, Region};
 
@@ -45,6 +45,8 @@ pub(in crate::routes) async fn act(
 ) -> Result<Response, AccessError> {
     let target = request.extensions_mut().remove::<Authorized<Target>>();
     let (target, query) = (target.ok_or(AccessError::Internal)?, check_query(&request));
+    let node = request.extensions_mut().remove::<Arc<ManagedNode>>();
+    let node = &*node.ok_or(AccessError::Unavailable)?;
     let body = match JsonBody::<MessageSelection>::from_request(request, &()).await {
         Ok(JsonBody(body)) => body,
         Err(response) => return Ok(response),
@@ -53,13 +55,13 @@ pub(in crate::routes) async fn act(
         query?;
         let positions = check_body(&body, action)?;
         let queue = target.try_map(|target| queue_of(&target).cloned())?;
-        check_feature_level(call.backend)?;
+        check_feature_level(node)?;
         let addresses = positions.into_iter().map(|it| it.address_in(&queue));
         let addresses: Vec<_> = addresses.collect();
-        let (ids, mut outcomes) = identify(call, &queue, &addresses).await;
+        let (ids, mut outcomes) = identify(call, node, &queue, &addresses).await;
         let own = addresses.iter().flatten().copied();
         let own = own.filter(|it| !outcomes.contains_key(it)).collect();
-        outcomes.extend(perform(call, &queue, action, &body, own).await?);
+        outcomes.extend(perform(call, node, &queue, action, &body, own).await?);
         let results = body.positions.iter().zip(addresses).map(|(text, address)| {
             let outcome = address.and_then(|address| outcomes.get(&address).cloned());
             (outcome.unwrap_or_else(Explained::of_other_queue)).for_position(text.clone())
@@ -104,8 +106,8 @@ fn check_body(
     positions.collect()
 }
 
-fn check_feature_level(gateway: &Gateway) -> Result<(), RequestError> {
-    if gateway.has_message_actions() {
+fn check_feature_level(node: &ManagedNode) -> Result<(), RequestError> {
+    if node.inspector.has_message_actions() {
         return Ok(());
     }
     let reason = format!(
@@ -120,6 +122,7 @@ fn check_feature_level(gateway: &Gateway) -> Result<(), RequestError> {
 /// the IDs, and the outcomes of the messages that must be left alone because they were not found.
 async fn identify(
     call: &Call<'_>,
+    node: &ManagedNode,
     queue: &QueueInfo,
     addresses: &[Option<MessageAddress>],
 ) -> (Vec<Option<String>>, BTreeMap<MessageAddress, Explained>) {
@@ -127,7 +130,7 @@ async fn identify(
         return Default::default();
     }
     let own = Vec::from_iter(addresses.iter().flatten().copied());
-    let found = call.backend.ids_of(queue, &own).await;
+    let found = node.inspector.ids_of(queue, &own).await;
     let id_of = |address: &Option<_>| found.get(address.as_ref()?)?.clone().ok()?;
     let ids = Vec::from_iter(addresses.iter().map(id_of));
     call.audit_parameter("messageIds", ids.clone().into());
@@ -141,6 +144,7 @@ async fn identify(
 
 async fn perform(
     call: &Call<'_>,
+    node: &ManagedNode,
     queue: &Authorized<Arc<QueueInfo>>,
     action: MessageAction,
     body: &MessageSelection,
@@ -153,9 +157,10 @@ async fn perform(
     };
     let mut outcomes = BTreeMap::new();
     if action == MessageAction::Redrive {
-        call.backend.refresh_quotas().await;
+        node.gateway().refresh_quotas().await;
         let finder = Destinations {
             call,
+            node,
             source: queue,
         };
         let destinations = match &body.destination {
@@ -174,7 +179,7 @@ async fn perform(
             }
         }
     }
-    let results = call.backend.act_on_messages(queue, &selection).await;
+    let results = node.inspector.act_on_messages(queue, &selection).await;
     outcomes.extend(
         results
             .into_iter()

@@ -6,9 +6,9 @@ use std::sync::Arc;
 
 use axum::http::StatusCode;
 use squorum_admin_api::message_actions::MessageOutcome;
-use squorum_node::{Gateway, MessageAddress};
+use squorum_management::ManagedNode;
+use squorum_management::MessageAddress;
 use squorum_pipeline::{AccessError, Call};
-use squorum_records::TypedRecords;
 use squorum_types::QueueArn;
 use squorum_types::service::{Authorized, QueueInfo, ServiceError};
 
@@ -21,6 +21,7 @@ pub(super) type Destination = Result<Authorized<Arc<QueueInfo>>, Explained>;
 
 pub(super) struct Destinations<'a> {
     pub(super) call: &'a Call<'a>,
+    pub(super) node: &'a ManagedNode,
     pub(super) source: &'a QueueInfo,
 }
 
@@ -45,8 +46,8 @@ impl Destinations<'_> {
         messages: &[MessageAddress],
     ) -> Result<Vec<Destination>, ActionError> {
         let sources = self
-            .call
-            .backend
+            .node
+            .inspector
             .dead_letter_sources_of(self.source, messages);
         let sources = sources.await.map_err(RequestError::from)?;
         let mut by_arn = BTreeMap::new();
@@ -103,8 +104,8 @@ impl Destinations<'_> {
             name,
         } = arn.clone();
         match self
-            .call
-            .backend
+            .node
+            .gateway()
             .confirmed_queue(account, region, name)
             .await
         {
@@ -117,7 +118,11 @@ impl Destinations<'_> {
     fn admit(&self, queue: Arc<QueueInfo>) -> Result<Destination, AccessError> {
         self.call
             .authorize("sqs:SendMessage", &self.call.queue(&queue)?.into())?;
-        if !self.call.backend.has_quota_for_redrive(self.source, &queue) {
+        if !self
+            .node
+            .inspector
+            .has_quota_for_redrive(self.source, &queue)
+        {
             let reason = format!("Account {} has reached its storage quota.", queue.account);
             return Ok(Err(Explained::new(MessageOutcome::Retry, reason)));
         }

@@ -5,7 +5,8 @@ use std::time::Duration;
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD as BASE64;
 use squorum_admin_api::groups::{GroupsPage, LIMIT, LIMIT_DEFAULT, MessageGroup};
-use squorum_node::{Gateway, GroupOverview, GroupPosition};
+use squorum_management::Inspector;
+use squorum_management::{GroupOverview, GroupPosition};
 use squorum_types::service::QueueInfo;
 use squorum_types::{QueueId, Region};
 use tokio::time::Instant;
@@ -56,7 +57,7 @@ impl GroupsRequest {
 
     pub(super) async fn read_page(
         self,
-        gateway: &Gateway,
+        inspector: &Inspector,
         queue: &QueueInfo,
     ) -> Result<GroupsPage, RequestError> {
         if !queue.attributes.is_fifo() {
@@ -73,7 +74,7 @@ impl GroupsRequest {
             && let Some(position) = next.take()
         {
             let wanted = self.limit - groups.len();
-            let page = gateway
+            let page = inspector
                 .message_groups(queue, position, self.locked_only, wanted)
                 .await?;
             groups.extend(page.groups.into_iter().map(to_group));

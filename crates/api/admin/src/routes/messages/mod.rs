@@ -38,7 +38,7 @@ pub(super) async fn messages(
     let page = async {
         let request = PeekRequest::parse(parameters).map_err(RequestError::Invalid)?;
         let (queue, running) = (queue_of(&target)?, running(&state)?);
-        page::read(running.node.gateway(), queue, &request).await
+        page::read(&running.node.inspector, queue, &request).await
     };
     page.await.map_or_else(RequestError::into_response, |page| {
         audit::messages_response(&page)
@@ -53,7 +53,7 @@ pub(super) async fn groups(
     let page = async {
         let request = GroupsRequest::parse(parameters).map_err(RequestError::Invalid)?;
         let (queue, running) = (queue_of(&target)?, running(&state)?);
-        request.read_page(running.node.gateway(), queue).await
+        request.read_page(&running.node.inspector, queue).await
     };
     page.await.map_or_else(RequestError::into_response, |page| {
         audit::groups_response(&page)

@@ -1,7 +1,8 @@
 //! Collects one page of peeked messages from the partitions of a queue.
 
 use squorum_admin_api::messages::{MessagesPage, UndecryptableMessage};
-use squorum_node::{Gateway, MessageAddress};
+use squorum_management::Inspector;
+use squorum_management::MessageAddress;
 use squorum_types::service::{
     PeekFilter, PeekPosition, PeekedMessage, QueueInfo, ServiceError, UnreadableMessage,
 };
@@ -20,7 +21,7 @@ const UNREADABLE_MAX: usize = 1_000;
 const RESPONSE_BYTES_MAX: usize = 2 << 20;
 
 pub(super) async fn read(
-    gateway: &Gateway,
+    inspector: &Inspector,
     queue: &QueueInfo,
     request: &PeekRequest,
 ) -> Result<MessagesPage, RequestError> {
@@ -45,7 +46,7 @@ pub(super) async fn read(
     let next = loop {
         let body = request.filter.body.clone();
         let filter = PeekFilter { state, id, body };
-        let page = gateway
+        let page = inspector
             .peek(queue, filter, position, builder.batch_size())
             .await?;
         // No other message has the same ID, so there is no need to search further.

@@ -6,7 +6,7 @@
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD as BASE64;
-use squorum_node::MessageAddress;
+use squorum_management::MessageAddress;
 use squorum_types::service::QueueInfo;
 use squorum_types::{QueueId, Timestamp};
 

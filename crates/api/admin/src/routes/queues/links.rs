@@ -7,8 +7,9 @@ use axum::http::StatusCode;
 use axum::response::Response;
 use squorum_admin_api::functions::{DeliveryState, TriggerDetails};
 use squorum_admin_api::queues::{QueueLinks, QueueSubscription};
-use squorum_node::monitor::Freshness;
-use squorum_node::{Gateway, QueuesOverview};
+use squorum_management::ManagedNode;
+use squorum_management::QueuesOverview;
+use squorum_management::monitor::Freshness;
 use squorum_proto::topic::Subscription;
 use squorum_records::Records;
 use squorum_records::TypedRecords;
@@ -33,7 +34,7 @@ pub(crate) async fn links(
 ) -> Result<Response, Response> {
     let (running, queue) = existing(&state, &target).map_err(|response| *response)?;
     let overview = overview(&state, Freshness::Recent).await?;
-    match collect(running.node.gateway(), &overview, &queue).await {
+    match collect(&running.node, &overview, &queue).await {
         Ok(links) => Ok(json(&links)),
         Err(error) => Err(rejection(
             StatusCode::SERVICE_UNAVAILABLE,
@@ -43,7 +44,7 @@ pub(crate) async fn links(
 }
 
 async fn collect(
-    gateway: &Gateway,
+    node: &ManagedNode,
     overview: &QueuesOverview,
     queue: &QueueInfo,
 ) -> Result<QueueLinks, Unavailable> {
@@ -56,8 +57,8 @@ async fn collect(
     Ok(QueueLinks {
         dead_letter_queue: target_of(queue).map(ToString::to_string),
         dead_letter_sources: sources.collect(),
-        subscriptions: subscriptions(gateway, &arn.to_string()).await?,
-        mappings: mappings(gateway, &arn).await?,
+        subscriptions: subscriptions(&**node.gateway(), &arn.to_string()).await?,
+        mappings: mappings(node, &arn).await?,
     })
 }
 
@@ -93,14 +94,17 @@ async fn subscriptions(
     Ok(found)
 }
 
-async fn mappings(gateway: &Gateway, queue: &QueueArn) -> Result<Vec<TriggerDetails>, Unavailable> {
+async fn mappings(
+    node: &ManagedNode,
+    queue: &QueueArn,
+) -> Result<Vec<TriggerDetails>, Unavailable> {
     let (source, mut found) = (queue.to_string(), Vec::new());
-    let mut triggers = functions::mappings(gateway).await?;
+    let mut triggers = functions::mappings(&**node.gateway()).await?;
     triggers.retain(|trigger| trigger.source == source);
     for trigger in triggers {
-        let deliveries = Deliveries::collect(gateway, &trigger.id).await;
+        let deliveries = Deliveries::collect(node, &trigger.id).await;
         let mut delivery = deliveries
-            .of_job(gateway, &trigger.id, Some(queue.clone()))
+            .of_job(&**node.gateway(), &trigger.id, Some(queue.clone()))
             .await?;
         if !trigger.is_enabled {
             (delivery.state, delivery.idle_reason) = (DeliveryState::Disabled, None);

@@ -9,8 +9,8 @@ use axum::response::Response;
 use clap::ValueEnum;
 use serde::Deserialize;
 use squorum_admin_api::queues::{LIMIT, LIMIT_DEFAULT, Order, QueueList, QueueTotals};
-use squorum_node::QueueOverview;
-use squorum_node::monitor::Freshness;
+use squorum_management::QueueOverview;
+use squorum_management::monitor::Freshness;
 use squorum_types::service::Authorized;
 
 use super::summary::to_summary;
@@ -65,7 +65,7 @@ pub(crate) async fn list(
     let page = Vec::from_iter(selected.iter().skip(parameters.offset).take(limit));
     let with_trend = page.iter().filter(|_| parameters.trends);
     let with_trend = Vec::from_iter(with_trend.map(|queue| Some(queue.queue.id)));
-    let series = running.node.gateway().history(&with_trend).await;
+    let series = running.node.monitor.history(&with_trend).await;
     let page = page.iter().enumerate().map(|(index, queue)| {
         let mut summary = to_summary(queue, overview.at);
         summary.trend = series

@@ -12,8 +12,9 @@ use axum::http::StatusCode;
 use axum::response::Response;
 use serde::Deserialize;
 use squorum_admin_api::queues::{Client, QueueClients};
-use squorum_node::monitor::Freshness;
-use squorum_node::{QueueOverview, QueuesOverview, RecentCalls};
+use squorum_management::monitor::Freshness;
+use squorum_management::{QueueOverview, QueuesOverview};
+use squorum_node::RecentCalls;
 use squorum_types::service::{Authorized, QueueInfo};
 
 pub(crate) use self::links::links;
@@ -61,7 +62,7 @@ pub(crate) async fn clients(
     _: Query<QueueParameters>,
 ) -> Result<Response, Response> {
     let (running, queue) = existing(&state, &target).map_err(|response| *response)?;
-    let traffic = running.node.gateway().clients(queue.id).await;
+    let traffic = running.node.monitor.clients(queue.id).await;
     let busiest = |calls: RecentCalls| {
         let clients = calls
             .clients
@@ -97,7 +98,7 @@ pub(super) async fn overview(
     let running = state.running().ok_or_else(|| starting(state))?;
     running
         .node
-        .gateway()
+        .monitor
         .queues(freshness)
         .await
         .map_err(|error| {

@@ -1,7 +1,8 @@
 //! Builds the queue summaries that the API returns.
 
 use squorum_admin_api::queues::{Activity, LastRequest, QueueSummary};
-use squorum_node::{QueueOverview, RecentCalls};
+use squorum_management::QueueOverview;
+use squorum_node::RecentCalls;
 use squorum_types::Timestamp;
 
 use crate::diagnosis::{explain, kind_of, reported};

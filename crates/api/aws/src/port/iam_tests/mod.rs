@@ -47,7 +47,7 @@ impl Account {
         let pipeline = Arc::new(Pipeline::new(Arc::default(), AuditLog::disabled()));
         let entropy = Arc::new(CounterEntropy::default());
         Account {
-            front_end: FrontEnd::new(Arc::clone(&identities), pipeline, entropy, None),
+            front_end: FrontEnd::new(identities.clone(), pipeline, entropy, None),
             identities,
             root: Credentials {
                 access_key_id: key.access_key_id,

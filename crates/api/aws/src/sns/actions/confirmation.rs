@@ -29,7 +29,6 @@ use crate::sns::delivery::DeliveryFailure;
 use crate::sns::error::{SnsError, invalid};
 use crate::sns::topic::Topic;
 use crate::sns::xml::text;
-use squorum_pipeline::Backend;
 
 const RANDOM_BYTES: usize = 32;
 const TOKEN_LIFETIME_MS: u64 = 48 * 60 * 60 * 1000;

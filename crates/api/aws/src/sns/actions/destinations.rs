@@ -10,7 +10,6 @@ use squorum_types::service::ServiceError;
 
 use crate::sns::Context;
 use crate::sns::error::SnsError;
-use squorum_pipeline::Backend;
 
 /// The keys that identify a delivering topic. A queue's policy often denies every sender except one
 /// topic, which must not keep a user from subscribing the queue to that topic.

@@ -15,7 +15,6 @@ use super::ActionResult;
 use crate::sns::Context;
 use crate::sns::error::{SnsError, invalid};
 use crate::sns::xml::{Element, list, text};
-use squorum_pipeline::Backend;
 
 const PAGE_LENGTH: usize = 100;
 

@@ -18,7 +18,6 @@ use serde_json::Value;
 use super::error::{SnsError, internal};
 use super::xml::ResultElements;
 use super::{Action, Context};
-use squorum_pipeline::Backend;
 
 pub(super) use self::confirmation::subscription_of_token;
 pub(super) use self::publish::publish_target;

@@ -11,7 +11,6 @@ use crate::sns::Context;
 use crate::sns::error::{SnsError, invalid};
 use crate::sns::topic::Topic;
 use crate::sns::validation::policy;
-use squorum_pipeline::Backend;
 
 #[derive(Debug, Default, Deserialize)]
 #[serde(default, rename_all = "PascalCase")]

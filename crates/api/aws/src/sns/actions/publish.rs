@@ -19,7 +19,6 @@ use crate::sns::error::{SnsError, invalid};
 use crate::sns::validation::message::{MessageInput, ValidatedMessage};
 use crate::sns::xml::{ResultElements, list, text};
 use crate::sqs::message_attributes::trace_header_of;
-use squorum_pipeline::Backend;
 
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "PascalCase")]

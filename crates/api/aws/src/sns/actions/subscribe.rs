@@ -21,7 +21,6 @@ use crate::sns::error::{SnsError, internal, invalid};
 use crate::sns::topic::Topic;
 use crate::sns::validation::subscription_attributes;
 use crate::sns::xml::text;
-use squorum_pipeline::Backend;
 
 #[derive(Debug, Default, Deserialize)]
 #[serde(default, rename_all = "PascalCase")]

@@ -15,7 +15,6 @@ use crate::sns::error::{SnsError, invalid};
 use crate::sns::topic::Topic;
 use crate::sns::validation::subscription_attributes;
 use crate::sns::xml::map;
-use squorum_pipeline::Backend;
 
 /// Maximum number of filter policies per topic.
 const FILTER_POLICIES_MAX: usize = 200;

@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 
 use serde::Deserialize;
-use squorum_records::TypedRecords;
 use squorum_types::limits::TAGS_MAX;
 
 use super::ActionResult;
@@ -11,7 +10,6 @@ use crate::sns::Context;
 use crate::sns::error::{SnsError, invalid};
 use crate::sns::topic::Topic;
 use crate::sns::xml::{self, text};
-use squorum_pipeline::Backend;
 
 #[derive(Debug, Default, Deserialize)]
 #[serde(default, rename_all = "PascalCase")]

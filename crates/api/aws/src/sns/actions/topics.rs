@@ -21,7 +21,6 @@ use crate::sns::error::{SnsError, invalid, throttled};
 use crate::sns::topic::Topic;
 use crate::sns::validation::{delivery_policy, policy, topic_attributes};
 use crate::sns::xml::{map, text};
-use squorum_pipeline::Backend;
 
 /// Maximum number of subscriptions to delete at a time. A limit is needed because a single change
 /// to the record store can modify at most 64 records.

@@ -7,7 +7,6 @@ use crate::shape::Integer;
 use crate::sqs::context::{Context, Queue};
 use crate::sqs::error::ApiError;
 use crate::sqs::generated::{CancelMessageMoveTaskRequest, CancelMessageMoveTaskResult};
-use squorum_pipeline::Backend;
 
 pub(super) async fn handle(
     context: &Context<'_>,

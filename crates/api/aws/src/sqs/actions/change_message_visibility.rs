@@ -6,7 +6,6 @@ use crate::sqs::context::{Context, Queue};
 use crate::sqs::error::ApiError;
 use crate::sqs::generated::ChangeMessageVisibilityRequest;
 use crate::sqs::validation::check_new_visibility;
-use squorum_pipeline::Backend;
 
 pub(super) async fn handle(
     context: &Context<'_>,

@@ -10,7 +10,6 @@ use crate::sqs::generated::{
     ChangeMessageVisibilityBatchResult, ChangeMessageVisibilityBatchResultEntry,
 };
 use crate::sqs::validation::{Batch, check_batch, check_new_visibility};
-use squorum_pipeline::Backend;
 
 impl Batch for ChangeMessageVisibilityBatchRequestEntry<'_> {
     const ENTRY: &'static str = "ChangeMessageVisibilityBatchRequestEntry";

@@ -12,7 +12,6 @@ use crate::sqs::context::Context;
 use crate::sqs::error::ApiError;
 use crate::sqs::generated::{CreateQueueRequest, CreateQueueResult};
 use crate::sqs::validation;
-use squorum_pipeline::Backend;
 
 const POLICY: &str = "Policy";
 

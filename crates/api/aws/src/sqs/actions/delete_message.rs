@@ -3,7 +3,6 @@ use crate::protocol::Response;
 use crate::sqs::context::{Context, Queue};
 use crate::sqs::error::ApiError;
 use crate::sqs::generated::DeleteMessageRequest;
-use squorum_pipeline::Backend;
 
 pub(super) async fn handle(
     context: &Context<'_>,

@@ -8,7 +8,6 @@ use crate::sqs::generated::{
     DeleteMessageBatchResultEntry,
 };
 use crate::sqs::validation::{Batch, check_batch};
-use squorum_pipeline::Backend;
 
 impl Batch for DeleteMessageBatchRequestEntry<'_> {
     const ENTRY: &'static str = "DeleteMessageBatchRequestEntry";

@@ -11,7 +11,6 @@ use crate::sqs::error::ApiError;
 use crate::sqs::generated::{
     GetQueueAttributesRequest, GetQueueAttributesResult, QueueAttributeName,
 };
-use squorum_pipeline::Backend;
 
 pub(super) async fn handle(
     context: &Context<'_>,

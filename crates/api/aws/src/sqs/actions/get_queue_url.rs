@@ -2,7 +2,6 @@ use crate::protocol::Response;
 use crate::sqs::context::{Context, Queue};
 use crate::sqs::error::ApiError;
 use crate::sqs::generated::GetQueueUrlResult;
-use squorum_pipeline::Backend;
 
 pub(super) async fn handle(context: &Context<'_>, queue: &Queue) -> Result<Response, ApiError> {
     let queue_url = Some(context.queue_url(queue).into());

@@ -10,7 +10,6 @@ use crate::sqs::generated::{
     ListMessageMoveTasksRequest, ListMessageMoveTasksResult, ListMessageMoveTasksResultEntry,
 };
 use crate::sqs::validation::check_tasks_listed;
-use squorum_pipeline::Backend;
 
 pub(super) async fn handle(
     context: &Context<'_>,

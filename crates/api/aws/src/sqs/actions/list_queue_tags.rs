@@ -3,7 +3,6 @@ use crate::shape::Text;
 use crate::sqs::context::{Context, Queue};
 use crate::sqs::error::ApiError;
 use crate::sqs::generated::ListQueueTagsResult;
-use squorum_pipeline::Backend;
 
 pub(super) async fn handle(context: &Context<'_>, queue: &Queue) -> Result<Response, ApiError> {
     let tags = context.service.list_queue_tags(context.caller, queue);

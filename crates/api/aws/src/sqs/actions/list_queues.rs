@@ -6,7 +6,6 @@ use crate::shape::Text;
 use crate::sqs::context::Context;
 use crate::sqs::error::ApiError;
 use crate::sqs::generated::{ListQueuesRequest, ListQueuesResult};
-use squorum_pipeline::Backend;
 
 pub(super) async fn handle(
     context: &Context<'_>,

@@ -37,7 +37,6 @@ use super::generated::{BatchResultErrorEntry, Request};
 use super::target::Target;
 use crate::protocol::Response;
 use crate::shape::Text;
-use squorum_pipeline::Backend;
 
 /// Dispatches an authorized request to its handler.
 pub(super) async fn execute(

@@ -2,7 +2,6 @@
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use squorum_pipeline::Backend;
 use squorum_types::QueueName;
 use squorum_types::limits::LIST_QUEUES_MAX;
 use squorum_types::service::{Page, QueueList};

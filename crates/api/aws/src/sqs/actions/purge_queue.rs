@@ -1,7 +1,6 @@
 use crate::protocol::Response;
 use crate::sqs::context::{Context, Queue};
 use crate::sqs::error::ApiError;
-use squorum_pipeline::Backend;
 
 pub(super) async fn handle(context: &Context<'_>, queue: &Queue) -> Result<Response, ApiError> {
     context.service.purge_queue(context.caller, queue).await?;

@@ -17,7 +17,6 @@ use crate::sqs::message_attributes::{self, Attribute, Filter, Value, digest_attr
 use crate::sqs::validation::{
     check_identifier, check_messages_max, check_visibility_timeout, check_wait_time,
 };
-use squorum_pipeline::Backend;
 
 const ATTEMPT_ID_RULE: &str = "ReceiveRequestAttemptId can only include alphanumeric and \
                                punctuation characters. 1 to 128 in length.";

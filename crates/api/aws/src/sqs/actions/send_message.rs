@@ -5,7 +5,6 @@ use crate::sqs::context::{Context, Queue};
 use crate::sqs::error::ApiError;
 use crate::sqs::generated::{SendMessageRequest, SendMessageResult};
 use crate::sqs::validation::OutgoingMessage;
-use squorum_pipeline::Backend;
 
 pub(super) async fn handle(
     context: &Context<'_>,

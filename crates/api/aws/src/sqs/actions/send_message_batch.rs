@@ -12,7 +12,6 @@ use crate::sqs::generated::{
     SendMessageBatchResultEntry,
 };
 use crate::sqs::validation::{Batch, MessageDigests, OutgoingMessage, check_batch};
-use squorum_pipeline::Backend;
 
 impl Batch for SendMessageBatchRequestEntry<'_> {
     const ENTRY: &'static str = "SendMessageBatchRequestEntry";

@@ -6,7 +6,6 @@ use crate::sqs::context::{Context, Queue};
 use crate::sqs::error::ApiError;
 use crate::sqs::generated::SetQueueAttributesRequest;
 use crate::sqs::validation;
-use squorum_pipeline::Backend;
 
 pub(super) async fn handle(
     context: &Context<'_>,

@@ -7,7 +7,6 @@ use crate::sqs::context::{Context, Queue};
 use crate::sqs::error::ApiError;
 use crate::sqs::generated::{StartMessageMoveTaskRequest, StartMessageMoveTaskResult};
 use crate::sqs::validation::check_moves_per_second;
-use squorum_pipeline::Backend;
 
 const DESTINATION_ARN: &str = "DestinationArn";
 

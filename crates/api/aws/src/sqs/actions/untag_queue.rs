@@ -3,7 +3,6 @@ use crate::sqs::context::{Context, Queue};
 use crate::sqs::error::ApiError;
 use crate::sqs::generated::UntagQueueRequest;
 use crate::sqs::validation;
-use squorum_pipeline::Backend;
 
 pub(super) async fn handle(
     context: &Context<'_>,

@@ -1,14 +1,15 @@
 //! Takes backups as `squorum backup create` does, and verifies each of them.
 
 use std::rc::Rc;
+use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
 use squorum_backup::{
     ChunkReference, FormatError, Group, Manifest, Outline, Skeleton, Verifier, chunk, manifest,
 };
-use squorum_node::Node;
-use squorum_node::backup::{BackupError, ChunkPlace, Moment};
+use squorum_management::ManagedNode;
+use squorum_management::backup::{BackupError, ChunkPlace, Moment};
 use squorum_types::GroupId;
 use tokio::time::sleep;
 
@@ -41,7 +42,7 @@ impl Client {
         self.maybe_inject(12);
         let began = self.history().tick();
         let queues = self.history().queues.len();
-        let moment = self.call(async move |node| node.capture_moment(pause_max).await);
+        let moment = self.call(async move |node| node.backups.capture_moment(pause_max).await);
         let moment = moment.await?;
         let captured = self.history().tick();
         let positions = moment.as_ref().map(|moment| &moment.groups);
@@ -52,7 +53,7 @@ impl Client {
 
         let groups = self.read_groups(&moment).await;
         let snapshot = moment.snapshot;
-        self.call(async move |node| node.release_moment(snapshot).await)
+        self.call(async move |node| node.backups.release_moment(snapshot).await)
             .await;
         let groups = groups?;
         let verified = verify(&moment, &groups);
@@ -90,10 +91,12 @@ impl Client {
             };
             let (mut chunks, mut next) = (Vec::new(), Some(Bytes::new()));
             while let Some(start) = next {
-                let list = async |node: Node, place| node.list_chunks(place).await;
+                let list =
+                    async |node: Arc<ManagedNode>, place| node.backups.list_chunks(place).await;
                 let page = self.read(place(start), list).await?;
                 for (start, reference) in page.chunks {
-                    let read = async |node: Node, place| node.read_chunk(place).await;
+                    let read =
+                        async |node: Arc<ManagedNode>, place| node.backups.read_chunk(place).await;
                     chunks.push((reference, self.read(place(start), read).await?));
                 }
                 next = page.next;
@@ -106,7 +109,7 @@ impl Client {
     async fn read<T: 'static>(
         &mut self,
         place: ChunkPlace,
-        read: impl AsyncFnOnce(Node, ChunkPlace) -> Result<T, BackupError> + Copy + 'static,
+        read: impl AsyncFnOnce(Arc<ManagedNode>, ChunkPlace) -> Result<T, BackupError> + Copy + 'static,
     ) -> Option<T> {
         for _ in 0..READ_ATTEMPTS_MAX {
             let place = place.clone();

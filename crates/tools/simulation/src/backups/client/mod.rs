@@ -13,11 +13,11 @@ pub(super) mod target;
 use std::cell::RefMut;
 use std::fmt;
 use std::rc::Rc;
+use std::sync::Arc;
 use std::time::Duration;
 
 use futures::FutureExt;
-use squorum_node::Node;
-use squorum_records::TypedRecords;
+use squorum_management::ManagedNode;
 use squorum_types::Random;
 use tokio::time::sleep;
 
@@ -97,7 +97,10 @@ impl Client {
 
     /// Runs `work` in the process of the client's node. Returns `None` if that node is down or
     /// crashes, in which case the work may or may not have had an effect.
-    async fn call<T: 'static>(&mut self, work: impl AsyncFnOnce(Node) -> T + 'static) -> Option<T> {
+    async fn call<T: 'static>(
+        &mut self,
+        work: impl AsyncFnOnce(Arc<ManagedNode>) -> T + 'static,
+    ) -> Option<T> {
         let make =
             |to| -> Call { Box::new(|node| respond(to, Box::pin(work(node))).boxed_local()) };
         match self.cluster.endpoints[self.node].call(TIMEOUT, make).await {
@@ -128,7 +131,9 @@ impl Client {
     /// Waits until the cluster encrypts new messages, if it has master keys.
     async fn wait_for_encryption(&mut self) {
         while self.cluster.plan.encryption != Encryption::None {
-            let overview = self.call(async |node| node.key_overview().ok()).await;
+            let overview = self
+                .call(async |node| node.administration.key_overview().ok())
+                .await;
             if overview.flatten().is_some_and(|it| it.encryption.is_some()) {
                 return;
             }

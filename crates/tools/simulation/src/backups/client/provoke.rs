@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use squorum_node::backup::{PAUSE_DEFAULT, PAUSE_MAX};
+use squorum_management::backup::{PAUSE_DEFAULT, PAUSE_MAX};
 use tokio::task::spawn_local;
 use tokio::time::sleep;
 

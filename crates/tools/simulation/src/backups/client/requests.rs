@@ -2,7 +2,8 @@
 
 use std::sync::Arc;
 
-use squorum_node::{Gateway, Node};
+use squorum_management::ManagedNode;
+use squorum_node::Gateway;
 use squorum_types::QueueName;
 use squorum_types::service::{Authorized, CreateQueue, QueueInfo, Queues, ServiceError};
 
@@ -21,7 +22,7 @@ impl Client {
         &mut self,
         work: impl AsyncFnOnce(&SimGateway) -> Result<T, ServiceError> + 'static,
     ) -> Option<Result<T, ServiceError>> {
-        let serve = async move |node: Node| match node.gateway().is_being_restored() {
+        let serve = async move |node: Arc<ManagedNode>| match node.gateway().is_being_restored() {
             true => None,
             false => Some(work(node.gateway()).await),
         };

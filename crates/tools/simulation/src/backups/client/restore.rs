@@ -2,11 +2,12 @@
 //! and started again, and it sometimes sends a step twice.
 
 use std::rc::Rc;
+use std::sync::Arc;
 
 use futures::future::join_all;
 use squorum_backup::manifest;
-use squorum_node::Node;
-use squorum_node::backup::{BackupError, RestorePlan, WrappedKey};
+use squorum_management::ManagedNode;
+use squorum_management::backup::{BackupError, RestorePlan, WrappedKey};
 use squorum_types::GroupId;
 
 use super::Client;
@@ -72,7 +73,10 @@ impl Client {
 
     async fn is_restored(&mut self, backup: &Backup) -> bool {
         loop {
-            match self.call(async |node| node.restore_state().await).await {
+            match self
+                .call(async |node| node.backups.restore_state().await)
+                .await
+            {
                 Some(Ok(state)) => return !state.is_in_progress() && state.backup == backup.id,
                 _ => self.back_off().await,
             }
@@ -84,14 +88,15 @@ impl Client {
         // Give the workers a chance to act on the restored shards too early.
         self.pause(400).await;
         let chunks = backup.chunks[0].len() as u64;
-        let finish = async move |node: Node| node.finish_restore(number, chunks).await;
+        let finish =
+            async move |node: Arc<ManagedNode>| node.backups.finish_restore(number, chunks).await;
         self.step("finish", finish).await.map(|_| ())
     }
 
     /// Runs every step but the last one, and returns the number of the restore.
     async fn load(&mut self, backup: &Rc<Backup>) -> Result<u32, Stop> {
         let plan = plan(backup);
-        let begin = async move |node: Node| node.begin_restore(plan).await;
+        let begin = async move |node: Arc<ManagedNode>| node.backups.begin_restore(plan).await;
         let number = self.step("begin", begin).await?;
         let loads = (0..backup.chunks.len() as u32).map(|group| {
             let mut loader = self.fork();
@@ -108,8 +113,11 @@ impl Client {
         let finishes = shards.map(|(group, shard)| {
             let chunks = shard.chunks.len() as u64;
             let clock_ms = shard.position.unwrap_or_default().clock_ms;
-            let finish =
-                async move |node: Node| node.finish_shard(number, group, chunks, clock_ms).await;
+            let finish = async move |node: Arc<ManagedNode>| {
+                node.backups
+                    .finish_shard(number, group, chunks, clock_ms)
+                    .await
+            };
             let mut client = self.fork();
             async move { client.step(&format!("finish {group}"), finish).await }
         });
@@ -140,7 +148,8 @@ impl Client {
         group: GroupId,
     ) -> Result<(), Stop> {
         let loaded = loop {
-            let prepare = async move |node: Node| node.prepare_group(number, group).await;
+            let prepare =
+                async move |node: Arc<ManagedNode>| node.backups.prepare_group(number, group).await;
             let progress = self.step(&format!("prepare {group}"), prepare).await?;
             if progress.is_prepared {
                 break progress.chunks;
@@ -148,8 +157,11 @@ impl Client {
         };
         let chunks = (0..).zip(backup.chunks[group.0 as usize].clone());
         for (index, contents) in chunks.skip(loaded as usize) {
-            let load =
-                async move |node: Node| node.load_chunk(number, group, index, contents).await;
+            let load = async move |node: Arc<ManagedNode>| {
+                node.backups
+                    .load_chunk(number, group, index, contents)
+                    .await
+            };
             let what = format!("load chunk {index} of {group}");
             if self.step(&what, load).await?.chunks <= index {
                 return Err(Stop::Rejected(format!("{group} ignored chunk {index}")));
@@ -162,7 +174,7 @@ impl Client {
     async fn step<T: 'static>(
         &mut self,
         what: &str,
-        step: impl AsyncFnOnce(Node) -> Result<T, BackupError> + Clone + 'static,
+        step: impl AsyncFnOnce(Arc<ManagedNode>) -> Result<T, BackupError> + Clone + 'static,
     ) -> Result<T, Stop> {
         self.maybe_inject(50);
         loop {

@@ -14,7 +14,7 @@ use std::future::pending;
 use std::sync::Arc;
 
 use parking_lot::Mutex;
-use squorum_node::Node;
+use squorum_management::ManagedNode;
 use squorum_push::{Runner, RunnerOptions};
 use squorum_types::Random;
 
@@ -29,7 +29,7 @@ use crate::environment::elapsed_ms;
 pub(super) type PushRecorder = Arc<Mutex<PushHistory>>;
 
 /// Starts the node's runner if this run includes the workload. The runner dies with its process.
-pub(super) fn start_runner(node: &Node, shared: &Shared, number: usize) {
+pub(super) fn start_runner(node: &ManagedNode, shared: &Shared, number: usize) {
     let Some(plan) = &shared.plan.push else {
         return;
     };
@@ -42,5 +42,5 @@ pub(super) fn start_runner(node: &Node, shared: &Shared, number: usize) {
         mapping_denial: Arc::new(|_, _, _| None),
         transport: Some(Arc::new(targets)),
     };
-    tokio::spawn(Runner::new(Arc::clone(node.gateway()), options).run(pending()));
+    tokio::spawn(Runner::new(node.gateway().clone(), options).run(Box::pin(pending())));
 }

@@ -14,7 +14,6 @@ use http::{Request, Response, StatusCode};
 use parking_lot::Mutex;
 use serde_json::{Value, json};
 use squorum_push::{BodyLimit, Transport, TransportError};
-use squorum_records::TypedRecords;
 use squorum_types::Random;
 use tokio::time::sleep;
 

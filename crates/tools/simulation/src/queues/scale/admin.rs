@@ -1,8 +1,10 @@
 //! The requests that the operator sends to a node. This module takes the place of the admin API.
 
+use std::sync::Arc;
+
+use squorum_management::ManagedNode;
 use squorum_meta::ReplicationFactor;
 use squorum_meta::command::PlacementChange;
-use squorum_node::Node;
 use squorum_types::NodeId;
 use tokio::sync::oneshot;
 
@@ -23,13 +25,15 @@ pub(super) struct AdminCall {
     pub(super) respond: oneshot::Sender<Result<(), String>>,
 }
 
-pub(super) async fn serve(node: Node, call: AdminCall) {
+pub(super) async fn serve(node: Arc<ManagedNode>, call: AdminCall) {
     let work = async {
         match call.request {
-            AdminRequest::SetReplicationFactor(it) => text(node.set_replication_factor(it).await),
-            AdminRequest::Add(id) => text(node.add_node(id).await),
-            AdminRequest::Drain(id) => text(node.drain_node(id).await),
-            AdminRequest::Remove(id) => text(node.remove_node(id).await),
+            AdminRequest::SetReplicationFactor(it) => {
+                text(node.administration.set_replication_factor(it).await)
+            }
+            AdminRequest::Add(id) => text(node.administration.add_node(id).await),
+            AdminRequest::Drain(id) => text(node.administration.drain_node(id).await),
+            AdminRequest::Remove(id) => text(node.administration.remove_node(id).await),
             AdminRequest::Change(change) => text(node.force_placement(change).await),
         }
     };

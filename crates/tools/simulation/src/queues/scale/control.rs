@@ -6,7 +6,6 @@ use std::sync::Arc;
 use parking_lot::Mutex;
 use squorum_consensus::Leadership;
 use squorum_meta::{ClusterMembership, read};
-use squorum_records::TypedRecords;
 use squorum_types::{GroupId, NodeId};
 
 use super::admin::AdminCall;

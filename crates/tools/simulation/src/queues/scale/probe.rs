@@ -3,7 +3,6 @@
 use std::cell::Cell;
 use std::time::Duration;
 
-use squorum_records::TypedRecords;
 use squorum_types::service::{QueueInfo, ReceiveRequest};
 use squorum_types::{GroupId, QueueAttributes, QueueName};
 

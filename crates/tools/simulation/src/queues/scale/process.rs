@@ -1,8 +1,10 @@
 //! Runs a node that also serves the operator and reports on its replicas.
 
+use std::sync::Arc;
 use std::time::Duration;
 
-use squorum_node::{Node, NodeError};
+use squorum_management::ManagedNode;
+use squorum_node::NodeError;
 
 use super::admin;
 use super::control::Control;
@@ -37,7 +39,7 @@ pub(super) async fn run(machine: Machine, shared: Shared, control: Control) -> t
     node::serve(node, &machine, &shared).await
 }
 
-async fn report(node: Node, machine: usize, control: Control) {
+async fn report(node: Arc<ManagedNode>, machine: usize, control: Control) {
     let mut reported = Vec::new();
     loop {
         let replicas = node.leaderships();

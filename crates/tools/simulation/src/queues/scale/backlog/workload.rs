@@ -4,7 +4,6 @@ use std::cell::{Cell, RefCell};
 
 use futures::future::try_join_all;
 use squorum_meta::command::{PlacementChange, SetPartitions};
-use squorum_records::TypedRecords;
 use squorum_types::service::{QueueInfo, ReceiveRequest};
 use squorum_types::{GroupId, QueueAttributes, QueueName, ShardId};
 

@@ -1,0 +1,46 @@
+//! Builds the warnings that `squorum status` shows when a disk is full, either because a member has
+//! stopped replicating or because sends are being rejected.
+
+use super::Administration;
+use squorum_cluster::{Finding, FindingKind};
+
+impl Administration {
+    pub(crate) fn disk_findings(&self) -> Vec<Finding> {
+        let members = self.node.members.observed().into_iter();
+        let alive = members.filter(|member| member.is_alive);
+        let standby =
+            alive.filter(|member| member.report.as_ref().is_some_and(|it| it.is_standby()));
+        let names = self.node.members.names();
+        let findings = standby.map(|member| {
+            let node = names.label(member.node);
+            Finding::new(
+                FindingKind::NodeInStandby,
+                format!("redundancy is reduced: node {node} has stopped replicating messages"),
+                "Files outside the node's data directory have filled its disk. The cluster \
+                 still accepts new messages as long as the other members have free space.",
+                "Free up space on the node's disk. The node will then catch up \
+                 automatically. Do not stop any other node until it has caught up.",
+            )
+        });
+        let full = self.gateway.disks.full_shards();
+        let shard_count = usize::from(self.gateway.groups.shards.count());
+        let rejection = full.first().map(|(_, reason)| {
+            let scope = match full.len() {
+                count if count < shard_count => format!(" to {count} of {shard_count} shards"),
+                _ => String::new(),
+            };
+            Finding::new(
+                FindingKind::SendsRejected,
+                format!("sends and publishes{scope} are being rejected because a disk is full"),
+                format!(
+                    "There is no usable space left: {}.",
+                    names.replace_ids(reason)
+                ),
+                "Free up space on the full disk, or enlarge it. In the meantime, clients \
+                 can still receive and delete messages. The cluster automatically starts \
+                 accepting messages again once there is enough space.",
+            )
+        });
+        findings.chain(rejection).collect()
+    }
+}

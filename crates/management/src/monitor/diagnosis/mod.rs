@@ -1,0 +1,218 @@
+//! Decides which problems a queue has. This module performs no I/O.
+
+use std::cmp::Reverse;
+use std::time::Duration;
+
+use squorum_proto::push::JobReport;
+use squorum_queue::UnfinishedMessage;
+use squorum_types::Timestamp;
+
+use super::catalog::{Entry, Redrive};
+use super::{Diagnosis, Expiry, Problem, QueueMessages, StuckMessage};
+use squorum_node::replicas::SUSPECT_RECEIVES;
+use squorum_node::traffic::{QueueTraffic, RecentCalls};
+
+/// The queue tag that specifies how many seconds a consumer may need for one message.
+pub const PROCESSING_TIME_TAG: &str = "squorum:processing-seconds";
+/// The time after which a waiting message is a problem. It is also the default processing time.
+pub(super) const WAIT_MAX: Duration = Duration::from_secs(60);
+/// A message that has been received this many times is a poison message.
+const POISON_RECEIVES: u64 = 10;
+/// A message is about to expire during the last fifth of its retention period.
+const EXPIRY_WARNING_DIVISOR: u32 = 5;
+
+/// Everything that is known about one queue.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Evidence<'a> {
+    pub(super) entry: &'a Entry,
+    pub(super) messages: &'a QueueMessages,
+    pub(super) traffic: &'a QueueTraffic,
+    pub(super) unfinished: &'a [StuckMessage],
+    /// The time that a consumer may need for one message.
+    pub(super) processing_time: Duration,
+    pub(super) expired: Option<Expiry>,
+    /// The number of visible messages in the queue's dead-letter queue.
+    pub(super) dead_letters: u64,
+    pub(super) failing_mapping: Option<&'a JobReport>,
+    /// The time of the previous diagnosis, or 0 if there was none. A problem that is new must have
+    /// begun after that time.
+    pub(super) previous: Timestamp,
+    pub(super) now: Timestamp,
+}
+
+/// Returns the problems of a queue, most serious first.
+pub(super) fn diagnose(evidence: &Evidence<'_>) -> Vec<Diagnosis> {
+    let blocked_group = evidence.blocked_group();
+    let poison_message = match (evidence.poison_message(), &blocked_group) {
+        // A message that blocks its group is reported only once.
+        (Some((Problem::PoisonMessage(one), _)), Some((Problem::BlockedGroup(other), _)))
+            if one == *other =>
+        {
+            None
+        }
+        (poison_message, _) => poison_message,
+    };
+    let problems = [
+        evidence.broken_redrive_policy(),
+        evidence.failing_function(),
+        blocked_group,
+        poison_message,
+        evidence.hung_consumer(),
+        evidence.expiring(),
+        evidence.waiting(),
+        evidence.dead_letters(),
+    ];
+    let problems = problems.into_iter().flatten();
+    let diagnoses = problems.map(|(problem, since)| Diagnosis {
+        problem,
+        since: since.min(evidence.now),
+    });
+    diagnoses.collect()
+}
+
+type Found = Option<(Problem, Timestamp)>;
+
+impl Evidence<'_> {
+    fn broken_redrive_policy(&self) -> Found {
+        let since = self.previous.max(self.entry.queue.created_at);
+        match self.entry.redrive {
+            Redrive::NoPolicy | Redrive::Works { .. } => None,
+            Redrive::TargetMissing => Some((
+                Problem::DeadLetterQueueMissing,
+                since.max(self.entry.queue.modified_at),
+            )),
+            Redrive::Denied { target_modified_at } => Some((
+                Problem::DeadLetterQueueDenied,
+                since.max(target_modified_at),
+            )),
+        }
+    }
+
+    fn failing_function(&self) -> Found {
+        let job = self.failing_mapping?;
+        Some((
+            Problem::FailingFunction(Box::new(job.clone())),
+            Timestamp(job.failing_since_ms),
+        ))
+    }
+
+    fn blocked_group(&self) -> Found {
+        let message = self.worst(|it| {
+            let is_retried = it.receive_count >= SUSPECT_RECEIVES && self.is_retried_indefinitely();
+            let is_overdue = self.is_overdue(it.first_received_at)
+                && (it.in_flight_since.is_some() || self.is_polled());
+            it.blocked_messages > 0 && (is_retried || is_overdue)
+        })?;
+        let since = message.delivery.first_received_at;
+        Some((Problem::BlockedGroup(message), since))
+    }
+
+    fn poison_message(&self) -> Found {
+        let message =
+            self.worst(|it| it.receive_count >= POISON_RECEIVES && self.is_retried_indefinitely())?;
+        let since = message.delivery.first_received_at;
+        Some((Problem::PoisonMessage(message), since))
+    }
+
+    fn hung_consumer(&self) -> Found {
+        if self.messages.in_flight == 0 || is_within(&self.traffic.deleted, self.processing_time) {
+            return None;
+        }
+        let message = self.worst(|it| it.in_flight_since.is_some_and(|at| self.is_overdue(at)))?;
+        let since = message.delivery.in_flight_since?;
+        Some((Problem::HungConsumer(message), since))
+    }
+
+    fn expiring(&self) -> Found {
+        let retention = self.entry.queue.attributes.message_retention_seconds;
+        let retention = Duration::from_secs(retention.into());
+        let warning = retention / EXPIRY_WARNING_DIVISOR;
+        let is_available = self.messages.visible + self.messages.in_flight > 0;
+        let age = self.messages.oldest_age.filter(|_| is_available);
+        let time_left = age
+            .map(|age| retention.saturating_sub(age))
+            .filter(|it| *it <= warning);
+        let starts = [
+            self.expired.map(|expired| expired.first_at),
+            time_left.map(|left| self.ago(warning - left)),
+        ];
+        let since = starts.into_iter().flatten().min()?;
+        let expired = self.expired.map(Box::new);
+        Some((Problem::Expiring { expired, time_left }, since))
+    }
+
+    fn waiting(&self) -> Found {
+        let age = self.messages.oldest_age.filter(|age| *age >= WAIT_MAX)?;
+        if self.messages.visible == 0 || self.entry.is_dead_letter_queue {
+            return None;
+        }
+        // A consumer may stop polling for a long time while it processes a message. So if any
+        // message is in flight, assume that the queue has a consumer.
+        if self.is_polled() || self.messages.in_flight > 0 {
+            return Some((Problem::Backlog, self.ago(age)));
+        }
+        let last_poll = self.traffic.received.last.as_ref();
+        Some((
+            Problem::NoConsumer,
+            self.ago(last_poll.map_or(age, |last| last.ago.min(age))),
+        ))
+    }
+
+    fn dead_letters(&self) -> Found {
+        if self.entry.is_dead_letter_queue {
+            // A dead letter keeps its original send time, so it arrived later than its age suggests.
+            let sent_at = self.ago(self.messages.oldest_age.unwrap_or_default());
+            let has_messages = self.messages.visible > 0;
+            return has_messages.then(|| (Problem::HoldsDeadLetters, sent_at.max(self.previous)));
+        }
+        let since = if self.previous.0 == 0 {
+            self.now
+        } else {
+            self.previous
+        };
+        (self.traffic.dead_letters_last_hour > 0).then_some((
+            Problem::DeadLetters {
+                held: self.dead_letters,
+            },
+            since,
+        ))
+    }
+
+    /// Returns the matching message that has been received most often, or else for the longest time.
+    fn worst(&self, matches: impl Fn(&UnfinishedMessage) -> bool) -> Option<Box<StuckMessage>> {
+        let found = self.unfinished.iter().filter(|it| matches(&it.delivery));
+        let worst = found.min_by_key(|StuckMessage { delivery, .. }| {
+            (
+                Reverse(delivery.receive_count),
+                delivery.first_received_at,
+                delivery.seq,
+            )
+        });
+        worst.cloned().map(Box::new)
+    }
+
+    /// Returns `true` if nothing removes a message that keeps failing. Dead-letter queues are
+    /// excluded, because their messages arrive with a high receive count.
+    fn is_retried_indefinitely(&self) -> bool {
+        !matches!(self.entry.redrive, Redrive::Works { .. }) && !self.entry.is_dead_letter_queue
+    }
+
+    fn is_overdue(&self, received_at: Timestamp) -> bool {
+        Duration::from_millis(self.now.ms_since(received_at)) >= self.processing_time
+    }
+
+    fn is_polled(&self) -> bool {
+        is_within(&self.traffic.received, WAIT_MAX)
+    }
+
+    fn ago(&self, time: Duration) -> Timestamp {
+        Timestamp(self.now.0.saturating_sub(time.as_millis() as u64))
+    }
+}
+
+fn is_within(calls: &RecentCalls, time: Duration) -> bool {
+    calls.last.as_ref().is_some_and(|last| last.ago < time)
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,201 @@
+#![allow(clippy::unwrap_used)]
+
+use std::sync::Arc;
+
+use squorum_types::QueueAttributes;
+use squorum_types::service::QueueInfo;
+
+use super::*;
+use squorum_node::traffic::LastCall;
+
+const NOW: Timestamp = Timestamp(1_000_000_000);
+
+fn seconds_ago(seconds: u64) -> Timestamp {
+    Timestamp(NOW.0 - seconds * 1_000)
+}
+
+fn called(seconds: u64) -> RecentCalls {
+    let last = LastCall {
+        ago: Duration::from_secs(seconds),
+        principal: "worker".into(),
+        address: [10, 0, 0, 7].into(),
+    };
+    RecentCalls {
+        last: Some(last),
+        ..RecentCalls::default()
+    }
+}
+
+/// A queue with a retention period of 1,000 seconds.
+struct Queue {
+    entry: Entry,
+    messages: QueueMessages,
+    traffic: QueueTraffic,
+    unfinished: Vec<StuckMessage>,
+    processing_time: Duration,
+    expired: Option<Expiry>,
+}
+
+impl Queue {
+    fn new(visible: u64, in_flight: u64, oldest_seconds: u64) -> Queue {
+        let queue = Arc::new(QueueInfo {
+            attributes: QueueAttributes {
+                message_retention_seconds: 1_000,
+                ..QueueAttributes::standard()
+            },
+            ..squorum_node::testing::queue(1, "jobs")
+        });
+        let oldest_age =
+            Some(Duration::from_secs(oldest_seconds)).filter(|_| visible + in_flight > 0);
+        Queue {
+            entry: Entry {
+                queue,
+                is_dead_letter_queue: false,
+                redrive: Redrive::NoPolicy,
+            },
+            messages: QueueMessages {
+                visible,
+                in_flight,
+                delayed: 0,
+                oldest_age,
+            },
+            traffic: QueueTraffic::default(),
+            unfinished: Vec::new(),
+            processing_time: WAIT_MAX,
+            expired: None,
+        }
+    }
+
+    /// Adds an in-flight message, with the seconds since its first and its last receive.
+    fn holding(
+        mut self,
+        receive_count: u64,
+        [first, last]: [u64; 2],
+        blocked_messages: u64,
+    ) -> Queue {
+        let delivery = UnfinishedMessage {
+            receive_count,
+            first_received_at: seconds_ago(first),
+            in_flight_since: Some(seconds_ago(last)),
+            blocked_messages,
+            ..UnfinishedMessage::default()
+        };
+        self.unfinished.push(StuckMessage { id: None, delivery });
+        self
+    }
+
+    /// Returns the name of each problem, and the number of seconds since it began.
+    fn problems(&self) -> Vec<String> {
+        let found = diagnose(&Evidence {
+            entry: &self.entry,
+            messages: &self.messages,
+            traffic: &self.traffic,
+            unfinished: &self.unfinished,
+            processing_time: self.processing_time,
+            expired: self.expired,
+            dead_letters: 0,
+            failing_mapping: None,
+            previous: seconds_ago(5),
+            now: NOW,
+        });
+        let describe = |it: Diagnosis| {
+            let name = format!("{:?}", it.problem);
+            let name = name.split(['(', ' ']).next().unwrap();
+            format!("{name} {}", NOW.ms_since(it.since) / 1_000)
+        };
+        found.into_iter().map(describe).collect()
+    }
+}
+
+#[test]
+fn a_message_is_poison_only_if_nothing_will_remove_it() {
+    assert!(
+        Queue::new(0, 1, 40)
+            .holding(9, [30, 1], 0)
+            .problems()
+            .is_empty()
+    );
+    let mut queue = Queue::new(0, 1, 40).holding(66, [30, 1], 0);
+    assert_eq!(queue.problems(), ["PoisonMessage 30"]);
+    queue.entry.redrive = Redrive::TargetMissing;
+    assert_eq!(
+        queue.problems(),
+        ["DeadLetterQueueMissing 5", "PoisonMessage 30"]
+    );
+    queue.entry.redrive = Redrive::Works {
+        target: squorum_types::QueueId(2),
+    };
+    assert!(queue.problems().is_empty());
+    (queue.entry.redrive, queue.entry.is_dead_letter_queue) = (Redrive::NoPolicy, true);
+    assert!(queue.problems().is_empty());
+}
+
+#[test]
+fn a_consumer_is_hung_if_it_holds_a_message_and_nothing_is_deleted() {
+    assert!(
+        Queue::new(0, 5, 300)
+            .holding(1, [59, 59], 0)
+            .problems()
+            .is_empty()
+    );
+    let mut queue = Queue::new(0, 5, 300).holding(1, [200, 200], 0);
+    assert_eq!(queue.problems(), ["HungConsumer 200"]);
+    queue.traffic.deleted = called(59);
+    assert!(queue.problems().is_empty());
+    (queue.traffic.deleted, queue.processing_time) = (called(400), Duration::from_secs(201));
+    assert!(queue.problems().is_empty());
+}
+
+#[test]
+fn a_group_is_blocked_if_messages_wait_behind_a_failing_or_overdue_one() {
+    assert!(
+        Queue::new(4, 1, 9)
+            .holding(2, [8, 1], 4)
+            .problems()
+            .is_empty()
+    );
+    assert!(
+        Queue::new(4, 1, 9)
+            .holding(3, [8, 1], 0)
+            .problems()
+            .is_empty()
+    );
+    assert_eq!(
+        Queue::new(4, 1, 9).holding(3, [8, 1], 4).problems(),
+        ["BlockedGroup 8"]
+    );
+    assert_eq!(
+        Queue::new(4, 1, 9).holding(66, [8, 1], 4).problems(),
+        ["BlockedGroup 8"]
+    );
+    let mut queue = Queue::new(4, 1, 90).holding(1, [80, 80], 4);
+    queue.traffic.deleted = called(0);
+    assert_eq!(queue.problems(), ["BlockedGroup 80", "Backlog 90"]);
+}
+
+#[test]
+fn expiry_is_reported_before_and_after_it_happens() {
+    assert_eq!(Queue::new(1, 0, 799).problems(), ["NoConsumer 799"]);
+    assert_eq!(
+        Queue::new(1, 0, 830).problems(),
+        ["Expiring 30", "NoConsumer 830"]
+    );
+    let mut queue = Queue::new(0, 0, 0);
+    queue.expired = Some(Expiry {
+        messages: 3,
+        first_at: seconds_ago(70),
+        last_at: seconds_ago(2),
+    });
+    assert_eq!(queue.problems(), ["Expiring 70"]);
+}
+
+#[test]
+fn a_queue_has_no_consumer_from_the_last_poll_onward() {
+    let mut queue = Queue::new(1, 0, 500);
+    queue.traffic.received = called(100);
+    assert_eq!(queue.problems(), ["NoConsumer 100"]);
+    queue.traffic.received = called(59);
+    assert_eq!(queue.problems(), ["Backlog 500"]);
+    queue.entry.is_dead_letter_queue = true;
+    assert_eq!(queue.problems(), ["HoldsDeadLetters 5"]);
+}

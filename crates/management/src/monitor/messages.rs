@@ -1,0 +1,48 @@
+//! The message counts of queues.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use super::Monitor;
+use super::QueueMessages;
+use squorum_proto::gateway::ReplicaTopic;
+use squorum_types::QueueId;
+
+use super::survey::Survey;
+use squorum_node::operations::replica_reads::reports::all_backlogs;
+use squorum_node::shards::Replica;
+
+/// The message counts of the non-empty queues, including internal ones.
+pub type Backlogs = BTreeMap<QueueId, QueueMessages>;
+
+impl Monitor {
+    /// Returns the message counts of all queues.
+    pub async fn backlogs(&self) -> Backlogs {
+        let reports = self.gateway.read_all_shards(ReplicaTopic::Overview).await;
+        Survey::new(&reports, Vec::new()).messages
+    }
+
+    /// Returns the message counts of all queues without waiting. If this node lacks some shards,
+    /// they come from its latest overview.
+    pub(crate) fn known_backlogs(&self) -> Arc<Backlogs> {
+        let latest = self.latest.lock().clone();
+        match latest.filter(|_| !self.gateway.stores_everything()) {
+            Some(overview) => Arc::clone(&overview.backlogs),
+            None => Arc::new(self.local_backlogs(|_| true)),
+        }
+    }
+
+    /// Returns the message counts of each queue, summed over the local replicas for which `include`
+    /// returns `true`.
+    pub(crate) fn local_backlogs(&self, include: impl Fn(&Replica) -> bool) -> Backlogs {
+        let (mut queues, replicas) = (Backlogs::new(), self.gateway.groups.shards.replicas());
+        let included = replicas.iter().filter(|replica| include(replica));
+        for backlog in included.flat_map(|replica| all_backlogs(replica)) {
+            queues
+                .entry(QueueId(backlog.queue))
+                .or_default()
+                .add(&backlog);
+        }
+        queues
+    }
+}

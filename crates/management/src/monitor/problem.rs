@@ -1,0 +1,59 @@
+//! The problems that a queue can have, with the evidence for them.
+
+use std::time::Duration;
+
+use squorum_proto::push::JobReport;
+use squorum_types::Timestamp;
+
+use super::{Expiry, StuckMessage};
+
+#[derive(Clone, Debug, PartialEq)]
+pub struct Diagnosis {
+    pub problem: Problem,
+    /// The wall-clock time at which the problem began.
+    pub since: Timestamp,
+}
+
+/// A problem of a queue. The variants are ordered from most to least serious.
+#[derive(Clone, Debug, PartialEq)]
+pub enum Problem {
+    DeadLetterQueueMissing,
+    DeadLetterQueueDenied,
+    FailingFunction(Box<JobReport>),
+    BlockedGroup(Box<StuckMessage>),
+    PoisonMessage(Box<StuckMessage>),
+    HungConsumer(Box<StuckMessage>),
+    Expiring {
+        /// The messages that have already expired, if any.
+        expired: Option<Box<Expiry>>,
+        /// The time until the oldest message expires, if that will be soon.
+        time_left: Option<Duration>,
+    },
+    NoConsumer,
+    Backlog,
+    DeadLetters {
+        /// The number of visible messages in the dead-letter queue.
+        held: u64,
+    },
+    HoldsDeadLetters,
+}
+
+impl Problem {
+    /// Returns a number that identifies the problem when nodes exchange start times. Returns `None`
+    /// if the evidence already contains the start time.
+    pub(super) fn onset_number(&self) -> Option<u32> {
+        match self {
+            Problem::DeadLetterQueueMissing => Some(1),
+            Problem::DeadLetterQueueDenied => Some(2),
+            Problem::Expiring { .. } => Some(3),
+            Problem::NoConsumer => Some(4),
+            Problem::Backlog => Some(5),
+            Problem::DeadLetters { .. } => Some(6),
+            Problem::HoldsDeadLetters => Some(7),
+            Problem::FailingFunction(_)
+            | Problem::BlockedGroup(_)
+            | Problem::PoisonMessage(_)
+            | Problem::HungConsumer(_) => None,
+        }
+    }
+}

@@ -1,0 +1,135 @@
+//! Collects an [`Observation`] from the components of a node.
+
+use super::Observer;
+use squorum_consensus::RaftGroup;
+use squorum_store::Store;
+use squorum_types::QueueId;
+
+use super::observation::{
+    EncryptionObservation, GroupObservation, LogObservation, MemberCounts, MessageTotals,
+    Observation, ReplicaLag,
+};
+use squorum_node::disk_budget::Budget;
+use squorum_node::operations::replica_reads::reports::backlog;
+use squorum_node::shards::{Replica, Shards};
+
+impl Observer {
+    /// Returns a snapshot of this node's metrics.
+    ///
+    /// The cost is proportional to the number of non-empty partitions, because each one is visited.
+    pub fn observe(&self) -> Observation {
+        let gateway = &self.gateway;
+        let meta = self.group(&gateway.groups.meta.group);
+        let shards = gateway
+            .groups
+            .shards
+            .replicas()
+            .into_iter()
+            .map(|shard| self.group(&shard.group));
+        Observation {
+            node: self.node.members.node_id(),
+            name: self.node.members.reporter.name.clone(),
+            feature_level: *gateway.groups.meta.feature_level.borrow(),
+            members: self.count_members(),
+            groups: [meta].into_iter().chain(shards).collect(),
+            log: self.log(),
+            snapshots: self.node.transport.snapshots(),
+            checkpoints: gateway.activity.metrics.checkpoints.read(),
+            commands: gateway.activity.metrics.commands(),
+            admission: gateway.activity.metrics.admission(),
+            messages: message_totals(&gateway.groups.shards),
+            discards: *gateway.activity.metrics.discards.lock(),
+            encryption: self.observe_encryption(),
+            queues: self.queues_by_name(),
+            push: self.observe_push(),
+        }
+    }
+
+    fn observe_encryption(&self) -> EncryptionObservation {
+        let report = self.gateway.encryptor.encryption_report();
+        let unreadable = report.unreadable.into_iter();
+        EncryptionObservation {
+            is_pending: report.is_configured && self.administration.encryption().is_none(),
+            is_kms_failing: !report.kms_failure.is_empty(),
+            unreadable: unreadable.map(|it| (it.queue_arn, it.count)).collect(),
+        }
+    }
+}
+
+impl Observer {
+    fn count_members(&self) -> MemberCounts {
+        let alive = self.node.members.view.watch_alive();
+        let active = self.node.members.membership.get().active_set();
+        let alive = alive.borrow().intersection(&active).count();
+        MemberCounts {
+            all: active.len(),
+            alive,
+            cut_off: self.node.members.view.is_cut_off(),
+        }
+    }
+
+    fn group(&self, group: &RaftGroup) -> GroupObservation {
+        let leadership = group.leadership();
+        GroupObservation {
+            name: group.id().to_string(),
+            has_leader: leadership.leader.is_some(),
+            is_leader: leadership.leader == Some(group.node()),
+            term: leadership.term,
+            applied_index: group.applied_index().unwrap_or(0),
+            last_log_index: group.last_log_index().unwrap_or(0),
+            leader_changes: self.gateway.activity.metrics.leader_changes(group.id()),
+            replicas: replicas(group),
+        }
+    }
+
+    fn log(&self) -> LogObservation {
+        let health = self.node.log.health();
+        let space = self.node.log.space();
+        let budget = space.map(|space| Budget::new(space, self.gateway.groups.store.disk_needs()));
+        LogObservation {
+            space,
+            usable_bytes: budget.map_or(0, |budget| budget.usable_bytes),
+            is_standby: self.gateway.disks.standby.is_on(),
+            disk_bytes: health.retained_bytes,
+            segments: health.segments,
+            written_bytes: health.written_bytes,
+            records: health.records,
+            syncs: health.flushes,
+            queued_bytes: health.queued_bytes as u64,
+            tail_bytes: health.tail_bytes as u64,
+            sync_in_progress: health.sync_in_progress.unwrap_or_default(),
+            sync_times: self.node.log.sync_times(),
+        }
+    }
+}
+
+fn message_totals(shards: &Shards) -> MessageTotals {
+    let led = shards.replicas().into_iter().filter(|shard| leads(shard));
+    let mut totals = MessageTotals::default();
+    for shard in led {
+        let readiness = shard.readiness.totals();
+        totals.in_transfer += *shard.transfers.borrow();
+        let all_queues = backlog(QueueId(0), &readiness, shard.log_clock.now());
+        totals.queued.add(&all_queues);
+        totals.partitions += readiness.partitions;
+        totals.noisy_tenants += readiness.noisy_tenants;
+    }
+    totals
+}
+
+pub(super) fn leads(shard: &Replica) -> bool {
+    shard.group.leadership().leader == Some(shard.group.node())
+}
+
+/// Returns the replication lag of the group's other replicas. The list is empty unless this node is
+/// the leader.
+fn replicas(group: &RaftGroup) -> Vec<ReplicaLag> {
+    let last_log_index = group.last_log_index().unwrap_or(0);
+    let others = group.replication().into_iter();
+    let others = others.filter(|replica| replica.node != group.node());
+    let lag = others.map(|replica| ReplicaLag {
+        node: replica.node,
+        entries: last_log_index.saturating_sub(replica.matched_index.unwrap_or(0)),
+    });
+    lag.collect()
+}

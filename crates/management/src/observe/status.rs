@@ -1,0 +1,58 @@
+//! Builds the cluster status that `squorum status` displays.
+
+use super::Observer;
+use squorum_cluster::{ClusterHealth, ClusterStatus, Finding, FindingKind, NodeNames};
+use squorum_identities::Identities;
+
+use crate::administration::access_finding;
+use squorum_node::RestoreFence;
+use squorum_node::shards::feature_levels;
+
+impl Observer {
+    /// Returns the status of the cluster from this node's point of view.
+    pub fn status(&self) -> ClusterStatus {
+        let (gateway, supported) = (&self.gateway, self.node.feature_level);
+        let levels = feature_levels(supported, &gateway.groups.meta, &gateway.groups.shards);
+        let mut status = self.node.members.status(levels);
+        // Do not report on authentication while the cluster has no quorum, because the commands
+        // that we would recommend cannot succeed.
+        if let Ok(access) = gateway.access_now()
+            && status.health != ClusterHealth::NoQuorum
+        {
+            let finding = access_finding(access.state, &self.administration.security_gaps());
+            finding.into_iter().for_each(|finding| status.add(finding));
+        }
+        let findings = self.administration.encryption_findings().into_iter();
+        for finding in findings.chain(self.administration.disk_findings()) {
+            status.add(finding);
+        }
+        if gateway.groups.meta.fence.is_closed() {
+            status.add(Finding::new(
+                FindingKind::RestoreUnfinished,
+                RestoreFence::REASON,
+                "Clients receive HTTP 503 until the restore has finished.",
+                "If `squorum backup restore` is no longer running, run it again to resume, or \
+                 choose another backup with --id.",
+            ));
+        }
+        status
+    }
+
+    /// Returns the status after fetching new reports from the members that are polled only rarely.
+    pub async fn current_status(&self) -> ClusterStatus {
+        self.node.members.view.refresh().await;
+        self.status()
+    }
+
+    /// Returns `true` if a Raft group has recently held more elections than routine leadership
+    /// transfers can explain.
+    pub fn has_frequent_elections(&self) -> bool {
+        let elections = &self.gateway.activity.metrics.elections;
+        elections.are_frequent(tokio::time::Instant::now())
+    }
+
+    /// Returns the names of the cluster's members, for use in messages to the operator.
+    pub fn member_names(&self) -> NodeNames {
+        self.node.members.names()
+    }
+}

@@ -1,0 +1,135 @@
+//! Admits new queues and topics under the account quotas, and chooses their shards.
+
+use std::sync::Arc;
+
+use async_trait::async_trait;
+use squorum_meta::plan::{self, OpenShards};
+use squorum_meta::{Placement, QueueKey, read};
+use squorum_topics::records;
+use squorum_types::service::{CreationPermit, NewResource, Quotas, ServiceError};
+use squorum_types::{Caller, GroupId, QueueAttributes, QueueName, ShardId};
+use tokio::time::timeout;
+
+use crate::error::failed_read;
+use crate::operations::Gateway;
+use crate::proposals::PROPOSAL_TIMEOUT;
+use crate::quotas::REJECT_AGE_MAX;
+
+/// The partitions of a queue that is being created. Keep this until the queue has been created.
+pub(super) struct NewPartitions {
+    pub(super) count: u16,
+    /// The shard of each partition, or empty if the shards are computed from the queue's ID.
+    pub(super) shards: Vec<ShardId>,
+    _creation: Arc<()>,
+}
+
+impl Gateway {
+    pub(super) fn new_partitions(
+        &self,
+        name: &QueueName,
+        attributes: &QueueAttributes,
+    ) -> Result<NewPartitions, ServiceError> {
+        let (cluster, membership) = (&self.cluster, self.cluster.membership.get());
+        let node_count = u16::try_from(membership.active().count()).unwrap_or(u16::MAX);
+        let count =
+            plan::partition_count(attributes, cluster.shard_count, node_count, cluster.cores);
+        let concurrent = Arc::strong_count(&self.dispatch.creations) as u64 - 1;
+        let mut new = NewPartitions {
+            count: if name.is_internal() { 1 } else { count },
+            shards: Vec::new(),
+            _creation: Arc::clone(&self.dispatch.creations),
+        };
+        if let Some(open) = self.open_shards(&membership.placement) {
+            if !name.is_internal() {
+                new.count = open.partition_count(attributes, node_count, count);
+            }
+            // This predicts the queue's ID, so that consecutive queues take turns.
+            let next_id = read::next_queue_id(&self.groups.store).map_err(failed_read)?;
+            new.shards = open.choose(&[], new.count, next_id.0 + concurrent);
+            new.count = (new.shards.len() as u16).max(1);
+        }
+        Ok(new)
+    }
+
+    pub(super) fn choose_topic_shard(&self, topic_id: u128) -> Option<ShardId> {
+        let membership = self.cluster.membership.get();
+        let open = self.open_shards(&membership.placement)?;
+        open.choose(&[], 1, topic_id as u64).pop()
+    }
+
+    /// Returns `None` if the shards are computed instead of chosen.
+    fn open_shards<'a>(&self, placement: &'a Placement) -> Option<OpenShards<'a>> {
+        let is_available = |shard| {
+            self.cluster
+                .view
+                .is_group_available(GroupId::for_shard(shard))
+        };
+        placement
+            .policy()
+            .stores_queue_shards
+            .then(|| OpenShards::new(placement, is_available))
+    }
+
+    async fn creation_permit(
+        &self,
+        caller: &Caller,
+        resource: NewResource<'_>,
+    ) -> Result<CreationPermit, ServiceError> {
+        let Some(rules) = self.quotas.creation_rules(caller, resource) else {
+            return Ok(CreationPermit::default());
+        };
+        self.groups.meta.catch_up().await?;
+        // Many applications create their queues every time they start. Check before taking the lock,
+        // so that those requests do not have to wait for it.
+        if self.exists(caller, resource)? {
+            return Ok(CreationPermit::default());
+        }
+        let guard = timeout(
+            PROPOSAL_TIMEOUT,
+            self.quotas.lock_creations(&caller.account),
+        )
+        .await;
+        let guard = guard.map_err(|_| ServiceError::Throttled)?;
+        if self.exists(caller, resource)? {
+            return Ok(CreationPermit::default());
+        }
+        let store = &self.groups.store;
+        self.quotas.check_creation(store, rules).await?;
+        Ok(CreationPermit::holding(guard))
+    }
+
+    fn exists(&self, caller: &Caller, resource: NewResource<'_>) -> Result<bool, ServiceError> {
+        match resource {
+            NewResource::Queue(name) => {
+                let key = QueueKey {
+                    account: caller.account.clone(),
+                    region: caller.region.clone(),
+                    name: name.clone(),
+                };
+                Ok(self.groups.meta.find_locally(&key)?.is_some())
+            }
+            NewResource::Topic { arn } => {
+                let row = read::record(&self.groups.store, records::topic(arn).as_bytes());
+                Ok(row.map_err(failed_read)?.is_some())
+            }
+        }
+    }
+
+    /// Brings the stored bytes of the accounts up to date, if a storage quota is configured.
+    pub async fn refresh_quotas(&self) {
+        if let Some(stored) = &self.quotas.stored_bytes {
+            stored.refresh(REJECT_AGE_MAX).await;
+        }
+    }
+}
+
+#[async_trait]
+impl Quotas for Gateway {
+    async fn admit_creation(
+        &self,
+        caller: &Caller,
+        resource: NewResource<'_>,
+    ) -> Result<CreationPermit, ServiceError> {
+        Box::pin(self.creation_permit(caller, resource)).await
+    }
+}

@@ -1,0 +1,125 @@
+//! Implements the actions for queue tags. Tags are stored only in the metadata group, so the shards
+//! are not involved.
+//!
+//! Implements `AddPermission` and `RemovePermission`, which edit the statements of a queue's
+//! policy.
+//!
+//! The policy is an ordinary queue attribute, so the new version of the queue is propagated to the
+//! shards before the response is sent.
+
+use squorum_meta::command::{
+    AddPermission, PermissionOutcome, RemovePermission, TagQueue, TagsOutcome, UntagQueue,
+};
+use squorum_meta::{Command, Outcome, WorkKind};
+use squorum_types::service::{QueueInfo, ServiceError};
+use squorum_types::{Caller, Permission, QueueTags};
+
+use crate::error::unexpected_outcome;
+use crate::operations::Gateway;
+
+impl Gateway {
+    pub(crate) async fn tag_queue(
+        &self,
+        caller: &Caller,
+        queue: &QueueInfo,
+        tags: QueueTags,
+    ) -> Result<(), ServiceError> {
+        let tag = TagQueue {
+            queue: queue.id,
+            tags,
+        };
+        let command = Command::TagQueue(Box::new(tag));
+        self.change_tags(caller, queue, &command).await
+    }
+
+    pub(crate) async fn untag_queue(
+        &self,
+        caller: &Caller,
+        queue: &QueueInfo,
+        keys: Vec<String>,
+    ) -> Result<(), ServiceError> {
+        let untag = UntagQueue {
+            queue: queue.id,
+            keys,
+        };
+        let command = Command::UntagQueue(Box::new(untag));
+        self.change_tags(caller, queue, &command).await
+    }
+
+    async fn change_tags(
+        &self,
+        caller: &Caller,
+        queue: &QueueInfo,
+        command: &Command,
+    ) -> Result<(), ServiceError> {
+        match self.groups.meta.propose_for(caller, command).await? {
+            Outcome::Tags(TagsOutcome::Changed) => Ok(()),
+            Outcome::Tags(TagsOutcome::TooMany) => Err(ServiceError::TooManyTags {
+                queue: queue.name.clone(),
+            }),
+            Outcome::Tags(TagsOutcome::NoSuchQueue) => Err(ServiceError::QueueDoesNotExist),
+            other => Err(unexpected_outcome(&other)),
+        }
+    }
+
+    /// Returns the tags of a queue. The result reflects every change that was acknowledged before
+    /// the call.
+    pub(crate) async fn list_queue_tags(
+        &self,
+        queue: &QueueInfo,
+    ) -> Result<QueueTags, ServiceError> {
+        self.groups.meta.confirm().await?;
+        let tags = self.groups.meta.tags(queue.id)?;
+        tags.ok_or(ServiceError::QueueDoesNotExist)
+    }
+
+    pub(crate) async fn add_permission(
+        &self,
+        caller: &Caller,
+        queue: &QueueInfo,
+        permission: Permission,
+    ) -> Result<(), ServiceError> {
+        let label = permission.label.clone();
+        let command = Command::AddPermission(Box::new(AddPermission {
+            queue: queue.id,
+            permission,
+            request_id: self.request_id(),
+        }));
+        self.change_policy(caller, queue, &command, label).await
+    }
+
+    pub(crate) async fn remove_permission(
+        &self,
+        caller: &Caller,
+        queue: &QueueInfo,
+        label: String,
+    ) -> Result<(), ServiceError> {
+        let command = Command::RemovePermission(Box::new(RemovePermission {
+            queue: queue.id,
+            label: label.clone(),
+            request_id: self.request_id(),
+        }));
+        self.change_policy(caller, queue, &command, label).await
+    }
+
+    async fn change_policy(
+        &self,
+        caller: &Caller,
+        queue: &QueueInfo,
+        command: &Command,
+        label: String,
+    ) -> Result<(), ServiceError> {
+        match self.groups.meta.propose_for(caller, command).await? {
+            Outcome::Permission(PermissionOutcome::Changed) => {
+                self.groups.work.drive(queue.id, WorkKind::Configure).await
+            }
+            Outcome::Permission(PermissionOutcome::Rejected(rejection)) => {
+                Err(ServiceError::PermissionRejected { label, rejection })
+            }
+            Outcome::Permission(PermissionOutcome::NoSuchQueue) => {
+                Err(ServiceError::QueueDoesNotExist)
+            }
+            other => Err(unexpected_outcome(&other)),
+        }
+    }
+}

@@ -1,0 +1,193 @@
+//! Implements the actions that take receipt handles: `DeleteMessage`, `ChangeMessageVisibility` and
+//! their batch forms.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use futures::future::join_all;
+use squorum_proto::queue::command::Operation;
+use squorum_proto::queue::{ChangeVisibility, Delete, DeliveryReference, VisibilityChange};
+use squorum_types::service::{ChangeVisibilityEntry, MessageError, QueueInfo, ServiceError};
+use squorum_types::{Feature, PartitionId, QueueId, ReceiptHandle, lease_handle};
+
+use super::execute::{entry_results, message_error};
+use crate::operations::Gateway;
+use crate::requests::RequestOptions;
+
+type Results = Vec<Result<(), MessageError>>;
+
+/// The entries of a request, grouped by partition. Each entry is paired with its index in the
+/// request.
+pub(super) type ByPartition = BTreeMap<PartitionId, Vec<(usize, DeliveryReference)>>;
+
+impl Gateway {
+    pub(crate) async fn delete(
+        &self,
+        queue: &Arc<QueueInfo>,
+        handles: &[String],
+    ) -> Result<Results, ServiceError> {
+        let handles = handles.iter().map(String::as_str);
+        let (by_partition, results) = self.group_handles(queue, handles)?;
+        let calls = by_partition
+            .into_iter()
+            .map(|(partition, entries)| async move {
+                let build = |queue: &QueueInfo| {
+                    let deliveries = entries.iter().map(|(_, delivery)| *delivery).collect();
+                    let partition = Some(partition.into());
+                    Operation::Delete(Delete {
+                        partition,
+                        version: queue.version,
+                        deliveries,
+                    })
+                };
+                let outcome = self
+                    .execute(queue, partition, RequestOptions::default(), build)
+                    .await;
+                let expired = MessageError::ReceiptHandleExpired;
+                let result = entry_results(outcome, expired);
+                (entries, result)
+            });
+        merge(results, join_all(calls).await)
+    }
+
+    /// Decodes receipt handles and groups them by partition.
+    ///
+    /// The returned results already contain an error for each handle that is invalid or belongs to
+    /// another queue.
+    pub(super) fn group_handles<'a>(
+        &self,
+        queue: &QueueInfo,
+        handles: impl Iterator<Item = &'a str>,
+    ) -> Result<(ByPartition, Results), ServiceError> {
+        let keys = self.cluster_keys.receipt_handle_keys()?;
+        let mut by_partition = ByPartition::new();
+        let mut results = Vec::new();
+        for (position, text) in handles.enumerate() {
+            match keys.decode(text, || self.groups.meta.wall()) {
+                Some(handle) if handle.partition.queue == queue.id => {
+                    let ReceiptHandle {
+                        partition,
+                        seq,
+                        delivery_number,
+                    } = handle;
+                    let delivery = DeliveryReference {
+                        seq,
+                        delivery_number,
+                    };
+                    by_partition
+                        .entry(partition)
+                        .or_default()
+                        .push((position, delivery));
+                    results.push(Ok(()));
+                }
+                Some(handle) => {
+                    results.push(Err(self.foreign_handle_error(queue, handle.partition.queue)))
+                }
+                None => results.push(Err(MessageError::ReceiptHandleInvalid)),
+            }
+        }
+        Ok((by_partition, results))
+    }
+
+    /// Returns the error to report when a client uses a receipt handle with the wrong queue.
+    /// `issuer` is the queue that the handle came from.
+    fn foreign_handle_error(&self, queue: &QueueInfo, issuer: QueueId) -> MessageError {
+        // Queue IDs are assigned in increasing order, and the local replica already contains
+        // `queue`. The replica has therefore seen every queue with a lower ID, so if one of those
+        // is missing, it must have been deleted.
+        if issuer < queue.id && matches!(self.groups.meta.live_queue(issuer), Ok(None)) {
+            MessageError::ReceiptHandleOfDeletedQueue
+        } else {
+            MessageError::ReceiptHandleOfAnotherQueue
+        }
+    }
+
+    pub(crate) async fn change_visibility(
+        &self,
+        queue: &Arc<QueueInfo>,
+        entries: &[ChangeVisibilityEntry],
+    ) -> Result<Vec<Result<(), MessageError>>, ServiceError> {
+        // A shard that has yet to follow the cluster to this level ignores the condition.
+        let has_leases =
+            Feature::LeaseHandles.is_enabled_at(*self.groups.meta.feature_level.borrow());
+        let leased = |position: usize| {
+            lease_handle::receipt_handle(&entries[position].handle).filter(|_| has_leases)
+        };
+        let handles = entries.iter().enumerate();
+        let handles = handles.map(|(position, entry)| leased(position).unwrap_or(&entry.handle));
+        let (by_partition, mut results) = self.group_handles(queue, handles)?;
+        for (entry, result) in entries.iter().zip(&mut results) {
+            if has_leases && entry.handle == lease_handle::PROBE {
+                *result = Ok(());
+            }
+        }
+        let calls = by_partition
+            .into_iter()
+            .map(|(partition, grouped)| async move {
+                let changes = grouped.iter().map(|(position, delivery)| {
+                    let seconds = entries[*position].visibility_timeout_seconds;
+                    let visibility_timeout_ms = u64::from(seconds) * 1000;
+                    VisibilityChange {
+                        delivery: Some(*delivery),
+                        visibility_timeout_ms,
+                        is_lease: leased(*position).is_some(),
+                    }
+                });
+                let changes: Vec<_> = changes.collect();
+                let build = |queue: &QueueInfo| {
+                    let (partition, version) = (Some(partition.into()), queue.version);
+                    let changes = changes.clone();
+                    Operation::ChangeVisibility(ChangeVisibility {
+                        partition,
+                        version,
+                        changes,
+                    })
+                };
+                let outcome = self
+                    .execute(queue, partition, RequestOptions::default(), build)
+                    .await;
+                let expired = MessageError::MessageNotAvailable;
+                let result = entry_results(outcome, expired);
+                (grouped, result)
+            });
+        merge(results, join_all(calls).await)
+    }
+}
+
+/// The entries that were sent to one partition, and their results.
+pub(super) type PartitionResults = (
+    Vec<(usize, DeliveryReference)>,
+    Result<Results, ServiceError>,
+);
+
+/// Merges the results from all partitions, putting them in the same order as the request's entries.
+///
+/// If a partition failed, the error is reported for each of its entries. The request as a whole
+/// fails only if this happens to every entry.
+pub(super) fn merge(
+    mut results: Results,
+    outcomes: Vec<PartitionResults>,
+) -> Result<Results, ServiceError> {
+    let mut failed = 0;
+    let mut failure = None;
+    for (entries, outcome) in outcomes {
+        match outcome {
+            Ok(outcome) => {
+                for ((position, _), result) in entries.iter().zip(outcome) {
+                    results[*position] = result;
+                }
+            }
+            Err(error) => {
+                for (position, _) in &entries {
+                    results[*position] = Err(message_error(&error));
+                }
+                failed += entries.len();
+                failure = Some(error);
+            }
+        }
+    }
+    match failure {
+        Some(error) if failed == results.len() => Err(error),
+        _ => Ok(results),
+    }
+}

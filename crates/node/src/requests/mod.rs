@@ -1,0 +1,9 @@
+//! A command that waits for its outcome on the gateway, and the sequence number that identifies it.
+
+pub(crate) mod numbers;
+pub(crate) mod outcome;
+pub(crate) mod request;
+
+pub use self::outcome::{CommandResult, OperationError, unexpected};
+pub use self::request::RequestOptions;
+pub(crate) use self::request::{Admission, Reply};

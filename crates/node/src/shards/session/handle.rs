@@ -1,0 +1,172 @@
+//! The interface through which requests enter a session.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use parking_lot::Mutex;
+use squorum_proto::queue::Receive;
+use squorum_proto::queue::command::Operation;
+use tokio::sync::{mpsc, oneshot};
+use tokio::task::JoinHandle;
+use tokio::time::{Instant, sleep_until};
+
+use super::held::HeldRequests;
+use super::notifier::QueueNotifier;
+use super::request_queues::PerClass;
+use crate::error::unavailable;
+use crate::requests::request::{Reply, Request, RequestOptions};
+use crate::restore_fence::RestoreFence;
+
+/// Delay before an operation fails during a restore. It keeps workers from retrying in a busy loop.
+const RESTORING_PAUSE: Duration = Duration::from_millis(200);
+
+/// Specifies which other operations must be in the same log entry as an operation.
+#[derive(Debug)]
+pub(crate) enum Sharing {
+    None,
+    /// These receives are executed after the operation.
+    WithReceives(Vec<(Receive, oneshot::Sender<Reply>)>),
+    /// The operation waits for the next send if one is due soon.
+    WithNextSend,
+}
+
+/// A handle for submitting operations to one shard. Cheap to clone.
+#[derive(Clone, Debug)]
+pub struct SessionHandle {
+    pub(super) requests: PerClass<mpsc::Sender<Request>>,
+    pub(super) notifier: Arc<QueueNotifier>,
+    pub(super) held: Arc<Mutex<HeldRequests<Request>>>,
+    pub(super) fence: RestoreFence,
+}
+
+impl SessionHandle {
+    /// Proposes an operation and returns its outcome once it has been applied.
+    ///
+    /// Dropping the future does not cancel the operation. If the operation is a receive, it is
+    /// undone afterwards.
+    pub async fn propose(&self, operation: Operation) -> Reply {
+        self.propose_with(operation, RequestOptions::default(), Sharing::None)
+            .await
+    }
+
+    pub(crate) async fn propose_with(
+        &self,
+        operation: Operation,
+        terms: RequestOptions,
+        sharing: Sharing,
+    ) -> Reply {
+        let restore_number = match (self.fence.number(), &operation) {
+            (Ok(number), _) => number,
+            (Err(_), Operation::Restore(_) | Operation::RaiseFeatureLevel(_)) => 0,
+            (Err(error), _) => {
+                Box::pin(tokio::time::sleep(RESTORING_PAUSE)).await;
+                return Err(error.into());
+            }
+        };
+        let (reply, response) = oneshot::channel();
+        let mut request = Request {
+            terms,
+            ..Request::new(operation, restore_number, reply)
+        };
+        let mut timer = None;
+        match sharing {
+            Sharing::None => self.enqueue(request).await,
+            Sharing::WithReceives(receives) => {
+                request
+                    .companions
+                    .extend(receives.into_iter().map(|(receive, reply)| {
+                        Request::new(Operation::Receive(receive), restore_number, reply)
+                    }));
+                self.enqueue(request).await;
+            }
+            Sharing::WithNextSend => timer = Box::pin(self.hold(request)).await,
+        }
+        let reply = response.await.unwrap_or_else(|_| stopping());
+        if let Some(timer) = timer {
+            timer.abort();
+        }
+        reply
+    }
+
+    /// Queues a request. If the session has stopped, the request is dropped without a reply.
+    async fn enqueue(&self, mut request: Request) {
+        let queue = self.requests.for_operation(&request.operation);
+        let Ok(slot) = queue.reserve().await else {
+            return;
+        };
+        if let Operation::Send(_) = request.operation
+            && queue.same_channel(&self.requests.ordinary)
+        {
+            let held = self.held.lock().take_for_send(Instant::now());
+            request.companions.splice(..0, held);
+        }
+        slot.send(request);
+        self.notifier
+            .notify_if_reached(queue.max_capacity() - queue.capacity());
+    }
+
+    /// Offers `request` to the next send, or queues it if no send is due.
+    ///
+    /// Returns the task that queues the request if the send is late. This is a separate task because
+    /// it must also run if the caller stops waiting.
+    async fn hold(&self, request: Request) -> Option<JoinHandle<()>> {
+        let held = self.held.lock().hold(request, Instant::now());
+        match held {
+            Ok(deadline) => Some(tokio::spawn(self.clone().enqueue_overdue(deadline))),
+            Err(request) => {
+                self.enqueue(request).await;
+                None
+            }
+        }
+    }
+
+    async fn enqueue_overdue(self, deadline: Instant) {
+        sleep_until(deadline).await;
+        let mut overdue = self.held.lock().take_overdue(deadline).into_iter();
+        // Queue all requests in one step, because the reply to one of them aborts this task.
+        if let Some(mut first) = overdue.next() {
+            first.companions.extend(overdue);
+            self.enqueue(first).await;
+        }
+    }
+}
+
+fn stopping() -> Reply {
+    Err(unavailable("node is stopping").into())
+}
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used)]
+    use futures::FutureExt;
+    use squorum_proto::queue::Delete;
+
+    use super::*;
+    use crate::shards::session::request_queues::request_queues;
+
+    #[tokio::test(start_paused = true)]
+    async fn held_deletes_are_queued_after_their_clients_disconnect() {
+        let mut held = HeldRequests::new(Instant::now());
+        for _ in 0..100 {
+            held.take_for_send(Instant::now());
+        }
+        let (requests, mut queues) = request_queues();
+        let handle = SessionHandle {
+            requests,
+            notifier: Arc::default(),
+            held: Arc::new(Mutex::new(held)),
+            fence: RestoreFence::default(),
+        };
+        for _ in 0..3 {
+            let delete = Operation::Delete(Delete::default());
+            let reply =
+                handle.propose_with(delete, RequestOptions::default(), Sharing::WithNextSend);
+            assert!(reply.now_or_never().is_none());
+        }
+        assert!(queues.ordinary.is_empty());
+
+        tokio::time::sleep(Duration::from_millis(25)).await;
+        assert_eq!(queues.ordinary.try_recv().unwrap().companions.len(), 2);
+        assert!(queues.ordinary.is_empty());
+    }
+}

@@ -1,0 +1,185 @@
+//! Handles the result of a batch by replying to its callers and resubmitting commands where
+//! necessary.
+
+use std::sync::Arc;
+
+use parking_lot::Mutex;
+use squorum_proto::queue::RejectionReason;
+use tokio::time::Instant;
+
+use super::GatewaySession;
+use super::numbering::{NumberedBatch, NumberedCommand, session_id};
+use crate::error::unavailable;
+use crate::proposals::PROPOSAL_TIMEOUT;
+use crate::proposals::batch::CommandResponse;
+use crate::requests::numbers::{Acknowledgement, OpenNumber, SequenceNumbers};
+use crate::requests::outcome::OperationError;
+use crate::requests::request::OpenReceive;
+use crate::shards::route::RouteError;
+
+/// A batch that has been submitted to the leader, together with the result of the submission.
+pub(super) struct SubmittedBatch {
+    pub(super) numbered: NumberedBatch,
+    pub(super) acknowledgement: Acknowledgement,
+    pub(super) submitted_at: Instant,
+    pub(super) result: Result<(Vec<CommandResponse>, bool), RouteError>,
+}
+
+impl GatewaySession {
+    /// Replies to the callers of a completed batch. Returns any batches that must be resubmitted.
+    pub(super) fn finish(&mut self, proposed: SubmittedBatch) -> Vec<NumberedBatch> {
+        let SubmittedBatch {
+            numbered,
+            acknowledgement,
+            result,
+            ..
+        } = proposed;
+        match result {
+            Ok((responses, is_only_attempt)) => {
+                // The shard only sees our acknowledgement if the batch was written to the log. The
+                // leader does not write a batch that consists entirely of receives on empty
+                // partitions.
+                if responses.iter().any(CommandResponse::is_applied) {
+                    numbered.numbers.lock().acknowledged(&acknowledgement);
+                }
+                self.reply_to_callers(numbered, responses, is_only_attempt)
+            }
+            Err(route_error) => {
+                // If this batch was supposed to open the session, we cannot tell whether it did, so
+                // start over with a new session.
+                if !self.is_open && Arc::ptr_eq(&numbered.numbers, &self.numbers) {
+                    self.renew_session();
+                }
+                for command in numbered.commands {
+                    if let Some(reply) = command.reply {
+                        let reason = route_error.reason();
+                        let _ = reply.send(Err(unavailable(reason).into()));
+                    }
+                }
+                Vec::new()
+            }
+        }
+    }
+
+    /// Sends each outcome to its caller and returns the batches to resubmit.
+    ///
+    /// Commands are resubmitted in two cases. If the shard rejected a command because the session
+    /// had expired, the command is retried in a new session, provided that no earlier attempt could
+    /// have been applied. If a receive's messages did not fit in the response, the receive is
+    /// resubmitted with the same sequence number. Its deadline is reset each time the leader
+    /// responds.
+    fn reply_to_callers(
+        &mut self,
+        numbered: NumberedBatch,
+        responses: Vec<CommandResponse>,
+        is_only_attempt: bool,
+    ) -> Vec<NumberedBatch> {
+        assert!(
+            responses.len() == numbered.commands.len(),
+            "the leader should return one response per command"
+        );
+        let current = Arc::ptr_eq(&numbered.numbers, &self.numbers);
+        self.update_session_state(current, &responses);
+        let may_retry = is_only_attempt && numbered.may_be_renumbered;
+        let (mut again, mut omitted) = (Vec::new(), Vec::new());
+        for (command, response) in numbered.commands.into_iter().zip(responses) {
+            if matches!(response, CommandResponse::Omitted) {
+                omitted.extend(self.prepare_resubmission(command));
+            } else if !is_session_expired(&response) {
+                self.reply_to_caller(command, response);
+            } else if may_retry && command.reply.is_some() {
+                again.push(command);
+            } else if let Some(reply) = command.reply {
+                let reason = "the outcome of the request is unknown";
+                let _ = reply.send(Err(unavailable(reason).into()));
+            }
+        }
+        let class = numbered.class;
+        let omitted = (!omitted.is_empty()).then(|| NumberedBatch {
+            class,
+            commands: omitted,
+            numbers: numbered.numbers,
+            deadline: Instant::now() + PROPOSAL_TIMEOUT,
+            may_be_renumbered: false,
+        });
+        let again = (!again.is_empty()).then(|| self.renumber(class, again, numbered.deadline));
+        omitted.into_iter().chain(again).collect()
+    }
+
+    /// Updates the session's state based on the shard's responses. The session is open once the
+    /// shard has applied one of its commands. If the shard reports that the session has expired, we
+    /// start a new one.
+    fn update_session_state(&mut self, current: bool, responses: &[CommandResponse]) {
+        if !current {
+            return;
+        }
+        if responses.iter().any(is_session_expired) {
+            tracing::warn!(group = %self.route.group_id(), "the session with the shard has expired; opening a new session");
+            self.route.metrics().sessions_reopened.increment();
+            self.renew_session();
+        } else if responses.iter().any(CommandResponse::is_applied) {
+            self.is_open = true;
+        }
+    }
+
+    /// Starts a new session. The old session's sequence numbers are never reused, so its delayed
+    /// commands are harmless.
+    fn renew_session(&mut self) {
+        let session = session_id(&*self.entropy);
+        self.numbers = Arc::new(Mutex::new(SequenceNumbers::new(session)));
+        self.is_open = false;
+    }
+
+    /// Prepares to resubmit a receive whose messages did not fit in the response. If the caller has
+    /// stopped waiting, this undoes the receive and returns `None` instead.
+    fn prepare_resubmission(&self, mut command: NumberedCommand) -> Option<NumberedCommand> {
+        if command
+            .reply
+            .as_ref()
+            .is_some_and(|reply| !reply.is_closed())
+        {
+            // The leader normally skips a receive if its partition is empty. Prevent that here,
+            // because this receive has already been applied and we need its recorded outcome.
+            command.terms.fresh = None;
+            return Some(command);
+        }
+        drop(self.open_receive(command.number));
+        None
+    }
+
+    /// Returns a guard that undoes the receive when dropped.
+    fn open_receive(&self, number: OpenNumber) -> OpenReceive {
+        OpenReceive {
+            number: Some(number),
+            releases: self.release_sender.clone(),
+        }
+    }
+
+    fn reply_to_caller(&self, command: NumberedCommand, response: CommandResponse) {
+        let Some(reply) = command.reply else { return };
+        let response = match response {
+            CommandResponse::NoMessages { log_index } => {
+                Err(OperationError::NoMessages { log_index })
+            }
+            // This case does not occur, because the caller resubmits receives whose messages were
+            // omitted.
+            CommandResponse::Omitted => return,
+            CommandResponse::Applied(mut applied) => {
+                applied.receive = command
+                    .is_receive
+                    .then(|| self.open_receive(command.number));
+                match applied.rejection() {
+                    Some(rejection) => Err(OperationError::Rejected(rejection)),
+                    None => Ok(applied),
+                }
+            }
+        };
+        // If the caller has stopped waiting, the response is dropped here. For a receive, that
+        // returns the messages to the queue.
+        let _ = reply.send(response);
+    }
+}
+
+fn is_session_expired(response: &CommandResponse) -> bool {
+    matches!(response, CommandResponse::Applied(applied) if applied.rejection() == Some(RejectionReason::Session))
+}
