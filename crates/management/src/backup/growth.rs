@@ -2,7 +2,7 @@
 //!
 //! A restore covers every shard that exists when it begins. The cluster first gets as many shards as
 //! the backup has, and any further shards are restored empty. A shard that is added after that only
-//! has to adopt the number of the restore, which it does before it opens.
+//! has to adopt the number of the restore, which the node's `ShardOpener` arranges.
 
 use std::collections::{BTreeMap, BTreeSet};
 

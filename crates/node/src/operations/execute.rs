@@ -1,7 +1,5 @@
 //! Executes an operation on a single partition, retrying if the shard rejects it for a temporary
-//! reason.
-//!
-//! Lets receives and deletes share the log entry of a send. See ADR 29.
+//! reason. Receives and deletes may share the log entry of a send (see ADR 29).
 
 use std::sync::Arc;
 use std::time::Duration;

@@ -3,8 +3,8 @@
 //!
 //! - Queue management (`queues`, `queue_settings`, `moves`) proposes a command to the metadata
 //!   group, and then propagates the change to the shards if they are affected.
-//! - Message operations (`send`, `receive`, `receipts`) use `execute` to run one
-//!   operation on each partition involved.
+//! - Message operations (`send`, `receive`, `receipts`) use `execute` to run one operation on each
+//!   partition involved.
 //! - `leader_reads` reads from the leader of a partition, and `replica_reads` from any replica.
 //! - `publish` proposes a single operation to the topic's shard.
 //! - `push` supports the runner of mappings and subscriptions, which is otherwise an ordinary

@@ -1,11 +1,7 @@
-//! Implements the actions for queue tags. Tags are stored only in the metadata group, so the shards
-//! are not involved.
+//! Implements the actions for a queue's tags, and `AddPermission` and `RemovePermission`.
 //!
-//! Implements `AddPermission` and `RemovePermission`, which edit the statements of a queue's
-//! policy.
-//!
-//! The policy is an ordinary queue attribute, so the new version of the queue is propagated to the
-//! shards before the response is sent.
+//! Tags are stored only in the metadata group. The policy that permissions edit is an ordinary queue
+//! attribute, so its new version is propagated to the shards before the response is sent.
 
 use squorum_meta::command::{
     AddPermission, PermissionOutcome, RemovePermission, TagQueue, TagsOutcome, UntagQueue,

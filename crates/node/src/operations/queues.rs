@@ -3,9 +3,8 @@
 //! Each change is committed by the metadata group first. It is then propagated to the shards before
 //! the response is sent.
 //!
-//! Handles a retried request whose queue no longer exists. We cannot simply return an error,
-//! because an earlier attempt of the request may have succeeded. For example, the earlier attempt
-//! may have deleted the queue.
+//! A retried request whose queue no longer exists does not simply fail, because an earlier attempt
+//! may have succeeded, for example by deleting the queue.
 
 use std::sync::Arc;
 

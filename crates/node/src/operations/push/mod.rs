@@ -1,7 +1,5 @@
 //! Implements the traits through which `squorum-push` and the API front end reach this node in order
-//! to make outgoing calls.
-//!
-//! Resolves the host of a subscription's URL, and gathers the facts that the address rules need.
+//! to make outgoing calls, and resolves the hosts of those calls.
 
 mod drops;
 mod reports;

@@ -1,9 +1,7 @@
 //! Builds the response to a receive from the messages that a shard returned.
 //!
-//! Waits for the messages that a receive has moved to a dead-letter queue to arrive there.
-//!
-//! Applications often check the dead-letter queue as soon as the receive returns, and expect to
-//! find the messages in it.
+//! If the receive moved messages to a dead-letter queue, the response waits for them to arrive,
+//! because applications often check that queue as soon as the receive returns.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -1,4 +1,4 @@
-//! Describes the queues in one local replica.
+//! Describes the queues in one local replica: their message counts, expiries and unfinished messages.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
