@@ -11,8 +11,6 @@ use squorum_types::printable::line;
 use super::Element;
 use crate::{Address, RequestError};
 
-const CHECK_ENDPOINT: &str = "check that the endpoint is the URL of an SQS port";
-
 #[derive(Debug, thiserror::Error)]
 pub enum CallError {
     /// The endpoint has never been reached, or the credentials or certificates cannot be loaded.
@@ -39,7 +37,7 @@ pub enum CallError {
         message: String,
         body: String,
     },
-    #[error("invalid response: {}; {CHECK_ENDPOINT}", line(.0))]
+    #[error("invalid response: {}; check that the endpoint is the URL of an SQS port", line(.0))]
     InvalidResponse(String),
 }
 
@@ -95,17 +93,18 @@ impl CallError {
 
     /// Converts the error of a request to `address` into the error of a command.
     pub fn at(self, address: &Address) -> RequestError {
+        let invalid = |reason: String| {
+            let advice = "check that --endpoint-url is the URL of an SQS port";
+            RequestError::InvalidResponse(address.clone(), format!("{reason}; {advice}"))
+        };
         match self {
             CallError::Exchange(address, error) => RequestError::of_exchange(address, error),
             CallError::TimedOut(timeout) => RequestError::TimedOut(address.clone(), timeout),
             CallError::Rejected { code, message, .. } => RequestError::Aws { code, message },
-            CallError::InvalidResponse(reason)
-            | CallError::Status {
-                message: reason, ..
-            } => RequestError::InvalidResponse(
-                address.clone(),
-                format!("{reason}; {CHECK_ENDPOINT}"),
-            ),
+            CallError::Status { status, body, .. } => {
+                invalid(format!("HTTP status {status}: {}", body.trim()))
+            }
+            CallError::InvalidResponse(reason) => invalid(reason),
             CallError::Setup(_) | CallError::Unavailable(_) => RequestError::other(self),
         }
     }
