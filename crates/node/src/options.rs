@@ -120,8 +120,8 @@ impl CheckpointOptions {
     ///
     /// We take the number of groups from the cluster record rather than from this node's
     /// configuration. The number was fixed when the cluster was bootstrapped, so the configuration
-    /// may not match it. A node may store only some of the groups, and their number changes while it
-    /// runs, so we use the number that an average node has.
+    /// may not match it. A node may store only some of the groups, and their number changes while
+    /// it runs, so we use the number that an average node has.
     pub(crate) fn retained_bytes_per_group(&self, record: &ClusterRecord) -> u64 {
         let shards = usize::from(record.placement.shard_count());
         let replicas = shards * record.placement.policy().replicas_max;

@@ -57,8 +57,8 @@ pub struct Assumptions {
 pub struct RebalanceForecast {
     /// The current membership, without the assumptions.
     pub membership: Arc<ClusterMembership>,
-    /// The zone of each member that has one. The membership stores zones only once it has a replication
-    /// factor.
+    /// The zone of each member that has one. The membership stores zones only once it has a
+    /// replication factor.
     pub zones: BTreeMap<NodeId, String>,
     pub observed: Observations,
     pub forecast: Forecast,
@@ -160,7 +160,8 @@ impl Administration {
         for change in factor.into_iter().chain(zones) {
             change.change(&mut assumed, members.record.shard_count)?;
         }
-        // This fails if the placement is derived, in which case no departure can be predicted either.
+        // This fails if the placement is derived, in which case no departure can be predicted
+        // either.
         let resumed =
             PlacementChange::SetPaused(false).change(&mut assumed, members.record.shard_count);
         if !assumptions.without.is_empty() {
@@ -208,8 +209,8 @@ impl Administration {
         }
     }
 
-    /// Returns the latest membership if its placement is stored. Nodes that run an older version could
-    /// not decode a placement change, and a stored placement proves that there are none.
+    /// Returns the latest membership if its placement is stored. Nodes that run an older version
+    /// could not decode a placement change, and a stored placement proves that there are none.
     pub(super) async fn confirmed_placement(
         &self,
     ) -> Result<Arc<ClusterMembership>, PlacementError> {

@@ -13,8 +13,8 @@
 //!  history      keeps a sample of the overview for every ten seconds
 //! ```
 //!
-//! Nothing here is replicated, and nothing needs a quorum. Without a replication factor, every node reaches
-//! its own conclusions. With one, a few nodes do so for all of them (see `remote`).
+//! Nothing here is replicated, and nothing needs a quorum. Without a replication factor, every node
+//! reaches its own conclusions. With one, a few nodes do so for all of them (see `remote`).
 
 mod catalog;
 mod collector;

@@ -53,7 +53,8 @@ pub struct NodeReport {
     /// Whether the node uses TLS for its connections to all other members.
     pub uses_peer_tls: bool,
     pub encryption: proto::EncryptionReport,
-    /// The backlog and load of the node's replicas. Empty unless the cluster has a replication factor.
+    /// The backlog and load of the node's replicas. Empty unless the cluster has a replication
+    /// factor.
     pub load: Vec<proto::ShardLoad>,
     /// The node's disk space state. `None` if the node cannot measure its data directory or runs an
     /// older version.

@@ -46,10 +46,10 @@ pub use error::MetaError;
 pub use feature_level::{FeatureLevel, FeatureLevelError};
 pub use keys::key_range;
 pub use machine::Meta;
-pub use membership::{ACTIVE_MAX, ClusterMembership, Member, MemberState};
+pub use membership::{ClusterMembership, Member, MemberState};
 pub use placement::{
-    ClusterPolicy, GroupPlacement, InvalidReplicationFactor, MEMBERS_MAX, PARTITIONS_MAX,
-    Placement, ReplicationFactor, SHARDS_MAX,
+    ACTIVE_MAX, ClusterPolicy, GroupPlacement, InvalidReplicationFactor, MEMBERS_MAX,
+    PARTITIONS_MAX, Placement, ReplicationFactor, SHARDS_MAX,
 };
 pub use queue_record::{QueueKey, QueueRecord};
 pub use request_id::RequestId;

@@ -22,9 +22,6 @@ use squorum_types::{GroupId, NodeId};
 
 use crate::{ClusterPolicy, Placement};
 
-/// Maximum number of active members in a cluster that has no replication factor. Every member of
-/// such a cluster stores every group, so more members would only slow down writes.
-pub const ACTIVE_MAX: usize = 5;
 /// Maximum number of removed node IDs that are retained.
 const REMOVED_MAX: usize = 1_024;
 
@@ -80,6 +77,18 @@ impl Member {
             name: String::new(),
             zone: String::new(),
         }
+    }
+}
+
+impl Placement {
+    /// Returns this placement if it is stored, and otherwise the one that follows from `members`.
+    #[must_use]
+    pub fn or_derived(self, members: &[Member], shard_count: u16) -> Placement {
+        if self.is_stored() {
+            return self;
+        }
+        let nodes = members.iter().map(|member| member.node).collect();
+        Placement::everywhere(None, &nodes, shard_count)
     }
 }
 

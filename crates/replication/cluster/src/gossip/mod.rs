@@ -111,8 +111,8 @@ impl Gossip {
         node
     }
 
-    /// Periodically publishes the set of live members and closes idle connections. A timer is needed
-    /// because a member that stops responding triggers no event.
+    /// Periodically publishes the set of live members and closes idle connections. A timer is
+    /// needed because a member that stops responding triggers no event.
     async fn publish_liveness(&self) {
         let mut ticks = interval(POLL_INTERVAL);
         ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);

@@ -195,8 +195,8 @@ impl ClusterView {
         node == self.inner.node || other.is_some_and(|it| it.is_alive(Instant::now()))
     }
 
-    /// Returns `false` if `group` has no live majority while the rest of the cluster may still work.
-    /// This is cheap enough to call for every request.
+    /// Returns `false` if `group` has no live majority while the rest of the cluster may still
+    /// work. This is cheap enough to call for every request.
     ///
     /// A member that was added to the view less than [`LIVENESS_TIMEOUT`] ago counts as alive, so
     /// a node that has just started does not skip any group.

@@ -3,8 +3,8 @@ use squorum_store::{StoreError, View};
 use squorum_types::{Feature, NodeId};
 
 use super::context::Context;
-use crate::MEMBERS_MAX;
-use crate::membership::{ACTIVE_MAX, ClusterMembership, Member, MemberState};
+use crate::membership::{ClusterMembership, Member, MemberState};
+use crate::{ACTIVE_MAX, MEMBERS_MAX};
 
 /// Admits a node to the cluster, either as an additional member or as a replacement for an existing
 /// member.

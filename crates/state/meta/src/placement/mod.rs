@@ -23,7 +23,9 @@ use squorum_types::{GroupId, NodeId, ShardId};
 
 pub(crate) use self::codec::{decode_nodes, encode_nodes};
 pub use self::policy::ClusterPolicy;
-use crate::Member;
+
+/// Maximum number of active members in a cluster that has no replication factor.
+pub const ACTIVE_MAX: usize = 5;
 
 /// Maximum number of members in a cluster that has a replication factor.
 pub const MEMBERS_MAX: usize = 50;
@@ -160,16 +162,6 @@ impl Placement {
             is_paused: false,
             groups: vec![GroupPlacement::on(nodes.clone()); usize::from(shard_count) + 1],
         }
-    }
-
-    /// Returns this placement if it is stored, and otherwise the one that follows from `members`.
-    #[must_use]
-    pub fn or_derived(self, members: &[Member], shard_count: u16) -> Placement {
-        if self.is_stored() {
-            return self;
-        }
-        let nodes = members.iter().map(|member| member.node).collect();
-        Placement::everywhere(None, &nodes, shard_count)
     }
 
     /// Returns `true` if the metadata group stores this placement. Only then can it be changed.

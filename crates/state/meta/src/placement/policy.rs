@@ -5,23 +5,24 @@
 
 use squorum_types::Feature;
 
-use super::{MEMBERS_MAX, Placement};
-use crate::ACTIVE_MAX;
+use super::{ACTIVE_MAX, MEMBERS_MAX, Placement};
 
 /// The limits and behavior that follow from a cluster's replication factor.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ClusterPolicy {
-    /// Maximum number of members. If all of them store every group, more would only slow down writes.
+    /// Maximum number of members. If all of them store every group, more would only slow down
+    /// writes.
     pub members_max: usize,
     /// Number of members that store each shard, if the cluster has that many.
     pub replicas_max: usize,
-    /// The feature level that every open shard is known to have, even if this node has no replica of it.
+    /// The feature level that every open shard is known to have, even if this node has no replica
+    /// of it.
     pub feature_level_min: u32,
     /// Whether gossip skips polls, omits known data and closes idle connections. Only a large
     /// cluster needs this, and old releases do not implement it.
     pub has_sparse_gossip: bool,
-    /// Whether a node asks other members about their replicas. Old releases do not serve these reads
-    /// and do not report the sizes of their shards.
+    /// Whether a node asks other members about their replicas. Old releases do not serve these
+    /// reads and do not report the sizes of their shards.
     pub reads_remote_replicas: bool,
     /// Whether the cluster keeps serving while a shard has no majority. Otherwise, all groups have
     /// the same voters and fail together.
