@@ -87,7 +87,7 @@ test-clients: build ## test every client in docs/develop/clients.md, both with a
 	$(PYTHON) -m pytest cluster-tests/tests/clients --squorum-every-client --squorum-secured --squorum-encrypted $(PYTEST_ARGS)
 
 .PHONY: reference
-reference: ## regenerate the pages in docs/reference and the console's API types from the Rust source
+reference: ## regenerate the pages and the OpenAPI document in docs/reference from the Rust source
 	@scripts/install-build-tools
 	@scripts/install-tool cargo-nextest
 	SQUORUM_WRITE_DOCS=1 scripts/cargo nextest run $(SELECTION) -E 'test(reference_is_current)'

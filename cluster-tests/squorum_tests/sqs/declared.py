@@ -1,5 +1,6 @@
 """The actions and admin routes that the source declares."""
 
+import json
 import re
 
 from squorum_tests.repository import ROOT
@@ -38,7 +39,5 @@ def declared_actions(service: str) -> set[str]:
 
 def admin_routes() -> set[tuple[str, str]]:
     """Returns the method and the path of every route."""
-    text = (ROOT / "crates/api/admin/src/routes/mod.rs").read_text()
-    found = re.findall(r'Route::(\w+)(?:::<.*?>)?\(\s*"([^"]+)"', text)
-    assert len(found) == text.count("Route::")
-    return {("GET" if kind == "get" else "POST", path) for kind, path in found}
+    openapi = json.loads((ROOT / "docs/reference/admin-api.openapi.json").read_text())
+    return {(method.upper(), path) for path, item in openapi["paths"].items() for method in item}

@@ -1,7 +1,7 @@
 //! Request and response types of the admin API, shared by the server and the command line.
 //!
-//! The doc comments on these types are also the source of `docs/reference/admin-api.md`. They
-//! describe the JSON representation, so they say "null" rather than `None`.
+//! The doc comments on these types are also the source of the OpenAPI document and the admin API
+//! reference. They describe the JSON representation, so they say "null" rather than `None`.
 
 pub mod access;
 pub mod backup;

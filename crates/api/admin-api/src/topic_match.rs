@@ -9,7 +9,6 @@ use serde::{Deserialize, Serialize};
 /// The body of `POST /topics/{account}/{name}/match`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-#[schemars(!deny_unknown_fields)]
 pub struct MatchRequest {
     /// The message body.
     pub message: String,

@@ -137,7 +137,7 @@ impl AdminHandler {
             head,
             body: &body.bytes,
             origin: &origin,
-            needs_known_host: needs_known_host(route.path, route.rule, exposure),
+            needs_known_host: needs_known_host(route.hosts, exposure),
         };
         let served = running.pipeline.serve(gateway, call, request).await;
         drop(body);

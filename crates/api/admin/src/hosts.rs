@@ -1,38 +1,22 @@
 //! Decides which routes accept unauthenticated requests only for an allowed host name.
 //!
 //! A page that uses DNS rebinding sends its own name in the `Host` header, and a browser does not
-//! always add another header that gives it away. A route therefore needs an allowed host unless it
-//! is listed here.
+//! always add another header that gives it away. A route therefore needs an allowed host unless its
+//! declaration says otherwise.
 
-use crate::routes::Rule;
-
-/// The routes that scrapers and scripts already call under any name. Do not add new routes.
-const ANY_HOST: [&str; 21] = [
-    // The fallback routes, which only return errors.
-    "",
-    "/health/live",
-    "/health/ready",
-    "/metrics",
-    "/status",
-    "/status/queue",
-    "/queues",
-    "/queues/{account}/{name}",
-    MESSAGES,
-    "/topics",
-    "/topics/{account}/{name}",
-    "/functions",
-    "/policy/explain",
-    "/keys",
-    "/nodes",
-    "/upgrade",
-    "/backup",
-    "/backup/chunks",
-    "/backup/chunk",
-    "/restore",
-    "/restore/chunk",
-];
-
-const MESSAGES: &str = "/queues/{account}/{name}/messages";
+/// The host names under which a route accepts unauthenticated requests.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Hosts {
+    Allowed,
+    /// For the routes that scrapers and scripts already call under any name. Do not use it for a
+    /// new route.
+    Any,
+    /// Any name, unless the admin port listens only on a loopback address.
+    AnyUnlessLoopback,
+    /// Any name once authentication is enabled, because the console must then be able to show its
+    /// sign-in form.
+    AnyOnceAuthenticated,
+}
 
 /// The properties of a node that affect which host names it accepts.
 #[derive(Clone, Copy, Debug)]
@@ -43,11 +27,11 @@ pub(crate) struct Exposure {
 }
 
 /// Returns `true` if an unauthenticated request for the route must name an allowed host.
-pub(crate) fn needs_known_host(path: &str, rule: Rule, exposure: Exposure) -> bool {
-    match (path, rule) {
-        // The console must be able to show its sign-in form under any name.
-        (_, Rule::Session) => !exposure.is_authentication_enabled,
-        (MESSAGES, _) => exposure.is_loopback_only,
-        _ => !ANY_HOST.contains(&path),
+pub(crate) fn needs_known_host(hosts: Hosts, exposure: Exposure) -> bool {
+    match hosts {
+        Hosts::Allowed => true,
+        Hosts::Any => false,
+        Hosts::AnyUnlessLoopback => exposure.is_loopback_only,
+        Hosts::AnyOnceAuthenticated => !exposure.is_authentication_enabled,
     }
 }

@@ -7,16 +7,19 @@
 //! router     matches a request to a route
 //! operation  loads the route's resource and runs its handler
 //!   │
-//! routes     the route table, with each route's permission and handler
+//! routes     the route table, with each route's permission, handler and description
 //!   │
 //! diagnosis  explains the problems of queues and subscriptions
 //! metrics    encodes metrics for Prometheus
+//! reference  generates the OpenAPI document and the reference page, in a test
 //! ```
 //!
 //! The request and response types are defined in `squorum-admin-api`.
 
 mod console;
 mod diagnosis;
+#[cfg(test)]
+mod generated;
 mod handler;
 mod handover;
 mod hosts;
@@ -29,6 +32,7 @@ mod reference;
 mod reply;
 mod router;
 mod routes;
+mod running;
 mod state;
 mod subscription_watch;
 mod visible_queues;
@@ -36,5 +40,6 @@ mod visible_queues;
 pub use self::metrics::LostLines;
 pub use self::owner::OwnerToken;
 pub use self::port::AdminPort;
-pub use self::state::{AdminState, DeclaredResources, Running};
+pub use self::running::Running;
+pub use self::state::{AdminState, DeclaredResources};
 pub use self::subscription_watch::SubscriptionWatch;

@@ -21,7 +21,7 @@ use squorum_types::service::Authorized;
 use squorum_types::service::ServiceError;
 use squorum_types::{AccountId, QueueArn, QueueName, Region};
 
-use crate::reply::Reply;
+use crate::reply::{Reply, RouteError};
 use crate::router::Matched;
 use crate::routes::{AuditedResponse, RouteHandler, Rule, Target};
 use crate::state::AdminState;
@@ -37,17 +37,6 @@ pub(crate) struct RouteCall<'a> {
     pub(crate) lacks_tls: bool,
     /// The method and path, which the audit log uses as the event name.
     pub(crate) name: String,
-}
-
-pub(crate) enum RouteError {
-    Access(AccessError),
-    Service(ServiceError),
-}
-
-impl From<AccessError> for RouteError {
-    fn from(error: AccessError) -> RouteError {
-        RouteError::Access(error)
-    }
 }
 
 /// The resource that a request refers to, along with the account and region in which the request is
@@ -176,7 +165,7 @@ impl Operation for RouteCall<'_> {
     }
 
     fn parameters(&self, (): &()) -> Option<Value> {
-        (self.matched.route.parameters)(&self.head.uri, self.body)
+        (self.matched.route.audited_parameters)(&self.head.uri, self.body)
     }
 
     async fn load(&self, call: &Call<'_>, (): &()) -> Result<Loaded, RouteError> {

@@ -7,6 +7,19 @@ use http::header::{CONTENT_TYPE, WWW_AUTHENTICATE};
 use http::{HeaderName, HeaderValue, Response, StatusCode};
 use http_body_util::BodyExt;
 use squorum_pipeline::{AccessError, Outcome};
+use squorum_types::service::ServiceError;
+
+/// The reason why a request failed before it reached its handler.
+pub(crate) enum RouteError {
+    Access(AccessError),
+    Service(ServiceError),
+}
+
+impl From<AccessError> for RouteError {
+    fn from(error: AccessError) -> RouteError {
+        RouteError::Access(error)
+    }
+}
 
 pub(crate) struct Reply {
     pub(crate) response: Response<Bytes>,

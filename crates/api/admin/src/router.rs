@@ -8,6 +8,7 @@ use http::header::ALLOW;
 use http::{Method, StatusCode};
 use percent_encoding::percent_decode_str;
 
+use crate::hosts::Hosts;
 use crate::routes::{self, CHANGE_MEMBERS, GET_STATUS, Route, Rule, Target};
 
 pub(crate) struct Router {
@@ -32,7 +33,7 @@ pub(crate) struct Matched<'a> {
 impl Router {
     pub(crate) fn new() -> Router {
         let mut by_path = BTreeMap::<_, Vec<_>>::new();
-        for route in routes::all() {
+        for route in routes::sections().into_iter().flat_map(|(_, it)| it) {
             by_path.entry(route.path).or_default().push(route);
         }
         let mut paths = matchit::Router::new();
@@ -43,8 +44,9 @@ impl Router {
         }
         Router {
             paths,
-            unknown_read: Route::get("", Rule::Cluster(GET_STATUS), unknown),
-            unknown_write: Route::post::<(), _>("", Rule::Cluster(CHANGE_MEMBERS), unknown),
+            unknown_read: Route::get("", Rule::Cluster(GET_STATUS), unknown).hosts(Hosts::Any),
+            unknown_write: Route::post("", Rule::Cluster(CHANGE_MEMBERS), unknown)
+                .hosts(Hosts::Any),
         }
     }
 

@@ -3,38 +3,16 @@
 use std::sync::Arc;
 
 use squorum_admin_api::problems::ResourceProblem;
-use squorum_aws::{AdminEndpoint, Server, ServerHandle};
-use squorum_management::ManagedNode;
 use squorum_node::{Finding, Health};
-use squorum_pipeline::Pipeline;
 use squorum_tls::ServedCertificate;
 use tokio::sync::watch;
 
 use crate::metrics::{
     CertificateMetrics, LimitMetrics, LostLines, ProcessMetrics, Requests, Scrape,
 };
+use crate::running::Running;
 use crate::subscription_watch::SubscriptionWatch;
 use crate::{OwnerToken, handover};
-
-/// Handles to the components that exist only while the node is running.
-#[derive(Clone, Debug)]
-pub struct Running {
-    pub node: Arc<ManagedNode>,
-    pub server: ServerHandle,
-    pub aws: AdminEndpoint,
-    pub pipeline: Arc<Pipeline>,
-}
-
-impl Running {
-    pub fn new(node: Arc<ManagedNode>, server: &Server, pipeline: Arc<Pipeline>) -> Running {
-        Running {
-            node,
-            server: server.handle(),
-            aws: server.admin_endpoint(),
-            pipeline,
-        }
-    }
-}
 
 /// The state of the resources that `--resources` declares.
 #[derive(Clone, Debug)]

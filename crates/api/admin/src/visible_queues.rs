@@ -8,7 +8,7 @@ use squorum_management::monitor::Freshness;
 use squorum_pipeline::{AccessRequest, Call, Requirement};
 use squorum_types::QueueId;
 
-use crate::operation::RouteError;
+use crate::reply::RouteError;
 
 /// Returns the queues that a list may show to the caller, or `None` if it may show all of them.
 ///

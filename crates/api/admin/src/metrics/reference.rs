@@ -8,7 +8,7 @@ use squorum_types::AccountId;
 
 use super::tests::sample_scrape;
 use super::*;
-use crate::reference::assert_page_is_current;
+use crate::generated::assert_page_is_current;
 
 const INTRODUCTION: &str = "\
 # Metrics

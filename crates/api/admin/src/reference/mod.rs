@@ -1,23 +1,14 @@
-//! Generates `docs/reference/admin-api.md` and checks that the committed page is current.
-//!
-//! Paths and permissions come from the route table, and the fields from the JSON schemas of the types
-//! in `squorum-admin-api`. The remaining text is in [`routes`].
+//! Generates the OpenAPI document from the route table, and the reference page from that document.
+//! A test checks that the committed files are current.
 #![allow(clippy::unwrap_used)]
 
-mod console;
-mod messages;
-mod routes;
+mod openapi;
+mod page;
 mod schema;
-mod typescript;
 
-use std::path::Path;
-
-use self::routes::RouteDoc;
-use crate::routes::{Route, Rule};
+use crate::generated::{assert_file_is_current, assert_page_is_current};
 
 const INTRODUCTION: &str = "\
-# Admin API
-
 Every node serves an HTTP API on its admin port, 9325 by default. The `squorum` commands use this API, and
 you can call it from your own tools. You can send a request to any node.
 
@@ -25,8 +16,8 @@ you can call it from your own tools. You can send a request to any node.
 
 The body of a POST request must be JSON, must have the header `Content-Type: application/json`, and must not
 exceed 16 KiB. Every GET route also accepts HEAD. A successful response has status 200 and a JSON body, except
-where noted. A node ID is a string of 16 hexadecimal digits. Ignore any response fields that are not listed on
-this page.
+where noted. A node ID is a string of 16 hexadecimal digits. Ignore any response fields that are not listed
+here.
 
 The body of an error response is plain text:
 
@@ -100,77 +91,9 @@ request for the AWS service, such as `sqs`. It differs from the SQS port in thre
 URLs in its responses refer to the SQS port.
 ";
 
-/// Compares `docs/reference/{name}` with `body`, or overwrites it if `SQUORUM_WRITE_DOCS=1` is set.
-pub(crate) fn assert_page_is_current(name: &str, body: &str) {
-    let page = format!(
-        "<!-- Generated from crates/api/admin by `make reference`. Do not edit. -->\n\n{body}"
-    );
-    assert_file_is_current(&format!("docs/reference/{name}"), &page);
-}
-
-/// Like [`assert_page_is_current`], for any file in the repository.
-fn assert_file_is_current(name: &str, page: &str) {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR"))
-        .join("../../..")
-        .join(name);
-    if std::env::var_os("SQUORUM_WRITE_DOCS").is_some_and(|value| value == "1") {
-        std::fs::write(&path, page).unwrap();
-    }
-    assert!(
-        std::fs::read_to_string(&path).is_ok_and(|committed| committed == page),
-        "{name} is out of date; run `make reference`"
-    );
-}
-
-fn permission(route: &Route) -> String {
-    let further = route.sqs_permissions.iter();
-    let further: String = further.map(|name| format!(", `{name}`")).collect();
-    match route.rule {
-        Rule::Public | Rule::Session => "None".to_owned(),
-        Rule::Owner => "Owner token".to_owned(),
-        Rule::Cluster(name) | Rule::Status(name) | Rule::Metrics(name) => format!("`{name}`"),
-        Rule::Queues(name) => format!("`{name}` on the cluster or on some queues"),
-        Rule::Queue(name) | Rule::Messages(name) => format!("`{name}`{further} on the queue"),
-    }
-}
-
-fn section(doc: &RouteDoc, route: &Route) -> String {
-    let mut text = format!("\n## {}\n\n{}\n\n", doc.route, doc.purpose);
-    if !doc.details.is_empty() {
-        text += &format!("{}\n\n", doc.details);
-    }
-    text += &format!("**Permission:** {}\n", permission(route));
-    if !doc.parameters.is_empty() {
-        text += "\n**Parameters**\n\n| Parameter | Description |\n|---|---|\n";
-        for (name, description) in doc.parameters {
-            text += &format!("| `{name}` | {description} |\n");
-        }
-    }
-    if let Some(request) = &doc.request {
-        text += &format!("\n**Request body**\n{}", schema::request(request));
-    }
-    if !doc.responses.is_empty() {
-        text += &format!("\n**Response**\n{}", schema::table(&doc.responses));
-    }
-    text
-}
-
 #[test]
 fn the_admin_api_reference_is_current() {
-    let (routes, docs) = (crate::routes::all(), routes::all());
-    let name = |route: &Route| format!("{} {}", route.method, route.path);
-    assert_eq!(
-        Vec::from_iter(routes.iter().map(name)),
-        Vec::from_iter(docs.iter().map(|doc| doc.route)),
-        "reference/routes.rs must describe every route, in the order of the route table"
-    );
-    let mut index = "\n## Routes\n\n| Route | Permission | Purpose |\n|---|---|---|\n".to_owned();
-    let mut sections = String::new();
-    for (route, doc) in routes.iter().zip(&docs) {
-        let anchor = doc.route.to_lowercase().replace(['/', '{', '}'], "");
-        let link = format!("[`{}`](#{})", doc.route, anchor.replace(' ', "-"));
-        index += &format!("| {link} | {} | {} |\n", permission(route), doc.purpose);
-        sections += &section(doc, route);
-    }
-    assert_page_is_current("admin-api.md", &format!("{INTRODUCTION}{index}{sections}"));
+    let document = openapi::document();
+    assert_file_is_current("admin-api.openapi.json", &format!("{document:#}\n"));
+    assert_page_is_current("admin-api.md", &page::page(&document));
 }

@@ -1,26 +1,26 @@
 //! Renders JSON schemas as Markdown tables.
 
-use schemars::JsonSchema;
-use schemars::generate::SchemaSettings;
-use serde_json::{Map, Value};
+use serde_json::Value;
 
 const HEADER: &str = "\n| Field | Type | Description |\n|---|---|---|\n";
 
-/// Returns the schema of `T`, with all nested types inlined.
-pub(super) fn schema<T: JsonSchema>() -> Value {
-    let settings = SchemaSettings::default().for_serialize();
-    let settings = settings.with(|settings| settings.inline_subschemas = true);
-    settings
-        .into_generator()
-        .into_root_schema_for::<T>()
-        .to_value()
-}
-
-/// Returns the schemas of `T` and of all named types that it uses, by name.
-pub(super) fn definitions<T: JsonSchema>() -> Map<String, Value> {
-    let mut generator = SchemaSettings::default().for_serialize().into_generator();
-    generator.subschema_for::<T>();
-    generator.take_definitions(true)
+/// Returns `value` with each reference replaced by the part of `document` to which it refers. A
+/// description beside a reference takes precedence over that of its target.
+pub(super) fn inline(document: &Value, value: &Value) -> Value {
+    match value {
+        Value::Array(items) => items.iter().map(|it| inline(document, it)).collect(),
+        Value::Object(members) => {
+            let target = value["$ref"]
+                .as_str()
+                .map(|it| document.pointer(&it[1..]).unwrap());
+            let inherited = target.and_then(Value::as_object).into_iter().flatten();
+            let members = inherited.chain(members).filter(|(name, _)| *name != "$ref");
+            members
+                .map(|(name, it)| (name.clone(), inline(document, it)))
+                .collect()
+        }
+        _ => value.clone(),
+    }
 }
 
 /// Renders a request body. A tagged enum is rendered as one paragraph for each variant.
@@ -54,12 +54,15 @@ pub(super) fn table(schemas: &[Value]) -> String {
 }
 
 /// Returns the path and schema of every field nested in `schema`, such as `nodes[].name`.
-pub(super) fn fields<'a>(path: &str, schema: &'a Value) -> Vec<(String, &'a Value)> {
+fn fields<'a>(path: &str, schema: &'a Value) -> Vec<(String, &'a Value)> {
     let schema = non_null(schema);
     if let Some(items) = schema.get("items") {
         return fields(&format!("{path}[]"), items);
     }
-    if let Some(values) = schema.get("additionalProperties") {
+    if let Some(values) = schema
+        .get("additionalProperties")
+        .filter(|it| it.is_object())
+    {
         return fields(&format!("{path}.NAME"), values);
     }
     let mut properties = Vec::from_iter(schema["properties"].as_object().into_iter().flatten());
@@ -92,7 +95,7 @@ fn row((path, field): (String, &Value)) -> String {
     )
 }
 
-pub(super) fn description(schema: &Value) -> String {
+fn description(schema: &Value) -> String {
     let words = schema["description"].as_str().unwrap_or_default();
     Vec::from_iter(words.split_whitespace()).join(" ")
 }

@@ -25,6 +25,7 @@ use super::request::JsonBody;
 use super::response::{json, rejection};
 use super::{functions, topic_access};
 use crate::state::AdminState;
+use crate::subscription_watch::all_topics;
 
 pub(crate) async fn change(
     State(state): State<AdminState>,
@@ -107,7 +108,7 @@ async fn accounts(node: &ManagedNode) -> Result<BTreeSet<AccountId>, RecordError
         .map_err(internal_error)?;
     let queues = overview.queues.iter();
     let mut accounts: BTreeSet<_> = queues.map(|queue| queue.queue.account.clone()).collect();
-    for topic in topic_access::all_topics(&**node.gateway()) {
+    for topic in all_topics(&**node.gateway()) {
         accounts.extend(TopicArn::parse(&topic?.arn).map(|arn| arn.account));
     }
     Ok(accounts)

@@ -8,16 +8,18 @@ use axum::extract::Request;
 use axum::handler::Handler;
 use axum::response::Response;
 use http::{Method, Uri};
+use schemars::{JsonSchema, SchemaGenerator};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 use squorum_admin_api::SERVICE;
-use squorum_admin_api::message_actions::MessageSelection;
 use squorum_admin_api::session::SessionCaller;
 use squorum_pipeline::{AccessError, Action, Call, Category, Permission, Signature};
 use squorum_types::QueueId;
 use squorum_types::service::QueueInfo;
 
+use super::description::Description;
+use crate::hosts::Hosts;
 use crate::state::AdminState;
 
 /// Determines who may call a route. Where a variant contains a string, it is the name of the
@@ -69,7 +71,7 @@ pub(crate) struct AuditedResponse(pub(crate) Value);
 
 type Reply = Pin<Box<dyn Future<Output = Response> + Send>>;
 type CheckedReply<'a> = Pin<Box<dyn Future<Output = Result<Response, AccessError>> + Send + 'a>>;
-type CallHandler = for<'a> fn(&'a Call<'a>, Request) -> CheckedReply<'a>;
+pub(super) type CallHandler = for<'a> fn(&'a Call<'a>, Request) -> CheckedReply<'a>;
 
 pub(crate) enum RouteHandler {
     Plain(Box<dyn Fn(Request, AdminState) -> Reply + Send + Sync>),
@@ -84,91 +86,107 @@ pub(crate) struct Route {
     /// Whether the route changes nothing. This is true for every GET route.
     pub(crate) is_read_only: bool,
     /// Decodes the request's query or body for the audit log, in the same way as the handler.
-    pub(crate) parameters: fn(&Uri, &[u8]) -> Option<Value>,
+    pub(crate) audited_parameters: fn(&Uri, &[u8]) -> Option<Value>,
     pub(crate) handler: RouteHandler,
     /// The SQS permissions that the caller needs on the queue, in addition to those of the rule.
     pub(crate) sqs_permissions: &'static [&'static str],
+    pub(crate) hosts: Hosts,
+    /// Whether the route needs no quorum while authentication is disabled. Such a route reports the
+    /// state of the cluster and its queues, and never the contents of a message.
+    needs_no_quorum: bool,
+    /// Whether the response omits the queues that the caller may not see.
+    filters_queues: bool,
+    pub(crate) description: Description,
 }
 
 impl Route {
+    fn new(method: Method, path: &'static str, rule: Rule, handler: RouteHandler) -> Route {
+        use Rule::{Metrics, Queue, Queues, Status};
+        Route {
+            is_read_only: method == Method::GET,
+            method,
+            path,
+            rule,
+            audited_parameters: |_, _| None,
+            handler,
+            sqs_permissions: &[],
+            hosts: Hosts::Allowed,
+            needs_no_quorum: matches!(rule, Status(_) | Metrics(_) | Queues(_) | Queue(_)),
+            filters_queues: matches!(rule, Queues(_)),
+            description: Description::default(),
+        }
+    }
+
     pub(crate) fn get<T: 'static>(
         path: &'static str,
         rule: Rule,
         handler: impl Handler<T, AdminState>,
     ) -> Route {
-        Route {
-            method: Method::GET,
-            path,
-            rule,
-            is_read_only: true,
-            parameters: |_, _| None,
-            handler: RouteHandler::Plain(Box::new(move |request, state| {
-                Box::pin(handler.clone().call(request, state))
-            })),
-            sqs_permissions: &[],
-        }
+        Route::new(Method::GET, path, rule, plain(handler))
     }
 
-    /// Creates a POST route whose JSON body has the type `B`.
-    pub(crate) fn post<B: DeserializeOwned + Serialize, T: 'static>(
+    pub(crate) fn post<T: 'static>(
         path: &'static str,
         rule: Rule,
         handler: impl Handler<T, AdminState>,
     ) -> Route {
-        Route {
-            method: Method::POST,
-            is_read_only: false,
-            parameters: parameters_of::<B>,
-            ..Route::get(path, rule, handler)
-        }
+        Route::new(Method::POST, path, rule, plain(handler))
     }
 
-    /// Creates a POST route that acts on the messages that the caller selected from a peek.
-    ///
-    /// The caller must be allowed to peek, because positions can be guessed. Otherwise, a consumer
-    /// with `sqs:DeleteMessage` could delete messages that it never received.
-    pub(crate) fn on_messages(
+    pub(super) fn post_with_call(
         path: &'static str,
+        rule: Rule,
         sqs_permissions: &'static [&'static str],
         handler: CallHandler,
     ) -> Route {
         Route {
-            method: Method::POST,
-            path,
-            is_read_only: false,
-            rule: Rule::Messages(super::PEEK_MESSAGES),
-            parameters: parameters_of::<MessageSelection>,
-            handler: RouteHandler::WithCall(handler),
             sqs_permissions,
+            ..Route::new(Method::POST, path, rule, RouteHandler::WithCall(handler))
         }
     }
 
+    /// Declares the type of the JSON request body, which the audit log then records.
+    pub(super) fn request<B: DeserializeOwned + Serialize + JsonSchema>(self) -> Route {
+        self.audited_as(parameters_of::<B>)
+            .describe(|it| it.request.schemas.push(SchemaGenerator::subschema_for::<B>))
+    }
+
     /// Sets the function that describes a request in the audit log.
-    pub(crate) fn audited_as(self, parameters: fn(&Uri, &[u8]) -> Option<Value>) -> Route {
-        Route { parameters, ..self }
+    pub(super) fn audited_as(mut self, parameters: fn(&Uri, &[u8]) -> Option<Value>) -> Route {
+        self.audited_parameters = parameters;
+        self
     }
 
     /// Marks a POST route that changes nothing, so that it is authorized and audited like a GET route.
-    pub(crate) fn read_only(mut self) -> Route {
+    pub(super) fn read_only(mut self) -> Route {
         self.is_read_only = true;
         self
     }
 
-    /// Returns `true` if the route needs no quorum while authentication is disabled. These routes
-    /// report the state of the cluster and its queues, and never the contents of a message.
+    pub(crate) fn hosts(self, hosts: Hosts) -> Route {
+        Route { hosts, ..self }
+    }
+
+    /// Marks a route that needs no quorum while authentication is disabled.
+    pub(super) fn without_quorum(mut self) -> Route {
+        self.needs_no_quorum = true;
+        self
+    }
+
+    /// Marks a route that omits the queues for which the caller's policies deny its permission.
+    pub(super) fn filters_queues(mut self) -> Route {
+        self.filters_queues = true;
+        self
+    }
+
     pub(crate) fn works_without_quorum(&self) -> bool {
-        match self.rule {
-            Rule::Status(_) | Rule::Metrics(_) | Rule::Queues(_) | Rule::Queue(_) => {
-                self.is_read_only
-            }
-            _ => matches!(self.path, "/problems" | "/history" | "/rebalance") && self.is_read_only,
-        }
+        self.needs_no_quorum && self.is_read_only
     }
 
     /// If the route lists queues, returns the permission that decides which of them the caller sees.
     pub(crate) fn queue_list_permission(&self) -> Option<&'static str> {
-        match (self.rule, self.path) {
-            (Rule::Queues(it), _) | (Rule::Cluster(it), "/problems") => Some(it),
+        match self.rule {
+            Rule::Queues(it) | Rule::Cluster(it) if self.filters_queues => Some(it),
             _ => None,
         }
     }
@@ -200,6 +218,12 @@ impl Route {
             category,
         }
     }
+}
+
+fn plain<T: 'static>(handler: impl Handler<T, AdminState>) -> RouteHandler {
+    RouteHandler::Plain(Box::new(move |request, state| {
+        Box::pin(handler.clone().call(request, state))
+    }))
 }
 
 fn parameters_of<B: DeserializeOwned + Serialize>(_: &Uri, body: &[u8]) -> Option<Value> {

@@ -5,16 +5,13 @@ use std::error::Error;
 use squorum_admin_api::access::{DeniedSubscription, TopicStatement};
 use squorum_aws::may_deliver;
 use squorum_policy::Policy;
-use squorum_proto::topic::Topic;
-use squorum_records::TypedRecords;
-use squorum_records::{RecordError, Records};
 use squorum_topics::{TopicArn, Topics, records};
 use squorum_types::QueueArn;
 use squorum_types::service::ServiceError;
 
-use crate::state::Running;
+use crate::running::Running;
+use crate::subscription_watch::all_topics;
 
-const PAGE_LENGTH: usize = 100;
 /// Maximum length of each list in a report.
 const FINDINGS_MAX: usize = 10_000;
 
@@ -22,24 +19,6 @@ const FINDINGS_MAX: usize = 10_000;
 pub(super) struct TopicFindings {
     pub(super) public_policies: Vec<TopicStatement>,
     pub(super) denied_subscriptions: Vec<DeniedSubscription>,
-}
-
-/// Returns all topics, reading one page at a time.
-pub(crate) fn all_topics(store: &dyn Records) -> impl Iterator<Item = Result<Topic, RecordError>> {
-    let (mut page, mut after, mut is_last) = (Vec::new().into_iter(), None, false);
-    std::iter::from_fn(move || {
-        if page.len() == 0 && !is_last {
-            let read = store.list::<Topic>(&records::topic(""), after.as_ref(), PAGE_LENGTH);
-            is_last = read.as_ref().map_or(0, Vec::len) < PAGE_LENGTH;
-            match read {
-                Ok(read) => page = read.into_iter(),
-                Err(error) => return Some(Err(error)),
-            }
-        }
-        let topic = page.next()?.value;
-        after = Some(records::topic(&topic.arn));
-        Some(Ok(topic))
-    })
 }
 
 pub(super) async fn examine(

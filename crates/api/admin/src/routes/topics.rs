@@ -26,7 +26,8 @@ use super::Target;
 use super::deliveries::Deliveries;
 use super::response::{json, rejection};
 use crate::diagnosis;
-use crate::state::{AdminState, Running};
+use crate::running::Running;
+use crate::state::AdminState;
 use crate::subscription_watch::check_queue;
 
 const PAGE_LENGTH: usize = 100;

@@ -28,7 +28,8 @@ use self::groups::GroupsRequest;
 use self::request::PeekRequest;
 use super::Target;
 use super::response::rejection;
-use crate::state::{AdminState, Running};
+use crate::running::Running;
+use crate::state::AdminState;
 
 pub(super) async fn messages(
     State(state): State<AdminState>,

@@ -18,7 +18,8 @@ use thiserror::Error;
 use self::query::{Caller, ExplainQuery};
 use super::access::authentication;
 use super::response::{json, rejection};
-use crate::state::{AdminState, Running};
+use crate::running::Running;
+use crate::state::AdminState;
 
 pub(crate) async fn explain(
     State(state): State<AdminState>,

@@ -21,7 +21,8 @@ pub(crate) use self::links::links;
 pub(crate) use self::list::list;
 use super::Target;
 use super::response::{json, rejection};
-use crate::state::{AdminState, Running};
+use crate::running::Running;
+use crate::state::AdminState;
 
 /// Maximum number of senders and of receivers in a response.
 const CLIENTS_MAX: usize = 10;
