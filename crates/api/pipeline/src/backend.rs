@@ -5,7 +5,7 @@ use squorum_types::service::{QueueService, Quotas};
 
 /// The backend that provides queues, topics, functions, identities and quotas to the ports.
 ///
-/// The ports use it as a trait object, so they do not depend on the node and are compiled only once.
+/// It is used as a trait object, so the pipeline and the SQS port do not depend on the node.
 pub trait Backend: QueueService + Topics + PushService + Identities + Quotas {}
 
 impl<S: QueueService + Topics + PushService + Identities + Quotas> Backend for S {}

@@ -65,7 +65,7 @@ impl Backups {
         self.gateway.cluster.id
     }
 
-    /// Reads the local replica, so the result is current only after [`Node::restore_state`].
+    /// Reads the local replica, so the result is current only after [`Self::restore_state`].
     pub fn is_authentication_enabled(&self) -> Result<bool, BackupError> {
         let access = self.gateway.records.access_now();
         let access = access.map_err(|error| BackupError::Unavailable(error.to_string()))?;

@@ -110,7 +110,7 @@ impl Inspector {
         list.await?.ok_or(unavailable(TOO_MANY_PEEKS))
     }
 
-    /// Reads a page of groups if this node is the leader. See [`Self::inspect_as_leader`].
+    /// Reads a page of groups if this node is the leader. See [`squorum_node::Gateway::inspect_as_leader`].
     pub(crate) async fn list_groups_locally(
         &self,
         partition: PartitionId,

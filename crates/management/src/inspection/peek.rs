@@ -113,7 +113,7 @@ impl Inspector {
         result.await?.ok_or(unavailable(TOO_MANY_PEEKS))
     }
 
-    /// Reads a page of messages if this node is the leader. See [`Self::inspect_as_leader`].
+    /// Reads a page of messages if this node is the leader. See [`squorum_node::Gateway::inspect_as_leader`].
     pub(crate) async fn peek_locally(
         &self,
         query: &PeekQuery,

@@ -1,6 +1,6 @@
 //! Metrics and cluster status for operators.
 //!
-//! Hot paths only update the counters in [`NodeMetrics`](squorum_node::metrics::NodeMetrics). An
+//! Hot paths only update the counters in the node's `NodeMetrics`. An
 //! [`Observation`] is assembled on demand, so it costs nothing until it is requested.
 
 mod collect;

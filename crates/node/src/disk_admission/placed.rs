@@ -222,7 +222,7 @@ mod tests {
     }
 
     #[test]
-    fn members_that_report_no_sizes_are_judged_by_the_local_replicas_and_by_their_peers() {
+    fn members_that_report_no_sizes_are_estimated_from_the_local_replicas_and_from_their_peers() {
         let placement = &Placement::everywhere(None, &[1, 2].map(NodeId).into(), 2);
         let admits = |disks: &[ReportedDisk], queue| {
             let local = || disk(2, 0, &[(0, 25), (1, 25)]).shard_sizes.into();

@@ -68,7 +68,7 @@ pub struct LocalGroups {
     /// Propagates changes to a queue from the metadata group to the shards.
     pub(crate) work: WorkDriver,
     pub store: StateStore,
-    /// Where blocking reads of the store run.
+    /// The thread on which blocking reads of the store run.
     pub apply_on: ApplyOn,
 }
 

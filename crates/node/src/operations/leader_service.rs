@@ -1,4 +1,4 @@
-//! Handles RPCs from the gateways of other nodes.
+//! Handles RPCs from the gateways of other nodes, and passes those for operators on to [`Management`].
 
 use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;

@@ -6,6 +6,7 @@
 //! - Message operations (`send`, `receive`, `receipts`) use `execute` to run one operation on each
 //!   partition involved.
 //! - `leader_reads` reads from the leader of a partition, and `replica_reads` from any replica.
+//!   `squorum_management` builds on both.
 //! - `publish` proposes a single operation to the topic's shard.
 //! - `push` supports the runner of mappings and subscriptions, which is otherwise an ordinary
 //!   consumer.

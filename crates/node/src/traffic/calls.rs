@@ -36,7 +36,7 @@ pub struct RecentCalls {
     pub messages_total: u64,
     /// The most recent request, or `None` if no request has been made since the nodes started.
     pub last: Option<LastCall>,
-    /// The clients, busiest first. Only [`Gateway::clients`](crate::Gateway::clients) fills this in.
+    /// The clients, busiest first. Only `Monitor::clients` fills this in.
     pub clients: Vec<Client>,
 }
 

@@ -2,7 +2,7 @@
 //!
 //! Each request updates the statistics of its queue, and there is no background task. The
 //! statistics cover only the requests that this node has handled since the process started.
-//! [`Gateway::queues`](crate::Gateway::queues) combines them with those of the other members.
+//! `Monitor::queues` combines them with those of the other members.
 
 mod calls;
 mod counters;

@@ -95,7 +95,7 @@ impl Inspector {
         sources.await?.ok_or(unavailable(TOO_MANY_PEEKS))
     }
 
-    /// Reads the sources if this node is the leader. See [`Self::inspect_as_leader`].
+    /// Reads the sources if this node is the leader. See [`squorum_node::Gateway::inspect_as_leader`].
     pub(crate) async fn read_sources_locally(
         &self,
         partition: PartitionId,

@@ -111,10 +111,10 @@ pub(super) fn quorums<'a>(
 ) -> impl Iterator<Item = (GroupId, BTreeSet<NodeId>)> + use<'a> {
     let (membership, members) = (input.membership, input.members);
     let groups = membership.placement.iter().map(|(group, _)| group);
-    let judged = groups.filter(move |group| {
+    let evaluated = groups.filter(move |group| {
         *group == GroupId::META || placement::condition(membership, members, *group).is_some()
     });
-    judged.map(|group| (group, membership.voters(group)))
+    evaluated.map(|group| (group, membership.voters(group)))
 }
 
 /// Returns the members that count toward the cluster's majority, which are the voters of the
