@@ -77,7 +77,7 @@ impl Administration {
     }
 
     async fn generate_key(&self, purpose: KeyPurpose) -> Result<ClusterKey, RecordError> {
-        let gateway = &**&self.gateway;
+        let gateway = &*self.gateway;
         let mut key = ClusterKey {
             is_always_encrypted: is_always_encrypted(gateway)?,
             ..ClusterKey::default()
