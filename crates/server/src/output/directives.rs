@@ -97,6 +97,10 @@ mod tests {
     #[test]
     fn a_bare_level_applies_only_to_squorum() {
         let quiet = "openraft=error,openraft::core::heartbeat=off,openraft::raft::api::management=off,openraft::raft::raft_inner=off,aws_=off";
+        // These modules have left the node crate.
+        let moved = "squorum_management::administration=debug,squorum_management::backup=debug,\
+                     squorum_cluster=debug,squorum_management::monitor=debug,\
+                     squorum_management::observe=debug";
         for (given, expected) in [
             ("", DEFAULT.to_owned()),
             ("debug", format!("info,squorum=debug,{quiet}")),
@@ -104,7 +108,7 @@ mod tests {
             ("warn", format!("warn,squorum=warn,{quiet}")),
             (
                 "info,squorum_node=debug",
-                format!("info,squorum=info,{quiet},squorum_cluster=debug,squorum_node=debug"),
+                format!("info,squorum=info,{quiet},{moved},squorum_node=debug"),
             ),
             (
                 "TRACE, h2=debug",
@@ -127,12 +131,11 @@ mod tests {
             // behavior of the first release.
             (
                 "squorum_node=debug",
-                "squorum_cluster=debug,squorum_node=debug".to_owned(),
+                format!("{moved},squorum_node=debug"),
             ),
             (
                 "squorum_node::cluster=off,squorum_node=debug",
-                "squorum_cluster=debug,squorum_cluster=off,squorum_node::cluster=off,squorum_node=debug"
-                    .to_owned(),
+                format!("{moved},squorum_cluster=off,squorum_node::cluster=off,squorum_node=debug"),
             ),
         ] {
             assert_eq!(expand(given), expected, "{given}");
