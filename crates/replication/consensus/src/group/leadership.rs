@@ -70,11 +70,19 @@ impl RaftGroup {
     ///   while the machine is suspended.
     fn lease_holds(&self, metrics: &RaftMetrics<TypeConfig>) -> bool {
         let own_id = self.inner.node.0;
-        let membership = &metrics.membership_config;
-        if membership.voter_ids().all(|voter| voter == own_id) {
-            return membership.voter_ids().next().is_some();
+        // openraft's `voter_ids` would copy the sets, and this runs for every receive.
+        let voters = || {
+            metrics
+                .membership_config
+                .get_joint_config()
+                .iter()
+                .flatten()
+                .copied()
+        };
+        if voters().all(|voter| voter == own_id) {
+            return voters().next().is_some();
         }
-        if membership.voter_ids().all(|voter| voter != own_id) {
+        if voters().all(|voter| voter != own_id) {
             return false;
         }
         let lease = self.inner.lease - self.inner.lease / 10;
