@@ -3,7 +3,7 @@ use squorum_types::Entropy;
 
 /// A cryptographically secure random number generator, seeded by the operating system.
 #[derive(Debug)]
-pub(crate) struct SystemEntropy;
+pub struct SystemEntropy;
 
 impl Entropy for SystemEntropy {
     fn fill(&self, bytes: &mut [u8]) {

@@ -32,6 +32,7 @@ pub mod disk_admission;
 pub mod disk_budget;
 mod elections;
 pub mod encryption;
+mod entropy;
 pub mod error;
 mod health;
 mod metrics;
@@ -66,6 +67,7 @@ pub use squorum_queue::Discards;
 
 pub use self::ballast::Ballast;
 pub use self::encryption::KmsOptions;
+pub use self::entropy::SystemEntropy;
 pub use self::error::NodeError;
 pub use self::health::Health;
 pub use self::metrics::{AdmissionObservation, CommandCounts};

@@ -8,6 +8,7 @@ use std::io::{self, Write};
 use std::path::Path;
 use std::time::SystemTime;
 
+use squorum_node::SystemEntropy;
 use squorum_peer::Incarnation;
 use squorum_types::Entropy;
 
@@ -73,7 +74,6 @@ mod tests {
     #![allow(clippy::unwrap_used)]
 
     use super::*;
-    use crate::entropy::SystemEntropy;
 
     #[test]
     fn the_boot_count_increases_even_if_the_file_is_lost() {

@@ -12,7 +12,6 @@ mod corruption;
 mod data_directory;
 mod declared;
 mod directory_mode;
-mod entropy;
 mod failure;
 mod file_system;
 mod function_command;
