@@ -8,7 +8,6 @@ use std::io::{self, Write};
 use std::path::Path;
 use std::time::SystemTime;
 
-use squorum_node::SystemEntropy;
 use squorum_peer::Incarnation;
 use squorum_types::Entropy;
 
@@ -72,6 +71,8 @@ fn write(directory: &Path, incarnation: Incarnation) -> io::Result<()> {
 #[cfg(test)]
 mod tests {
     #![allow(clippy::unwrap_used)]
+
+    use squorum_node::SystemEntropy;
 
     use super::*;
 
