@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::BoxFuture;
-use futures::stream::{BoxStream, Stream, StreamExt};
+use futures::stream::{BoxStream, Stream, StreamExt, TryStreamExt};
 use openraft::EmptyNode;
 use openraft::errors::{NetworkError, RPCError, ReplicationClosed, StreamingError, Unreachable};
 use openraft::network::{RPCOption, RaftNetworkFactory, RaftNetworkV2};
@@ -20,6 +20,7 @@ use tokio::time::Instant;
 use tonic::{Code, Response, Status};
 
 use super::ballots::{Ballots, RequestKind};
+use super::higher_vote::Link;
 use super::learners::{Learners, SentHeartbeat};
 use super::snapshot_throttle::SendPermit;
 use super::{RaftTransport, append, heartbeat, messages, snapshot};
@@ -119,6 +120,13 @@ impl Network {
 }
 
 impl PeerClient {
+    fn link(&self) -> Link {
+        Link {
+            leader: self.transport.peers.node(),
+            peer: self.node,
+        }
+    }
+
     /// Sends a request whose response may be delayed by the peer's disk.
     ///
     /// A timeout does not close the connection, because the connection also carries the heartbeats
@@ -193,7 +201,7 @@ impl RaftNetworkV2<TypeConfig> for PeerClient {
         if result.is_ok() {
             self.learners.record_ack(self.node, sent);
         }
-        Ok(result)
+        Ok(self.link().adapt(result))
     }
 
     fn stream_append<'s, S>(
@@ -215,7 +223,8 @@ impl RaftNetworkV2<TypeConfig> for PeerClient {
         }
         Box::pin(async move {
             let connection = self.transport.connection(self.node, Lane::Append)?;
-            Ok(append::stream(connection, self.group, input).boxed())
+            let (results, link) = (append::stream(connection, self.group, input), self.link());
+            Ok(results.map_ok(move |result| link.adapt(result)).boxed())
         })
     }
 
@@ -307,12 +316,13 @@ impl RaftNetworkV2<TypeConfig> for PeerClient {
             closed = cancel => return Err(closed.into()),
             sent = sending => sent?,
         };
-        // If the peer responds with a higher vote, it has discarded the snapshot.
         if peer_vote <= vote {
             hold.installed();
             counted.done();
+            return Ok(SnapshotResponse::new(peer_vote));
         }
-        Ok(SnapshotResponse::new(peer_vote))
+        // The peer has a higher vote, so it has discarded the snapshot.
+        Ok(SnapshotResponse::new(self.link().vote_to_adopt(peer_vote)))
     }
 
     async fn transfer_leader(

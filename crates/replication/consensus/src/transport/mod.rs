@@ -33,6 +33,7 @@ mod client;
 mod commit_coalescer;
 mod contacts;
 mod heartbeat;
+mod higher_vote;
 mod inbound_append;
 mod inbound_snapshot;
 mod leader_gate;

@@ -8,6 +8,7 @@ mod deletion;
 mod elections;
 mod fatal;
 mod forced_restart;
+mod forgotten_votes;
 mod harness;
 mod leadership_transfer;
 mod lifecycle;
