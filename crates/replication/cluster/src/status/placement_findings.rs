@@ -138,7 +138,7 @@ fn too_few_zones(zones: &ZoneCheck) -> Option<Finding> {
 }
 
 fn too_few_members(input: &StatusInput<'_>) -> Option<Finding> {
-    let factor = input.membership.placement.replication_factor?.get();
+    let factor = input.membership.policy().members_min;
     let count = input.membership.active().count();
     (count < factor).then(|| {
         Finding::new(

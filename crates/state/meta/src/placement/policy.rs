@@ -10,6 +10,8 @@ use super::{ACTIVE_MAX, MEMBERS_MAX, Placement};
 /// The limits and behavior that follow from a cluster's replication factor.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ClusterPolicy {
+    /// Number of members that the cluster needs in order to store all copies of a shard.
+    pub members_min: usize,
     /// Maximum number of members. If all of them store every group, more would only slow down
     /// writes.
     pub members_max: usize,
@@ -36,6 +38,7 @@ impl Placement {
     pub fn policy(&self) -> ClusterPolicy {
         match self.replication_factor {
             Some(factor) => ClusterPolicy {
+                members_min: factor.get(),
                 members_max: MEMBERS_MAX,
                 replicas_max: factor.get(),
                 feature_level_min: Feature::Placement.level(),
@@ -45,6 +48,7 @@ impl Placement {
                 stores_queue_shards: true,
             },
             None => ClusterPolicy {
+                members_min: 0,
                 members_max: ACTIVE_MAX,
                 replicas_max: MEMBERS_MAX,
                 feature_level_min: 0,
