@@ -84,35 +84,3 @@ fn every_request_is_signed_as_the_sdk_does_across_seconds_and_days() {
         }
     }
 }
-
-/// Compares the speed of this signer with the AWS SDK's. Run it with `-- --ignored --nocapture`.
-#[test]
-#[ignore = "benchmark"]
-fn cost_of_a_signature() {
-    let endpoint = Endpoint::parse("http://localhost:9324").unwrap();
-    let signer = Signer::new(credentials(None));
-    let body = vec![b'x'; 1_100];
-    let now = SystemTime::now();
-    let mut head = Vec::new();
-    let rounds = 100_000_u32;
-    let started = std::time::Instant::now();
-    for _ in 0..rounds {
-        head.clear();
-        signer.write_headers(&mut head, now, &endpoint, Action::SendMessage, &body);
-        std::hint::black_box(&head);
-    }
-    let ours = started.elapsed() / rounds;
-    let started = std::time::Instant::now();
-    for _ in 0..rounds {
-        std::hint::black_box(signed_by_the_sdk(
-            &signer.credentials,
-            now,
-            &endpoint,
-            &body,
-        ));
-    }
-    println!(
-        "this signer: {ours:?}, AWS SDK signer: {:?}",
-        started.elapsed() / rounds
-    );
-}

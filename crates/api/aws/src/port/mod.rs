@@ -11,8 +11,6 @@
 //! internal    passes the node's own requests to the pipeline
 //! ```
 
-#[cfg(test)]
-mod cost;
 mod date_header;
 mod front_end;
 mod health;

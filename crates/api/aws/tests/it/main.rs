@@ -15,7 +15,6 @@ mod errors;
 mod fake;
 mod generated;
 mod malformed;
-mod manual;
 mod messages;
 mod metrics;
 mod moves;

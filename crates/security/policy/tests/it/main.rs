@@ -3,7 +3,6 @@
 
 mod budget;
 mod cases;
-mod cost;
 mod documents;
 mod generator;
 mod naive;

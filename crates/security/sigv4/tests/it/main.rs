@@ -1,6 +1,5 @@
 //! Tests signing and verification against other SigV4 implementations.
 
-mod cost;
 mod properties;
 mod suite;
 mod validation;
