@@ -49,11 +49,12 @@ impl ReplicaManager {
             if let Err(error) = self.round(&mut deletions, &mut shutdown).await {
                 return (self.on_fatal)(format!("could not start a replica: {error}"));
             }
+            let moves_replicas = membership.get().policy().moves_replicas;
             tokio::select! {
                 biased;
                 () = stopped(&mut shutdown) => return,
                 () = membership.changed() => {}
-                () = tokio::time::sleep(INTERVAL) => {}
+                () = tokio::time::sleep(INTERVAL), if moves_replicas => {}
             }
         }
     }
@@ -184,9 +185,8 @@ impl ReplicaManager {
     /// Returns the index for the tombstone of the local replica, or `None` if the replica must stay.
     fn tombstone_index(&self, membership: &ClusterMembership, id: ShardId) -> Option<u64> {
         let placed = membership.placement.shard(id)?;
-        placed
-            .is_surplus(self.parts.node)
-            .then_some(placed.settled_index)
+        let is_surplus = membership.policy().moves_replicas && placed.is_surplus(self.parts.node);
+        is_surplus.then_some(placed.settled_index)
     }
 
     fn spawn_relay(&self, replica: Arc<Replica>) {

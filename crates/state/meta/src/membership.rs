@@ -131,7 +131,7 @@ impl ClusterMembership {
     /// Returns `true` if `node` may delete its replicas of all shards. Having been removed is not
     /// sufficient, because a shard recovery removes members whose replicas were never copied.
     pub fn is_drained(&self, node: NodeId) -> bool {
-        self.placement.shards().all(|(_, it)| it.is_surplus(node))
+        self.policy().moves_replicas && self.placement.shards().all(|(_, it)| it.is_surplus(node))
     }
 
     /// Returns the nodes that vote in `group`. During a move, these are the old voters.

@@ -78,13 +78,14 @@ impl Gateway {
             self.groups.shards.replica(shard)?,
             self.cluster.membership.get(),
         );
+        if !membership.policy().reads_remote_replicas {
+            return Some(replica);
+        }
         let placed = membership.placement.shard(shard)?;
-        let has_copy = replica.group.applied_index().unwrap_or(0) >= placed.settled_index;
+        let has_copy = replica.group.applied_index() >= Some(placed.settled_index);
         // An operator may destroy a key on the strength of the scan, so it must come from the
-        // leader if the caller can ask the leader.
-        let is_current = topic != ReplicaTopic::DataKeys
-            || replica.group.can_serve_locally()
-            || !membership.policy().reads_remote_replicas;
+        // leader.
+        let is_current = topic != ReplicaTopic::DataKeys || replica.group.can_serve_locally();
         (has_copy && is_current).then_some(replica)
     }
 }

@@ -109,19 +109,22 @@ impl State {
     }
 }
 
-/// Returns the groups that `own` holds, by their replicas. Groups on the same nodes are evaluated
-/// together, because a restored data directory affects all of them.
+/// Returns the groups that `own` holds, with their replicas. Groups that fail together are also
+/// evaluated together.
 fn electorates(
     own: NodeId,
     membership: &ClusterMembership,
-) -> BTreeMap<&BTreeSet<NodeId>, BTreeSet<GroupId>> {
-    let mut electorates = BTreeMap::<_, BTreeSet<_>>::new();
+) -> Vec<(&BTreeSet<NodeId>, BTreeSet<GroupId>)> {
     let groups = membership.placement.iter();
-    for (group, placed) in groups.filter(|(group, _)| membership.holds(own, *group)) {
-        electorates
-            .entry(&placed.replicas)
-            .or_default()
-            .insert(group);
+    let held = groups.filter(|(group, _)| membership.holds(own, *group));
+    let mut electorates = Vec::<(_, BTreeSet<_>)>::new();
+    for (group, placed) in held {
+        match electorates.last_mut() {
+            Some((_, groups)) if !membership.policy().isolates_shard_failures => {
+                groups.insert(group);
+            }
+            _ => electorates.push((&placed.replicas, [group].into())),
+        }
     }
     electorates
 }
@@ -158,5 +161,15 @@ mod tests {
         assert!(stops(4, &[5, 6]).is_some_and(|it| it.contains("entry 9 of shard-0")));
         assert_eq!(stops(4, &[1, 2, 3, 5, 7]), None);
         assert_eq!(stops(7, &[5, 6]), None, "node 7 has given the shard away");
+    }
+
+    #[test]
+    fn with_a_placement_forks_in_different_groups_do_not_add_up() {
+        let membership = placed(3, &[&[1, 2, 3], &[1, 2, 3]]);
+        let mut state = with_forked(&[2, 3]);
+        let unconfirmed = &mut state.peers.get_mut(&NodeId(3)).unwrap().unconfirmed;
+        let fork = unconfirmed.remove(&SHARD).unwrap();
+        unconfirmed.insert(GroupId::META, fork);
+        assert_eq!(state.evaluate(NodeId(1), &membership), None);
     }
 }

@@ -75,9 +75,9 @@ fn cut_off(input: &StatusInput<'_>) -> Option<Finding> {
     }
     let all = voting_members(input).count();
     let (alive, needed) = (alive_count(input), majority(all));
-    let voters = match input.membership.voters(GroupId::META) == input.membership.active_set() {
-        true => "members, including itself",
-        false => "voters of the metadata group",
+    let voters = match input.membership.policy().isolates_shard_failures {
+        true => "voters of the metadata group",
+        false => "members, including itself",
     };
     Some(Finding::new(
         FindingKind::NoQuorum,

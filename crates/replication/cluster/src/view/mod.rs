@@ -70,7 +70,6 @@ pub struct ClockOffset {
 #[derive(Clone, Debug)]
 pub struct ObservedMember {
     pub node: NodeId,
-
     pub is_alive: bool,
     /// Time since the member last responded, or `None` if it has never responded.
     pub last_seen: Option<Duration>,

@@ -20,6 +20,8 @@ pub struct ClusterPolicy {
     /// The feature level that every open shard is known to have, even if this node has no replica
     /// of it.
     pub feature_level_min: u32,
+    /// Whether replicas move between members. Otherwise, a node never deletes a replica.
+    pub moves_replicas: bool,
     /// Whether gossip skips polls, omits known data and closes idle connections. Only a large
     /// cluster needs this, and old releases do not implement it.
     pub has_sparse_gossip: bool,
@@ -42,6 +44,7 @@ impl Placement {
                 members_max: MEMBERS_MAX,
                 replicas_max: factor.get(),
                 feature_level_min: Feature::Placement.level(),
+                moves_replicas: true,
                 has_sparse_gossip: true,
                 reads_remote_replicas: true,
                 isolates_shard_failures: true,
@@ -52,6 +55,7 @@ impl Placement {
                 members_max: ACTIVE_MAX,
                 replicas_max: MEMBERS_MAX,
                 feature_level_min: 0,
+                moves_replicas: false,
                 has_sparse_gossip: false,
                 reads_remote_replicas: false,
                 isolates_shard_failures: false,

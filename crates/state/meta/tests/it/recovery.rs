@@ -122,6 +122,11 @@ fn a_recovery_removes_the_lost_nodes_and_takes_effect_once() {
 }
 
 #[test]
+fn no_node_is_drained_without_a_replication_factor() {
+    assert!(!squorum_meta::ClusterMembership::default().is_drained(NodeId(5)));
+}
+
+#[test]
 fn a_node_that_a_recovery_removes_is_not_drained() {
     let is_drained = |fixture: &Fixture| {
         let membership = read::membership(&fixture.store).unwrap();
