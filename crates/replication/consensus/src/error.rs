@@ -80,7 +80,7 @@ pub enum ProposeError {
     ///
     /// `leader` is `None` if no leader is known, or if this node has been elected but its lease has
     /// not been confirmed yet. When `leader` is `None`, the caller should wait for
-    /// [`leadership`](crate::Group::leadership) to change instead of retrying in a loop.
+    /// [`leadership`](crate::RaftGroup::leadership) to change instead of retrying in a loop.
     #[error("this node is not the leader of the group")]
     NotLeader { leader: Option<NodeId> },
 

@@ -20,7 +20,7 @@
 //! 2. An entry is applied only after this node has synced it, so the state is never ahead of the
 //!    log after a restart.
 //! 3. Entries are purged from the log only after the state store has flushed their effects (see
-//!    [`Group::begin_checkpoint`]).
+//!    [`RaftGroup::begin_checkpoint`]).
 //! 4. An error reports that an entry was not applied only if that is certain (see
 //!    [`ProposeError`]).
 //! 5. A replica that was deleted and created again takes no part in elections until it has applied

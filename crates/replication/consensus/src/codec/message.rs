@@ -18,8 +18,8 @@ pub(crate) struct VoterSetMessage {
     pub(crate) node_ids: Vec<u64>,
 }
 
-/// The membership of a Raft group. It has two voter sets during joint consensus and one otherwise.
-/// Field 3 is reserved for per-node metadata.
+/// The membership of a Raft group. It has several voter sets during joint consensus and one
+/// otherwise. Field 3 is reserved for per-node metadata.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
 pub(crate) struct MembershipMessage {
     #[prost(message, repeated, tag = "1")]

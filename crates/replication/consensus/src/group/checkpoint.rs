@@ -7,7 +7,7 @@ use crate::codec::AppliedState;
 use crate::error::CheckpointError;
 use crate::raft_types::LogId;
 
-/// The applied state of a group at the time [`Group::begin_checkpoint`] was called.
+/// The applied state of a group at the time [`RaftGroup::begin_checkpoint`] was called.
 #[derive(Debug, Clone)]
 pub struct CheckpointMark {
     applied: AppliedState,

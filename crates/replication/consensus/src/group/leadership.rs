@@ -27,8 +27,8 @@ pub struct Leadership {
     /// from its own term. If so, its state includes every previously acknowledged write.
     ///
     /// Note that this flag can be `true` even though the leader's lease has expired, because there
-    /// is no notification when a lease expires. Use [`Group::can_serve_locally`] to check the lease
-    /// as well.
+    /// is no notification when a lease expires. Use [`RaftGroup::can_serve_locally`] to check the
+    /// lease as well.
     pub ready_to_serve: bool,
 }
 
@@ -105,7 +105,7 @@ pub(super) struct LeadershipWatch {
     pub(super) registration: Option<Registration>,
     pub(super) leadership: watch::Sender<Leadership>,
     pub(super) on_fatal: FatalHook,
-    /// Whether [`Group::shutdown`] has been called.
+    /// Whether [`RaftGroup::shutdown`] has been called.
     pub(super) is_stopping: Arc<AtomicBool>,
 }
 
