@@ -206,7 +206,9 @@ impl Network {
             socket: None,
         };
         let idle = self.pool.take(|it| *it == node).map(|(_, idle)| idle);
-        self.attempt(&node, idle, &call).await
+        // This deadline also covers connecting and renewing the credentials.
+        let attempt = timeout(call.timeout, self.attempt(&node, idle, &call)).await;
+        attempt.map_err(|_| CallError::TimedOut(call.timeout))?
     }
 
     async fn fail_over(
