@@ -68,6 +68,5 @@ class Release:
 def documents() -> list[Path]:
     """Returns the README and the manual, relative to the repository so that their links still work."""
     pages = [page for kind in ("md", "svg", "png") for page in ROOT.glob(f"docs/**/*.{kind}")]
-    # A name with a second dot is a part of a generated page.
-    whole = sorted(page.relative_to(ROOT) for page in pages if "." not in page.stem)
-    return [Path("README.md"), *whole]
+    pages += ROOT.glob("docs/reference/*.json")
+    return [Path("README.md"), *sorted(page.relative_to(ROOT) for page in pages)]
