@@ -134,11 +134,13 @@ def test_extension_and_shortening(queue):
 @pytest.mark.fact("visibility.change-is-not-kept")
 def test_changed_timeout_is_not_kept(queue):
     """The next receive uses the queue's."""
-    made = queue(VisibilityTimeout=600)
+    made = queue(VisibilityTimeout=4)
     made.send()
     made.change(made.receive_one(), 1)
+    began = time.monotonic()
     made.receive_one(wait=20)
-    assert made.receive(wait=3) == []
+    made.receive_one(wait=20)
+    assert time.monotonic() - began >= 4
 
 
 @pytest.mark.fact("visibility.change-after-expiry")
