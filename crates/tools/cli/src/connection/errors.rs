@@ -33,7 +33,6 @@ pub(super) fn explain(
             ));
         }
         _ if message.starts_with("The request signature we calculated") => {
-            // The rest of the message is meant for the authors of clients.
             message = "the request signature does not match".to_owned();
             CHECK_CREDENTIALS
         }

@@ -151,7 +151,11 @@ pub(super) fn reported_by(response: &Response<Bytes>) -> Option<CallError> {
         return None;
     }
     let (status, (code, message)) = (response.status().as_u16(), code_and_message(response));
-    let message = message.unwrap_or_else(|| format!("HTTP status {}", response.status()));
+    let mut message = message.unwrap_or_else(|| format!("HTTP status {}", response.status()));
+    // The rest of a signature error is meant for the authors of clients.
+    if let Some(details) = message.find("\n\nThe Canonical String") {
+        message.truncate(details);
+    }
     Some(match code {
         Some(code) => CallError::Rejected {
             status,
@@ -186,6 +190,17 @@ fn code_and_message(response: &Response<Bytes>) -> (Option<String>, Option<Strin
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_signature_error_omits_the_canonical_request() -> http::Result<()> {
+        let body = r#"{"__type":"Bad","message":"No match.\n\nThe Canonical String was\n'POST'"}"#;
+        let error = reported_by(&Response::builder().status(403).body(body.into())?);
+        assert_eq!(
+            error.map(|it| it.to_string()).as_deref(),
+            Some("No match. (Bad)")
+        );
+        Ok(())
+    }
 
     #[test]
     fn a_response_decides_whether_to_retry_and_whether_to_fail_over() -> http::Result<()> {
