@@ -47,10 +47,17 @@ impl Address {
             return None;
         }
         let host = uri.host().filter(|host| !host.is_empty())?;
+        // `Uri` treats an invalid port like a missing one.
+        let host_and_port = uri.authority()?.as_str().rsplit('@').next()?;
+        let has_port = host_and_port.trim_end_matches(':') != host;
         Some(Address {
             is_encrypted,
             host: host.to_owned(),
-            port: uri.port_u16().unwrap_or_else(|| port(is_encrypted)),
+            port: match uri.port_u16() {
+                Some(port) => port,
+                None if has_port => return None,
+                None => port(is_encrypted),
+            },
         })
     }
 
@@ -197,4 +204,24 @@ async fn secure(
     let name = ServerName::try_from(address.name().to_owned()).map_err(failed)?;
     let stream = TlsConnector::from(tls).connect(name, stream).await;
     Ok(Box::new(stream.map_err(ExchangeError::Tls)?))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_invalid_port_is_not_replaced_with_the_default() {
+        for (url, port) in [
+            ("http://node", Some(80)),
+            ("http://node:", Some(80)),
+            ("http://[::1]", Some(80)),
+            ("http://[::1]:9324", Some(9324)),
+            ("http://127.0.0.1:99999", None),
+            ("http://node:93z4", None),
+        ] {
+            let address = Address::parse(url, |_| 80);
+            assert_eq!(address.map(|it| it.port), port, "{url}");
+        }
+    }
 }
