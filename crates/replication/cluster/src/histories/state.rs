@@ -131,6 +131,8 @@ fn electorates(
 
 #[cfg(test)]
 mod tests {
+    #![allow(clippy::unwrap_used)]
+
     use squorum_consensus::CommittedEntry;
     use squorum_log::LogId;
 
