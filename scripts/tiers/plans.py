@@ -82,7 +82,6 @@ def standard(pytest: Pytest) -> Plan:
         "the simulation with debug assertions, and its planted bugs, which need their own builds: "
         "`make test-long AREA=simulation`",
         "planted bugs in the queue, which need their own build: `make test-long AREA=state`",
-        "Rust tests marked `#[ignore]`, which are measurements or helper processes of other tests",
         "fuzzing beyond the stored inputs, which takes hours: `make test-long AREA=fuzz`",
     ]
     return Plan(stages, left_out)
