@@ -315,3 +315,38 @@ impl Network {
         HeaderValue::try_from(host).map_err(|error| CallError::Setup(error.to_string()))
     }
 }
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used)]
+
+    use super::*;
+
+    #[tokio::test]
+    async fn an_attempt_times_out_while_it_waits_for_credentials() {
+        let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+        let url = format!("http://{}", listener.local_addr().unwrap());
+        let address = Address::parse(&url, |_| 80).unwrap();
+        let response_timeout = Duration::from_millis(50);
+        let network = Network {
+            route: Route::Node(address.clone(), Uri::from_static("/")),
+            identity: Identity::User {
+                ca: None,
+                checked: None.into(),
+            },
+            region: Region::default(),
+            agent: None,
+            response_timeout,
+            may_be_misconfigured: false.into(),
+            pool: Pool::new([&address], None, TIMEOUT).unwrap(),
+        };
+        let Identity::User { checked, .. } = &network.identity else {
+            unreachable!()
+        };
+        let _renewal = checked.lock().await;
+
+        let sent = network.send(Service::Sqs, Request::default(), Duration::ZERO);
+        let error = timeout(TIMEOUT, sent).await.unwrap().unwrap_err();
+        assert!(matches!(error, CallError::TimedOut(it) if it == response_timeout));
+    }
+}
