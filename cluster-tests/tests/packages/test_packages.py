@@ -89,6 +89,7 @@ def test_tarball(packages, tmp_path, make_node):
     (unpacked,) = tmp_path.glob("squorum-*")
     first_message(make_node(program=unpacked / "squorum"))
     assert "preact" in (unpacked / "THIRD-PARTY-LICENSES").read_text()
+    assert files(unpacked / "docs/reference") == files(ROOT / "docs/reference")
     assert_shell_files(unpacked)
 
 
