@@ -4,6 +4,7 @@ python3 scripts/tiers quick | standard | long [AREA...]
 """
 
 import argparse
+import contextlib
 import os
 import shlex
 import signal
@@ -60,7 +61,11 @@ def main() -> int:
         results = runner.run(plan.stages)
         skipped = summary.skipped_tests(Path(reports))
         selection_was_empty = summary.selection_was_empty(Path(reports))
-    print(summary.render(plan, results, skipped, time.monotonic() - started), flush=True)
+    text = summary.render(plan, results, skipped, time.monotonic() - started)
+    print(text, flush=True)
+    # The directory is missing if the run ended before anything was compiled.
+    with contextlib.suppress(FileNotFoundError):
+        Path(os.environ["CARGO_TARGET_DIR"], "test-summary.txt").write_text(f"{text}\n")
     if not runner.all_passed(plan.stages, results):
         return 1
     if selection_was_empty:
