@@ -229,6 +229,17 @@ impl<'a> Message<'a> {
             .any(|received| received.is_dead_letter())
     }
 
+    /// Returns `true` if the message was dead-lettered before any consumer had received it. Its
+    /// first delivery is then from the dead-letter queue, or has the new ID that a redrive assigns.
+    pub fn was_dead_lettered_unseen(&self) -> bool {
+        self.receives.first().is_some_and(|first| {
+            let is_redriven = self.sends.iter().any(
+                |sent| matches!(sent.outcome, SendOutcome::Acknowledged { id, .. } if id != first.id),
+            );
+            first.is_dead_letter() || is_redriven
+        })
+    }
+
     /// Returns the earliest time at which the message may have been deleted. Rejected deletes are
     /// ignored.
     pub fn may_be_deleted_ms(&self) -> Option<u64> {

@@ -337,6 +337,42 @@ fn counts_must_match_the_history() {
 }
 
 #[test]
+fn only_an_outage_explains_a_dead_letter_that_nobody_received() {
+    let other = received(2, 1, 1_000, None);
+    let mut dead = received(1, 2, 9_000, None);
+    dead.queue = 7;
+    let deletes = vec![deleted(&other, 1_100), deleted(&dead, 9_100)];
+    let sends = vec![sent(1, 0, None), sent(2, 0, None)];
+    let mut history = history(sends, vec![other, dead], deletes);
+    history.redrive_sources = [0].into();
+    history.empty_receives.push(EmptyReceive {
+        queue: 0,
+        interval: interval(5_000),
+    });
+    history.counts.push(Counted {
+        queue: 0,
+        messages: 0,
+        interval: interval(5_000),
+    });
+    let both = [Rule::Hidden, Rule::Miscounted];
+    assert_eq!(broken(&history), both);
+    // An outage explains nothing unless a receive ran during it.
+    history.outages = vec![interval(2_000)];
+    assert_eq!(broken(&history), both);
+    history.outages = vec![interval(1_000)];
+    assert_eq!(broken(&history), NONE);
+    // A message that its own queue delivers later was there all along, unless it was redriven.
+    history.receives[1].queue = 0;
+    assert_eq!(broken(&history), both);
+    history.receives[1].id = id(3);
+    let options = OracleOptions {
+        redriven_queue: Some(0),
+        ..OPTIONS
+    };
+    assert!(check(&history, &options).is_empty());
+}
+
+#[test]
 fn a_dead_letter_is_checked_as_the_same_message() {
     let group = Some("a");
     let (first, mut dead) = (received(1, 1, 100, group), received(1, 2, 2_500, group));

@@ -29,6 +29,19 @@ pub(super) fn check(
     hidden.chain(miscounted).collect()
 }
 
+/// Returns `true` if a receive on `queue` that began by `until_ms` overlapped an outage.
+///
+/// The gateway gives up on a shard that loses its majority, and the call can succeed on another
+/// partition. The first shard may still apply the receive, so its messages may be dead-lettered
+/// although no client saw them or an error.
+fn received_during_outage(history: &History, queue: QueueNumber, until_ms: u64) -> bool {
+    let with_messages = history.receives.iter().map(|it| (it.queue, it.interval));
+    let empty = history.empty_receives.iter();
+    let mut calls = with_messages.chain(empty.map(|it| (it.queue, it.interval)));
+    calls
+        .any(|(of, call)| of == queue && call.began_ms <= until_ms && history.overlaps_outage(call))
+}
+
 /// Checks whether a receive came back empty even though a message was available.
 ///
 /// A message counts as available if it existed when the call began and no other consumer had
@@ -66,6 +79,8 @@ fn hidden(
             && message
                 .acknowledged_ms()
                 .is_some_and(|at_ms| at_ms < known_ms)
+            && !(message.was_dead_lettered_unseen()
+                && received_during_outage(history, nothing.queue, ended_ms))
     })?;
     let text = format!(
         "queue {} returned no messages at {ended_ms} ms, but message {} was available",
@@ -91,6 +106,7 @@ fn miscounted(
         .unknown_receives
         .iter()
         .any(|unknown| unknown.queue == counted.queue && unknown.interval.began_ms <= ended_ms);
+    let after_outage = received_during_outage(history, counted.queue, ended_ms);
     let (mut least, mut most) = (0, 0);
     for (_, message) in messages.range(of_queue) {
         let existed = message.acknowledged_ms().is_some_and(|at| at < began_ms);
@@ -102,7 +118,9 @@ fn miscounted(
             .deleted_ms(rules.clock_skew_ms)
             .is_some_and(|at| at < began_ms);
         let mut received = message.receives.iter();
-        let was_received = in_doubt || received.any(|r| r.interval.began_ms <= ended_ms);
+        let was_received = in_doubt
+            || received.any(|r| r.interval.began_ms <= ended_ms)
+            || (after_outage && message.was_dead_lettered_unseen());
         let may_be_dead = message.can_be_dead_lettered && was_received;
         least += u64::from(existed && !may_be_gone && !may_be_dead);
         most += u64::from(may_exist && !is_gone);
