@@ -337,7 +337,7 @@ fn counts_must_match_the_history() {
 }
 
 #[test]
-fn only_an_outage_explains_a_dead_letter_that_nobody_received() {
+fn only_an_outage_explains_a_dead_letter_that_no_client_received() {
     let other = received(2, 1, 1_000, None);
     let mut dead = received(1, 2, 9_000, None);
     dead.queue = 7;
