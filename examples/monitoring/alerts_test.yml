@@ -44,6 +44,91 @@ tests:
           - {labels: '{alertname="SquorumNodeDown", instance="a"}', value: 1}
           - {labels: '{alertname="SquorumNotServing", instance="a"}', value: 1}
 
+  - name: a group that stalls repeatedly fires, and a single stall does not
+    interval: 1m
+    input_series:
+      - {series: 'squorum_ready{job="squorum", instance="a"}', values: '1x15'}
+      - {series: 'squorum_group_stalled{job="squorum", instance="a", group="meta"}', values: '0 1 0x13'}
+      - {series: 'squorum_group_stalled{job="squorum", instance="a", group="shard-3"}', values: '0x4 1 0 1 0 1 0x5'}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 3m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 8m
+        exp_samples:
+          - {labels: '{alertname="SquorumGroupStalled", instance="a"}', value: 1}
+      - expr: *firing
+        eval_time: 12m
+        exp_samples: []
+    alert_rule_test:
+      - alertname: SquorumGroupStalled
+        eval_time: 8m
+        exp_alerts:
+          - exp_labels: {job: squorum, instance: a, group: shard-3, severity: critical}
+            exp_annotations:
+              summary: Raft group shard-3 makes no progress under its leader a
+              description: >-
+                Requests that need this group fail. Run `squorum status` to look for a slow node, a cut link or a
+                long round trip. If there is none, check the disks of the group's members. See
+                docs/operate/partial-failures.md.
+
+  - name: only an impaired node that needs a repair fires
+    interval: 1m
+    input_series:
+      - {series: 'squorum_ready{job="squorum", instance="disk"}', values: '1x9'}
+      - {series: 'squorum_impaired{job="squorum", instance="disk"}', values: '1x9'}
+      - {series: 'squorum_cost_seconds{job="squorum", instance="disk", part="sync"}', values: '0.4x9'}
+      - {series: 'squorum_cost_seconds{job="squorum", instance="disk", part="pause"}', values: '0.001x9'}
+      - {series: 'squorum_impaired{job="squorum", instance="flapping"}', values: '1 0 0 1 0 0 1 0 0 1'}
+      - {series: 'squorum_cost_seconds{job="squorum", instance="flapping", part="round_trip"}', values: '0.3 0 0 0.3 0 0 0.3 0 0 0.3'}
+      - {series: 'squorum_impaired{job="squorum", instance="distant"}', values: '1x9'}
+      - {series: 'squorum_cost_seconds{job="squorum", instance="distant", part="round_trip"}', values: '0.08x9'}
+      - {series: 'squorum_cost_seconds{job="squorum", instance="distant", part="pause"}', values: '0.001x9'}
+      - {series: 'squorum_impaired{job="squorum", instance="busy"}', values: '0x9'}
+      - {series: 'squorum_cost_seconds{job="squorum", instance="busy", part="sync"}', values: '0.4x9'}
+      - {series: 'squorum_impaired{job="squorum", instance="brief"}', values: '0 1 1 0x6'}
+      - {series: 'squorum_cost_seconds{job="squorum", instance="brief", part="pause"}', values: '0 0.4 0.4 0x6'}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 4m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 6m
+        exp_samples:
+          - {labels: '{alertname="SquorumNodeImpaired", instance="disk"}', value: 1}
+          - {labels: '{alertname="SquorumNodeImpaired", instance="flapping"}', value: 1}
+
+  - name: a cut link names both ends, by ID if the other end is not scraped
+    interval: 1m
+    input_series:
+      - {series: 'squorum_ready{job="squorum", instance="a"}', values: '1x9'}
+      - {series: 'squorum_node_info{job="squorum", instance="b", id="00000000000000b2", name="node2"}', values: '1x9'}
+      - {series: 'squorum_link_cut{job="squorum", instance="a", member="00000000000000b2"}', values: '1x4 stale'}
+      - {series: 'squorum_link_cut{job="squorum", instance="a", member="00000000000000c3"}', values: '1x4 stale'}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 3m
+        exp_samples:
+          - {labels: '{alertname="SquorumLinkCut", instance="a"}', value: 2}
+      - expr: *firing
+        eval_time: 6m
+        exp_samples: []
+    alert_rule_test:
+      - alertname: SquorumLinkCut
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: {job: squorum, instance: a, member: 00000000000000b2, severity: warning}
+            exp_annotations:
+              summary: a cannot reach b, although both are running
+              description: &cutDescription >-
+                Repair the routes, firewall rules or DNS records between the two nodes. Until then, do not stop any
+                other node. See docs/operate/partial-failures.md.
+          - exp_labels: {job: squorum, instance: a, member: 00000000000000c3, severity: warning}
+            exp_annotations:
+              summary: a cannot reach node 00000000000000c3, although both are running
+              description: *cutDescription
+
   - name: counters that first appear above zero
     interval: 1m
     input_series:

@@ -242,6 +242,43 @@ groups:
           summary: "{{ $labels.instance }} is not ready to serve requests"
           description: "Run `squorum health` and `squorum status` on the node to see the cause."
 
+      # A stalled leader may resign and be elected again, and a faulty node or link may work for a moment. The
+      # next three rules use max_over_time() so that such an interruption does not reset them.
+      - alert: SquorumGroupStalled
+        expr: max_over_time(squorum_group_stalled[1m]) == 1
+        for: 90s
+        labels:
+          severity: critical
+        annotations:
+          summary: "Raft group {{ $labels.group }} makes no progress under its leader {{ $labels.instance }}"
+          description: "Requests that need this group fail. Run `squorum status` to look for a slow node, a cut link or a long round trip. If there is none, check the disks of the group's members. See docs/operate/partial-failures.md."
+
+      # The conditions on the cost exclude a node that is impaired only by a cut link, which has its own alert, or
+      # only by a round trip that the cluster allows. If you raised --max-round-trip-ms, replace 0.1 with its value
+      # in seconds.
+      - alert: SquorumNodeImpaired
+        expr: |
+          max_over_time(squorum_impaired[2m]) == 1
+          and on (job, instance) (
+            max_over_time(squorum_cost_seconds{part="round_trip"}[2m]) > 0.1
+            or sum by (job, instance) (max_over_time(squorum_cost_seconds{part!="round_trip"}[2m])) > 0.025
+          )
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} is much slower than the other nodes and hands over its leaderships"
+          description: "Run `squorum status` to see whether its network, disk or CPU is the cause, and repair it. Until then, do not stop any other node. See docs/operate/partial-failures.md."
+
+      - alert: SquorumLinkCut
+        expr: max_over_time(squorum_link_cut[1m]) == 1
+        for: 90s
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} cannot reach {{ with printf \"squorum_node_info{id='%s'}\" $labels.member | query }}{{ . | first | label \"instance\" }}{{ else }}node {{ $labels.member }}{{ end }}, although both are running"
+          description: "Repair the routes, firewall rules or DNS records between the two nodes. Until then, do not stop any other node. See docs/operate/partial-failures.md."
+
       # A node that is cut off considers most shards unavailable, so these rules take the minimum.
       - alert: SquorumShardUnavailable
         expr: min by (job) (squorum_shards_unavailable) > 0
