@@ -125,7 +125,7 @@ def test_unreachable_nodes_are_not_shown_as_working(tmp_path, open_console):
         expect(health).to_contain_text(f"{groups.count()} Raft groups have no working leader")
         expect(health.get_by_text("Start the unreachable members")).to_have_count(1)
         expect(
-            groups.filter(has_not_text=re.compile("no leader|is unreachable|no quorum"))
+            groups.filter(has_not_text=re.compile("no leader|stalled|is unreachable|no quorum"))
         ).to_have_count(0)
     finally:
         for node in cluster.nodes:

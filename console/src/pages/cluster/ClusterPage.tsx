@@ -46,6 +46,7 @@ function Details({ status }: { status: ClusterStatus }) {
         ],
         ["Version", status.version],
         ["Feature level", status.feature_level ?? NONE],
+        ["Maximum round trip", status.max_round_trip_ms ? `${status.max_round_trip_ms} ms` : NONE],
         [
           "Last backup",
           backup ? (

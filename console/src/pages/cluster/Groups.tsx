@@ -1,10 +1,10 @@
-import type { ClusterStatus, GroupStatus, ReplicaStatus } from "../../api/types";
+import type { ClusterStatus, GroupStatus } from "../../api/types";
 import { count, NONE } from "../../lib/format";
 import { Badge, type Tone } from "../../ui/parts";
 import type { Column } from "../../ui/Table";
 import { Text } from "../../ui/Text";
 import { PagedTable } from "./PagedTable";
-import { compareNames, hasWorkingLeader, isUnreachable, sortedGroups } from "./status";
+import { hasWorkingLeader, isUnreachable, nodeNames, replicaNotes, sortedGroups } from "./status";
 
 const CONDITION_TONES: Record<string, Tone> = {
   healthy: "good",
@@ -13,28 +13,17 @@ const CONDITION_TONES: Record<string, Tone> = {
 };
 
 export function Groups({ status }: { status: ClusterStatus }) {
-  const nameOf = (id: string) => status.nodes.find((node) => node.id === id)?.name ?? id;
-  const problemOf = ({ node, lag_entries: lag }: ReplicaStatus) => {
-    if (isUnreachable(status, node)) return "unreachable";
-    return lag == null ? "unknown" : `${count(lag)} behind`;
-  };
-  const names = (ids: string[]) => ids.map(nameOf).sort(compareNames).join(", ");
-  const lags = ({ name, replicas }: GroupStatus) => {
-    // With a replication factor, all other members are permanent learners of the metadata group.
-    const relevant = status.placement && name === "meta" ? replicas.filter((it) => it.is_voter) : replicas;
-    const behind = relevant.filter(
-      (replica) => replica.lag_entries !== 0 || !replica.is_voter || isUnreachable(status, replica.node),
-    );
-    if (behind.length === 0) return <span class="muted">Up to date</span>;
-    const describe = (replica: ReplicaStatus) =>
-      `${nameOf(replica.node)}${replica.is_voter ? "" : " (learner)"}: ${problemOf(replica)}`;
-    return <Text value={behind.map(describe).join(", ")} />;
+  const names = (ids: string[]) => nodeNames(status, ids);
+  const lags = (group: GroupStatus) => {
+    const notes = replicaNotes(status, group);
+    return notes.length ? <Text value={notes.join(", ")} /> : <span class="muted">Up to date</span>;
   };
   const leaderOf = (group: GroupStatus) => {
     const { leader } = group;
+    if (group.is_stalled) return <Badge tone="critical">stalled</Badge>;
     if (!leader && group.condition === "starting") return <>{NONE}</>;
     if (!leader) return <Badge tone="critical">no leader</Badge>;
-    const name = <Text value={nameOf(leader)} />;
+    const name = <Text value={names([leader])} />;
     if (hasWorkingLeader(status, group)) return name;
     return (
       <Badge tone="critical">

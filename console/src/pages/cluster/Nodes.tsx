@@ -1,10 +1,10 @@
 import type { ClusterStatus, NodeStatus } from "../../api/types";
-import { bytes, capitalize, count, duration, NONE } from "../../lib/format";
+import { bytes, count, NONE } from "../../lib/format";
 import { Badge, Count } from "../../ui/parts";
 import type { Column } from "../../ui/Table";
 import { Text } from "../../ui/Text";
 import { PagedTable } from "./PagedTable";
-import { hasWorkingLeader, sortedNodes } from "./status";
+import { hasWorkingLeader, nodeNotes, nodeState, sortedNodes } from "./status";
 
 function Disk({ node }: { node: NodeStatus }) {
   const { disk_free_bytes: free, disk_total_bytes: total } = node;
@@ -24,21 +24,17 @@ function Disk({ node }: { node: NodeStatus }) {
   );
 }
 
-function State({ node }: { node: NodeStatus }) {
-  if (node.state !== "alive") {
-    return (
-      <>
-        <span class="state critical">Unreachable</span>
-        {node.last_seen_ms != null && (
-          <small class="below">last seen {duration(node.last_seen_ms / 1000)} ago</small>
-        )}
-      </>
-    );
-  }
-  return node.membership === "active" ? (
-    <span class="state good">Up</span>
-  ) : (
-    <span class="state warning">{capitalize(node.membership)}</span>
+function State({ status, node }: { status: ClusterStatus; node: NodeStatus }) {
+  const [label, tone] = nodeState(node);
+  return (
+    <>
+      <span class={`state ${tone}`}>{label}</span>
+      {nodeNotes(status, node).map((note) => (
+        <small key={note} class="below">
+          <Text value={note} />
+        </small>
+      ))}
+    </>
   );
 }
 
@@ -75,7 +71,7 @@ export function Nodes({ status }: { status: ClusterStatus }) {
         </>
       ),
     },
-    { title: "State", cell: (node) => <State node={node} /> },
+    { title: "State", cell: (node) => <State status={status} node={node} /> },
     ...(status.nodes.some((node) => node.zone) ? [zone] : []),
     {
       title: "Address",

@@ -1,5 +1,14 @@
 // Interprets the status of the cluster for display.
-import type { ClusterStatus, Finding, GroupStatus, NodeStatus } from "../../api/types";
+import type { ClusterStatus, Finding, GroupStatus, NodeStatus, ReplicaStatus } from "../../api/types";
+import { capitalize, count, duration } from "../../lib/format";
+import type { Tone } from "../../ui/parts";
+
+export const compareNames = (a: string, b: string) => a.localeCompare(b, "en", { numeric: true });
+
+export function nodeNames({ nodes }: ClusterStatus, ids: string[]): string {
+  const nameOf = (id: string) => nodes.find((node) => node.id === id)?.name ?? id;
+  return ids.map(nameOf).sort(compareNames).join(", ");
+}
 
 export function isUnreachable({ nodes }: ClusterStatus, id: string): boolean {
   return nodes.some((node) => node.id === id && node.state !== "alive");
@@ -25,23 +34,55 @@ export function mergeFindings(findings: Finding[]): Finding[][] {
   return groups;
 }
 
-export const compareNames = (a: string, b: string) => a.localeCompare(b, "en", { numeric: true });
+export function nodeState({ state, membership, standing }: NodeStatus): [label: string, tone: Tone] {
+  if (state !== "alive") return ["Unreachable", "critical"];
+  if (membership !== "active") return [capitalize(membership), "warning"];
+  if (!standing || standing === "eligible") return ["Up", "good"];
+  return [capitalize(standing.replace("-", " ")), standing === "recovering" ? "info" : "warning"];
+}
 
-/** Sorts by name. With a replication factor, the nodes that are down, joining or leaving come first. */
-export function sortedNodes({ nodes, placement }: ClusterStatus): NodeStatus[] {
-  const rank = (node: NodeStatus) => (node.state !== "alive" ? 0 : node.membership !== "active" ? 1 : 2);
-  return nodes.toSorted(
-    (a, b) => (placement ? rank(a) - rank(b) : 0) || compareNames(a.name ?? a.id, b.name ?? b.id),
+/** Returns the details that appear below the state of a node. */
+export function nodeNotes(status: ClusterStatus, node: NodeStatus): string[] {
+  const { last_seen_ms: seen, cost_ms: cost, cut_members: cut } = node;
+  return [
+    node.state !== "alive" && seen != null && `last seen ${duration(seen / 1000)} ago`,
+    node.standing === "slow" && cost != null && `needs ${count(cost)} ms for a write`,
+    cut.length > 0 && `cannot reach ${nodeNames(status, cut)}`,
+    node.has_stop_permit && "holds a stop permit",
+  ].filter((note) => note !== false);
+}
+
+/** Describes the replicas that are not current voters. Under load, even a current replica trails a little. */
+export function replicaNotes(status: ClusterStatus, { name, replicas }: GroupStatus): string[] {
+  const stateOf = ({ node, is_current: isCurrent, lag_entries: lag }: ReplicaStatus) => {
+    if (isUnreachable(status, node)) return "unreachable";
+    if (isCurrent) return "current";
+    return lag ? `${count(lag)} behind` : "behind";
+  };
+  // With a replication factor, all other members are permanent learners of the metadata group.
+  const relevant = status.placement && name === "meta" ? replicas.filter((it) => it.is_voter) : replicas;
+  return relevant
+    .filter((it) => !it.is_voter || stateOf(it) !== "current")
+    .map((it) => `${nodeNames(status, [it.node])}${it.is_voter ? "" : " (learner)"}: ${stateOf(it)}`);
+}
+
+/** Sorts by name. With a replication factor, the nodes that need attention come first. */
+export function sortedNodes(status: ClusterStatus): NodeStatus[] {
+  const rank = (node: NodeStatus) =>
+    node.state !== "alive" ? 0 : nodeState(node)[1] !== "good" || nodeNotes(status, node).length ? 1 : 2;
+  return status.nodes.toSorted(
+    (a, b) => (status.placement ? rank(a) - rank(b) : 0) || compareNames(a.name ?? a.id, b.name ?? b.id),
   );
 }
 
 /** With a replication factor, the groups that have a problem or are moving come first. */
 export function sortedGroups({ groups, placement }: ClusterStatus): GroupStatus[] {
-  const rank = ({ condition, leader, moving_to: target }: GroupStatus) =>
+  const rank = ({ condition, leader, replicas, moving_to: target }: GroupStatus) =>
     [
       condition === "unavailable",
       leader == null && condition !== "starting",
       condition === "under-replicated",
+      replicas.some((replica) => replica.is_voter && replica.is_current === false),
       target != null,
       true,
     ].indexOf(true);
