@@ -39,6 +39,8 @@ def test_documented_values_pass_lint(tmp_path, name):
         ("replicaCount=5", "replicaCount"),
         ("tls.secret=tls", "secret"),
         ("replicationFactor=5", "at least replicationFactor"),
+        ("maxRoundTripMs=99", "maxRoundTripMs"),
+        ("maxRoundTripMs=501", "maxRoundTripMs"),
         ("backup.enabled=true", "exactly one of"),
         ("backup.enabled=true,backup.s3.url=s3://a", "requires backup.s3.secretName"),
         ("authentication.serviceAccounts.enabled=true", "requires authentication.secretName"),
@@ -56,6 +58,15 @@ def test_resizing_does_not_change_the_pod_template(tmp_path):
     only = "--show-only=templates/statefulset.yaml"
     three, six = render(tmp_path, only), render(tmp_path, only, "--set=replicas=6")
     assert six == three.replace("replicas: 3", "replicas: 6") != three
+
+
+def test_the_nodes_get_the_maximum_round_trip(tmp_path):
+    only = "--show-only=templates/statefulset.yaml"
+    setting = '- {name: SQUORUM_MAX_ROUND_TRIP_MS, value: "%d"}\n'
+    assert setting % 100 in render(tmp_path, only)
+    assert setting % 500 in render(tmp_path, only, "--set=maxRoundTripMs=500")
+    # The values of a release that an older chart installed do not have the key.
+    assert "ROUND_TRIP" not in render(tmp_path, only, "--set=maxRoundTripMs=null")
 
 
 def test_the_chart_has_the_current_alerts():

@@ -4,6 +4,9 @@
 replicas: 3
 # Number of copies of each shard, 3 or 5. This applies only when the cluster is created.
 replicationFactor: 3
+# Longest round trip between the nodes, from 100 to 500 ms. Raise it if they are in different regions.
+# Failover takes proportionally longer. This applies only when the cluster is created.
+maxRoundTripMs: 100
 
 image:
   repository: squorum

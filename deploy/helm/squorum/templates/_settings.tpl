@@ -16,6 +16,10 @@
 - {name: SQUORUM_ADVERTISE, value: "$(SQUORUM_NAME).{{ include "squorum.peersDomain" . }}:9326"}
 - {name: SQUORUM_SEEDS, value: {{ include "squorum.seeds" . | quote }}}
 - {name: SQUORUM_REPLICATION_FACTOR, value: {{ quote .Values.replicationFactor }}}
+{{- /* The value is missing if `helm upgrade --reuse-values` starts from an older chart. */}}
+{{- with .Values.maxRoundTripMs }}
+- {name: SQUORUM_MAX_ROUND_TRIP_MS, value: {{ quote . }}}
+{{- end }}
 {{- if .Values.declaredResources }}
 - {name: SQUORUM_RESOURCES, value: /etc/squorum/resources.json}
 {{- end }}
