@@ -75,6 +75,18 @@ class Kubernetes:
         finally:
             self._processes["other-issuer"].kill()
 
+    @contextlib.contextmanager
+    def link_down(self, name: str):
+        """Disconnects a worker, and afterward waits until it accepts pods again.
+
+        The host reaches the Services through worker-1, so it loses them together with that worker.
+        """
+        try:
+            with self._network.link_down(int(name.removeprefix("worker-"))):
+                yield
+        finally:
+            self._wait_for_workers()
+
     def _add_routes(self) -> None:
         machines = self.addresses.machines
         for here in (None, *ZONES):
@@ -113,6 +125,9 @@ class Kubernetes:
             arguments = (directory, *self._cleanup.enter_context(groups))
             self._start(machine, name, "bash", worker.SCRIPT, *arguments)
         self.create(*objects)
+        self._wait_for_workers()
+
+    def _wait_for_workers(self) -> None:
         self.run("kubectl", "wait", "nodes", "--all", "--for=condition=Ready", "--timeout=5m")
         taints = ("kubectl", "get", "nodes", "--output=jsonpath={..taints}")
         eventually(lambda: not self.run(*taints), "the workers to accept pods")
