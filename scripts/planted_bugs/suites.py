@@ -89,7 +89,7 @@ def simulate(simulation: Path, layer: str, seeds: int) -> list[str | Path]:
 
 
 def cluster_check_clean(simulation: Path) -> str | None:
-    for layer in ("groups", "queues", "backups", "scale", "backlog"):
+    for layer in ("groups", "queues", "backups", "partial", "scale", "backlog"):
         result = run(simulate(simulation, layer, CLUSTER_CLEAN_SEEDS), None)
         if result.returncode != 0:
             return result.stdout + result.stderr

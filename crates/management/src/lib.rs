@@ -30,6 +30,7 @@ pub use self::administration::{
     NeededKmsKeys, NodeKeys, Secret, UpgradeError, certificate_finding,
 };
 pub use self::administration::{Assumptions, PlacementError, RebalanceForecast, RecoveryError};
+pub use self::administration::{FewerReplicas, Shortcoming, StopAnswer, StopDecision, StopMode};
 pub use self::backup::Backups;
 pub use self::inspection::{
     GroupOverview, GroupPosition, GroupsOverview, Inspector, MessageAddress, PartitionPlacement,

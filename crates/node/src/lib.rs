@@ -55,8 +55,9 @@ pub mod workers;
 
 pub use squorum_cluster::{
     AvailabilityProbe, BootstrapError, ClusterHealth, ClusterStatus, Disk, DiskSpace,
-    FileSystemDisk, Finding, FindingKind, GroupStatus, MembershipStatus, NodeState, NodeStatus,
-    PlacementStatus, ReplicaStatus, Severity, Straggler, WaitingNode, status_during_startup,
+    FileSystemDisk, Finding, FindingKind, Fitness, GroupStatus, MembershipStatus, NodeState,
+    NodeStatus, PlacementStatus, ReplicaStatus, Severity, Standing, Straggler, WaitingNode,
+    status_during_startup,
 };
 pub use squorum_consensus::SnapshotCounts;
 pub use squorum_meta::command::ChangeRecords;

@@ -5,22 +5,19 @@ use std::sync::Arc;
 
 use futures::stream::BoxStream;
 use squorum_cluster::{ClusterPeers, Disk};
-use squorum_consensus::{RaftGroup, RaftTransport};
+use squorum_consensus::RaftTransport;
 use squorum_identities::AccessState;
 use squorum_identities::Identities;
 use squorum_log::Log;
-use squorum_meta::MemberState;
 use squorum_peer::{BoxedIo, Dialer, PeerTls};
-use squorum_store::{StateStore, Store};
+use squorum_store::StateStore;
 use squorum_types::{Clock, Entropy, NodeId};
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 
-use crate::health::Health;
 use crate::operations::Gateway;
 use crate::options::RebalanceOptions;
-use crate::restore_fence::RestoreFence;
-use crate::workers::{SYNC_SLOW, transfer_all_leaderships};
+use crate::workers::{Successors, transfer_all_leaderships};
 
 /// The external dependencies of a node: storage, network, clock and randomness.
 pub struct NodeParts {
@@ -65,71 +62,6 @@ impl Node {
     /// Returns the gateway, which executes client requests.
     pub fn gateway(&self) -> &Arc<Gateway> {
         &self.gateway
-    }
-
-    /// Returns whether the node is ready to serve reads and writes and, if it is not, the reason.
-    pub fn health(&self) -> Health {
-        let Node {
-            members,
-            gateway,
-            log,
-            ..
-        } = self;
-        let log = log.health();
-        if let Some(error) = log.failure {
-            return Health::not_ready(error.to_string());
-        }
-        if log.sync_in_progress.is_some_and(|time| time > SYNC_SLOW) {
-            return Health::not_ready("the disk is not responding".to_owned());
-        }
-        if log.out_of_space_for.is_some_and(|time| time > SYNC_SLOW) {
-            return Health::not_ready(
-                "the disk is full and the write-ahead log is waiting for space".to_owned(),
-            );
-        }
-        // The node remains ready if the state store runs out of disk space, because changes that
-        // cannot be flushed are kept in memory. Load balancers must keep sending consumers to this
-        // node in that situation.
-        let failure = gateway.groups.store.failure();
-        if let Some(error) = failure.filter(|it| !it.is_no_space()) {
-            return Health::not_ready(format!("could not write to the state store: {error}"));
-        }
-        if *gateway.dispatch.draining.borrow() {
-            return Health::not_ready("the node is shutting down".to_owned());
-        }
-        let membership = members.membership.get();
-        let own = membership.member(members.node_id());
-        if own.is_some_and(|member| member.state == MemberState::Leaving) {
-            return Health::not_ready("the node is leaving the cluster".to_owned());
-        }
-        if let Some(conflict) = members.seeds.conflict() {
-            return Health::not_ready(conflict);
-        }
-        if members.view.is_cut_off() {
-            let rejection = members.incarnations.admissions.rejection();
-            let reason = rejection
-                .unwrap_or_else(|| "this node cannot reach a majority of the cluster".to_owned());
-            return Health::not_ready(reason);
-        }
-        if gateway.groups.meta.fence.is_closed() {
-            return Health::not_ready(RestoreFence::REASON.to_owned());
-        }
-        if let Some(reason) = gateway.encryptor.master_key_problem() {
-            return Health::not_ready(reason);
-        }
-        if !has_usable_leader(&gateway.groups.meta.group) {
-            return Health::no_leader("the metadata group");
-        }
-        // If a shard without a leader affects only its own partitions, sending clients to another
-        // node would not help them.
-        if membership.policy().isolates_shard_failures {
-            return Health::READY;
-        }
-        let mut shards = gateway.groups.shards.replicas().into_iter();
-        match shards.find(|shard| !has_usable_leader(&shard.group)) {
-            Some(shard) => Health::no_leader(shard.group.id()),
-            None => Health::READY,
-        }
     }
 
     /// Returns the cluster's authentication state according to the local replica.
@@ -183,6 +115,7 @@ impl Node {
             &gateway.groups.meta,
             &gateway.groups.shards,
             &gateway.cluster.view,
+            Successors::Any,
         )
         .await;
     }
@@ -202,14 +135,6 @@ impl Node {
         }
         groups.meta.group.shutdown().await;
     }
-}
-
-/// Returns `true` if the group has a leader. If this node is the leader, it only counts once it is
-/// ready to serve requests.
-fn has_usable_leader(group: &RaftGroup) -> bool {
-    let leadership = group.leadership();
-    let leader = leadership.leader;
-    leader.is_some_and(|leader| leader != group.node() || leadership.ready_to_serve)
 }
 
 impl fmt::Debug for NodeParts {

@@ -4,14 +4,14 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use squorum_cluster::ClusterRecord;
-use squorum_consensus::{ApplyOn, Timings};
+use squorum_consensus::ApplyOn;
 use squorum_encryption::MasterKeyRing;
 use squorum_functions::PushSettings;
 use squorum_meta::ReplicationFactor;
 use squorum_meta::command::ChangeRecords;
 use squorum_peer::{Incarnation, PeerTls};
 use squorum_queue::Limits;
-use squorum_types::{FEATURE_LEVEL, NodeId};
+use squorum_types::{FEATURE_LEVEL, NodeId, TimeLimits};
 
 use crate::encryption::KmsOptions;
 use crate::quotas::QuotaOptions;
@@ -58,8 +58,8 @@ pub struct NodeOptions {
     pub feature_level: u32,
     /// Number of CPU cores per node, which is used to choose the partition count of new queues.
     pub cores: u16,
-    /// The Raft timing parameters. They must be the same on every node in the cluster.
-    pub timings: Timings,
+    /// The time limits to set if this node bootstraps a cluster. They cannot be changed afterwards.
+    pub time_limits: TimeLimits,
     pub apply_on: ApplyOn,
     pub limits: Limits,
     pub quotas: QuotaOptions,
@@ -173,7 +173,7 @@ impl NodeOptions {
             replication_factor: None,
             feature_level: FEATURE_LEVEL,
             cores: 64,
-            timings: Timings::default(),
+            time_limits: TimeLimits::DEFAULT,
             apply_on: ApplyOn::OwnThread,
             limits: Limits::default(),
             quotas: QuotaOptions::default(),
@@ -213,6 +213,7 @@ mod tests {
     fn retained_log_is_divided_among_the_actual_groups() {
         let node = NodeId(1);
         let record = ClusterRecord {
+            limits: TimeLimits::DEFAULT,
             cluster_id: ClusterId([1; 16]),
             members: vec![Member::active(node, String::new())],
             shard_count: 64,

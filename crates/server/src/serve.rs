@@ -162,7 +162,8 @@ async fn serve(
     let runner = push::runner(node.gateway(), &pipeline, configuration);
     running_sender.send_replace(Some(Running::new(node.clone(), &server, pipeline)));
 
-    let (shutdown_requested, expulsion) = transfer_leadership_on_stop(node.clone(), stop, raft);
+    let (shutdown_requested, expulsion) =
+        transfer_leadership_on_stop(node.clone(), stop, configuration.stop_wait, raft);
     let shutdown_requested = shutdown_requested.shared();
     let runner = tokio::spawn(runner.run(shutdown_requested.clone().boxed()));
     server.run(shutdown_requested).await;
@@ -266,6 +267,7 @@ async fn start(
         incarnation: opened.start,
         shard_count: configuration.shards,
         replication_factor: configuration.replication_factor,
+        time_limits: configuration.time_limits,
         rebalance: configuration.rebalance,
         zone: configuration.zone,
         cores: u16::try_from(cores()).unwrap_or(u16::MAX),

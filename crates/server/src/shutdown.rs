@@ -3,16 +3,20 @@
 
 use std::path::Path;
 use std::sync::Arc;
+use std::time::Duration;
 
 use sd_notify::NotifyState;
-use squorum_management::ManagedNode;
+use squorum_management::{AdministrationError, ManagedNode, StopAnswer, StopMode};
 use squorum_node::Removal;
 use tokio::runtime::Runtime;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::{oneshot, watch};
+use tokio::time::sleep;
 
 use crate::banner::notify_systemd;
 use crate::output;
+
+const PERMIT_RETRY_PAUSE: Duration = Duration::from_millis(500);
 
 /// The circumstances in which a node was removed from the cluster.
 #[derive(Clone, Copy, Debug)]
@@ -52,11 +56,13 @@ pub(crate) async fn stopped(mut stop: watch::Receiver<bool>) {
 /// Returns a future that completes when the node should stop serving requests.
 ///
 /// The future waits for a signal or for the node's removal from the cluster. After a signal, it
-/// first transfers leadership of all Raft groups to other nodes, so that clients see no
-/// interruption. The returned receiver reports whether the node was removed.
+/// waits up to `stop_wait` for a stop permit, and then transfers leadership of all Raft groups to other
+/// nodes, so that clients see no interruption.
+/// The returned receiver reports whether the node was removed.
 pub(crate) fn transfer_leadership_on_stop(
     node: Arc<ManagedNode>,
     stop: watch::Receiver<bool>,
+    stop_wait: Duration,
     raft: &Runtime,
 ) -> (
     impl Future<Output = ()> + use<>,
@@ -75,6 +81,9 @@ pub(crate) fn transfer_leadership_on_stop(
         };
         tracing::info!("stopping: {reason}");
         if expulsion.is_none() {
+            if !stop_wait.is_zero() {
+                wait_for_permit(&node, stop_wait).await;
+            }
             node.transfer_leadership().await;
         }
         expulsion.map(|removal| Departure {
@@ -86,6 +95,40 @@ pub(crate) fn transfer_leadership_on_stop(
         let _ = sender.send(transfer.await.ok().flatten());
     };
     (transferred, expulsion)
+}
+
+/// Waits until this node may stop, `time` has passed or another signal arrives.
+async fn wait_for_permit(node: &ManagedNode, time: Duration) {
+    let ask = async {
+        let mut reported = None;
+        loop {
+            let decision = node
+                .administration
+                .prepare_stop(node.members.node_id(), StopMode::Permit);
+            match decision.await.map(|it| it.answer) {
+                Ok(answer @ StopAnswer::Wait { .. })
+                    if reported.replace(answer) != Some(answer) =>
+                {
+                    let names = node.observer.member_names();
+                    tracing::info!("this node {}", names.replace_ids(&answer.to_string()));
+                }
+                Ok(StopAnswer::Wait { .. }) | Err(AdministrationError::Service(_)) => {}
+                Ok(_) | Err(_) => return,
+            }
+            sleep(PERMIT_RETRY_PAUSE).await;
+        }
+    };
+    let next = async |kind| match signal(kind) {
+        Ok(mut signal) => signal.recv().await,
+        Err(_) => std::future::pending().await,
+    };
+    tokio::select! {
+        () = ask => return,
+        () = sleep(time) => {}
+        _ = next(SignalKind::terminate()) => {}
+        _ = next(SignalKind::interrupt()) => {}
+    }
+    tracing::warn!("stopping without a permit, which may interrupt the cluster");
 }
 
 /// Reports why the node stopped. Returns an error if the operator needs to take action.

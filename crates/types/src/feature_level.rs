@@ -5,7 +5,7 @@
 //! reaches that level. See `FeatureLevel` in `squorum-meta` for how the cluster's level is raised.
 
 /// The highest feature level that this build supports. Level 1 is the first release.
-pub const FEATURE_LEVEL: u32 = 12;
+pub const FEATURE_LEVEL: u32 = 13;
 
 /// A behaviour that the cluster enables when it reaches a feature level.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -81,6 +81,16 @@ pub enum Feature {
     /// A delivery records whether its consumer has changed its visibility timeout, so that the
     /// runner of a function does not overwrite the handler's value.
     LeaseHandles,
+    /// Members report their cost and their stalled groups, and an impaired member hands over its
+    /// leaderships. An older node would transfer them back.
+    Impairment,
+    /// A vote request for a leadership transfer names the leader that started the transfer.
+    TransferOrigin,
+    /// Membership changes carry the version that their guard read, members can hold stop permits,
+    /// and a drain can be canceled.
+    GuardedMembership,
+    /// The cluster record stores the longest round trip between the members.
+    MaxRoundTrip,
 }
 
 impl Feature {
@@ -115,6 +125,10 @@ impl Feature {
             | Feature::SelectiveUnsubscribeTokens
             | Feature::SelectedMessageIds
             | Feature::LeaseHandles => 12,
+            Feature::Impairment
+            | Feature::TransferOrigin
+            | Feature::GuardedMembership
+            | Feature::MaxRoundTrip => 13,
         }
     }
 

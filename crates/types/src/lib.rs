@@ -30,6 +30,7 @@ mod receipt_handle;
 mod redrive;
 mod restore;
 pub mod service;
+mod time_limits;
 
 pub use attributes::{
     AttributeChanges, AttributeConflict, DeduplicationScope, FifoAttributes, FifoThroughputLimit,
@@ -50,3 +51,4 @@ pub use random::Random;
 pub use receipt_handle::{ReceiptHandle, ReceiptHandleError, ReceiptHandleKey};
 pub use redrive::{QueueArn, RedriveAllowPolicy, RedriveError, RedrivePermission, RedrivePolicy};
 pub use restore::{restore_of_version, restored_version};
+pub use time_limits::TimeLimits;

@@ -31,7 +31,9 @@ mod upgrade;
 use http::HeaderName;
 
 pub use self::location::{PartitionLocation, QueueLocation};
-pub use self::nodes::{NodeChange, NodeChanged, parse_node_id};
+pub use self::nodes::{
+    NodeChange, NodeChanged, PrepareStop, StopAction, StopPrepared, StopVerdict, parse_node_id,
+};
 pub use self::upgrade::{UpgradeStep, Upgraded};
 
 /// The service name in the credential scope of a signed admin request.

@@ -1,4 +1,5 @@
-//! Types for `POST /nodes`, which changes the cluster's membership.
+//! Types for `POST /nodes`, which changes the cluster's membership, and for
+//! `POST /nodes/prepare-stop`.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -28,6 +29,11 @@ pub enum NodeChange {
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
         allow_fewer_replicas: bool,
     },
+    /// Makes a member that is being decommissioned join again.
+    CancelDrain {
+        /// The name or ID of the member.
+        node: String,
+    },
     /// Removes a lost member without replacing it.
     Remove {
         /// The name or ID of the lost member.
@@ -46,6 +52,62 @@ pub struct NodeChanged {
     /// A warning that is included if too few members remain for the cluster to tolerate a failure.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub warning: Option<String>,
+}
+
+/// The body of `POST /nodes/prepare-stop`.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct PrepareStop {
+    /// The name or ID of the member. Defaults to the responding node.
+    #[serde(default)]
+    pub node: Option<String>,
+    /// What to do. Defaults to `permit`.
+    #[serde(default)]
+    pub action: StopAction,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum StopAction {
+    /// Checks whether the member may stop, and grants it a stop permit unless it has to wait.
+    #[default]
+    Permit,
+    /// Checks whether the member may stop, and records nothing.
+    Check,
+    /// Ends the member's stop permit.
+    Cancel,
+}
+
+/// The response to `POST /nodes/prepare-stop`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct StopPrepared {
+    /// The ID of the member.
+    pub node: String,
+    /// Whether the member may stop.
+    pub verdict: StopVerdict,
+    /// Whether this request granted a stop permit. That needs a majority and feature level 13.
+    pub has_permit: bool,
+    /// The Raft group that the verdict is about, unless it is `safe` or `canceled`.
+    pub group: Option<String>,
+    /// The ID of the member to wait for, if the verdict is `wait`.
+    pub waiting_for: Option<String>,
+    /// An explanation for the operator, in complete sentences.
+    pub message: String,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum StopVerdict {
+    /// Every Raft group of the member keeps a working majority without it.
+    Safe,
+    /// A group needs the member at the moment.
+    Wait,
+    /// A group has fewer than three voters, so the stop interrupts it. Waiting does not help.
+    TooFewVoters,
+    /// A group has already lost its majority, and no other group needs the member.
+    NoMajority,
+    /// The member holds no stop permit anymore.
+    Canceled,
 }
 
 /// Parses a node ID, which is written as exactly 16 hexadecimal digits.

@@ -3,8 +3,9 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 pub use squorum_status::{
-    ClusterHealth, ClusterStatus, Finding, GroupCondition, GroupStatus, MembershipStatus,
-    NodeState, NodeStatus, PlacementStatus, ReplicaStatus, Severity, WaitingNode,
+    ClusterHealth, ClusterStatus, Finding, FindingKind, GroupCondition, GroupStatus,
+    MembershipStatus, NodeState, NodeStatus, PlacementStatus, ReplicaStatus, Severity, Standing,
+    WaitingNode,
 };
 
 /// The response to `GET /status`.

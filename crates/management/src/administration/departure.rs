@@ -2,13 +2,31 @@
 
 use std::collections::BTreeSet;
 
-use squorum_meta::ClusterMembership;
+use squorum_meta::{ClusterMembership, MemberState};
 use squorum_types::{GroupId, NodeId};
 
 use super::members::AdministrationError;
 
+/// Rejects the departure of an active member if it would lower the number of replicas.
+pub(super) fn check_replication_factor(
+    membership: &ClusterMembership,
+    leaving: NodeId,
+) -> Result<(), AdministrationError> {
+    // Count the members that remain once all changes are complete.
+    let remaining = membership.members.iter().filter(|member| {
+        let is_replacement = member.replaces.is_some_and(|node| node != leaving);
+        member.node != leaving && member.state != MemberState::Leaving && !is_replacement
+    });
+    let (remaining, factor) = (remaining.count(), membership.policy().members_min);
+    // The last member is rejected later, because it can never leave.
+    match membership.active().any(|it| it == leaving) && (1..factor).contains(&remaining) {
+        true => Err(AdministrationError::TooFewMembers { factor, remaining }),
+        false => Ok(()),
+    }
+}
+
 /// Checks that each group in which `leaving` votes has the running majorities that it needs to move
-/// that replica. A departure cannot be canceled, so it must not start if it could not finish.
+/// that replica. A departure must not start if it could not finish.
 pub(super) fn check_departure(
     membership: &ClusterMembership,
     leaving: NodeId,

@@ -1,17 +1,18 @@
 //! Operator commands that add, replace, decommission and remove members.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use super::Administration;
-use futures::future::join_all;
-use squorum_cluster::{JoiningNode, LIVENESS_TIMEOUT};
+use squorum_cluster::JoiningNode;
 use squorum_meta::command::{AdmitNode, AdmitRejection, RemoveRejection};
-use squorum_meta::{Command, MemberState, Outcome};
+use squorum_meta::{ClusterMembership, Command, MemberState, Outcome};
 use squorum_types::service::ServiceError;
-use squorum_types::{GroupId, NodeId};
+use squorum_types::{Feature, GroupId, NodeId};
 use thiserror::Error;
 
-use super::departure::check_departure;
+use super::departure::{check_departure, check_replication_factor};
+use super::guard::Checked;
 
 /// An error returned when a membership change is rejected. The messages include advice for the
 /// operator.
@@ -53,12 +54,34 @@ pub enum AdministrationError {
         group: GroupId,
         down: Vec<NodeId>,
     },
+    #[error(
+        "the replication factor is {factor}, but only {remaining} of the members would remain, so \
+         every shard would lose a replica; add a node first, or repeat the command with \
+         --allow-fewer-replicas"
+    )]
+    TooFewMembers { factor: usize, remaining: usize },
+    #[error("node {0} has already left the cluster; to add it again, empty its data directory")]
+    HasLeft(NodeId),
+    #[error("node {0} is unreachable; start it before you cancel its drain")]
+    CannotRejoin(NodeId),
+    #[error(
+        "the cluster still uses the features of an earlier version; restart every node on this \
+         version, and then run `squorum upgrade finish`"
+    )]
+    NotUpgraded,
     #[error(transparent)]
     NotAdmitted(#[from] AdmitRejection),
     #[error(transparent)]
     NotRemoved(#[from] RemoveRejection),
     #[error(transparent)]
     Service(#[from] ServiceError),
+}
+
+/// Whether a member may leave if fewer members would remain than the replication factor.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum FewerReplicas {
+    Allowed,
+    Rejected,
 }
 
 pub(super) fn join(nodes: &[NodeId]) -> String {
@@ -86,59 +109,85 @@ impl Administration {
         if !self.becomes_unreachable(lost).await {
             return Err(AdministrationError::IsNotLost(lost));
         }
-        self.check_groups_of_lost(lost).await?;
         self.admit(with, Some(lost)).await
     }
 
     /// Decommissions a running member. The member transfers its leaderships before it leaves.
-    pub async fn drain_node(&self, node: NodeId) -> Result<(), AdministrationError> {
+    pub async fn drain_node(
+        &self,
+        node: NodeId,
+        fewer: FewerReplicas,
+    ) -> Result<(), AdministrationError> {
         if self.node.members.membership.get().is_removed(node) {
             return Ok(());
         }
         self.wait_until_alive(node).await?;
-        self.check_groups_of(node).await?;
-        self.remove(node).await
-    }
-
-    /// Like [`check_groups_of`](Self::check_groups_of), for a member that is already down. If all
-    /// groups fail together, the metadata group rejects the change when they have no majority.
-    async fn check_groups_of_lost(&self, lost: NodeId) -> Result<(), AdministrationError> {
-        match self
-            .node
-            .members
-            .membership
-            .get()
-            .policy()
-            .isolates_shard_failures
-        {
-            true => self.check_groups_of(lost).await,
-            false => Ok(()),
-        }
-    }
-
-    /// Checks that every group of `leaving` can move its replica to another node.
-    ///
-    /// We have to check this up front, because a departure cannot be canceled.
-    async fn check_groups_of(&self, leaving: NodeId) -> Result<(), AdministrationError> {
-        let (view, membership) = (&self.node.members.view, self.node.members.membership.get());
-        let groups = membership.placement.iter();
-        let own = groups.filter(|(_, placed)| placed.replicas.contains(&leaving));
-        let voters = BTreeSet::from_iter(own.flat_map(|(group, _)| membership.voters(group)));
-        let checks = voters.into_iter().map(async |node| {
-            let is_lost = node == leaving && !view.is_alive(node);
-            (!is_lost && view.responds(node).await).then_some(node)
-        });
-        let running = join_all(checks).await.into_iter().flatten().collect();
-        check_departure(&membership, leaving, &running)
+        self.remove(node, fewer).await
     }
 
     /// Removes a lost member without replacing it.
-    pub async fn remove_node(&self, node: NodeId) -> Result<(), AdministrationError> {
+    pub async fn remove_node(
+        &self,
+        node: NodeId,
+        fewer: FewerReplicas,
+    ) -> Result<(), AdministrationError> {
         if !self.becomes_unreachable(node).await {
             return Err(AdministrationError::IsAlive(node));
         }
-        self.check_groups_of_lost(node).await?;
-        self.remove(node).await
+        self.remove(node, fewer).await
+    }
+
+    /// Makes a leaving member join again. Does nothing if the member is not leaving.
+    pub async fn cancel_drain(&self, node: NodeId) -> Result<(), AdministrationError> {
+        let check = |membership: Arc<ClusterMembership>| async move {
+            match membership.member(node) {
+                None if membership.is_removed(node) => Err(AdministrationError::HasLeft(node)),
+                None => Err(AdmitRejection::NoSuchMember(node).into()),
+                Some(member) if member.state != MemberState::Leaving => Ok(Checked::Done(())),
+                Some(_)
+                    if !self
+                        .gateway
+                        .groups
+                        .meta
+                        .has_feature(Feature::GuardedMembership) =>
+                {
+                    Err(AdministrationError::NotUpgraded)
+                }
+                // A lost member would block the groups that try to take it back.
+                Some(_) if !self.node.members.view.is_alive(node) => {
+                    Err(AdministrationError::CannotRejoin(node))
+                }
+                Some(_) => Ok(Checked::Propose(Command::CancelDrain(node), ())),
+            }
+        };
+        match self.guarded(check).await?.0 {
+            Outcome::Done => Ok(()),
+            Outcome::AdmitNode(admitted) => Ok(admitted?),
+            other => Err(unexpected(&other).into()),
+        }
+    }
+
+    /// Checks that every group of `leaving` can move its replica to another node. A member that holds
+    /// a stop permit counts as down.
+    async fn check_groups_of(
+        &self,
+        membership: &ClusterMembership,
+        leaving: NodeId,
+    ) -> Result<(), AdministrationError> {
+        let members = &self.node.members;
+        let is_lost = !members.view.is_alive(leaving);
+        // If all groups fail together, they have the majority that confirmed the membership.
+        let has_permits = membership.members.iter().any(|it| it.stop_permit.is_some());
+        if is_lost && !membership.policy().isolates_shard_failures && !has_permits {
+            return Ok(());
+        }
+        let groups = membership.placement.iter();
+        let own = groups.filter(|(_, placed)| placed.replicas.contains(&leaving));
+        let mut voters = BTreeSet::from_iter(own.flat_map(|(group, _)| membership.voters(group)));
+        voters.retain(|node| !(is_lost && *node == leaving));
+        let running = members.new_reports(&voters).await.into_keys();
+        let running = running.filter(|node| !membership.has_stop_permit(*node));
+        check_departure(membership, leaving, &running.collect())
     }
 
     /// Waits briefly for `node` to be reported as alive. A node that has only just started may not
@@ -146,7 +195,7 @@ impl Administration {
     async fn wait_until_alive(&self, node: NodeId) -> Result<(), AdministrationError> {
         let mut alive = self.node.members.view.watch_alive();
         let alive = alive.wait_for(|alive| alive.contains(&node));
-        match tokio::time::timeout(2 * LIVENESS_TIMEOUT, alive).await {
+        match tokio::time::timeout(2 * self.gateway.time_limits().liveness(), alive).await {
             // `wait_for` cannot fail, because the view owns the sender and lives as long as the
             // node.
             Ok(_) => Ok(()),
@@ -158,7 +207,8 @@ impl Administration {
     /// still considered alive until the liveness timeout expires.
     async fn becomes_unreachable(&self, node: NodeId) -> bool {
         let unreachable = self.node.members.view.wait_until_unreachable(node);
-        let waited = tokio::time::timeout(2 * LIVENESS_TIMEOUT, unreachable).await;
+        let waited =
+            tokio::time::timeout(2 * self.gateway.time_limits().liveness(), unreachable).await;
         waited.is_ok()
     }
 
@@ -167,42 +217,49 @@ impl Administration {
         node: Option<NodeId>,
         replaces: Option<NodeId>,
     ) -> Result<NodeId, AdministrationError> {
-        // The operator may be repeating a command that has already succeeded. In that case the node
-        // is no longer waiting to join, so look for it among the members first.
-        let membership = self.node.members.membership.get();
-        let is_same = |member: &&squorum_meta::Member| {
-            member.replaces == replaces
-                && member.state != MemberState::Leaving
-                && (node == Some(member.node) || (node.is_none() && replaces.is_some()))
+        let check = |membership: Arc<ClusterMembership>| async move {
+            if let Some(lost) = replaces {
+                self.check_groups_of(&membership, lost).await?;
+            }
+            // The operator may be repeating a command that has already succeeded. In that case the
+            // node is no longer waiting to join, so look for it among the members first.
+            let is_same = |member: &&squorum_meta::Member| {
+                member.replaces == replaces
+                    && member.state != MemberState::Leaving
+                    && (node == Some(member.node) || (node.is_none() && replaces.is_some()))
+            };
+            if let Some(member) = membership.members.iter().find(is_same) {
+                return Ok(Checked::Done(member.node));
+            }
+            let joining = select_joining_node(self.node.members.waiting(), node)?;
+            let admit = Command::AdmitNode(AdmitNode {
+                node: joining.node,
+                address: joining.address,
+                replaces,
+                feature_level: self
+                    .gateway
+                    .groups
+                    .meta
+                    .admitted_level(joining.feature_level),
+            });
+            Ok::<_, AdministrationError>(Checked::Propose(admit, joining.node))
         };
-        if let Some(member) = membership.members.iter().find(is_same) {
-            return Ok(member.node);
-        }
-        let joining_node = select_joining_node(self.node.members.waiting(), node)?;
-        let admit = Command::AdmitNode(AdmitNode {
-            node: joining_node.node,
-            address: joining_node.address,
-            replaces,
-            feature_level: self
-                .gateway
-                .groups
-                .meta
-                .admitted_level(joining_node.feature_level),
-        });
-        match self.gateway.groups.meta.propose(&admit).await? {
-            Outcome::AdmitNode(admitted) => Ok(admitted.map(|()| joining_node.node)?),
-            other => Err(unexpected(&other).into()),
+        match self.guarded(check).await? {
+            (Outcome::Done | Outcome::AdmitNode(Ok(())), node) => Ok(node),
+            (Outcome::AdmitNode(Err(rejection)), _) => Err(rejection.into()),
+            (other, _) => Err(unexpected(&other).into()),
         }
     }
 
-    async fn remove(&self, node: NodeId) -> Result<(), AdministrationError> {
-        match self
-            .gateway
-            .groups
-            .meta
-            .propose(&Command::RemoveNode(node))
-            .await?
-        {
+    async fn remove(&self, node: NodeId, fewer: FewerReplicas) -> Result<(), AdministrationError> {
+        let check = |membership: Arc<ClusterMembership>| async move {
+            if fewer == FewerReplicas::Rejected {
+                check_replication_factor(&membership, node)?;
+            }
+            self.check_groups_of(&membership, node).await?;
+            Ok::<_, AdministrationError>(Checked::Propose(Command::RemoveNode(node), ()))
+        };
+        match self.guarded(check).await?.0 {
             Outcome::RemoveNode(removed) => Ok(removed?),
             other => Err(unexpected(&other).into()),
         }
@@ -230,7 +287,7 @@ fn select_joining_node(
     }
 }
 
-fn unexpected(outcome: &Outcome) -> ServiceError {
+pub(super) fn unexpected(outcome: &Outcome) -> ServiceError {
     tracing::debug!(?outcome, "unexpected outcome of a membership change");
     ServiceError::Internal {
         reason: "the metadata group returned an unexpected outcome".to_owned(),

@@ -7,12 +7,14 @@ mod departure;
 mod disks;
 mod encryption;
 mod exposure;
+mod guard;
 mod keys;
 mod kms_findings;
 mod kms_keys;
 mod members;
 mod placement;
 mod recovery;
+mod stop;
 mod upgrade;
 
 use std::sync::Arc;
@@ -25,9 +27,10 @@ pub use self::encryption::certificate_finding;
 pub use self::exposure::{ExposureReport, Secret};
 pub use self::keys::{KeyOverview, NodeKeys};
 pub use self::kms_keys::{KmsKeyUse, MessageScan, NeededKmsKeys};
-pub use self::members::AdministrationError;
+pub use self::members::{AdministrationError, FewerReplicas};
 pub use self::placement::{Assumptions, PlacementError, RebalanceForecast};
 pub use self::recovery::RecoveryError;
+pub use self::stop::{Shortcoming, StopAnswer, StopDecision, StopMode};
 pub use self::upgrade::UpgradeError;
 
 /// Changes the members, the placement, the keys and the feature level of the cluster.

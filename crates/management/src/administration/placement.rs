@@ -62,8 +62,8 @@ pub struct RebalanceForecast {
     pub zones: BTreeMap<NodeId, String>,
     pub observed: Observations,
     pub forecast: Forecast,
-    /// The members that rebalancing is waiting for, because they are joining, leaving or down but
-    /// not yet lost.
+    /// The members that rebalancing is waiting for, because they are joining, leaving, about to
+    /// stop, or down but not yet lost.
     pub waiting_for: Vec<NodeId>,
     /// Whether nothing is moving, planned, blocked or awaited.
     pub is_balanced: bool,
@@ -127,7 +127,9 @@ impl Administration {
             let condition = observed.nodes.get(&member.node);
             let is_known =
                 |it: &plan::NodeCondition| it.is_up || it.silent_ms >= observed.replace_after_ms;
-            member.state != MemberState::Active || !condition.is_some_and(is_known)
+            member.state != MemberState::Active
+                || member.stop_permit.is_some()
+                || !condition.is_some_and(is_known)
         });
         let waiting_for: Vec<_> = waiting_for.map(|member| member.node).collect();
         let mut groups = assumed.placement.groups.iter();

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use super::Administration;
-use futures::future::{join_all, try_join_all};
+use futures::future::try_join_all;
 use squorum_meta::command::PlacementChange;
 use squorum_meta::plan::{self, RecoveryPlan, Survivor};
 use squorum_proto::gateway::{InspectSurvivorRequest, SurvivorState};
@@ -75,13 +75,19 @@ impl Administration {
 
     /// Returns the members that respond, and the plan that follows from that.
     async fn observe_and_plan(&self) -> Result<(BTreeSet<NodeId>, RecoveryPlan), RecoveryError> {
-        let (membership, view) = (self.confirmed_placement().await?, &self.node.members.view);
-        let members = membership.members.iter().map(|member| member.node);
-        let responding = members.map(async |node| view.responds(node).await.then_some(node));
-        let up = BTreeSet::from_iter(join_all(responding).await.into_iter().flatten());
+        let membership = self.confirmed_placement().await?;
+        let members = membership
+            .members
+            .iter()
+            .map(|member| member.node)
+            .collect();
+        let reports = self.node.members.new_reports(&members).await;
+        let up = BTreeSet::from_iter(reports.keys().copied());
         // A member that others can reach is only cut off from this node.
-        let reports = Vec::from_iter(up.iter().filter_map(|node| view.report(*node)));
-        let mut reached = reports.iter().flat_map(|report| &report.reachable_members);
+        let others = reports
+            .values()
+            .filter(|it| it.node != self.node.members.node_id());
+        let mut reached = others.flat_map(|report| &report.reachable_members);
         if let Some(node) = reached.find(|it| !up.contains(it) && membership.member(**it).is_some())
         {
             return Err(RecoveryError::IsAlive(*node));

@@ -1,7 +1,7 @@
 //! Finishes a rolling upgrade once every node is running the new version.
 
 use super::Administration;
-use squorum_cluster::{LIVENESS_TIMEOUT, Straggler, straggler};
+use squorum_cluster::{Straggler, straggler};
 use squorum_meta::{Command, FeatureLevel};
 use squorum_types::service::ServiceError;
 use thiserror::Error;
@@ -30,7 +30,7 @@ impl Administration {
         let wanted = self.node.feature_level;
         // Retry briefly, because a node that has just started may not have exchanged gossip with
         // the other members yet.
-        let deadline = Instant::now() + 2 * LIVENESS_TIMEOUT;
+        let deadline = Instant::now() + 2 * self.gateway.time_limits().liveness();
         while reached() < wanted {
             let Some(straggler) = straggler(&self.node.members.observed(), wanted) else {
                 let raise = Command::RaiseFeatureLevel(FeatureLevel::at(wanted));

@@ -17,7 +17,7 @@ impl Inspector {
     /// any members that did not respond.
     pub async fn denials(&self) -> (Vec<ObservedDenial>, Vec<NodeId>) {
         let own = self.gateway.cluster.view.node();
-        let deadline = Instant::now() + TIMEOUT;
+        let deadline = Instant::now() + self.gateway.time_limits().scale(TIMEOUT);
         let members: Vec<NodeId> = self.gateway.cluster.membership.get().active().collect();
         let others = members.into_iter().filter(|node| *node != own);
         let requests = others.map(async |node| {

@@ -12,7 +12,6 @@ use super::peek;
 use squorum_node::encryption::id_and_sent_at;
 use squorum_node::error::{internal, unavailable};
 use squorum_node::operations::TOO_MANY_PEEKS;
-use squorum_node::proposals::PROPOSAL_TIMEOUT;
 use squorum_node::routing;
 
 /// A position from which a list of message groups can resume. Partitions are listed in order, and
@@ -82,7 +81,7 @@ impl Inspector {
         partition: PartitionId,
         request: ListGroupsRequest,
     ) -> Result<GroupList, ServiceError> {
-        let deadline = Instant::now() + PROPOSAL_TIMEOUT;
+        let deadline = self.gateway.request_deadline();
         let shard = self.gateway.find_shard(partition)?;
         if !shard.has_feature(Feature::MessageActions) {
             // The leader may run a version that cannot list groups, so use the local replica.

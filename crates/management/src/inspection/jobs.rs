@@ -34,7 +34,10 @@ impl Inspector {
     }
 
     async fn jobs_of(&self, node: NodeId, prefix: &str) -> Vec<(NodeId, JobReport)> {
-        let (mut jobs, deadline) = (Vec::<(NodeId, JobReport)>::new(), Instant::now() + TIMEOUT);
+        let (mut jobs, deadline) = (
+            Vec::<(NodeId, JobReport)>::new(),
+            Instant::now() + self.gateway.time_limits().scale(TIMEOUT),
+        );
         loop {
             let request = ReadJobsRequest {
                 prefix: prefix.to_owned(),

@@ -16,7 +16,7 @@ use squorum_node::encryption::{DecryptError, has_literal_body, id_and_group};
 use squorum_node::error::unavailable;
 use squorum_node::operations::TOO_MANY_PEEKS;
 use squorum_node::operations::sequence_number;
-use squorum_node::proposals::{PROPOSAL_TIMEOUT, PeekQuery};
+use squorum_node::proposals::PeekQuery;
 use squorum_node::routing;
 
 /// Maximum number of rows that one peek scans. The limit keeps the scan to a few milliseconds and,
@@ -96,7 +96,7 @@ impl Inspector {
 
 impl Inspector {
     async fn peek_partition(&self, query: &PeekQuery) -> Result<Peeked, ServiceError> {
-        let deadline = Instant::now() + PROPOSAL_TIMEOUT;
+        let deadline = self.gateway.request_deadline();
         let local = || self.peek_locally(query, deadline);
         let remote = async |leader| {
             let peeked = self

@@ -64,7 +64,10 @@ impl Monitor {
         &self,
         request_for: impl Fn(NodeId) -> ReadTrafficRequest,
     ) -> Responses {
-        let (view, deadline) = (&self.gateway.cluster.view, Instant::now() + TIMEOUT);
+        let (view, deadline) = (
+            &self.gateway.cluster.view,
+            Instant::now() + self.gateway.time_limits().scale(TIMEOUT),
+        );
         let members = Vec::from_iter(self.gateway.cluster.membership.get().active());
         let others = members.into_iter().filter(|node| *node != view.node());
         let requests = others.map(|node| {

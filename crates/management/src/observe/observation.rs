@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use squorum_cluster::Fitness;
 use squorum_consensus::SnapshotCounts;
 use squorum_log::Space;
 use squorum_meta::QueueKey;
@@ -23,6 +24,8 @@ pub struct Observation {
     /// The current feature level of the cluster.
     pub feature_level: u32,
     pub members: MemberCounts,
+    pub fitness: Fitness,
+    pub max_round_trip: std::time::Duration,
     /// The metadata group, followed by the shards in order.
     pub groups: Vec<GroupObservation>,
     pub log: LogObservation,
@@ -84,6 +87,7 @@ pub struct GroupObservation {
     pub name: String,
     pub has_leader: bool,
     pub is_leader: bool,
+    pub is_stalled: bool,
     pub term: u64,
     pub applied_index: u64,
     pub last_log_index: u64,

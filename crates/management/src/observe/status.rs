@@ -26,6 +26,17 @@ impl Observer {
         for finding in findings.chain(self.administration.disk_findings()) {
             status.add(finding);
         }
+        if let Some(problem) = self.node.service_problem()
+            && status.health != ClusterHealth::NoQuorum
+        {
+            status.add(Finding::new(
+                FindingKind::NodeNotServing,
+                problem,
+                "Requests to this node fail, and it reports that it is not ready.",
+                "Direct your clients to the other members. Check the network between this node and \
+                 the leaders.",
+            ));
+        }
         if gateway.groups.meta.fence.is_closed() {
             status.add(Finding::new(
                 FindingKind::RestoreUnfinished,

@@ -12,7 +12,6 @@ use tokio::time::timeout;
 
 use crate::error::failed_read;
 use crate::operations::Gateway;
-use crate::proposals::PROPOSAL_TIMEOUT;
 use crate::quotas::REJECT_AGE_MAX;
 
 /// The partitions of a queue that is being created. Keep this until the queue has been created.
@@ -85,7 +84,7 @@ impl Gateway {
             return Ok(CreationPermit::default());
         }
         let guard = timeout(
-            PROPOSAL_TIMEOUT,
+            self.time_limits().request(),
             self.quotas.lock_creations(&caller.account),
         )
         .await;

@@ -13,8 +13,9 @@ use squorum_identities::{Access, Credential, CredentialError, Identities, Observ
 use squorum_meta::ClusterId;
 use squorum_records::{Change, ChangeError, RecordError, RecordKey, Records};
 use squorum_store::StateStore;
-use squorum_types::{Entropy, Timestamp};
+use squorum_types::{Entropy, TimeLimits, Timestamp};
 use tokio::sync::watch;
+use tokio::time::Instant;
 
 use super::limits::Limits;
 use super::push::PushState;
@@ -152,6 +153,15 @@ impl Identities for Gateway {
 }
 
 impl Gateway {
+    pub fn time_limits(&self) -> TimeLimits {
+        self.cluster.view.limits()
+    }
+
+    /// Returns the time at which a request that starts now fails.
+    pub fn request_deadline(&self) -> Instant {
+        Instant::now() + self.time_limits().request()
+    }
+
     /// Returns the quota metrics of this node.
     pub fn observe_quotas(&self) -> QuotaObservation {
         self.quotas.observe(&self.groups.store)

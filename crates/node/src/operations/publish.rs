@@ -81,7 +81,7 @@ impl Gateway {
             match topic_shard.current_replica() {
                 Some(replica) => {
                     let arrived = replica.arrivals.wait_for(&published.transfers);
-                    let _ = timeout(ARRIVAL_TIMEOUT, arrived).await;
+                    let _ = timeout(self.time_limits().scale(ARRIVAL_TIMEOUT), arrived).await;
                 }
                 None => self.await_transfers(topic_shard).await,
             }

@@ -29,7 +29,6 @@ use tokio::time::Instant;
 
 use crate::error::unexpected_outcome;
 use crate::operations::Gateway;
-use crate::proposals::PROPOSAL_TIMEOUT;
 use crate::routing;
 
 /// When a dead-letter queue changes, at most this many of its source queues are reconfigured
@@ -242,7 +241,7 @@ impl Gateway {
         self.groups.meta.confirm().await?;
         let current = self.groups.meta.queue(queue.id)?;
         let queue = current.ok_or(ServiceError::QueueDoesNotExist)?;
-        let deadline = Instant::now() + PROPOSAL_TIMEOUT;
+        let deadline = self.request_deadline();
         // The counts of a FIFO queue are exact, so they need every partition.
         let partitions = match queue.attributes.is_fifo() {
             true => routing::partitions(&queue).collect(),
@@ -264,7 +263,7 @@ impl Gateway {
     }
 
     /// Fetches the message counts of a partition from the leader of its shard.
-    async fn count(
+    pub(super) async fn count(
         &self,
         partition: PartitionId,
         deadline: Instant,

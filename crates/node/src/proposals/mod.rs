@@ -14,14 +14,9 @@ mod meta;
 mod pause;
 mod proposer;
 
-use std::time::Duration;
-
 pub use self::batch::SubmitError;
 pub use self::leader::{Client, LeaderClient, PeekQuery};
 pub use self::meta::MetaHandle;
 pub use self::pause::{Pause, ProposalGate};
 pub(crate) use self::proposer::Proposer;
 pub use self::proposer::ProposerHandle;
-
-/// Maximum time that an operation is retried while no leader is available.
-pub const PROPOSAL_TIMEOUT: Duration = Duration::from_secs(5);

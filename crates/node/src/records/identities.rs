@@ -8,7 +8,7 @@ use squorum_proto::identity;
 use squorum_records::TypedRecords;
 use squorum_records::{RecordError, RecordKey};
 
-use super::{RecordStore, age_max, record_error};
+use super::{RecordStore, record_error};
 
 #[async_trait]
 impl Identities for RecordStore {
@@ -19,7 +19,7 @@ impl Identities for RecordStore {
                 revision: 0,
             });
         }
-        let age = age_max(self.access_now()?.state);
+        let age = self.age_max(self.access_now()?.state);
         self.meta
             .wait_until_fresh(age)
             .await

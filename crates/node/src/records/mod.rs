@@ -26,20 +26,10 @@ pub(crate) use self::rows::{encrypt_row, is_secret};
 use crate::error::{failed_read, unexpected_outcome};
 use crate::proposals::MetaHandle;
 
-/// Maximum age of the metadata that a node may use to authorize requests.
-const AGE_MAX: Duration = Duration::from_secs(1);
-/// Maximum age of a node's metadata while authentication is disabled. Older metadata is acceptable
-/// in that state, because the only change that could affect a request is that authentication gets
-/// enabled.
-const AGE_MAX_WITHOUT_AUTHENTICATION: Duration = Duration::from_secs(10);
+/// While authentication is disabled, a node's metadata may be this many times older, because the
+/// only change that could affect a request is that authentication gets enabled.
+const AGE_FACTOR_WITHOUT_AUTHENTICATION: u32 = 10;
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
-
-fn age_max(state: AccessState) -> Duration {
-    match state {
-        AccessState::Open => AGE_MAX_WITHOUT_AUTHENTICATION,
-        AccessState::Prepared | AccessState::Closed => AGE_MAX,
-    }
-}
 
 /// Reads records from the local replica of the metadata group, and writes them through its leader.
 ///
@@ -96,8 +86,8 @@ impl Records for RecordStore {
         // to wait longer before we can be sure that no lagging member is still using the old state.
         let access = RecordKey::access();
         let age = match change.puts.iter().any(|(key, _)| key == access.as_bytes()) {
-            true => age_max(self.access_now()?.state),
-            false => AGE_MAX,
+            true => self.age_max(self.access_now()?.state),
+            false => self.age_max(AccessState::Closed),
         };
         self.change_records(change).await?;
         self.await_members(age).await;
@@ -129,9 +119,29 @@ pub fn requires_peer_tls(store: &StateStore) -> Result<bool, StoreError> {
 }
 
 impl RecordStore {
+    /// Returns the maximum age of the metadata that a node may use to authorize requests.
+    fn age_max(&self, state: AccessState) -> Duration {
+        let age = self.view.limits().metadata_age();
+        match state {
+            AccessState::Open => AGE_FACTOR_WITHOUT_AUTHENTICATION * age,
+            AccessState::Prepared | AccessState::Closed => age,
+        }
+    }
+
+    /// Returns the time for which the metadata has been too old to authorize requests.
+    pub(crate) fn outdated_for(&self) -> Duration {
+        match self.access_now() {
+            Ok(access) if self.stores_records() => {
+                let age = self.meta.unconfirmed_for();
+                age.saturating_sub(self.age_max(access.state))
+            }
+            _ => Duration::ZERO,
+        }
+    }
+
     /// Returns `true` if the feature level allows the metadata group to store records.
     pub fn stores_records(&self) -> bool {
-        Feature::Records.is_enabled_at(*self.meta.feature_level.borrow())
+        self.meta.has_feature(Feature::Records)
     }
 
     /// Proposes a change and waits until the local replica has applied it.
@@ -188,7 +198,8 @@ impl RecordStore {
     /// Waits until every member that can still serve requests has applied all of the record changes
     /// that this node has seen. This guarantee holds even while authentication is disabled.
     pub async fn await_propagation(&self) -> Result<(), RecordError> {
-        self.await_members(age_max(self.access_now()?.state)).await;
+        self.await_members(self.age_max(self.access_now()?.state))
+            .await;
         Ok(())
     }
 
@@ -202,8 +213,7 @@ impl RecordStore {
         let has_applied = |node| {
             let report = self.view.report(node);
             report.is_some_and(|report| {
-                let mut groups = report.groups.iter();
-                let meta = groups.find(|group| group.group == GroupId::META);
+                let meta = report.group(GroupId::META);
                 meta.is_some_and(|meta| Some(meta.applied_index) >= index)
             })
         };

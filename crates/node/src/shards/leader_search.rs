@@ -22,8 +22,6 @@ use super::{Link, Replica};
 /// another, and long rounds keep those from adding to its load.
 const ROUND: Duration = Duration::from_secs(8);
 
-const REFRESH_TIMEOUT: Duration = Duration::from_millis(500);
-
 /// Time allowed for an RPC, in addition to the time for which the replica may hold it.
 const RPC_TIMEOUT: Duration = Duration::from_secs(5);
 
@@ -97,7 +95,7 @@ pub(super) async fn search_on_request(link: &Link) {
 
 /// Asks the replicas for their leader once, and waits until one of them has named it.
 pub(super) async fn refresh(link: &Link) {
-    let until = Instant::now() + REFRESH_TIMEOUT;
+    let until = Instant::now() + link.context.view.limits().poll();
     let request = FindLeaderRequest {
         shard: link.id.0.into(),
         ..FindLeaderRequest::default()

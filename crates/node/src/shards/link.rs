@@ -12,6 +12,7 @@ use tokio::time::Instant;
 
 use super::leader_search::{LeaderHint, refresh};
 use super::mirror::Mirror;
+use super::unanswered::Unanswered;
 use super::{Replica, ShardContext};
 use crate::replicas::{ReadinessIndex, ReceivePermit};
 
@@ -29,6 +30,7 @@ pub struct Link {
     local: RwLock<Local>,
     pub(super) hint: LeaderHint,
     pub(super) mirror: Mirror,
+    pub(super) unanswered: Unanswered,
 }
 
 #[derive(Clone, Default)]
@@ -45,6 +47,7 @@ impl Link {
             local: RwLock::default(),
             hint: LeaderHint::default(),
             mirror: Mirror::default(),
+            unanswered: Unanswered::default(),
         }
     }
 

@@ -20,6 +20,7 @@ mod replica;
 mod route;
 mod session;
 mod table;
+mod unanswered;
 mod work;
 
 pub use self::handle::ShardHandle;

@@ -66,6 +66,11 @@ impl Route {
         self.link.group_id()
     }
 
+    /// Returns the time at which a batch that is built now is abandoned.
+    pub(crate) fn deadline(&self) -> Instant {
+        Instant::now() + self.link.context.view.limits().request()
+    }
+
     /// Submits a batch to the leader, retrying until it is applied or the deadline passes.
     ///
     /// Returns the responses together with a flag. The flag is `true` if we can be sure that no
@@ -78,12 +83,16 @@ impl Route {
         let (metrics, group) = (self.metrics(), self.group_id());
         let (mut may_be_applied, started_at) = (false, Instant::now());
         loop {
-            let tried = self.link.leadership();
+            let (tried, tried_at) = (self.link.leadership(), Instant::now());
             let error = match self.submit_once(&batch, deadline).await {
-                Ok(responses) => return Ok((responses, !may_be_applied)),
+                Ok(responses) => {
+                    self.link.unanswered.clear();
+                    return Ok((responses, !may_be_applied));
+                }
                 Err(SubmitError::Stopped) => return Err(RouteError::Stopped),
                 Err(error) => error,
             };
+            self.link.record_failure(tried, tried_at);
             if error == SubmitError::OutcomeUnknown {
                 may_be_applied = true;
                 // The receives in this batch may already have been applied. The leader normally

@@ -6,6 +6,7 @@ use squorum_cluster::{
     MembershipUpdater, NotesWriter, SeedWatch, StoredGroupsWriter,
 };
 use squorum_meta::ReplicationFactor;
+use squorum_types::TimeLimits;
 use tokio::sync::watch;
 
 use super::Starting;
@@ -38,7 +39,8 @@ impl Starting {
         };
         let record = bootstrap.run().await?;
         warn_if_ignored(self.options.replication_factor, &record);
-        let view = ClusterView::new(self.options.node, &record.membership());
+        warn_if_round_trip_ignored(self.options.time_limits, record.limits);
+        let view = ClusterView::new(self.options.node, &record.membership(), record.limits);
         let membership = MembershipSender::new(record.membership());
         let membership_keeper = MembershipUpdater {
             membership: membership.watch(),
@@ -119,4 +121,15 @@ fn warn_if_ignored(configured: Option<ReplicationFactor>, record: &ClusterRecord
          cluster's replication factor is {actual}; to change it, run `squorum cluster set \
          --replication-factor {configured}`"
     );
+}
+
+fn warn_if_round_trip_ignored(configured: TimeLimits, actual: TimeLimits) {
+    if configured != actual && configured != TimeLimits::DEFAULT {
+        tracing::warn!(
+            "ignoring --max-round-trip-ms {}, which applies only to a new cluster; this cluster \
+             was bootstrapped with {}",
+            configured.max_round_trip_ms(),
+            actual.max_round_trip_ms()
+        );
+    }
 }

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use squorum_cluster::{ClusterRecord, Introducer, MembershipWatch, Stage};
+use squorum_cluster::{ClusterRecord, Introducer, MembershipWatch, Stage, exceeded_round_trip};
 use squorum_consensus::{InitializeError, RaftGroup, finish_deletions};
 use squorum_log::Log;
 use squorum_meta::command::{Bootstrap, BootstrapOutcome};
@@ -198,6 +198,14 @@ pub(super) async fn bootstrap_meta(
             }
             Err(error) => {
                 tracing::debug!(%error, "could not bootstrap the metadata group; retrying");
+                let (view, progress) = (initial_records.view, initial_records.progress);
+                let exceeded = exceeded_round_trip(view.round_trip_to_majority(), record.limits);
+                if let Some(problem) = exceeded.filter(|_| !view.is_cut_off()) {
+                    progress.send_replace(Some(format!(
+                        "{problem}; if the distance is permanent, stop all seeds, empty their data \
+                         directories and start them with a higher --max-round-trip-ms"
+                    )));
+                }
                 tokio::time::sleep(RETRY_PAUSE).await;
             }
         }

@@ -68,7 +68,7 @@ impl InitialRecords<'_> {
     /// create the cluster, so that the data is encrypted from the start.
     async fn check_others(&self) -> Result<(), String> {
         let others = || self.record.nodes().filter(|node| *node != self.view.node());
-        let deadline = Instant::now() + REPORTS_TIMEOUT;
+        let deadline = Instant::now() + self.view.limits().scale(REPORTS_TIMEOUT);
         while others().any(|node| self.view.report(node).is_none()) && Instant::now() < deadline {
             sleep(REPORTS_PAUSE).await;
         }

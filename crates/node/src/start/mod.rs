@@ -129,7 +129,7 @@ impl Starting {
             store: self.store.clone(),
             log: self.log.clone(),
             scratch: options.scratch.clone(),
-            timings: options.timings,
+            timings: joined.record.limits.into(),
             apply_on: options.apply_on,
             log_bytes_kept: options.checkpoint.retained_bytes_per_group(&joined.record),
             limits: options.limits.clone(),

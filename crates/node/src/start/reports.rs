@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use squorum_cluster::{
-    Disk, DiskSpace, GroupReport, Incarnations, Introducer, RejectedPeer, ReportSource,
+    Disk, DiskSpace, Fitness, GroupReport, Incarnations, Introducer, RejectedPeer, ReportSource,
 };
 use squorum_consensus::RaftGroup;
 use squorum_encryption::MasterKeyRing;
@@ -14,7 +14,7 @@ use squorum_peer::PeerTls;
 use squorum_proto::cluster::{EncryptionReport, ShardLoad, ShardSize, SpaceReport};
 use squorum_proto::push::PushReport;
 use squorum_store::Store;
-use squorum_types::{GroupId, NodeId};
+use squorum_types::{Feature, GroupId, NodeId};
 
 use crate::KmsOptions;
 use crate::operations::WeakGateway;
@@ -36,6 +36,11 @@ impl ReportSource for Reports {
     fn groups(&self) -> Vec<GroupReport> {
         let Some(gateway) = self.started.get() else {
             return Vec::new();
+        };
+        let reports_stalls = gateway.groups.meta.has_feature(Feature::Impairment);
+        let report = |group: &RaftGroup, digests: Option<&Digests>| GroupReport {
+            is_stalled: reports_stalls && group.is_stalled(),
+            ..report(group, digests)
         };
         let meta = report(&gateway.groups.meta.group, None);
         let shards = gateway.groups.shards.replicas().into_iter();
@@ -72,9 +77,15 @@ impl ReportSource for Reports {
         gateway.map_or(0, |gateway| gateway.groups.meta.stored_level.get())
     }
 
-    fn members_low_on_space(&self) -> Vec<NodeId> {
+    fn members_to_watch(&self) -> Vec<NodeId> {
         let gateway = self.started.get();
-        gateway.map_or_else(Vec::new, |it| it.cluster.view.members_low_on_space())
+        gateway.map_or_else(Vec::new, |it| it.cluster.view.members_to_watch())
+    }
+
+    fn fitness(&self) -> Option<Fitness> {
+        let gateway = self.started.get()?;
+        let is_enabled = gateway.groups.meta.has_feature(Feature::Impairment);
+        gateway.cluster.view.fitness().filter(|_| is_enabled)
     }
 
     fn reachable_members(&self) -> BTreeSet<NodeId> {
@@ -163,5 +174,6 @@ fn report(group: &RaftGroup, digests: Option<&Digests>) -> GroupReport {
         latest_digest: digests.and_then(Digests::latest),
         fixed_digests: digests.map(Digests::fixed).unwrap_or_default(),
         membership: group.applied_membership(),
+        is_stalled: false,
     }
 }

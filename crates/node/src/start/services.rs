@@ -120,6 +120,7 @@ fn introduction(
         seeds: Seeds::new(&options.seeds),
         shard_count: options.shard_count,
         replication_factor: options.replication_factor,
+        limits: options.time_limits,
         zone: options.zone.clone(),
         feature_level: options.feature_level,
         record,

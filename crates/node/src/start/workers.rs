@@ -1,6 +1,6 @@
 use std::sync::Arc;
 
-use squorum_cluster::{Balancer, ClusterPeers};
+use squorum_cluster::{Balancer, ClusterPeers, FitnessMonitor};
 use squorum_consensus::RaftGroup;
 use squorum_log::Log;
 use tokio::sync::watch;
@@ -31,24 +31,11 @@ pub(super) struct Workers<'a> {
 impl Workers<'_> {
     pub(super) fn spawn(self, shutdown: &watch::Receiver<bool>, tasks: &mut JoinSet<()>) {
         let (meta, shards) = (&self.gateway.groups.meta, &self.gateway.groups.shards);
-        let balancer = Balancer {
-            membership: self.members.membership.clone(),
-            view: self.members.view.clone(),
-            clocks: self.parts.clocks.clone(),
-            leaderships: NodeLeaderships {
-                meta: RaftGroup::clone(&meta.group),
-                shards: shards.clone(),
-                draining: self.gateway.dispatch.draining.subscribe(),
-            },
-        };
-        tasks.spawn(balancer.run(shutdown.clone()));
+        self.spawn_leadership_workers(shutdown, tasks);
         let worker = MembershipWorker {
             meta: meta.clone(),
             shards: shards.clone(),
-            membership: self.members.membership.clone(),
-            view: self.members.view.clone(),
-            introducer: self.members.introducer.clone(),
-            reporter: self.members.reporter.clone(),
+            members: self.members.clone(),
         };
         tasks.spawn(worker.run(shutdown.clone()));
         let levels = LevelUpgrader {
@@ -56,6 +43,7 @@ impl Workers<'_> {
             shards: shards.clone(),
             members: self.members.clone(),
             store: self.parts.store.clone(),
+            transport: Arc::clone(&self.parts.transport),
             supported: self.options.feature_level,
             apply_on: self.parts.apply_on,
         };
@@ -90,13 +78,35 @@ impl Workers<'_> {
             disks: Arc::clone(&self.gateway.disks),
         };
         tasks.spawn(checkpointer.run(shutdown.clone()));
+    }
+
+    fn spawn_leadership_workers(&self, shutdown: &watch::Receiver<bool>, tasks: &mut JoinSet<()>) {
+        let (meta, shards) = (&self.gateway.groups.meta, &self.gateway.groups.shards);
+        let monitor = FitnessMonitor {
+            view: self.members.view.clone(),
+            log: self.log.clone(),
+            transport: Arc::clone(&self.parts.transport),
+            source: Arc::clone(&self.members.reporter.source),
+        };
+        tasks.spawn(monitor.run(shutdown.clone()));
+        let balancer = Balancer {
+            membership: self.members.membership.clone(),
+            view: self.members.view.clone(),
+            clocks: self.parts.clocks.clone(),
+            leaderships: NodeLeaderships {
+                meta: RaftGroup::clone(&meta.group),
+                shards: shards.clone(),
+                draining: self.gateway.dispatch.draining.subscribe(),
+            },
+        };
+        tasks.spawn(balancer.run(shutdown.clone()));
         let watchdog = Watchdog {
             log: self.log.clone(),
             meta: meta.clone(),
             shards: shards.clone(),
             view: self.members.view.clone(),
             disks: Arc::clone(&self.gateway.disks),
-            on_fatal: self.on_fatal,
+            on_fatal: Arc::clone(&self.on_fatal),
         };
         tasks.spawn(watchdog.run(shutdown.clone()));
     }

@@ -49,10 +49,9 @@ fn led(group: &RaftGroup) -> Option<LedGroup> {
     }
     let others = group.replication().into_iter();
     let others = others.filter(|replica| replica.node != group.node());
-    let matched = others.filter_map(|replica| Some((replica.node, replica.matched_index?)));
+    let followers = others.filter(|replica| replica.matched_index.is_some());
     Some(LedGroup {
         group: group.id(),
-        last_log_index: group.last_log_index().unwrap_or(0),
-        matched_indexes: matched.collect(),
+        followers: followers.map(|replica| replica.node).collect(),
     })
 }

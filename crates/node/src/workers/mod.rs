@@ -34,7 +34,7 @@ pub(crate) use self::disk_manager::DiskManager;
 pub(crate) use self::feature_levels::{LevelUpgrader, bootstrap_shard_levels};
 pub(crate) use self::key_rewrapper::KeyRewrapper;
 pub(crate) use self::key_uses::KeyUseRecorder;
-pub(crate) use self::leadership_transfer::transfer_all_leaderships;
+pub(crate) use self::leadership_transfer::{Successors, transfer_all_leaderships};
 pub(crate) use self::leaderships::NodeLeaderships;
 pub(crate) use self::membership::MembershipWorker;
 pub(crate) use self::mover::Mover;

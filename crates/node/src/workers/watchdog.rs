@@ -1,4 +1,4 @@
-//! Detects a stalled disk.
+//! Hands over the leaderships of a node that is impaired or whose disk has stalled.
 //!
 //! A leader that cannot sync its log can neither apply entries nor respond to requests. However, it
 //! still holds its lease, which prevents other nodes from taking over. The watchdog therefore
@@ -14,7 +14,7 @@ use squorum_types::measure::DurationCounts;
 use tokio::sync::watch;
 use tokio::time::Instant;
 
-use super::leadership_transfer::transfer_all_leaderships;
+use super::leadership_transfer::{Successors, transfer_all_leaderships};
 use crate::disk_admission::DiskAdmission;
 use crate::proposals::MetaHandle;
 use crate::shards::Shards;
@@ -80,6 +80,13 @@ impl Watchdog {
                 Some(time) if time > estimate.slow_after() => {
                     self.transfer_leaderships(&mut shutdown).await
                 }
+                _ if self
+                    .view
+                    .fitness()
+                    .is_some_and(|it| it.standing.is_impaired()) =>
+                {
+                    self.hand_over(Successors::Fit, &mut shutdown).await;
+                }
                 _ => {}
             }
         }
@@ -91,8 +98,12 @@ impl Watchdog {
             return;
         }
         tracing::warn!("the disk is full or unresponsive; transferring leadership to other nodes");
+        self.hand_over(Successors::Any, shutdown).await;
+    }
+
+    async fn hand_over(&self, successors: Successors, shutdown: &mut watch::Receiver<bool>) {
         tokio::select! {
-            () = transfer_all_leaderships(&self.meta, &self.shards, &self.view) => {}
+            () = transfer_all_leaderships(&self.meta, &self.shards, &self.view, successors) => {}
             () = stopped(shutdown) => {}
         }
     }

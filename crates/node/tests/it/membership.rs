@@ -148,7 +148,13 @@ fn a_node_joins_and_another_is_drained() {
     wait_for_members(&cluster, NODES, &all);
 
     let leaving = cluster.node(0);
-    block_on(cluster.node(1).administration.drain_node(cluster.id(0))).unwrap();
+    block_on(
+        cluster
+            .node(1)
+            .administration
+            .drain_node(cluster.id(0), squorum_management::FewerReplicas::Rejected),
+    )
+    .unwrap();
     wait_for_members(&cluster, NODES, &all[1..]);
     assert_eq!(block_on(leaving.removed()), Removal::WhileRunning);
     let sent = load.end();
@@ -161,10 +167,22 @@ fn a_node_joins_and_another_is_drained() {
 fn a_removed_node_is_rejected_when_it_restarts() {
     let mut cluster = Cluster::start();
     let lost = cluster.id(0);
-    let alive = block_on(cluster.node(1).administration.remove_node(lost)).unwrap_err();
+    let alive = block_on(
+        cluster
+            .node(1)
+            .administration
+            .remove_node(lost, squorum_management::FewerReplicas::Rejected),
+    )
+    .unwrap_err();
     assert!(matches!(alive, AdministrationError::IsAlive(_)));
     cluster.kill(0);
-    block_on(cluster.node(1).administration.remove_node(lost)).unwrap();
+    block_on(
+        cluster
+            .node(1)
+            .administration
+            .remove_node(lost, squorum_management::FewerReplicas::Rejected),
+    )
+    .unwrap();
     let rest = [cluster.id(1), cluster.id(2)];
     wait_for_members(&cluster, 1, &rest);
     // The list of removed nodes must survive a restart.

@@ -3,7 +3,7 @@
 
 use squorum_meta::{Member, Placement, read};
 use squorum_store::Store;
-use squorum_types::{GroupId, NodeId};
+use squorum_types::{GroupId, NodeId, TimeLimits};
 
 use super::error::BootstrapError;
 use super::stored_groups::read_stored_groups;
@@ -44,6 +44,7 @@ fn create_single_node_record<S: Store>(
         members: vec![Member::active(node, String::new())],
         membership_version: 0,
         feature_level: 1,
+        limits: TimeLimits::DEFAULT,
         shard_count: cluster.shard_count,
         bootstrap_node: node,
         stage: Stage::Started,
@@ -93,6 +94,7 @@ mod tests {
     fn store_with(stage: Stage) -> MemoryStore {
         let member = |node| Member::active(NodeId(node), format!("{node}:9326"));
         let record = ClusterRecord {
+            limits: Default::default(),
             cluster_id: ClusterId([1; 16]),
             members: vec![member(1), member(2)],
             shard_count: 2,

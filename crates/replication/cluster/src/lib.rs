@@ -5,7 +5,7 @@
 //!     ▲ introductions     │ membership
 //!     ▼                   ▼
 //!   seeds              gossip ──► view: liveness and replica progress ──► status
-//!                                   └──► balancer: leadership transfers
+//!                                   └──► fitness ──► balancer: leadership transfers
 //! ```
 //!
 //! None of the state in this crate is replicated. Each node builds its own view by polling its
@@ -17,6 +17,7 @@ mod clocks;
 mod consistency;
 mod disk;
 mod error;
+mod fitness;
 mod gossip;
 mod histories;
 mod incarnations;
@@ -43,6 +44,7 @@ pub use self::clocks::ClusterClock;
 pub use self::consistency::load_verified_record;
 pub use self::disk::{Disk, DiskSpace, FileSystemDisk};
 pub use self::error::BootstrapError;
+pub use self::fitness::{Cost, Fitness, FitnessMonitor};
 pub use self::gossip::Gossip;
 pub use self::histories::Histories;
 pub use self::incarnations::{Incarnations, NotesWriter};
@@ -59,8 +61,9 @@ pub use self::shutdown::stopped;
 pub use self::status::{
     ClusterHealth, ClusterStatus, FeatureLevels, Finding, FindingKind, GroupCondition, GroupStatus,
     MembershipStatus, NodeNames, NodeState, NodeStatus, PlacementStatus, ReplicaStatus, Severity,
-    StatusInput, WaitingNode, cluster_status, merge_drops, status_during_startup,
+    Standing, StatusInput, WaitingNode, cluster_status, exceeded_round_trip, merge_drops,
+    status_during_startup,
 };
 pub use self::stored_groups::StoredGroupsWriter;
 pub use self::stragglers::{Straggler, all_have_stored, straggler};
-pub use self::view::{ClusterView, LIVENESS_TIMEOUT, ObservedMember};
+pub use self::view::{ClusterView, Frontier, ObservedMember};

@@ -1,12 +1,15 @@
 //! Combines everything that a node knows about the members of its cluster into one handle.
 
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
 use squorum_types::NodeId;
 
 use crate::status::{is_stable, placement_status};
 use crate::{
     ClusterRecord, ClusterStatus, ClusterView, FeatureLevels, Incarnations, Introducer,
-    JoiningNode, MembershipWatch, NodeNames, ObservedMember, PlacementStatus, Reporter, SeedWatch,
-    StatusInput, cluster_status,
+    JoiningNode, MembershipWatch, NodeNames, NodeReport, ObservedMember, PlacementStatus, Reporter,
+    SeedWatch, StatusInput, cluster_status,
 };
 
 /// This node's view of the cluster's members. Cloning is cheap, except that the addresses are
@@ -32,6 +35,22 @@ impl ClusterPeers {
     /// Returns the current state of every member, including this node.
     pub fn observed(&self) -> Vec<ObservedMember> {
         self.view.observed(self.reporter.report())
+    }
+
+    /// Returns the boot counter of the member's latest process that this node has admitted.
+    pub fn boot_count(&self, node: NodeId) -> Option<u64> {
+        let incarnation = match node == self.node_id() {
+            true => self.peers.incarnation(),
+            false => self.peers.admitted(node),
+        };
+        incarnation.map(|it| it.boot_count)
+    }
+
+    /// Returns the reports with which `nodes` respond to a new poll, including this node's own.
+    pub async fn new_reports(&self, nodes: &BTreeSet<NodeId>) -> BTreeMap<NodeId, Arc<NodeReport>> {
+        let mut reports = self.view.new_reports(nodes).await;
+        reports.insert(self.node_id(), Arc::new(self.reporter.report()));
+        reports
     }
 
     /// Returns the names of the members, for use in findings.

@@ -12,7 +12,7 @@ use prost::Message;
 use squorum_meta::{ClusterId, ClusterMembership, Member, Placement};
 use squorum_proto::{MalformedError, cluster as proto};
 use squorum_store::{Store, StoreError, View, WriteBatch};
-use squorum_types::NodeId;
+use squorum_types::{NodeId, TimeLimits};
 
 const FORMAT: u8 = 1;
 const OWN_ROWS: u32 = u32::MAX;
@@ -61,6 +61,7 @@ pub struct ClusterRecord {
     pub stage: Stage,
     /// The initial feature level of the cluster, which all initial members support.
     pub feature_level: u32,
+    pub limits: TimeLimits,
 }
 
 impl ClusterRecord {
@@ -167,6 +168,7 @@ impl From<&ClusterRecord> for proto::ClusterRecord {
             stage: stage.into(),
             membership_version: record.membership_version,
             placement: record.placement.encode(),
+            max_round_trip_ms: record.limits.encode(),
             feature_level: match record.feature_level {
                 // Omit the field for level 1, to match the encoding of version 0.1.0, which does
                 // not have this field.
@@ -210,6 +212,8 @@ impl TryFrom<proto::ClusterRecord> for ClusterRecord {
             membership_version: record.membership_version,
             placement,
             feature_level: record.feature_level.max(1),
+            limits: TimeLimits::decode(record.max_round_trip_ms)
+                .ok_or(MalformedError("round trip"))?,
         })
     }
 }
@@ -225,6 +229,7 @@ mod tests {
     fn record() -> ClusterRecord {
         let member = |node, address: &str| Member::active(NodeId(node), address.to_owned());
         ClusterRecord {
+            limits: Default::default(),
             cluster_id: ClusterId([7; 16]),
             members: vec![member(1, "a:9326"), member(2, "b:9326")],
             shard_count: 8,

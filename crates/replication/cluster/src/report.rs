@@ -10,6 +10,7 @@ use squorum_proto::push::PushReport;
 use squorum_types::{Clock, GroupId, GroupMembership, NodeId, Timestamp};
 
 use super::disk::DiskSpace;
+use super::fitness::Fitness;
 
 /// Maximum length of [`GroupReport::fixed_digests`] in a report that is sent or received.
 const FIXED_DIGESTS_MAX: usize = 16;
@@ -42,8 +43,10 @@ pub struct NodeReport {
     /// The members that have recently responded to the node, including the node itself. Empty if
     /// unknown.
     pub reachable_members: BTreeSet<NodeId>,
-    /// See [`ClusterView::members_low_on_space`](crate::ClusterView::members_low_on_space).
-    pub members_low_on_space: Vec<NodeId>,
+    /// See [`ClusterView::members_to_watch`](crate::ClusterView::members_to_watch).
+    pub members_to_watch: Vec<NodeId>,
+    /// `None` if the node has just started, or if the cluster is below feature level 13.
+    pub fitness: Option<Fitness>,
     /// The error that prevents the node from writing to its state store, if any.
     pub state_failure: Option<String>,
     /// The processes that the node has rejected for falsely claiming to be a member.
@@ -77,6 +80,15 @@ pub struct RejectedPeer {
 }
 
 impl NodeReport {
+    pub fn group(&self, group: GroupId) -> Option<&GroupReport> {
+        self.groups.iter().find(|it| it.group == group)
+    }
+
+    /// Returns the running members that the node cannot reach.
+    pub fn cut_members(&self) -> impl Iterator<Item = NodeId> + '_ {
+        self.fitness.iter().flat_map(|it| &it.cut_members).copied()
+    }
+
     /// Returns `true` if the node has stopped replicating shards because other files filled its
     /// disk.
     pub fn is_standby(&self) -> bool {
@@ -101,6 +113,8 @@ pub struct GroupReport {
     pub fixed_digests: Vec<DigestAt>,
     /// The group's membership as of the last applied entry.
     pub membership: GroupMembership,
+    /// Whether this replica is the leader, but makes no progress.
+    pub is_stalled: bool,
 }
 
 /// A digest of a group's state after the entry at `index` was applied.
@@ -131,8 +145,12 @@ pub trait ReportSource: Send + Sync + 'static {
     /// unknown.
     fn reachable_members(&self) -> BTreeSet<NodeId>;
 
-    /// Returns the members whose lack of disk space this node passes on to the others.
-    fn members_low_on_space(&self) -> Vec<NodeId> {
+    fn fitness(&self) -> Option<Fitness> {
+        None
+    }
+
+    /// Returns the members that this node asks the others to poll constantly.
+    fn members_to_watch(&self) -> Vec<NodeId> {
         Vec::new()
     }
 
@@ -200,7 +218,8 @@ impl Reporter {
             feature_level: self.feature_level,
             stored_feature_level: self.source.stored_feature_level(),
             reachable_members: self.source.reachable_members(),
-            members_low_on_space: self.source.members_low_on_space(),
+            members_to_watch: self.source.members_to_watch(),
+            fitness: self.source.fitness(),
             state_failure: self.source.state_failure(),
             rejected: self.source.rejected(),
             master_keys: self.source.master_keys(),
@@ -243,7 +262,8 @@ impl From<NodeReport> for proto::NodeReport {
                 .into_iter()
                 .map(|node| node.0)
                 .collect(),
-            members_low_on_space: report.members_low_on_space.iter().map(|it| it.0).collect(),
+            members_to_watch: report.members_to_watch.iter().map(|it| it.0).collect(),
+            fitness: report.fitness.map(Into::into),
             state_failure: report.state_failure.unwrap_or_default(),
             rejected: report.rejected.into_iter().map(Into::into).collect(),
             master_keys: report.master_keys,
@@ -279,11 +299,8 @@ impl From<proto::NodeReport> for NodeReport {
             feature_level: report.feature_level.max(1),
             stored_feature_level: report.stored_feature_level,
             reachable_members: report.reachable_members.into_iter().map(NodeId).collect(),
-            members_low_on_space: report
-                .members_low_on_space
-                .into_iter()
-                .map(NodeId)
-                .collect(),
+            members_to_watch: report.members_to_watch.into_iter().map(NodeId).collect(),
+            fitness: report.fitness.map(Into::into),
             state_failure: Some(report.state_failure).filter(|reason| !reason.is_empty()),
             rejected: report.rejected.into_iter().map(Into::into).collect(),
             master_keys: report.master_keys,
@@ -306,6 +323,7 @@ impl From<GroupReport> for proto::GroupReport {
             term: report.term,
             applied_index: report.applied_index,
             applied_term: report.applied_term,
+            is_stalled: report.is_stalled,
             last_log_index: report.last_log_index,
             latest_digest: report.latest_digest.map(Into::into),
             fixed_digests: fixed.take(FIXED_DIGESTS_MAX).map(Into::into).collect(),
@@ -323,6 +341,7 @@ impl From<proto::GroupReport> for GroupReport {
             term: report.term,
             applied_index: report.applied_index,
             applied_term: report.applied_term,
+            is_stalled: report.is_stalled,
             last_log_index: report.last_log_index,
             latest_digest: report.latest_digest.map(Into::into),
             fixed_digests: fixed.take(FIXED_DIGESTS_MAX).map(Into::into).collect(),

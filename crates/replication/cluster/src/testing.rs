@@ -13,6 +13,8 @@ use squorum_types::{Clock, Entropy, NodeId, Timestamp};
 use tokio::sync::mpsc;
 use tokio::task::JoinHandle;
 
+use crate::NodeReport;
+
 const BUFFER_BYTES: usize = 1 << 16;
 const BACKLOG: usize = 64;
 
@@ -32,6 +34,15 @@ pub(super) fn membership_of(nodes: impl IntoIterator<Item = u64>) -> ClusterMemb
         placement: Placement::default().or_derived(&members, 8),
         members,
     }
+}
+
+/// Returns a report of `node` that has no groups.
+pub(super) fn report_of(node: u64) -> NodeReport {
+    NodeReport::from(squorum_proto::cluster::NodeReport {
+        node,
+        has_started: true,
+        ..Default::default()
+    })
 }
 
 /// Returns a membership of the nodes 1 to `count`. `groups` lists the replicas of each group,

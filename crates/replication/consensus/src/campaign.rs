@@ -18,14 +18,14 @@ use crate::raft_types::RaftVote;
 /// Maximum time for which one phase of a campaign can keep other nodes from starting an election.
 /// If a sync takes longer than this, we assume that the disk has stalled.
 const PHASE_MAX: Duration = Duration::from_millis(2_500);
-/// How long a campaign remains active after it last made progress. This keeps the campaign active
-/// between the end of one phase and the start of the next. It also gives the new leader's first
-/// message time to reach the other members.
-const GRACE: Duration = Duration::from_millis(100);
 
 #[derive(Debug)]
 pub(crate) struct Campaign {
     node: NodeId,
+    /// How long a campaign remains active after it last made progress. This keeps the campaign
+    /// active between the end of one phase and the start of the next. It also gives the new leader's
+    /// first message time to reach the other members.
+    grace: Duration,
     state: Mutex<State>,
 }
 
@@ -56,7 +56,7 @@ enum Phase {
 pub(crate) struct TakeOver<'a>(&'a Campaign);
 
 impl Campaign {
-    pub(crate) fn new(node: NodeId) -> Campaign {
+    pub(crate) fn new(node: NodeId, grace: Duration) -> Campaign {
         let now = Instant::now();
         let state = Mutex::new(State {
             phase: Phase::Idle,
@@ -65,7 +65,7 @@ impl Campaign {
             declined: BTreeSet::new(),
             last_leader: None,
         });
-        Campaign { node, state }
+        Campaign { node, grace, state }
     }
 
     /// Records that leadership is being transferred to `successor`. Does nothing and returns `None`
@@ -125,7 +125,7 @@ impl Campaign {
     /// rival can then start a new election without delay.
     pub(crate) fn vetoes(&self, rival: NodeId, pending: &[NodeId]) -> bool {
         let state = self.state.lock();
-        let is_recent = state.progressed.elapsed() < GRACE;
+        let is_recent = state.progressed.elapsed() < self.grace;
         let is_active = match state.phase {
             Phase::Idle => false,
             Phase::TakingOver | Phase::SyncingVote => true,
@@ -173,12 +173,13 @@ mod tests {
 
     use super::*;
 
+    const GRACE: Duration = Duration::from_millis(100);
     const OWN: NodeId = NodeId(1);
     const RIVAL: NodeId = NodeId(2);
     const LEADER: NodeId = NodeId(3);
 
     fn collecting_votes() -> Campaign {
-        let campaign = Campaign::new(OWN);
+        let campaign = Campaign::new(OWN, GRACE);
         campaign.saving_vote(&RaftVote::new_committed(4, LEADER.0));
         campaign.saving_vote(&RaftVote::new(5, OWN.0));
         campaign.vote_saved();
@@ -187,7 +188,7 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn every_phase_vetoes_rivals_until_the_winner_is_known() {
-        let campaign = Campaign::new(OWN);
+        let campaign = Campaign::new(OWN, GRACE);
         let sync = Duration::from_secs(2);
         assert!(campaign.transfer_to(RIVAL).is_none() && !campaign.vetoes(RIVAL, &[]));
         let take_over = campaign.transfer_to(OWN);
@@ -209,7 +210,7 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn a_stalled_disk_does_not_block_other_candidates() {
-        let campaign = Campaign::new(OWN);
+        let campaign = Campaign::new(OWN, GRACE);
         campaign.saving_vote(&RaftVote::new(5, OWN.0));
         advance(PHASE_MAX).await;
         assert!(!campaign.vetoes(RIVAL, &[]) && !campaign.is_undecided(&[]));

@@ -1,7 +1,8 @@
 use std::path::PathBuf;
+use std::time::Duration;
 
 use openraft::{Config, SnapshotPolicy};
-use squorum_types::{GroupId, NodeId};
+use squorum_types::{GroupId, NodeId, TimeLimits};
 use tokio::runtime::{Handle, RuntimeFlavor};
 
 use crate::error::StartError;
@@ -83,13 +84,28 @@ pub struct Timings {
     pub election_timeout_max_ms: u64,
 }
 
+impl From<TimeLimits> for Timings {
+    fn from(limits: TimeLimits) -> Timings {
+        Timings {
+            // A follower has one heartbeat in flight, so a long round trip spaces them out anyway.
+            // A longer interval would only leave gaps in the lease.
+            heartbeat_interval_ms: 50,
+            election_timeout_min_ms: limits.election_timeout_min().as_millis() as u64,
+            election_timeout_max_ms: limits.lease().as_millis() as u64,
+        }
+    }
+}
+
+impl Timings {
+    /// Returns the time that a new leader's first message may need to reach the other members.
+    pub(crate) fn grace(self) -> Duration {
+        Duration::from_millis(self.election_timeout_max_ms / 2)
+    }
+}
+
 impl Default for Timings {
     fn default() -> Timings {
-        Timings {
-            heartbeat_interval_ms: 50,
-            election_timeout_min_ms: 150,
-            election_timeout_max_ms: 200,
-        }
+        TimeLimits::DEFAULT.into()
     }
 }
 

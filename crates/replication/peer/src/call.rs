@@ -49,18 +49,18 @@ impl CallError {
         matches!(self, CallError::Removed { node: removed } if *removed == node)
     }
 
-    /// Returns `true` if the connection is broken or unresponsive and must be replaced.
+    /// Returns `true` if the connection is broken and must be replaced.
     pub fn is_connection_failure(&self) -> bool {
         match self {
             CallError::Rejected { .. }
             | CallError::Removed { .. }
             | CallError::UnknownSender { .. }
-            | CallError::UnadmittedIncarnation => false,
+            | CallError::UnadmittedIncarnation
+            | CallError::TimedOut { .. } => false,
             CallError::Unreachable {
                 may_have_been_processed,
                 ..
             } => *may_have_been_processed,
-            CallError::TimedOut { .. } => true,
         }
     }
 
@@ -111,8 +111,8 @@ impl From<Status> for CallError {
 
 /// Runs `rpc` on `connection` with a timeout.
 ///
-/// If the connection breaks or the timeout expires, the connection is replaced so that later calls
-/// are not blocked by a dead connection.
+/// A connection that breaks is replaced. A timeout leaves the connection open, because other calls
+/// share it and keep-alive pings detect whether it is dead.
 pub async fn call<T>(
     connection: &Connection,
     timeout: Duration,
@@ -120,7 +120,6 @@ pub async fn call<T>(
 ) -> Result<T, CallError> {
     let generation = connection.generation();
     let Ok(result) = tokio::time::timeout(timeout, rpc).await else {
-        connection.failed(generation);
         return Err(CallError::TimedOut { timeout });
     };
     let error = match result {

@@ -62,7 +62,7 @@ impl Connection {
         self.link.generation()
     }
 
-    /// Reports that the underlying connection identified by `generation` has failed or timed out.
+    /// Reports that the underlying connection identified by `generation` has failed.
     /// It will not be used for new requests.
     pub fn failed(&self, generation: u64) {
         self.link.failed(generation);

@@ -2,7 +2,8 @@
 //!
 //! # Invariants
 //!
-//! 1. At most one connection attempt is in progress, and all requests wait for that attempt.
+//! 1. At most one connection attempt is in progress, and all requests wait for that attempt. It
+//!    continues after they have given up, so that even a very slow peer is connected eventually.
 //! 2. A connection generation that has been reported as failed is never used again.
 //! 3. The backoff between attempts grows until the peer responds to a request. A successful connect
 //!    does not reset it, because the kernel accepts connections even for a stopped process.
@@ -20,9 +21,10 @@ use http::{Request, Response, Uri};
 use hyper::client::conn::http2::{Builder, SendRequest};
 use hyper_util::rt::{TokioIo, TokioTimer};
 use parking_lot::Mutex;
+use squorum_types::TimeLimits;
 use tokio::runtime::Handle;
 use tokio::sync::Semaphore;
-use tokio::time::Instant;
+use tokio::time::{Instant, timeout_at};
 use tonic::body::Body;
 
 use crate::coalescing::CoalescingIo;
@@ -36,7 +38,8 @@ use crate::server::HandleExecutor;
 pub const BACKOFF_MAX: Duration = Duration::from_millis(250);
 const BACKOFF_MIN: Duration = Duration::from_millis(10);
 
-const DIAL_TIMEOUT: Duration = Duration::from_millis(300);
+/// Maximum duration of a connection attempt.
+const DIAL_TIMEOUT: Duration = TimeLimits::LONGEST.dial();
 
 /// Idle time after which a keep-alive ping is sent on a connection.
 const PING_INTERVAL: Duration = Duration::from_millis(400);
@@ -45,13 +48,22 @@ impl Lane {
     /// Returns the timeout for keep-alive pings on this lane. A ping is queued behind data that was
     /// sent earlier, so bulk lanes need a longer timeout to avoid repeatedly closing a connection
     /// that is merely slow.
-    const fn ping_timeout(self) -> Duration {
-        match self {
-            Lane::Control | Lane::Request => Duration::from_millis(600),
-            Lane::Append => Duration::from_secs(2),
-            Lane::Snapshot => Duration::from_secs(5),
-        }
+    fn ping_timeout(self, limits: TimeLimits) -> Duration {
+        let for_data = match self {
+            Lane::Control | Lane::Request => Duration::ZERO,
+            Lane::Append => Duration::from_millis(1_400),
+            Lane::Snapshot => Duration::from_millis(4_400),
+        };
+        limits.ping() + for_data
     }
+}
+
+/// The settings that all links of a node share. A change affects only new connections.
+#[derive(Debug)]
+pub(crate) struct LinkSettings {
+    /// Whether connections send keep-alive pings while they have no call in progress.
+    pub(crate) pings_while_idle: AtomicBool,
+    pub(crate) limits: Mutex<TimeLimits>,
 }
 
 /// Maximum number of requests per connection that are waiting for response headers.
@@ -77,8 +89,7 @@ pub(crate) struct Link {
     requests: Semaphore,
     /// Every call in progress holds a clone of this value until its response has been read.
     calls: Arc<()>,
-    /// Whether new connections send keep-alive pings while they have no call in progress.
-    pings_while_idle: Arc<AtomicBool>,
+    settings: Arc<LinkSettings>,
 }
 
 struct State {
@@ -93,7 +104,8 @@ struct State {
 
 enum Phase {
     Idle,
-    Dialing(Dialing),
+    /// A connection attempt, and the time after which requests no longer wait for it.
+    Dialing(Dialing, Instant),
     Ready(Sender),
 }
 
@@ -103,7 +115,7 @@ impl Link {
         lane: Lane,
         dialer: Arc<dyn Dialer>,
         runtime: Handle,
-        pings_while_idle: Arc<AtomicBool>,
+        settings: Arc<LinkSettings>,
     ) -> Link {
         Link {
             lane,
@@ -118,7 +130,7 @@ impl Link {
                 was_used: false,
             }),
             calls: Arc::default(),
-            pings_while_idle,
+            settings,
             requests: Semaphore::new(REQUESTS_MAX),
         }
     }
@@ -139,16 +151,16 @@ impl Link {
         let state = self.state.lock();
         match state.phase {
             Phase::Idle => state.generation + 1,
-            Phase::Dialing(_) | Phase::Ready(_) => state.generation,
+            Phase::Dialing(..) | Phase::Ready(_) => state.generation,
         }
     }
 
-    /// Reports that the connection identified by `generation` has failed or timed out. The
-    /// connection is discarded unless it has already been replaced, and the next request reconnects
-    /// after a backoff.
+    /// Reports that the connection identified by `generation` has failed. The connection is
+    /// discarded unless it has already been replaced, and the next request reconnects after a
+    /// backoff.
     pub(crate) fn failed(&self, generation: u64) {
         let mut state = self.state.lock();
-        if state.generation <= generation && !matches!(state.phase, Phase::Idle) {
+        if state.generation <= generation && matches!(state.phase, Phase::Ready(_)) {
             state.phase = Phase::Idle;
             state.increase_backoff();
         }
@@ -228,26 +240,29 @@ impl Link {
     }
 
     async fn open(self: &Arc<Self>) -> Result<(u64, Sender), ConnectError> {
-        let (generation, dialing) = {
+        let (generation, dialing, deadline) = {
             let mut state = self.state.lock();
             state.was_used = true;
             match &state.phase {
                 Phase::Ready(sender) if !sender.is_closed() => {
                     return Ok((state.generation, sender.clone()));
                 }
-                Phase::Dialing(dialing) => (state.generation, dialing.clone()),
+                Phase::Dialing(dialing, deadline) => (state.generation, dialing.clone(), *deadline),
                 Phase::Ready(_) | Phase::Idle => {
                     if state.not_before.is_some_and(|then| Instant::now() < then) {
                         return Err(ConnectError::BackingOff);
                     }
                     state.generation += 1;
                     let dialing = self.start_dial(state.generation, &state.address);
-                    state.phase = Phase::Dialing(dialing.clone());
-                    (state.generation, dialing)
+                    let deadline = Instant::now() + self.settings.limits.lock().dial();
+                    state.phase = Phase::Dialing(dialing.clone(), deadline);
+                    (state.generation, dialing, deadline)
                 }
             }
         };
-        dialing.await.map(|sender| (generation, sender))
+        let timed_out = |_| ConnectError::Dial(Arc::new(io::ErrorKind::TimedOut.into()));
+        let dialed = timeout_at(deadline, dialing).await.map_err(timed_out)?;
+        dialed.map(|sender| (generation, sender))
     }
 
     /// Starts a connection attempt in a separate task, so that a caller with a short timeout does
@@ -255,8 +270,8 @@ impl Link {
     fn start_dial(self: &Arc<Self>, generation: u64, address: &str) -> Dialing {
         let dialing = self.dialer.dial(address);
         let (link, runtime) = (Arc::clone(self), self.runtime.clone());
-        let ping_timeout = self.lane.ping_timeout();
-        let pings_while_idle = self.pings_while_idle.load(Ordering::Relaxed);
+        let ping_timeout = self.lane.ping_timeout(*self.settings.limits.lock());
+        let pings_while_idle = self.settings.pings_while_idle.load(Ordering::Relaxed);
         let task = self.runtime.spawn(async move {
             let result = connect(dialing, ping_timeout, pings_while_idle, &runtime).await;
             link.dialed(generation, &result);
@@ -274,7 +289,7 @@ impl Link {
 
     fn dialed(&self, generation: u64, result: &Result<Sender, ConnectError>) {
         let mut state = self.state.lock();
-        if state.generation != generation || !matches!(state.phase, Phase::Dialing(_)) {
+        if state.generation != generation || !matches!(state.phase, Phase::Dialing(..)) {
             return;
         }
         match result {

@@ -4,7 +4,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 
 use parking_lot::Mutex;
-use squorum_types::NodeId;
+use squorum_types::{NodeId, TimeLimits};
 use tokio::runtime::Handle;
 
 use crate::connection::Connection;
@@ -12,7 +12,7 @@ use crate::dialer::Dialer;
 use crate::error::PeerError;
 use crate::handshake::{Handshake, PROTOCOL_VERSION};
 use crate::incarnation::Incarnation;
-use crate::link::Link;
+use crate::link::{Link, LinkSettings};
 
 /// A class of traffic between nodes. Each lane to a peer has its own connection, so traffic on one
 /// lane cannot block another.
@@ -39,7 +39,7 @@ struct Inner {
     dialer: Arc<dyn Dialer>,
     runtime: Handle,
     address_book: Mutex<BTreeMap<NodeId, Peer>>,
-    pings_while_idle: Arc<AtomicBool>,
+    settings: Arc<LinkSettings>,
 }
 
 struct Peer {
@@ -119,7 +119,10 @@ impl Peers {
                 dialer,
                 runtime: Handle::current(),
                 address_book: Mutex::new(BTreeMap::new()),
-                pings_while_idle: Arc::new(AtomicBool::new(true)),
+                settings: Arc::new(LinkSettings {
+                    pings_while_idle: AtomicBool::new(true),
+                    limits: Mutex::default(),
+                }),
             }),
         }
     }
@@ -136,6 +139,15 @@ impl Peers {
 
     pub fn cluster(&self) -> Option<[u8; 16]> {
         self.inner.identity.cluster()
+    }
+
+    /// Sets the time limits of the cluster. Open connections keep their earlier limits.
+    pub fn set_limits(&self, limits: TimeLimits) {
+        *self.inner.settings.limits.lock() = limits;
+    }
+
+    pub fn limits(&self) -> TimeLimits {
+        *self.inner.settings.limits.lock()
     }
 
     /// Sets the incarnation that this node sends with every request and response.
@@ -220,7 +232,12 @@ impl Peers {
     /// Makes connections send keep-alive pings only while a call is in progress. In a large
     /// cluster, pings on idle connections would outnumber all other messages.
     pub fn stop_pinging_while_idle(&self) {
-        if self.inner.pings_while_idle.swap(false, Ordering::Relaxed) {
+        if self
+            .inner
+            .settings
+            .pings_while_idle
+            .swap(false, Ordering::Relaxed)
+        {
             // hyper cannot change this setting on an open connection.
             let address_book = self.inner.address_book.lock();
             let links = address_book.values().flat_map(|peer| &peer.links);
@@ -260,8 +277,8 @@ impl Peers {
 
     fn link(&self, address: &str, lane: Lane) -> Link {
         let dialer = Arc::clone(&self.inner.dialer);
-        let (runtime, pings) = (self.inner.runtime.clone(), &self.inner.pings_while_idle);
-        Link::new(address.to_owned(), lane, dialer, runtime, Arc::clone(pings))
+        let (runtime, settings) = (self.inner.runtime.clone(), Arc::clone(&self.inner.settings));
+        Link::new(address.to_owned(), lane, dialer, runtime, settings)
     }
 }
 

@@ -19,6 +19,10 @@ pub struct ClusterStatus {
     /// upgrade is finished.
     #[serde(default)]
     pub feature_level: Option<u32>,
+    /// The longest round trip between members for which the cluster was bootstrapped. Null while the
+    /// node is starting.
+    #[serde(default)]
+    pub max_round_trip_ms: Option<u32>,
     /// The overall health of the cluster.
     #[serde(flatten, with = "health")]
     #[schemars(!flatten, with = "ClusterHealth")]
@@ -108,6 +112,44 @@ pub struct NodeStatus {
     /// The difference between the member's clock and the responding node's clock. Positive if the
     /// member's clock is ahead.
     pub clock_offset_ms: Option<i64>,
+    /// Whether the node may lead Raft groups. Null if the node is unreachable, has just started, or
+    /// the cluster is below feature level 13.
+    #[serde(default)]
+    pub standing: Option<Standing>,
+    /// The time that the node waits for a majority, for its disk and for a CPU, averaged over two
+    /// seconds. Null whenever `standing` is.
+    #[serde(default)]
+    pub cost_ms: Option<u32>,
+    /// The IDs of the running members that the node cannot reach.
+    #[serde(default)]
+    pub cut_members: Vec<String>,
+    /// Whether the node holds a stop permit from `squorum node prepare-stop`.
+    #[serde(default)]
+    pub has_stop_permit: bool,
+}
+
+/// How well a node is suited to lead Raft groups. The variants are ordered from best to worst.
+#[derive(
+    Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
+)]
+#[serde(rename_all = "kebab-case")]
+pub enum Standing {
+    /// The node may lead groups.
+    #[default]
+    Eligible,
+    /// The node was impaired recently, and receives no leaderships yet.
+    Recovering,
+    /// The node is impaired because it has more cut links than another member.
+    BadlyConnected,
+    /// The node is impaired because its network, disk or CPU is much slower than that of the others.
+    Slow,
+}
+
+impl Standing {
+    /// Returns `true` if the node hands over its leaderships.
+    pub fn is_impaired(self) -> bool {
+        self > Standing::Recovering
+    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -140,8 +182,11 @@ pub struct WaitingNode {
 pub struct GroupStatus {
     /// The name of the Raft group, such as `meta` or `shard-0`.
     pub name: String,
-    /// The node ID of the leader. Null if the group has no leader.
+    /// The node ID of the leader. Null if the group has no leader or is stalled.
     pub leader: Option<String>,
+    /// Whether the group has a leader that makes no progress.
+    #[serde(default)]
+    pub is_stalled: bool,
     /// The current Raft term.
     pub term: u64,
     /// The group's replicas. Every member has a replica of the metadata group.
@@ -181,6 +226,10 @@ pub struct ReplicaStatus {
     pub applied_index: Option<u64>,
     /// The number of entries between `applied_index` and the end of the group's log.
     pub lag_entries: Option<u64>,
+    /// Whether the replica has applied everything that any replica had applied two seconds earlier.
+    /// Null if its node is unreachable.
+    #[serde(default)]
+    pub is_current: Option<bool>,
     /// A digest of the replica's state at `digest_index`, as 16 hexadecimal digits.
     pub digest: Option<String>,
     /// The log index at which `digest` was computed.
@@ -207,6 +256,7 @@ impl ClusterStatus {
             this_node: None,
             version: env!("CARGO_PKG_VERSION").to_owned(),
             feature_level: None,
+            max_round_trip_ms: None,
             health: ClusterHealth::NoQuorum,
             placement: None,
             nodes: Vec::new(),

@@ -127,6 +127,54 @@ finding_kinds! {
             first.",
         page: ("Troubleshooting", "operate/troubleshooting.md"),
     }
+    GroupStalled {
+        code: "group-stalled",
+        severities: [Critical],
+        meaning: "One or more Raft groups have a leader that makes no progress. It has had no lease \
+            for two seconds, or has applied none of its pending entries for three seconds. Requests \
+            that need those groups fail.",
+        action: "Check the other findings for a slow node, a cut link or a long round trip. If \
+            there is none, check the disks of the group's members.",
+        page: ("Slow nodes and cut links", "operate/partial-failures.md"),
+    }
+    NodeNotServing {
+        code: "node-not-serving",
+        severities: [Critical],
+        meaning: "The node that you queried reaches a majority, but cannot serve requests. Its \
+            metadata is too old to authorize them, or it gets no responses from the leader of a \
+            shard that serves other nodes. The node reports that it is not ready.",
+        action: "Direct your clients to the other members, and check the network between this \
+            node and the leaders.",
+        page: ("Slow nodes and cut links", "operate/partial-failures.md"),
+    }
+    NodeImpaired {
+        code: "node-impaired",
+        severities: [Info, Warning],
+        meaning: "A member's network, disk or CPU is much slower than that of the others, or the \
+            member responds but cannot connect to a majority. It hands over its leaderships, and \
+            gets them back after at least 30 seconds without a problem. This is only a notice if \
+            the cause is a round trip within `--max-round-trip-ms`.",
+        action: "Repair the cause that the finding names. Until then, do not stop any other node.",
+        page: ("Slow nodes and cut links", "operate/partial-failures.md"),
+    }
+    LinkCut {
+        code: "link-cut",
+        severities: [Warning],
+        meaning: "Two running members have been unable to communicate for two seconds, in one or \
+            both directions. They hand over their leaderships to members that reach both of them.",
+        action: "Check the routes, firewall rules and DNS records between the two nodes. Until the \
+            link works again, do not stop any other node.",
+        page: ("Slow nodes and cut links", "operate/partial-failures.md"),
+    }
+    RoundTripExceeded {
+        code: "round-trip-exceeded",
+        severities: [Warning],
+        meaning: "Most members need longer to reach a majority than the cluster's \
+            `--max-round-trip-ms` allows. Leaders lose their leases, so requests are slow or fail.",
+        action: "Repair the network. If the distance is permanent, bootstrap a new cluster with a \
+            higher `--max-round-trip-ms`, and restore a backup into it.",
+        page: ("Slow nodes and cut links", "operate/partial-failures.md"),
+    }
     ShardUnavailable {
         code: "shard-unavailable",
         severities: [Critical],
@@ -192,10 +240,11 @@ finding_kinds! {
     ReplicaLagging {
         code: "replica-lagging",
         severities: [Warning],
-        meaning: "A member is running, but one of its replicas is more than 5,000 log entries \
-            behind. Either the member was down recently, or its disk or network cannot keep \
-            up with the load.",
-        action: "Wait for the replica to catch up before you stop any other node.",
+        meaning: "A member is running, but some of its replicas have not applied what another \
+            replica had applied two seconds earlier. Either the member was down recently, or its \
+            disk or network cannot keep up with the load.",
+        action: "Wait for the member to catch up before you stop any other node. `squorum node \
+            prepare-stop --wait` does this for you.",
         page: ("Managing nodes", "operate/nodes.md"),
     }
     ReplicasDiverged {

@@ -15,7 +15,7 @@ mod renamed;
 
 pub use self::cluster::{
     ClusterHealth, ClusterStatus, GroupCondition, GroupStatus, MembershipStatus, NodeState,
-    NodeStatus, PlacementStatus, ReplicaStatus, WaitingNode,
+    NodeStatus, PlacementStatus, ReplicaStatus, Standing, WaitingNode,
 };
 pub use self::finding::Finding;
 pub use self::kind::{FindingKind, Severity};

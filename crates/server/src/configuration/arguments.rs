@@ -196,6 +196,23 @@ pub(crate) struct ServeArguments {
     #[arg(help_heading = CLUSTER)]
     pub(super) replication_factor: Option<u32>,
 
+    /// Longest round trip between the members of a new cluster, from 100 to 500 milliseconds
+    /// [default: 100]
+    ///
+    /// Raise it if the members are in different regions. Failover takes proportionally longer. All
+    /// seeds must use the same value, and it cannot be changed later.
+    #[arg(long, env = "SQUORUM_MAX_ROUND_TRIP_MS", value_name = "MILLISECONDS")]
+    #[arg(help_heading = CLUSTER)]
+    pub(super) max_round_trip_ms: Option<u32>,
+
+    /// Time for which a node that is told to stop waits for a stop permit, in seconds [default: 0]
+    ///
+    /// The node keeps serving until its Raft groups can do without it, as `squorum node prepare-stop
+    /// --wait` would report, or until this time has passed. A second signal ends the wait.
+    #[arg(long, env = "SQUORUM_STOP_WAIT_SECONDS", value_name = "SECONDS")]
+    #[arg(help_heading = CLUSTER)]
+    pub(super) stop_wait_seconds: Option<u32>,
+
     /// Time after which the replicas of an unreachable node are rebuilt on other nodes, in seconds
     /// [default: 900]
     ///
@@ -615,6 +632,8 @@ impl ServeArguments {
             public_url: self.public_url.or(file.public_url),
             shards: self.shards.or(file.shards),
             replication_factor: self.replication_factor.or(file.replication_factor),
+            max_round_trip_ms: self.max_round_trip_ms.or(file.max_round_trip_ms),
+            stop_wait_seconds: self.stop_wait_seconds.or(file.stop_wait_seconds),
             replace_after: self.replace_after.or(file.replace_after),
             zone: self.zone.or(file.zone),
             memtable_mib: self.memtable_mib.or(file.memtable_mib),

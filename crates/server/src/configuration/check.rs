@@ -2,6 +2,7 @@
 
 use squorum_node::ReplicationFactor;
 use squorum_pipeline::AllowedHosts;
+use squorum_types::TimeLimits;
 
 use super::ServeArguments;
 use super::address::{has_host_and_port, is_url, service_address};
@@ -105,6 +106,18 @@ impl ServeArguments {
             })
         };
         self.replication_factor.map(parse).transpose()
+    }
+
+    pub(super) fn time_limits(&self) -> anyhow::Result<TimeLimits> {
+        let Some(value) = self.max_round_trip_ms else {
+            return Ok(TimeLimits::DEFAULT);
+        };
+        let (min, max) = TimeLimits::ROUND_TRIP_MS.into_inner();
+        TimeLimits::new(value).ok_or_else(|| {
+            anyhow::anyhow!(
+                "invalid value {value} for max-round-trip-ms: must be from {min} to {max}"
+            )
+        })
     }
 
     fn check_zone(&self) -> anyhow::Result<()> {

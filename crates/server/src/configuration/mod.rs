@@ -28,6 +28,7 @@ use squorum_http::Ingress;
 use squorum_node::{RebalanceOptions, ReplicationFactor};
 use squorum_pipeline::AllowedHosts;
 use squorum_tls::PairFiles;
+use squorum_types::TimeLimits;
 
 use self::address::{ListenAddress, service_address};
 pub(crate) use self::arguments::ServeArguments;
@@ -72,6 +73,8 @@ pub(crate) struct Configuration {
     pub(crate) push: PushSettings,
     pub(crate) shards: u16,
     pub(crate) replication_factor: Option<ReplicationFactor>,
+    pub(crate) time_limits: TimeLimits,
+    pub(crate) stop_wait: Duration,
     pub(crate) rebalance: RebalanceOptions,
     /// The zone of the node, or an empty string if it has none.
     pub(crate) zone: String,
@@ -148,6 +151,8 @@ impl ServeArguments {
             push: given.push()?,
             oidc: given.oidc()?,
             replication_factor: given.replication_factor()?,
+            time_limits: given.time_limits()?,
+            stop_wait: Duration::from_secs(given.stop_wait_seconds.unwrap_or(0).into()),
             rebalance: rebalance_options(given.replace_after),
             zone: given.zone.unwrap_or_default(),
             cluster_listen,

@@ -91,6 +91,8 @@ impl Configuration {
         let [functions, push_allow] = push::formatted(&self.push);
         let replace_after = self.rebalance.replace_after.as_secs();
         let factor = self.replication_factor.map(|it| it.get().to_string());
+        let round_trip_ms = self.time_limits.max_round_trip_ms();
+        let snapshot_rate = mib(self.snapshot_bytes_per_second);
         vec![
             ("data-dir", self.data_dir.display().to_string()),
             ("name", self.name.clone()),
@@ -124,6 +126,8 @@ impl Configuration {
             ("public-url", self.public_url.clone().unwrap_or_default()),
             ("shards", self.shards.to_string()),
             ("replication-factor", factor.unwrap_or_default()),
+            ("max-round-trip-ms", round_trip_ms.to_string()),
+            ("stop-wait-seconds", self.stop_wait.as_secs().to_string()),
             ("replace-after", replace_after.to_string()),
             ("zone", self.zone.clone()),
             ("memtable-mib", mib(self.memtable_bytes as u64)),
@@ -131,10 +135,7 @@ impl Configuration {
             ("log-tail-mib", mib(self.log_tail_bytes as u64)),
             ("checkpoint-mib", mib(self.checkpoint_bytes)),
             ("log-retention-mib", mib(self.log_retention_bytes)),
-            (
-                "snapshot-mib-per-second",
-                mib(self.snapshot_bytes_per_second),
-            ),
+            ("snapshot-mib-per-second", snapshot_rate),
             (
                 "immediate-recreate-and-purge",
                 self.immediate_recreate_and_purge.to_string(),

@@ -2,6 +2,7 @@
 
 use squorum_proto::{MalformedError, meta as proto};
 use squorum_store::View;
+use squorum_types::Feature;
 
 use crate::calls::Origin;
 use crate::command::context::Context;
@@ -29,8 +30,16 @@ pub(crate) fn apply<V: View>(
             if !is_current && command.depends_on_definitions() {
                 return Ok(Outcome::Rejected(MetaRejection::Restoring));
             }
-            let run =
-                |context: &mut Context<'_, V>, command| command::run(context, &cluster, command);
+            // A repeated call returns its stored outcome instead, although it changed the version.
+            let run = |context: &mut Context<'_, V>, command| {
+                let expected = proposed.membership_version;
+                let is_guarded =
+                    expected != 0 && cluster.feature_level.has(Feature::GuardedMembership);
+                if is_guarded && context.membership()?.version != expected {
+                    return Ok(Outcome::Rejected(MetaRejection::MembershipChanged));
+                }
+                command::run(context, &cluster, command)
+            };
             origin.apply(context, command, run)
         }
     }

@@ -46,7 +46,7 @@ pub use error::MetaError;
 pub use feature_level::{FeatureLevel, FeatureLevelError};
 pub use keys::key_range;
 pub use machine::Meta;
-pub use membership::{ClusterMembership, Member, MemberState};
+pub use membership::{ClusterMembership, Member, MemberState, StopPermit};
 pub use placement::{
     ACTIVE_MAX, ClusterPolicy, GroupPlacement, InvalidReplicationFactor, MEMBERS_MAX,
     PARTITIONS_MAX, Placement, ReplicationFactor, SHARDS_MAX,

@@ -6,6 +6,8 @@
 //!                                            └─────────── the replaced member ─────────┘
 //! ```
 //!
+//! A leaving member whose drain is canceled is joining again.
+//!
 //! Invariants:
 //!
 //! 1. A node is admitted at most once. The cluster remembers the last 1,024 removed node IDs, and
@@ -18,7 +20,7 @@
 use std::collections::BTreeSet;
 
 use squorum_proto::{MalformedError, meta as proto};
-use squorum_types::{GroupId, NodeId};
+use squorum_types::{GroupId, NodeId, Timestamp};
 
 use crate::{ClusterPolicy, Placement};
 
@@ -40,6 +42,34 @@ pub struct Member {
     pub name: String,
     /// The zone that the member last reported, or empty if it has none.
     pub zone: String,
+    pub stop_permit: Option<StopPermit>,
+}
+
+/// Allows a member to stop. Other decisions treat the member as stopped while it holds the permit.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct StopPermit {
+    /// The boot counter of the process that may stop. The permit ends when a later process starts.
+    pub boot_count: u64,
+    /// The time at which the permit ends, on the cluster's wall clock.
+    pub expires_at: Timestamp,
+}
+
+impl From<StopPermit> for proto::StopPermit {
+    fn from(permit: StopPermit) -> Self {
+        proto::StopPermit {
+            boot_count: permit.boot_count,
+            expires_at_ms: permit.expires_at.0,
+        }
+    }
+}
+
+impl From<proto::StopPermit> for StopPermit {
+    fn from(permit: proto::StopPermit) -> Self {
+        StopPermit {
+            boot_count: permit.boot_count,
+            expires_at: Timestamp(permit.expires_at_ms),
+        }
+    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -76,6 +106,7 @@ impl Member {
             replaces: None,
             name: String::new(),
             zone: String::new(),
+            stop_permit: None,
         }
     }
 }
@@ -153,6 +184,19 @@ impl ClusterMembership {
         })
     }
 
+    pub fn has_stop_permit(&self, node: NodeId) -> bool {
+        self.member(node).is_some_and(|it| it.stop_permit.is_some())
+    }
+
+    /// Returns the holder of a stop permit that keeps `group` from moving to `target`. The permit was
+    /// granted for the present voters, and a move could make its holder necessary for a majority.
+    pub fn permit_against_move(&self, group: GroupId, target: &BTreeSet<NodeId>) -> Option<NodeId> {
+        let placed = self.placement.group(group)?;
+        let is_new = *target != placed.target && *target != placed.replicas;
+        let mut voters = placed.replicas.iter().chain(target).copied();
+        voters.find(|node| is_new && self.has_stop_permit(*node))
+    }
+
     pub fn is_removed(&self, node: NodeId) -> bool {
         self.removed.contains(&node)
     }
@@ -190,6 +234,7 @@ impl From<&Member> for proto::Member {
             replaces: member.replaces.map(|node| node.0),
             name: member.name.clone(),
             zone: member.zone.clone(),
+            stop_permit: member.stop_permit.map(Into::into),
         }
     }
 }
@@ -205,6 +250,7 @@ impl TryFrom<&proto::Member> for Member {
             replaces: member.replaces.map(NodeId),
             name: member.name.clone(),
             zone: member.zone.clone(),
+            stop_permit: member.stop_permit.map(Into::into),
         })
     }
 }

@@ -10,10 +10,24 @@ use crate::connection::{CHECK_CLUSTER, Connection};
 
 const TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Asks the readiness check, which is the only route that needs neither credentials nor a quorum.
-fn is_lost(admin: &AdminClient) -> bool {
-    let response = admin.get_raw("/health/ready", TIMEOUT);
-    response.is_ok_and(|it| it.status == 503 && it.text().contains("reach a majority"))
+/// Returns the reason that the node is not ready. The readiness check is the only route that needs
+/// neither credentials nor a quorum.
+pub(crate) fn not_ready_reason(admin: &AdminClient) -> Option<String> {
+    let response = admin.get_raw("/health/ready", TIMEOUT).ok()?;
+    let reason = response
+        .text()
+        .trim()
+        .strip_prefix("not ready: ")?
+        .to_owned();
+    (response.status == 503).then_some(reason)
+}
+
+pub(crate) fn is_lost(admin: &AdminClient) -> bool {
+    not_ready_reason(admin).is_some_and(|reason| means_lost(&reason))
+}
+
+pub(crate) fn means_lost(not_ready_reason: &str) -> bool {
+    not_ready_reason.contains("reach a majority")
 }
 
 /// Prints a warning and returns `true` if the node that supplied some counts has no quorum.

@@ -15,11 +15,12 @@
 //!                                    history ──► oracle: reports violated guarantees
 //! ```
 //!
-//! There are five layers. The `groups` layer tests consensus on its own ([`ledger`]), the `queues`
+//! There are six layers. The `groups` layer tests consensus on its own ([`ledger`]), the `queues`
 //! layer tests complete nodes ([`queues`]), the `backups` layer backs up one cluster and restores it
 //! into another ([`backups`]), the `scale` layer tests clusters that have more nodes than replicas
-//! ([`queues::scale`]), and the `backlog` layer checks that no partition starves
-//! ([`queues::scale::backlog`]). `scripts/simulate` runs a campaign for each layer and prints statistics.
+//! ([`queues::scale`]), the `backlog` layer checks that no partition starves
+//! ([`queues::scale::backlog`]), and the `partial` layer tests slow nodes and cut links
+//! ([`queues::partial`]). `scripts/simulate` runs a campaign for each layer and prints statistics.
 //! A campaign of 100 or more seeds fails if any type of fault was never injected.
 //!
 //! A failed run names the [`oracle::Rule`] that was violated. To investigate a failure:

@@ -11,7 +11,7 @@ use clap::{Parser, ValueEnum};
 use rand::SeedableRng;
 use rand::rngs::StdRng;
 use squorum_simulation::oracle::Rule;
-use squorum_simulation::queues::scale;
+use squorum_simulation::queues::{partial, scale};
 use squorum_simulation::world::MACHINES_MAX;
 use squorum_simulation::{Trace, assertions, backups, ledger, queues, threads};
 use tracing_subscriber::EnvFilter;
@@ -65,6 +65,8 @@ enum Layer {
     Scale,
     /// Consumers on one node that keep a backlog while old messages wait in other partitions
     Backlog,
+    /// Slow nodes, cut links, long round trips and stop permits
+    Partial,
     /// The traffic between the nodes of a cluster without clients
     Idle,
 }
@@ -77,6 +79,7 @@ impl Layer {
             Layer::Backups => "backups",
             Layer::Scale => "scale",
             Layer::Backlog => "backlog",
+            Layer::Partial => "partial",
             Layer::Idle => "idle",
         }
     }
@@ -150,6 +153,7 @@ fn run(seed: u64, arguments: &Arguments) -> anyhow::Result<()> {
         Layer::Backups => backups::run(seed, trace),
         Layer::Scale => scale::run(seed, arguments.nodes, trace),
         Layer::Backlog => scale::backlog::run(seed, trace),
+        Layer::Partial => partial::run(seed, trace),
         Layer::Idle => scale::idle::run(seed, arguments.nodes.unwrap_or(MACHINES_MAX), trace),
     };
     report.violations.extend(threads::violation());

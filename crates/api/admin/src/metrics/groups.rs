@@ -8,6 +8,7 @@ use super::encoder::MetricsEncoder;
 
 pub(super) fn write(encoder: &mut MetricsEncoder<'_>, node: &Observation) -> fmt::Result {
     members(encoder, node)?;
+    fitness(encoder, node)?;
     let groups = &node.groups;
     encoder.gauges(
         "squorum_group_has_leader",
@@ -18,6 +19,11 @@ pub(super) fn write(encoder: &mut MetricsEncoder<'_>, node: &Observation) -> fmt
         "squorum_group_leads",
         "1 if this node is the leader of the Raft group, otherwise 0",
         per_group(groups, |group| group.is_leader.into()),
+    )?;
+    encoder.gauges(
+        "squorum_group_stalled",
+        "1 if this node leads the Raft group but makes no progress, otherwise 0",
+        per_group(groups, |group| group.is_stalled.into()),
     )?;
     encoder.counters(
         "squorum_group_leader_changes",
@@ -87,6 +93,36 @@ fn members(encoder: &mut MetricsEncoder<'_>, node: &Observation) -> fmt::Result 
         "squorum_cut_off",
         "1 if this node cannot reach a majority of the metadata group's voters, otherwise 0",
         u64::from(node.members.cut_off),
+    )
+}
+
+fn fitness(encoder: &mut MetricsEncoder<'_>, node: &Observation) -> fmt::Result {
+    let (fitness, cost) = (&node.fitness, node.fitness.cost);
+    let parts = [
+        ("round_trip", cost.round_trip),
+        ("sync", cost.sync),
+        ("pause", cost.pause),
+    ];
+    encoder.gauges(
+        "squorum_cost_seconds",
+        "Average time that this node waits for its nearest majority, its disk and a CPU",
+        parts.map(|(part, time)| ([("part", part)], time.as_secs_f64())),
+    )?;
+    encoder.gauge(
+        "squorum_max_round_trip_seconds",
+        "Longest round trip between members that the cluster allows for",
+        node.max_round_trip.as_secs_f64(),
+    )?;
+    encoder.gauge(
+        "squorum_impaired",
+        "1 if this node hands over its leaderships because it is slow or has a cut link, otherwise 0",
+        u64::from(fitness.standing.is_impaired()),
+    )?;
+    let cut = fitness.cut_members.iter();
+    encoder.gauges(
+        "squorum_link_cut",
+        "1 for each running member that this node cannot reach",
+        cut.map(|member| ([("member", member.to_string())], 1_u64)),
     )
 }
 

@@ -22,6 +22,7 @@ fn observation() -> Observation {
     histogram.record(Duration::from_micros(250));
     histogram.record(Duration::from_secs(60));
     let group = |name: &str, leads| GroupObservation {
+        is_stalled: false,
         name: name.to_owned(),
         has_leader: true,
         is_leader: leads,
@@ -35,6 +36,11 @@ fn observation() -> Observation {
         }],
     };
     Observation {
+        max_round_trip: std::time::Duration::from_millis(100),
+        fitness: squorum_node::Fitness {
+            cut_members: [NodeId(2)].into(),
+            ..Default::default()
+        },
         node: NodeId(0xa1),
         name: "node1".to_owned(),
         feature_level: 1,

@@ -23,6 +23,7 @@ mod restore;
 mod route;
 mod session;
 mod status;
+mod stop;
 mod table;
 mod topic_access;
 mod topic_match;

@@ -6,8 +6,8 @@ use axum::extract::State;
 use axum::http::StatusCode;
 use axum::response::Response;
 use squorum_admin_api::{NodeChange, NodeChanged, parse_node_id};
-use squorum_management::{AdministrationError, ManagedNode};
-use squorum_node::{ClusterHealth, ClusterStatus, MembershipStatus, NodeStatus};
+use squorum_management::{AdministrationError, FewerReplicas, ManagedNode};
+use squorum_node::{ClusterHealth, MembershipStatus, NodeStatus};
 use squorum_types::NodeId;
 use squorum_types::service::ServiceError;
 
@@ -40,25 +40,24 @@ pub(crate) async fn change(
         // The cluster has no quorum, so report that instead of the original error. The original
         // error might advise the user to try a different membership change, which would also fail
         // without a quorum.
-        Err(NodeChangeError::Rejected(_) | NodeChangeError::TooFewMembers(_))
-            if status.health == ClusterHealth::NoQuorum =>
-        {
+        Err(NodeChangeError::Rejected(_)) if status.health == ClusterHealth::NoQuorum => {
             rejection(StatusCode::SERVICE_UNAVAILABLE, NO_MAJORITY)
         }
-        Err(NodeChangeError::TooFewMembers(reason)) => rejection(StatusCode::CONFLICT, &reason),
         Err(NodeChangeError::Malformed(reason)) => rejection(StatusCode::BAD_REQUEST, &reason),
-        Err(NodeChangeError::Rejected(error)) => {
-            let status = match &error {
-                AdministrationError::Service(ServiceError::Internal { .. }) => {
-                    StatusCode::INTERNAL_SERVER_ERROR
-                }
-                AdministrationError::Service(_) => StatusCode::SERVICE_UNAVAILABLE,
-                _ => StatusCode::CONFLICT,
-            };
-            let names = running.node.observer.member_names();
-            rejection(status, &names.replace_ids(&error.to_string()))
-        }
+        Err(NodeChangeError::Rejected(error)) => reject(&running.node, &error),
     }
+}
+
+pub(super) fn reject(node: &ManagedNode, error: &AdministrationError) -> Response {
+    let status = match error {
+        AdministrationError::Service(ServiceError::Internal { .. }) => {
+            StatusCode::INTERNAL_SERVER_ERROR
+        }
+        AdministrationError::Service(_) => StatusCode::SERVICE_UNAVAILABLE,
+        _ => StatusCode::CONFLICT,
+    };
+    let names = node.observer.member_names();
+    rejection(status, &names.replace_ids(&error.to_string()))
 }
 
 /// Returns a warning if removing the given member would leave the cluster unable to tolerate a
@@ -96,31 +95,7 @@ fn remaining_count(members: &[NodeStatus], leaving: &str) -> usize {
     remaining.count()
 }
 
-/// Rejects the departure of an active member if it would lower the number of replicas.
-fn check_replication_factor(
-    status: &ClusterStatus,
-    leaving: NodeId,
-) -> Result<(), NodeChangeError> {
-    let leaving = leaving.to_string();
-    let mut members = status.nodes.iter();
-    let is_active = members.any(|it| it.id == leaving && it.membership == MembershipStatus::Active);
-    let remaining = remaining_count(&status.nodes, &leaving);
-    let factor = status
-        .placement
-        .map_or(0, |it| it.replication_factor as usize);
-    // The last member is rejected later, because it can never leave.
-    if !is_active || remaining == 0 || remaining >= factor {
-        return Ok(());
-    }
-    Err(NodeChangeError::TooFewMembers(format!(
-        "the replication factor is {factor}, but only {remaining} of the members would remain, so \
-         every shard would lose a replica; add a node first, or repeat the command with \
-         --allow-fewer-replicas"
-    )))
-}
-
 enum NodeChangeError {
-    TooFewMembers(String),
     Malformed(String),
     Rejected(AdministrationError),
 }
@@ -131,12 +106,9 @@ async fn apply_change(node: &ManagedNode, change: &NodeChange) -> Result<NodeId,
     let member = |text: &str| {
         member(&node.observer.status().nodes, text).map_err(NodeChangeError::Malformed)
     };
-    let departing = |text: &str, allow_fewer_replicas: bool| {
-        let leaving = member(text)?;
-        if !allow_fewer_replicas {
-            check_replication_factor(&node.observer.status(), leaving)?;
-        }
-        Ok(leaving)
+    let fewer = |is_allowed: &bool| match is_allowed {
+        true => FewerReplicas::Allowed,
+        false => FewerReplicas::Rejected,
     };
     let result = match change {
         NodeChange::Add { node: new } => node.administration.add_node(id(new)?).await,
@@ -148,9 +120,16 @@ async fn apply_change(node: &ManagedNode, change: &NodeChange) -> Result<NodeId,
             node: leaving,
             allow_fewer_replicas,
         } => {
-            let leaving = departing(leaving, *allow_fewer_replicas)?;
+            let leaving = member(leaving)?;
             node.administration
-                .drain_node(leaving)
+                .drain_node(leaving, fewer(allow_fewer_replicas))
+                .await
+                .map(|()| leaving)
+        }
+        NodeChange::CancelDrain { node: leaving } => {
+            let leaving = member(leaving)?;
+            node.administration
+                .cancel_drain(leaving)
                 .await
                 .map(|()| leaving)
         }
@@ -158,8 +137,11 @@ async fn apply_change(node: &ManagedNode, change: &NodeChange) -> Result<NodeId,
             node: lost,
             allow_fewer_replicas,
         } => {
-            let lost = departing(lost, *allow_fewer_replicas)?;
-            node.administration.remove_node(lost).await.map(|()| lost)
+            let lost = member(lost)?;
+            node.administration
+                .remove_node(lost, fewer(allow_fewer_replicas))
+                .await
+                .map(|()| lost)
         }
     };
     result.map_err(NodeChangeError::Rejected)
@@ -212,6 +194,10 @@ mod tests {
             leader_count: 0,
             replica_count: 0,
             zone: None,
+            standing: None,
+            cost_ms: None,
+            cut_members: Vec::new(),
+            has_stop_permit: false,
             disk_free_bytes: None,
             disk_total_bytes: None,
             clock_offset_ms: None,

@@ -23,7 +23,9 @@ use squorum_admin_api::session::Session as SessionReport;
 use squorum_admin_api::status::StatusReport;
 use squorum_admin_api::topic_match::{MatchRequest, TopicMatches};
 use squorum_admin_api::topics::{TopicDetails, TopicList};
-use squorum_admin_api::{NodeChange, NodeChanged, QueueLocation, UpgradeStep, Upgraded};
+use squorum_admin_api::{
+    NodeChange, NodeChanged, PrepareStop, QueueLocation, StopPrepared, UpgradeStep, Upgraded,
+};
 use squorum_proto::queue::MessageAction;
 
 use super::description::Parameter;
@@ -34,7 +36,7 @@ use super::route::Rule::{
 use super::route::{CallHandler, Route};
 use super::{
     access, backup, functions, health, history, keys, messages, metrics, nodes, policy, problems,
-    queues, rebalance, recovery, restore, session, status, topic_match, topics, upgrade,
+    queues, rebalance, recovery, restore, session, status, stop, topic_match, topics, upgrade,
 };
 use crate::hosts::Hosts;
 
@@ -417,12 +419,19 @@ fn administration() -> Vec<Route> {
     vec![
         Route::post("/nodes", Cluster(CHANGE_MEMBERS), nodes::change)
             .hosts(Hosts::Any)
-            .summary("Adds, replaces, decommissions or removes a member.")
+            .summary("Adds, replaces, decommissions or removes a member, or cancels a drain.")
             .details("The response is sent as soon as the membership change has been committed. \
                 Replicas are then added or removed in the background. Use `GET /status` to follow \
                 the progress.")
             .request::<NodeChange>()
             .response::<NodeChanged>(),
+        Route::post("/nodes/prepare-stop", Cluster(CHANGE_MEMBERS), stop::prepare)
+            .hosts(Hosts::Any)
+            .summary("Answers whether a member may stop now, and grants it a stop permit.")
+            .details("The HTTP status is 200 even if the member must wait. A permit ends when its \
+                holder starts again, when it is canceled, or after five minutes.")
+            .request::<PrepareStop>()
+            .response::<StopPrepared>(),
         Route::post("/upgrade", Cluster(CHANGE_MEMBERS), upgrade::upgrade)
             .hosts(Hosts::Any)
             .summary("Finishes a rolling upgrade.")

@@ -19,7 +19,6 @@ use squorum_types::{Feature, PartitionId};
 use tokio::time::Instant;
 
 use squorum_node::error::{internal, unavailable};
-use squorum_node::proposals::PROPOSAL_TIMEOUT;
 use squorum_node::requests::{RequestOptions, unexpected};
 use squorum_node::routing;
 
@@ -85,7 +84,7 @@ impl Inspector {
         let mut pending: Vec<_> = addresses
             .filter(|it| it.partition == partition.index)
             .collect();
-        let (mut results, deadline) = (SelectionResults::new(), Instant::now() + PROPOSAL_TIMEOUT);
+        let (mut results, deadline) = (SelectionResults::new(), self.gateway.request_deadline());
         while !pending.is_empty() {
             match self
                 .propose_action(queue, partition, selection, &pending)

@@ -20,7 +20,6 @@ use super::MessageAddress;
 use squorum_node::encryption::id_and_group;
 use squorum_node::error::unavailable;
 use squorum_node::operations::TOO_MANY_PEEKS;
-use squorum_node::proposals::PROPOSAL_TIMEOUT;
 use squorum_node::routing;
 
 impl Inspector {
@@ -73,7 +72,7 @@ impl Inspector {
         if seqs.is_empty() {
             return Ok(MessageSources::default());
         }
-        let deadline = Instant::now() + PROPOSAL_TIMEOUT;
+        let deadline = self.gateway.request_deadline();
         let local = || self.read_sources_locally(partition, seqs.clone(), true, deadline);
         let level = *self.gateway.groups.meta.feature_level.borrow();
         let remote = async |leader| {

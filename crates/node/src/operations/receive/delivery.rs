@@ -188,7 +188,8 @@ impl Gateway {
         match handle.leadership().leader {
             Some(leader) if leader != handle.node() => {
                 let transferred = self.cluster.leaders.transferred(leader, shard);
-                let _ = tokio::time::timeout(RPC_TIMEOUT, transferred).await;
+                let _ =
+                    tokio::time::timeout(self.time_limits().scale(RPC_TIMEOUT), transferred).await;
             }
             _ => self.transferred(shard).await,
         }
@@ -197,7 +198,7 @@ impl Gateway {
     /// Waits briefly until every message that is currently in the shard's outbox has been
     /// transferred, according to the local replica.
     pub(crate) async fn transferred(&self, shard: ShardId) {
-        let deadline = Instant::now() + ARRIVAL_TIMEOUT;
+        let deadline = Instant::now() + self.time_limits().scale(ARRIVAL_TIMEOUT);
         // Read errors can be ignored here, because a state store failure stops the node.
         let Ok(initial) = read_outbox_targets(&self.groups.store, shard) else {
             return;

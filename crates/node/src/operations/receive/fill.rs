@@ -56,7 +56,11 @@ impl Gateway {
                 is_short_poll: false,
                 ..params.clone()
             };
-            timeout(TIME_MAX, self.try_partition(queue, partition, &params)).await
+            timeout(
+                self.time_limits().scale(TIME_MAX),
+                self.try_partition(queue, partition, &params),
+            )
+            .await
         });
         for found in join_all(requests).await {
             // Ignore failures. Any messages that we could not get remain available to the next

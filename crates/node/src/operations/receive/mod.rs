@@ -145,7 +145,9 @@ impl Gateway {
         }
         let order = self.poll_order(queue);
         let partitions = &order.partitions;
-        let found = match order.to_verify {
+        let asks_all =
+            || params.is_short_poll && self.are_distant_and_seem_empty(queue, partitions);
+        let found = match order.to_verify.filter(|_| !asks_all()) {
             Some(partition) => Box::pin(self.verify_empty(queue, partition, params)).await?,
             None => None,
         };

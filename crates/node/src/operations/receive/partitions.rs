@@ -5,11 +5,12 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures::future::join_all;
 use squorum_proto::queue as proto;
 use squorum_proto::queue::command::Operation;
 use squorum_types::PartitionId;
 use squorum_types::service::{Delivery, QueueInfo, ServiceError};
-use tokio::time::Instant;
+use tokio::time::{Instant, timeout_at};
 
 use super::ReceiveParams;
 use crate::error::unavailable;
@@ -26,6 +27,8 @@ const CATCH_UP_PAUSE: Duration = Duration::from_millis(1);
 /// Maximum time to wait for the leader of a partition that appears to be empty. A hung leader must
 /// not hold up a poll that could be served by another partition.
 const VERIFY_TIMEOUT: Duration = Duration::from_millis(500);
+/// From this round trip on, an additional request to each leader is cheaper than asking them in turn.
+const DISTANCE_MIN: Duration = Duration::from_millis(10);
 
 impl Gateway {
     /// Tries each partition in order, and returns the first delivery.
@@ -46,8 +49,16 @@ impl Gateway {
         };
         let mut tally = Tally::default();
         let (mut leaderless, mut unavailable_shard) = (Vec::new(), false);
+        let empty = match self.are_distant_and_seem_empty(queue, partitions) {
+            true => Box::pin(self.find_empty(partitions)).await,
+            false => Vec::new(),
+        };
         for partition in partitions {
             let shard = self.shard_of(queue, *partition)?;
+            if empty.contains(partition) {
+                tally.any_empty = true;
+                continue;
+            }
             if !shard.is_available() {
                 unavailable_shard = true;
                 continue;
@@ -80,6 +91,36 @@ impl Gateway {
         }
     }
 
+    /// Returns `true` if trying the partitions in turn would probably take several long round trips
+    /// and find nothing.
+    pub(super) fn are_distant_and_seem_empty(
+        &self,
+        queue: &QueueInfo,
+        partitions: &[PartitionId],
+    ) -> bool {
+        let shards = || {
+            let partitions = partitions.iter();
+            partitions.filter_map(|it| Some((*it, self.shard_of(queue, *it).ok()?)))
+        };
+        let is_distant =
+            || (self.cluster.view.fitness()).is_some_and(|it| it.distance >= DISTANCE_MIN);
+        partitions.len() > 1
+            && is_distant()
+            && shards().all(|(partition, shard)| shard.status(partition).deliverable == 0)
+            && shards().filter(|(_, it)| !it.can_serve_locally()).count() > 1
+    }
+
+    /// Asks all leaders at once, and returns the partitions that have no visible messages. Concurrent
+    /// receives would also take one round trip, but could take more messages than the client wants.
+    async fn find_empty(&self, partitions: &[PartitionId]) -> Vec<PartitionId> {
+        let deadline = Instant::now() + self.time_limits().poll();
+        let counts = partitions.iter().map(|partition| async move {
+            let counts = timeout_at(deadline, self.count(*partition, deadline)).await;
+            (counts.ok()?.ok()?.visible == 0).then_some(*partition)
+        });
+        join_all(counts).await.into_iter().flatten().collect()
+    }
+
     /// Receives from a partition that appears to be empty, in case the local index or mirror is
     /// wrong. Other polls never reach such a partition while another one has a backlog.
     pub(super) async fn verify_empty(
@@ -90,7 +131,7 @@ impl Gateway {
     ) -> Result<Option<Delivery>, ServiceError> {
         let partitions = [partition];
         let query = self.try_partitions(queue, &partitions, params, false);
-        match tokio::time::timeout(VERIFY_TIMEOUT, query).await {
+        match tokio::time::timeout(self.time_limits().scale(VERIFY_TIMEOUT), query).await {
             Ok(Err(ServiceError::Unavailable { .. })) | Err(_) => Ok(None),
             Ok(result) => result,
         }

@@ -65,7 +65,8 @@ impl Gateway {
         let shards = shards.map(|id| (*id, sources(&membership, *id, view.node(), health)));
         let mut pending = BTreeMap::from_iter(shards.map(|(id, nodes)| (id, nodes.into_iter())));
         let (mut reports, mut silent) = (Reports::new(), BTreeSet::new());
-        let deadline = Instant::now() + 2 * TIMEOUT;
+        let timeout = self.time_limits().scale(TIMEOUT);
+        let deadline = Instant::now() + 2 * timeout;
         // Every round uses up a source of each pending shard.
         while !pending.is_empty() && Instant::now() < deadline {
             let mut by_node = BTreeMap::<NodeId, Queries>::new();
@@ -79,7 +80,7 @@ impl Gateway {
                 })
                 .is_some()
             });
-            let until = deadline.min(Instant::now() + TIMEOUT);
+            let until = deadline.min(Instant::now() + timeout);
             let reads = by_node.into_iter().map(|(node, queries)| async move {
                 (node, self.read_node(node, topic, queries, until).await)
             });

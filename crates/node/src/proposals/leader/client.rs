@@ -18,7 +18,6 @@ use tokio::time::Instant;
 use tonic::{Response, Status};
 
 use super::convert::{decode_responses, not_leader};
-use crate::proposals::PROPOSAL_TIMEOUT;
 use crate::proposals::batch::{Batch, SubmitError, SubmittedBatch};
 
 pub type Client = GatewayClient<Connection>;
@@ -69,7 +68,7 @@ impl LeaderClient {
         let rpc = |mut client: Client| async move { client.submit(request).await };
         // The wait is best effort, so the caller continues even if the RPC fails.
         let _ = self
-            .send_rpc(leader, Instant::now() + PROPOSAL_TIMEOUT, rpc)
+            .send_rpc(leader, Instant::now() + self.peers.limits().request(), rpc)
             .await;
     }
 

@@ -16,8 +16,11 @@ impl MetaHandle {
         caller: &Caller,
         command: &Command,
     ) -> Result<Outcome, ServiceError> {
-        let attempt = self.tracked_attempt(caller);
-        match self.propose_repeatedly(command, attempt).await? {
+        let encoded = match self.tracked_attempt(caller) {
+            Some(attempt) => command.encode_with_attempt(self.new_call(), attempt),
+            None => command.encode_with_call(self.new_call()),
+        };
+        match self.propose_repeatedly(encoded, command).await? {
             Outcome::Rejected(rejection @ MetaRejection::LateAttempt) => {
                 Err(ServiceError::Unsupported {
                     reason: rejection.to_string(),
@@ -43,9 +46,8 @@ impl MetaHandle {
     }
 
     fn tracked_attempt(&self, caller: &Caller) -> Option<Attempt> {
-        let level = *self.feature_level.borrow();
         caller
             .attempt
-            .filter(|_| Feature::RetryDetection.is_enabled_at(level))
+            .filter(|_| self.has_feature(Feature::RetryDetection))
     }
 }

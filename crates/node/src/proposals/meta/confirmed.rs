@@ -12,11 +12,12 @@ use tokio::time::{Instant, timeout_at};
 
 use super::MetaHandle;
 use crate::error::unavailable;
-use crate::proposals::{PROPOSAL_TIMEOUT, SubmitError};
+use crate::proposals::SubmitError;
 
 /// Records when the local replica was last known to be up to date. Cheap to clone.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug)]
 pub(super) struct Confirmations {
+    created_at: Instant,
     at: watch::Sender<Option<Instant>>,
     /// The time at which the last successful catch-up started. Whichever task holds this lock
     /// contacts the leader on behalf of all the tasks that are waiting for it.
@@ -24,6 +25,14 @@ pub(super) struct Confirmations {
 }
 
 impl Confirmations {
+    pub(super) fn new() -> Confirmations {
+        Confirmations {
+            created_at: Instant::now(),
+            at: watch::Sender::default(),
+            last_catch_up: Arc::default(),
+        }
+    }
+
     /// Records that the replica has applied every write that was acknowledged before `at`.
     pub(super) fn record(&self, at: Instant) {
         self.at.send_if_modified(|known| {
@@ -52,8 +61,7 @@ impl MetaHandle {
     }
 
     async fn confirm_with(&self, request: ConfirmMetaRequest) -> Result<(), ServiceError> {
-        let begun = Instant::now();
-        let deadline = begun + PROPOSAL_TIMEOUT;
+        let (begun, deadline) = (Instant::now(), self.deadline());
         // Box the future so that this rare path does not increase the size of every request future.
         Box::pin(self.retry_until(deadline, || self.confirm_once(request, deadline))).await?;
         self.confirmed.record(begun);
@@ -68,10 +76,7 @@ impl MetaHandle {
     /// finish and then share a single new confirmation.
     pub async fn catch_up(&self) -> Result<(), ServiceError> {
         let requested_at = Instant::now();
-        let (request, deadline) = (
-            ConfirmMetaRequest { by_lease: true },
-            requested_at + PROPOSAL_TIMEOUT,
-        );
+        let (request, deadline) = (ConfirmMetaRequest { by_lease: true }, self.deadline());
         let confirm = async {
             let mut last = self.confirmed.last_catch_up.lock().await;
             if *last <= Some(requested_at) {
@@ -91,14 +96,15 @@ impl MetaHandle {
         request: ConfirmMetaRequest,
         deadline: Instant,
     ) -> Result<(), SubmitError> {
-        let leader = self.leader(deadline).await?;
+        let (leader, term) = self.leader(deadline).await?;
         if leader == self.group.node() {
             let confirmed = self.confirm_locally(request, deadline).await;
             return confirmed
                 .map(|_| ())
                 .map_err(|leader| SubmitError::NotLeader { leader });
         }
-        let index = self.leaders.confirm_meta(leader, request, deadline).await?;
+        let confirmed = self.leaders.confirm_meta(leader, request, deadline);
+        let index = self.unless_deposed(term, confirmed).await?;
         self.wait_for_applied(index, deadline).await
     }
 
@@ -126,6 +132,12 @@ impl MetaHandle {
         })
     }
 
+    /// Returns the time for which the local replica has not been confirmed to be up to date.
+    pub(crate) fn unconfirmed_for(&self) -> Duration {
+        let confirmed_at = *self.confirmed.at.borrow();
+        confirmed_at.unwrap_or(self.confirmed.created_at).elapsed()
+    }
+
     /// Waits until the local replica is out of date by no more than `age`. In other words, the
     /// replica must have applied every write that was acknowledged more than `age` ago. Returns
     /// immediately unless the replica is lagging.
@@ -135,7 +147,12 @@ impl MetaHandle {
             return Ok(());
         }
         let mut confirmed = self.confirmed.at.subscribe();
-        let deadline = Instant::now() + PROPOSAL_TIMEOUT;
+        // Once the replica has been out of date for long, only wait for one more confirmation.
+        let limits = self.view.limits();
+        let deadline = match self.unconfirmed_for() > age + limits.request() {
+            true => Instant::now() + limits.liveness(),
+            false => self.deadline(),
+        };
         tokio::select! {
             known = timeout_at(deadline, confirmed.wait_for(is_known)) => match known {
                 Ok(Ok(_)) => Ok(()),

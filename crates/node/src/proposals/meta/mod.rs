@@ -20,14 +20,13 @@ use squorum_proto::queue::command::Operation;
 use squorum_store::StateStore;
 use squorum_types::service::{ListQueues, MoveTask, Page, QueueInfo, QueueList, ServiceError};
 use squorum_types::{
-    AccountId, Attempt, Entropy, GroupId, NodeId, QueueId, QueueTags, Region, Timestamp,
+    AccountId, Entropy, Feature, GroupId, NodeId, QueueId, QueueTags, Region, TimeLimits, Timestamp,
 };
 use tokio::sync::watch;
 use tokio::time::Instant;
 
 use self::confirmed::Confirmations;
 use self::region_mismatches::RegionMismatchLog;
-use super::PROPOSAL_TIMEOUT;
 use super::ProposalGate;
 use super::batch::SubmitError;
 use super::proposer::submit_error;
@@ -45,7 +44,7 @@ const RETRY_PAUSE: Duration = Duration::from_millis(20);
 
 // The metadata group can only detect a retry while it still has a record of the original proposal.
 // Check that it keeps this record for longer than we keep retrying.
-const _: () = assert!(2 * PROPOSAL_TIMEOUT.as_millis() <= CALL_RETENTION_MS as u128);
+const _: () = assert!(2 * TimeLimits::LONGEST.request().as_millis() <= CALL_RETENTION_MS as u128);
 
 /// A handle for reading from and proposing to the metadata group. Cheap to clone.
 #[derive(Clone)]
@@ -103,7 +102,7 @@ impl MetaHandle {
             identities,
             fence: parts.fence.clone(),
             gate: ProposalGate::default(),
-            confirmed: Confirmations::default(),
+            confirmed: Confirmations::new(),
             store: parts.store.clone(),
             directory,
             recent,
@@ -122,7 +121,32 @@ impl MetaHandle {
     /// returns the original outcome for duplicates. When this method succeeds, the local replica
     /// has applied the command.
     pub async fn propose(&self, command: &Command) -> Result<Outcome, ServiceError> {
-        self.propose_repeatedly(command, None).await
+        self.propose_repeatedly(command.encode_with_call(self.new_call()), command)
+            .await
+    }
+
+    /// Like [`propose`](Self::propose), for a command that the caller has checked against the
+    /// membership of the given version. It is rejected if the membership has changed since, provided
+    /// that the feature level supports this.
+    pub async fn propose_guarded(
+        &self,
+        command: &Command,
+        membership_version: u64,
+    ) -> Result<Outcome, ServiceError> {
+        let mut encoded = command.encode_with_call(self.new_call());
+        if self.has_feature(Feature::GuardedMembership) {
+            encoded.membership_version = membership_version;
+        }
+        self.propose_repeatedly(encoded, command).await
+    }
+
+    pub fn has_feature(&self, feature: Feature) -> bool {
+        feature.is_enabled_at(*self.feature_level.borrow())
+    }
+
+    /// Returns the time at which a request that starts now fails.
+    fn deadline(&self) -> Instant {
+        Instant::now() + self.view.limits().request()
     }
 
     fn new_call(&self) -> RequestId {
@@ -133,17 +157,13 @@ impl MetaHandle {
 
     async fn propose_repeatedly(
         &self,
+        mut encoded: squorum_proto::meta::Command,
         command: &Command,
-        attempt: Option<Attempt>,
     ) -> Result<Outcome, ServiceError> {
-        let mut encoded = match attempt {
-            Some(attempt) => command.encode_with_attempt(self.new_call(), attempt),
-            None => command.encode_with_call(self.new_call()),
-        };
         if command.depends_on_definitions() {
             encoded.restore_number = self.fence.number()?;
         }
-        let (encoded, deadline) = (Box::new(encoded), Instant::now() + PROPOSAL_TIMEOUT);
+        let (encoded, deadline) = (Box::new(encoded), self.deadline());
         // Box the future so that this rare path does not increase the size of every request future.
         let proposed = self.retry_until(deadline, || self.propose_once(&encoded, deadline));
         match Box::pin(proposed).await? {
@@ -157,12 +177,13 @@ impl MetaHandle {
         command: &squorum_proto::meta::Command,
         deadline: Instant,
     ) -> Result<Outcome, SubmitError> {
-        let leader = self.leader(deadline).await?;
+        let (leader, term) = self.leader(deadline).await?;
         if leader == self.group.node() {
             return Ok(self.propose_locally(command.clone()).await?.outcome);
         }
         let encoded = Bytes::from(command.encode_to_vec());
-        let index = self.leaders.propose_meta(leader, encoded, deadline).await?;
+        let proposed = self.leaders.propose_meta(leader, encoded, deadline);
+        let index = self.unless_deposed(term, proposed).await?;
         self.wait_for_applied(index, deadline).await?;
         // Look up the outcome that the local replica computed when it applied the entry. The
         // outcome is missing only if the replica received the entry as part of a snapshot, or if
@@ -198,8 +219,23 @@ impl MetaHandle {
         self.log_clock.wall()
     }
 
-    /// Returns the current leader, waiting for an election if there is none.
-    async fn leader(&self, deadline: Instant) -> Result<NodeId, SubmitError> {
+    /// Waits for the response of the leader of `term`, unless a later term starts first. A leader that
+    /// has frozen would otherwise hold up the request until its connection fails.
+    async fn unless_deposed<T>(
+        &self,
+        term: u64,
+        response: impl Future<Output = Result<T, SubmitError>>,
+    ) -> Result<T, SubmitError> {
+        let mut leadership = self.group.watch_leadership();
+        tokio::select! {
+            biased;
+            response = response => response,
+            Ok(_) = leadership.wait_for(|now| now.term > term) => Err(SubmitError::OutcomeUnknown),
+        }
+    }
+
+    /// Returns the current leader and its term, waiting for an election if there is none.
+    async fn leader(&self, deadline: Instant) -> Result<(NodeId, u64), SubmitError> {
         let mut watch = self.group.watch_leadership();
         let found = watch.wait_for(|leadership| leadership.leader.is_some());
         let leadership = tokio::select! {
@@ -210,9 +246,8 @@ impl MetaHandle {
             },
             () = self.view.cut_off() => return Err(SubmitError::NotLeader { leader: None }),
         };
-        leadership
-            .leader
-            .ok_or(SubmitError::NotLeader { leader: None })
+        let leader = leadership.leader.map(|leader| (leader, leadership.term));
+        leader.ok_or(SubmitError::NotLeader { leader: None })
     }
 
     /// Waits until the local replica has applied the log up to `index`.

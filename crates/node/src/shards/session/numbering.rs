@@ -13,7 +13,6 @@ use tokio::time::Instant;
 
 use super::GatewaySession;
 use super::request_queues::RequestClass;
-use crate::proposals::PROPOSAL_TIMEOUT;
 use crate::proposals::entry::{ENTRY_BYTES_MAX, ENTRY_COMMANDS_MAX};
 use crate::requests::numbers::{OpenNumber, SequenceNumbers};
 use crate::requests::request::{PendingRelease, Reply, Request, RequestOptions};
@@ -91,7 +90,7 @@ impl GatewaySession {
             class,
             commands,
             numbers: Arc::clone(&self.numbers),
-            deadline: Instant::now() + PROPOSAL_TIMEOUT,
+            deadline: self.route.deadline(),
             may_be_renumbered: true,
         }
     }

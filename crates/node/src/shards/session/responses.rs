@@ -10,7 +10,6 @@ use tokio::time::Instant;
 use super::GatewaySession;
 use super::numbering::{NumberedBatch, NumberedCommand, session_id};
 use crate::error::unavailable;
-use crate::proposals::PROPOSAL_TIMEOUT;
 use crate::proposals::batch::CommandResponse;
 use crate::requests::numbers::{Acknowledgement, OpenNumber, SequenceNumbers};
 use crate::requests::outcome::OperationError;
@@ -99,7 +98,7 @@ impl GatewaySession {
             class,
             commands: omitted,
             numbers: numbered.numbers,
-            deadline: Instant::now() + PROPOSAL_TIMEOUT,
+            deadline: self.route.deadline(),
             may_be_renumbered: false,
         });
         let again = (!again.is_empty()).then(|| self.renumber(class, again, numbered.deadline));

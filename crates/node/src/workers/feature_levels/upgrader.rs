@@ -1,8 +1,9 @@
+use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::join_all;
 use squorum_cluster::{ClusterPeers, ObservedMember, all_have_stored, stopped, straggler};
-use squorum_consensus::ApplyOn;
+use squorum_consensus::{ApplyOn, RaftTransport};
 use squorum_meta::{Command, FeatureLevel};
 use squorum_store::{StateStore, Store};
 use squorum_types::Feature;
@@ -27,6 +28,7 @@ pub(crate) struct LevelUpgrader {
     pub(crate) shards: Shards,
     pub(crate) members: ClusterPeers,
     pub(crate) store: StateStore,
+    pub(crate) transport: Arc<RaftTransport>,
     /// The highest feature level that this binary supports.
     pub(crate) supported: u32,
     pub(crate) apply_on: ApplyOn,
@@ -57,6 +59,9 @@ impl LevelUpgrader {
         let level = *self.meta.feature_level.borrow();
         if Feature::Incarnations.is_enabled_at(level) {
             self.members.peers.require_incarnations();
+        }
+        if Feature::TransferOrigin.is_enabled_at(level) {
+            self.transport.send_transfer_origins();
         }
         let stored = &self.meta.stored_level;
         stored.store(level, &self.store, self.apply_on).await;

@@ -45,7 +45,7 @@ impl MembershipWorker {
         if !group.can_serve_locally() {
             return None;
         }
-        let (membership, observed) = (self.membership.get(), observed(group));
+        let (membership, observed) = (self.members.membership.get(), observed(group));
         let ready = self.ready(observed.matched_indexes.keys().copied());
         plan::group_step(&membership, group.id(), &observed, &ready)
     }

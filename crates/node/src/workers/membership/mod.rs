@@ -18,7 +18,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use futures::future::{join, join_all};
-use squorum_cluster::{ClusterView, Introducer, MembershipWatch, Reporter, stopped};
+use squorum_cluster::{ClusterPeers, stopped};
 use squorum_types::NodeId;
 use tokio::sync::watch;
 
@@ -30,17 +30,14 @@ const INTERVAL: Duration = Duration::from_millis(250);
 pub(crate) struct MembershipWorker {
     pub(crate) meta: MetaHandle,
     pub(crate) shards: Shards,
-    pub(crate) membership: MembershipWatch,
-    pub(crate) view: ClusterView,
-    pub(crate) introducer: Introducer,
-    pub(crate) reporter: Reporter,
+    pub(crate) members: ClusterPeers,
 }
 
 impl MembershipWorker {
     /// Runs until shutdown. If a change is interrupted partway through, the next leader finishes
     /// it.
     pub(crate) async fn run(self, mut shutdown: watch::Receiver<bool>) {
-        let mut membership = self.membership.clone();
+        let mut membership = self.members.membership.clone();
         loop {
             tokio::select! {
                 _ = join(self.change_groups(), self.advance_members()) => {}
@@ -64,10 +61,14 @@ impl MembershipWorker {
     /// that is still starting is excluded, because it is not yet guaranteed to remember its Raft
     /// votes and acknowledgements after a crash.
     fn ready(&self, others: impl Iterator<Item = NodeId>) -> BTreeSet<NodeId> {
-        let own = self.introducer.has_started().then_some(self.view.node());
+        let own = self
+            .members
+            .introducer
+            .has_started()
+            .then_some(self.members.view.node());
         let others = others.filter(|node| {
-            let report = self.view.report(*node);
-            self.view.is_alive(*node) && report.is_some_and(|report| report.has_started)
+            let report = self.members.view.report(*node);
+            self.members.view.is_alive(*node) && report.is_some_and(|report| report.has_started)
         });
         others.chain(own).collect()
     }

@@ -1,11 +1,11 @@
 //! Moves members through the stages of joining and leaving, and automatically readmits members that
-//! return with a new node ID. This runs on the leader of the metadata group.
+//! return with a new node ID. It also ends stop permits. This runs on the leader of the metadata group.
 
 use std::collections::BTreeMap;
 
 use squorum_cluster::{JoiningNode, NodeReport};
 use squorum_meta::command::{AdmitNode, NameMembers};
-use squorum_meta::{ClusterMembership, Command, MemberState, plan};
+use squorum_meta::{ClusterMembership, Command, MemberState, Outcome, plan};
 use squorum_types::{Feature, GroupId, GroupMembership, NodeId};
 
 use super::MembershipWorker;
@@ -15,7 +15,15 @@ impl MembershipWorker {
         if !self.meta.group.can_serve_locally() {
             return;
         }
-        let membership = self.membership.get();
+        let membership = self.members.membership.get();
+        // A permit that has just been renewed must not end, so that command checks the version.
+        if let Some(node) = self.ended_permit(&membership) {
+            let end = Command::SetStopPermit(node, None);
+            if let Ok(Outcome::Done) = self.meta.propose_guarded(&end, membership.version).await {
+                tracing::info!(%node, "the stop permit of a member has ended");
+            }
+            return;
+        }
         let command = self
             .next_step(&membership)
             .or_else(|| self.readmission(&membership));
@@ -27,14 +35,23 @@ impl MembershipWorker {
         }
     }
 
+    /// Returns a member whose stop permit has expired, or that has started again since it got it.
+    fn ended_permit(&self, membership: &ClusterMembership) -> Option<NodeId> {
+        membership.members.iter().find_map(|member| {
+            let permit = member.stop_permit?;
+            let has_restarted = self.members.boot_count(member.node) > Some(permit.boot_count);
+            (has_restarted || self.meta.wall() >= permit.expires_at).then_some(member.node)
+        })
+    }
+
     fn next_step(&self, membership: &ClusterMembership) -> Option<Command> {
         let mut states = membership.members.iter().map(|member| member.state);
         if states.all(|state| state == MemberState::Active) {
             return None;
         }
         let reports = membership.members.iter().filter_map(|member| {
-            let is_alive = self.view.is_alive(member.node);
-            self.view.report(member.node).filter(|_| is_alive)
+            let is_alive = self.members.view.is_alive(member.node);
+            self.members.view.report(member.node).filter(|_| is_alive)
         });
         let reports: Vec<_> = reports.collect();
         let reporting = reports.iter().map(|report| report.node).collect();
@@ -43,7 +60,10 @@ impl MembershipWorker {
             let ready = self.ready(meta.matched_indexes.keys().copied());
             plan::next_placed_step(membership, &meta, &reporting, &ready)?
         } else {
-            let (own, count) = (self.reporter.report(), 1 + usize::from(self.shards.count()));
+            let (own, count) = (
+                self.members.reporter.report(),
+                1 + usize::from(self.shards.count()),
+            );
             let others = reports.iter().map(|report| report.as_ref());
             let groups = memberships(others.chain([&own]));
             plan::next_step(membership, &groups, count, &reporting)?
@@ -62,7 +82,7 @@ impl MembershipWorker {
     /// Checks whether a member that lost its data is trying to rejoin from its old address, and
     /// returns a command to readmit it if so. This does not require an operator's approval.
     fn readmission(&self, membership: &ClusterMembership) -> Option<Command> {
-        let waiting = self.introducer.joining_nodes().waiting();
+        let waiting = self.members.introducer.joining_nodes().waiting();
         let returned = |joining_node: &JoiningNode| {
             let old = membership.member(joining_node.replaces?)?;
             let has_same_address = old.address == joining_node.address
@@ -71,7 +91,7 @@ impl MembershipWorker {
                 && !membership.is_removed(joining_node.node)
                 && membership.replacement_of(old.node).is_none();
             let supports_level = joining_node.feature_level >= *self.meta.feature_level.borrow();
-            let is_gone = !self.view.is_alive(old.node);
+            let is_gone = !self.members.view.is_alive(old.node);
             (has_same_address && is_new && supports_level && is_gone).then(|| {
                 let (node, lost) = (joining_node.node, old.node);
                 tracing::info!(%node, replaces = %lost, "readmitting a member that lost its data");
@@ -92,16 +112,16 @@ impl MembershipWorker {
         if !Feature::MemberNames.is_enabled_at(*self.meta.feature_level.borrow()) {
             return None;
         }
-        let reported = |node| match node == self.view.node() {
-            true => Some(self.reporter.name.clone()),
-            false => Some(self.view.report(node)?.name.clone()),
+        let reported = |node| match node == self.members.view.node() {
+            true => Some(self.members.reporter.name.clone()),
+            false => Some(self.members.view.report(node)?.name.clone()),
         };
         NameMembers::for_changes(membership, reported).map(Command::NameMembers)
     }
 
     /// Returns the address that a member last reported through gossip.
     fn reported_address(&self, node: NodeId) -> Option<String> {
-        self.view.report(node)?.address.clone()
+        self.members.view.report(node)?.address.clone()
     }
 }
 

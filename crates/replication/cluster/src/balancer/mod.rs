@@ -7,7 +7,7 @@
 //! A wrong wall clock suggests a faulty machine, so the balancer moves leadership away from a
 //! member whose clock is wrong, and never to it. That member leads again when its clock is
 //! corrected, or when no other member can lead. A member in standby is never chosen as a leader
-//! either, because it has stopped replicating.
+//! either, because it has stopped replicating. Neither is a member that is impaired or recovering.
 
 mod steadiness;
 #[cfg(test)]
@@ -19,6 +19,7 @@ use std::time::Duration;
 use futures::future::BoxFuture;
 use squorum_consensus::TransferError;
 use squorum_meta::plan::{self, Transfer};
+use squorum_status::Standing;
 use squorum_types::{GroupId, NodeId};
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
@@ -42,14 +43,12 @@ pub trait Leaderships: Send + Sync + 'static {
     fn transfer(&self, transfer: Transfer) -> BoxFuture<'_, Result<(), TransferError>>;
 }
 
-/// The replication progress of a Raft group that this node leads.
+/// A Raft group that this node leads.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LedGroup {
     pub group: GroupId,
-    pub last_log_index: u64,
-    /// For each of the other members, the index of the last log entry that the member is known to
-    /// have stored.
-    pub matched_indexes: BTreeMap<NodeId, u64>,
+    /// The other members that have acknowledged entries of this leader.
+    pub followers: Vec<NodeId>,
 }
 
 #[derive(Debug)]
@@ -87,22 +86,36 @@ impl<L: Leaderships> Balancer<L> {
     async fn balance(&self) {
         let mut steadiness = Steadiness::default();
         let mut paused: BTreeMap<GroupId, Instant> = BTreeMap::new();
+        let mut led_since: BTreeMap<GroupId, Instant> = BTreeMap::new();
         loop {
             sleep(INTERVAL).await;
             let now = Instant::now();
             paused.retain(|_, until| *until > now);
             let led = self.leaderships.led();
-            steadiness.observe(&led, &self.view, now);
-            let led: Vec<_> = led
-                .iter()
-                .filter(|led| !paused.contains_key(&led.group))
-                .map(|led| plan::LedGroup {
+            steadiness.observe(&self.view, now);
+            led_since.retain(|group, _| led.iter().any(|led| led.group == *group));
+            let (members, node) = (self.members(), self.view.node());
+            // A node that has to give up its groups cannot wait for the end of a probation.
+            let worst = match members.contains(&node) {
+                true => Standing::Eligible,
+                false => Standing::Recovering,
+            };
+            let may_lead = |node: &&NodeId| {
+                let standing = self.view.successor_standing(**node);
+                standing.is_some_and(|it| it <= worst)
+            };
+            let led = led.iter().filter(|led| !paused.contains_key(&led.group));
+            let led = Vec::from_iter(led.map(|led| {
+                // A group that has just changed its leader gets some rest before the next change.
+                let led_ms = (now - *led_since.entry(led.group).or_insert(now)).as_millis() as u64;
+                let followers = led.followers.iter().filter(may_lead);
+                let steady_ms =
+                    |it: &NodeId| Some((*it, steadiness.steady_ms(*it, now)?.min(led_ms)));
+                plan::LedGroup {
                     group: led.group,
-                    steady_ms: steadiness.steady_ms(led.group, now),
-                })
-                .collect();
-            let members = self.members();
-            let node = self.view.node();
+                    steady_ms: followers.filter_map(steady_ms).collect(),
+                }
+            }));
             let transfers =
                 plan::leader_transfers(node, &members, &self.membership.get().placement, &led);
             let Some(transfer) = transfers.first() else {

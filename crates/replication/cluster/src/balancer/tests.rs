@@ -5,13 +5,13 @@ use std::sync::Arc;
 use futures::FutureExt;
 use parking_lot::Mutex;
 use squorum_meta::plan::STEADY_MS_MIN;
-use squorum_types::{Clock, GroupMembership, Timestamp};
+use squorum_types::Clock;
 
 use super::*;
-use crate::MembershipSender;
 use crate::report::{GroupReport, NodeReport};
-use crate::testing::{TestClock, membership_of};
+use crate::testing::{TestClock, membership_of, report_of};
 use crate::view::ClockOffset;
+use crate::{Fitness, MembershipSender};
 
 /// A mock of four Raft groups that are replicated on nodes 1, 2 and 3. Node 1 initially leads all
 /// of them.
@@ -24,8 +24,6 @@ struct Groups {
 struct Inner {
     transferred: Vec<(Instant, Transfer)>,
     attempts: Vec<(Instant, Transfer)>,
-    /// Number of entries by which node 3 lags.
-    lag_entries: u64,
     /// The group for which leadership transfers fail, if any.
     fails: Option<GroupId>,
 }
@@ -37,12 +35,7 @@ impl Leaderships for Groups {
         let led = groups.filter(|group| inner.transferred.iter().all(|(_, t)| t.group != *group));
         let led = led.map(|group| LedGroup {
             group,
-            last_log_index: 100_000,
-            matched_indexes: [
-                (NodeId(2), 100_000),
-                (NodeId(3), 100_000 - inner.lag_entries),
-            ]
-            .into(),
+            followers: vec![NodeId(2), NodeId(3)],
         });
         led.collect()
     }
@@ -79,7 +72,7 @@ fn start(groups: &Groups) -> (ClusterView, watch::Sender<bool>) {
 /// Starts a balancer. `ahead_ms` contains the offset of each member's wall clock.
 fn start_with_clocks(groups: &Groups, ahead_ms: [u64; 3]) -> (ClusterView, watch::Sender<bool>) {
     let membership = membership_of(1..=3);
-    let view = ClusterView::new(NodeId(1), &membership);
+    let view = ClusterView::new(NodeId(1), &membership, Default::default());
     let clock = |ahead_ms| TestClock {
         created_at: Instant::now(),
         ahead_ms,
@@ -101,51 +94,37 @@ fn start_with_clocks(groups: &Groups, ahead_ms: [u64; 3]) -> (ClusterView, watch
 
 /// Advances time while the given nodes respond to gossip.
 async fn advance(view: &ClusterView, nodes: &[u64], milliseconds: u64) {
-    let reports: Vec<_> = nodes.iter().map(|node| (*node, LARGE_LAG)).collect();
+    let reports: Vec<_> = nodes.iter().map(|node| (*node, APPLIED)).collect();
     advance_with_reports(view, &reports, milliseconds).await;
 }
 
 /// Like `advance`, but each node also reports the given applied index for an extra group that node
 /// 1 does not lead.
 async fn advance_with_reports(view: &ClusterView, nodes: &[(u64, u64)], milliseconds: u64) {
+    advance_with_standings(view, nodes, |_| Standing::Eligible, milliseconds).await;
+}
+
+async fn advance_with_standings(
+    view: &ClusterView,
+    nodes: &[(u64, u64)],
+    standing: impl Fn(u64) -> Standing,
+    milliseconds: u64,
+) {
     let end = Instant::now() + Duration::from_millis(milliseconds);
     while Instant::now() < end {
         for (node, applied_index) in nodes {
-            let group = GroupReport {
-                group: GroupId(9),
-                leader: None,
-                term: 1,
+            let group = GroupReport::from(squorum_proto::cluster::GroupReport {
+                group: 9,
                 applied_index: *applied_index,
-                applied_term: 1,
-                last_log_index: LARGE_LAG,
-                latest_digest: None,
-                fixed_digests: Vec::new(),
-                membership: GroupMembership::default(),
-            };
+                ..Default::default()
+            });
             let report = NodeReport {
-                name: String::new(),
-                zone: String::new(),
-                node: NodeId(*node),
-                address: None,
-                version: String::new(),
-                wall_clock: Timestamp(0),
                 groups: vec![group],
-                disk: None,
-                has_started: true,
-                feature_level: 2,
-                stored_feature_level: 2,
-                reachable_members: [NodeId(*node)].into(),
-                members_low_on_space: Vec::new(),
-                usable_bytes: None,
-                state_failure: None,
-                rejected: Vec::new(),
-                master_keys: Vec::new(),
-                uses_peer_tls: false,
-                encryption: Default::default(),
-                load: Vec::new(),
-                space: None,
-                shard_sizes: Vec::new(),
-                push: None,
+                fitness: Some(Fitness {
+                    standing: standing(*node),
+                    ..Fitness::default()
+                }),
+                ..report_of(*node)
             };
             let offset = ClockOffset {
                 offset_ms: 0,
@@ -153,6 +132,7 @@ async fn advance_with_reports(view: &ClusterView, nodes: &[(u64, u64)], millisec
             };
             view.record_response(NodeId(*node), Instant::now(), report, offset);
         }
+        view.record_progress(&[]);
         sleep(Duration::from_millis(100)).await;
     }
 }
@@ -190,9 +170,7 @@ async fn an_outage_or_lag_resets_the_steady_time() {
     let (view, _stop) = start(&groups);
     advance(&view, &[2, 3], 4_000).await;
     // Node 2 briefly stops responding, and node 3 falls behind.
-    groups.inner.lock().lag_entries = LARGE_LAG;
-    advance(&view, &[3], 2_000).await;
-    groups.inner.lock().lag_entries = 0;
+    advance_with_reports(&view, &[(3, APPLIED - 1)], 2_000).await;
     advance(&view, &[2, 3], STEADY_MS_MIN - 600).await;
     assert_eq!(groups.transferred(), []);
     advance(&view, &[2, 3], 3_000).await;
@@ -203,13 +181,37 @@ async fn an_outage_or_lag_resets_the_steady_time() {
 async fn a_member_that_lags_in_another_group_gets_no_leadership() {
     let groups = Groups::default();
     let (view, _stop) = start(&groups);
-    advance_with_reports(&view, &[(2, 0), (3, LARGE_LAG)], 30_000).await;
+    advance_with_reports(&view, &[(2, APPLIED - 1), (3, APPLIED)], 30_000).await;
     assert_eq!(groups.transferred(), [(2, 3)]);
     advance(&view, &[2, 3], STEADY_MS_MIN + 3_000).await;
     assert_eq!(groups.transferred(), [(2, 3), (1, 2)]);
 }
 
-const LARGE_LAG: u64 = 5_000;
+/// The applied index of a current replica. Trailing it by a single entry for long is a lag.
+const APPLIED: u64 = 40;
+
+#[tokio::test(start_paused = true)]
+async fn only_an_eligible_member_gets_leaderships() {
+    for standing in [
+        Standing::Recovering,
+        Standing::BadlyConnected,
+        Standing::Slow,
+    ] {
+        let groups = Groups::default();
+        let (view, _stop) = start(&groups);
+        let standings = |node| {
+            if node == 2 {
+                standing
+            } else {
+                Standing::Eligible
+            }
+        };
+        advance_with_standings(&view, &[(2, APPLIED), (3, APPLIED)], standings, 30_000).await;
+        assert_eq!(groups.transferred(), [(2, 3)]);
+        advance(&view, &[2, 3], 1_000).await;
+        assert_eq!(groups.transferred(), [(2, 3), (1, 2)]);
+    }
+}
 
 #[tokio::test(start_paused = true)]
 async fn a_failed_transfer_pauses_only_its_own_group() {

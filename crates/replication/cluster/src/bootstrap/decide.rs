@@ -24,7 +24,7 @@
 use std::collections::BTreeSet;
 
 use squorum_meta::{ClusterId, FeatureLevel, Member, MemberState, Placement, ReplicationFactor};
-use squorum_types::{Feature, NodeId};
+use squorum_types::{Feature, NodeId, TimeLimits};
 
 use super::disagreement::disagreement;
 use super::introduction::Introduction;
@@ -343,6 +343,10 @@ fn create_cluster(own: &Introduction, replies: &[SeedReply], new_id: ClusterId) 
         // We can use our own feature level, because `disagreement` has already checked that every
         // seed has the same one.
         feature_level: own.feature_level,
+        limits: match Feature::MaxRoundTrip.is_enabled_at(own.feature_level) {
+            true => own.limits,
+            false => TimeLimits::DEFAULT,
+        },
         placement,
     })
 }

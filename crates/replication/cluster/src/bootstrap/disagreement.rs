@@ -42,6 +42,14 @@ pub(super) fn disagreement(own: &Introduction, replies: &[SeedReply]) -> Option<
                 describe(own.replication_factor)
             ));
         }
+        if seed.limits != own.limits {
+            return Some(format!(
+                "seed {address} allows round trips of {} ms, but this node allows {} ms; use the \
+                 same --max-round-trip-ms on all seeds",
+                seed.limits.max_round_trip_ms(),
+                own.limits.max_round_trip_ms()
+            ));
+        }
         if seed.root_keys_digest != own.root_keys_digest {
             return Some(format!(
                 "seed {address} and this node have different root credentials; use the \

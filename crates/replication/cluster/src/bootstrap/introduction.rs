@@ -2,7 +2,7 @@ use bytes::Bytes;
 use squorum_meta::ReplicationFactor;
 use squorum_meta::command::ZONE_BYTES_MAX;
 use squorum_proto::{MalformedError, cluster as proto};
-use squorum_types::NodeId;
+use squorum_types::{NodeId, TimeLimits};
 
 use crate::{ClusterRecord, Seeds};
 
@@ -19,6 +19,8 @@ pub struct Introduction {
     pub shard_count: u16,
     /// The replication factor that this node would set in a new cluster.
     pub replication_factor: Option<ReplicationFactor>,
+    /// The time limits that this node would set in a new cluster.
+    pub limits: TimeLimits,
     /// The node's zone, or an empty string if it has none.
     pub zone: String,
     pub feature_level: u32,
@@ -39,6 +41,7 @@ impl From<&Introduction> for proto::Introduction {
             seeds: introduction.seeds.addresses().to_vec(),
             shard_count: introduction.shard_count.into(),
             replication_factor: ReplicationFactor::encode(introduction.replication_factor),
+            max_round_trip_ms: introduction.limits.encode(),
             zone: introduction.zone.clone(),
             feature_level: introduction.feature_level,
             record: introduction.record.as_ref().map(Into::into),
@@ -59,6 +62,8 @@ impl TryFrom<proto::Introduction> for Introduction {
         }
         Ok(Introduction {
             replication_factor: ReplicationFactor::decode(introduction.replication_factor)?,
+            limits: TimeLimits::decode(introduction.max_round_trip_ms)
+                .ok_or(MalformedError("round trip"))?,
             zone: introduction.zone,
             node: NodeId(introduction.node),
             address: Some(introduction.address).filter(|address| !address.is_empty()),

@@ -19,7 +19,7 @@ use squorum_peer::{CallError, MESSAGE_BYTES_MAX, Peers, call};
 use squorum_proto::cluster::founding_client::FoundingClient;
 use squorum_proto::cluster::{ApplyRequest, IntroduceRequest};
 use squorum_store::StateStore;
-use squorum_types::Entropy;
+use squorum_types::{Entropy, TimeLimits};
 use tokio::sync::watch;
 use tokio::time::{MissedTickBehavior, interval};
 
@@ -30,7 +30,12 @@ use super::error::BootstrapError;
 use super::{ClusterRecord, Stage};
 
 const ROUND_INTERVAL: Duration = Duration::from_millis(250);
-const REQUEST_TIMEOUT: Duration = Duration::from_secs(1);
+
+/// Returns the timeout of a request to a seed, which always needs a new connection.
+fn request_timeout(peers: &Peers) -> Duration {
+    let limits = peers.limits();
+    limits.poll().max(Duration::from_secs(1))
+}
 
 /// The task that bootstraps or joins a cluster on behalf of this node.
 ///
@@ -46,8 +51,8 @@ pub struct Bootstrap {
 }
 
 impl Bootstrap {
-    /// Waits until this node is part of a bootstrapped cluster, then sets the cluster ID in
-    /// [`Peers`]. There is no timeout.
+    /// Waits until this node is part of a bootstrapped cluster, then sets the cluster ID and the
+    /// time limits in [`Peers`]. There is no timeout.
     ///
     /// It is safe to drop the future. Doing so has the same effect as a crash, and no state is
     /// lost.
@@ -56,6 +61,7 @@ impl Bootstrap {
     /// acceptable because it happens only once in a node's lifetime, before any other work has
     /// started.
     pub async fn run(self) -> Result<ClusterRecord, BootstrapError> {
+        self.peers.set_limits(TimeLimits::LONGEST);
         let mut rounds = interval(ROUND_INTERVAL);
         rounds.set_missed_tick_behavior(MissedTickBehavior::Delay);
         loop {
@@ -92,6 +98,7 @@ impl Bootstrap {
     }
 
     fn finish(&self, record: &ClusterRecord) {
+        self.peers.set_limits(record.limits);
         self.peers.set_cluster(record.cluster_id.0);
         self.report_progress(None);
     }
@@ -118,7 +125,13 @@ impl Bootstrap {
         let request = ApplyRequest {
             introduction: Some(own.into()),
         };
-        if let Err(error) = call(&connection, REQUEST_TIMEOUT, client.apply(request)).await {
+        if let Err(error) = call(
+            &connection,
+            request_timeout(&self.peers),
+            client.apply(request),
+        )
+        .await
+        {
             tracing::debug!(address, %error, "could not send a join request");
         }
     }
@@ -149,7 +162,7 @@ pub(crate) async fn request_introduction(
         FoundingClient::new(connection.clone()).max_decoding_message_size(MESSAGE_BYTES_MAX);
     let response = call(
         &connection,
-        REQUEST_TIMEOUT,
+        request_timeout(peers),
         client.introduce(IntroduceRequest {}),
     )
     .await?;

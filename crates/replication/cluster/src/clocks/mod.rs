@@ -23,7 +23,7 @@ use tokio::sync::watch;
 use tokio::time::sleep;
 
 use self::jumps::Jumps;
-use super::view::{ClusterView, LIVENESS_TIMEOUT};
+use super::view::ClusterView;
 
 /// A clock is considered wrong if it differs from the median by more than this amount. Smaller
 /// differences are assumed to be measurement error.
@@ -108,8 +108,8 @@ impl ClusterClock {
         let steady_ms = self.steady_ms();
         let timekeepers = self.inner.view.timekeepers();
         let (clocks, members) = (self.clocks(&timekeepers, steady_ms), timekeepers.len());
-        let has_waited =
-            u128::from(steady_ms - self.inner.created_at_ms) >= LIVENESS_TIMEOUT.as_millis();
+        let has_waited = u128::from(steady_ms - self.inner.created_at_ms)
+            >= self.inner.view.limits().liveness().as_millis();
         let are_enough = clocks.len() == members || (has_waited && clocks.len() > members / 2);
         are_enough.then(|| {
             let own = self.own(steady_ms);

@@ -8,6 +8,8 @@ use super::*;
 use crate::log_clock::LogClock;
 use crate::testing::{TestClock, membership_of};
 
+const LIVENESS_TIMEOUT: Duration = squorum_types::TimeLimits::DEFAULT.liveness();
+
 const HOUR_MS: u64 = 3_600_000;
 /// The initial time of the local wall clock.
 const OWN: Timestamp = Timestamp(1_000_000 + HOUR_MS);
@@ -17,7 +19,7 @@ fn members_clock(members: u64) -> ClusterClock {
         created_at: Instant::now(),
         ahead_ms: HOUR_MS,
     };
-    let view = ClusterView::new(NodeId(1), &membership_of(1..=members));
+    let view = ClusterView::new(NodeId(1), &membership_of(1..=members), Default::default());
     ClusterClock::new(Arc::new(clock), view)
 }
 

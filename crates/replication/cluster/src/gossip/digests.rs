@@ -46,6 +46,7 @@ mod tests {
     fn report(group: u32, indexes: &[u64]) -> GroupReport {
         let digest = |&index: &u64| DigestAt { index, digest: 7 };
         GroupReport {
+            is_stalled: false,
             group: GroupId(group),
             leader: None,
             term: 1,

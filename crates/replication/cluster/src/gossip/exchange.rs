@@ -12,7 +12,6 @@ use super::{Gossip, digests, member_lists};
 use crate::incarnations::{Admission, Announcement, IdentityConflict};
 use crate::report::NodeReport;
 
-const TIMEOUT: Duration = Duration::from_millis(500);
 /// Timeout for an identity check. It is longer than the gossip timeout because the peer may have to
 /// read from disk.
 pub(super) const IDENTITY_CHECK_TIMEOUT: Duration = Duration::from_secs(5);
@@ -59,7 +58,7 @@ pub(crate) async fn request_report(
         report: Some(own),
         ..proto::GossipRequest::default()
     };
-    let reply = request_gossip(node, &connection, request, TIMEOUT).await?;
+    let reply = request_gossip(node, &connection, request, peers.limits().poll()).await?;
     Ok(reply.report)
 }
 
@@ -81,7 +80,8 @@ impl Gossip {
             known_member_lists: previous.as_deref().map(member_lists::hash),
             ..self.request(report, Vec::new())
         };
-        let mut reply = request_gossip(node, connection, request, TIMEOUT).await?;
+        let mut reply =
+            request_gossip(node, connection, request, self.view.limits().poll()).await?;
         digests::restore(&mut reply.report.groups, known, &reply.unchanged_digests);
         if let Some(previous) = previous.filter(|_| reply.are_member_lists_unchanged) {
             member_lists::restore(&mut reply.report, &previous);

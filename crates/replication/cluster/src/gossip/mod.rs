@@ -198,8 +198,10 @@ impl Gossip {
         let report = self.report_for_request();
         let (sent_at, requested_at) = (Instant::now(), Timestamp(report.wall_clock_ms));
         let requested_ms = self.clocks.steady_ms();
+        self.view.record_poll(node);
         let reply = self.exchange(node, &connection, report).await;
         let reply = reply.inspect_err(|error| self.record_admission(node, Err(error)))?;
+        self.view.record_round_trip(node, sent_at.elapsed());
         let offset = clock_offset(requested_at, sent_at.elapsed(), reply.report.wall_clock);
         let polled = requested_ms..self.clocks.steady_ms();
         // Record the admission after the comparison, so that a node that has to stop does so before

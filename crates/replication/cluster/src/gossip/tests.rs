@@ -65,6 +65,7 @@ impl ReportSource for Source {
             digest: self.0.0,
         };
         let group = |group| GroupReport {
+            is_stalled: false,
             group,
             leader: Some(NodeId(2)),
             term: 4,
@@ -122,6 +123,7 @@ fn address(node: NodeId) -> String {
 fn record() -> ClusterRecord {
     let members = NODES.map(|node| Member::active(node, address(node)));
     ClusterRecord {
+        limits: Default::default(),
         cluster_id: ClusterId([1; 16]),
         members: members.to_vec(),
         shard_count: 1,
@@ -168,6 +170,7 @@ fn start_with_disk(
         source: Arc::new(Source(node)),
     };
     let introducer = Introducer::new(Introduction {
+        limits: Default::default(),
         node,
         address: own_address,
         seeds: Seeds::default(),
@@ -187,7 +190,7 @@ fn start_with_disk(
         ))
         .for_anyone(introducer.service());
     let server = network.serve(&peers, at, services);
-    let view = ClusterView::new(node, &record().membership());
+    let view = ClusterView::new(node, &record().membership(), Default::default());
     let gossip = Gossip {
         peers: peers.clone(),
         view: view.clone(),

@@ -6,7 +6,7 @@ use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use squorum_peer::Incarnation;
-use squorum_types::NodeId;
+use squorum_types::{NodeId, TimeLimits};
 use tokio::sync::watch;
 use tokio::time::Instant;
 
@@ -97,11 +97,15 @@ impl Admissions {
     pub async fn wait_for_admission(
         &self,
         others: &BTreeSet<NodeId>,
+        limits: TimeLimits,
         progress: &watch::Sender<Option<String>>,
     ) {
         let (created_at, mut decisions) = (Instant::now(), self.decisions.subscribe());
         loop {
-            let reason = wait_reason(others, &decisions.borrow_and_update(), created_at.elapsed());
+            // The timeouts suit the default round trip, so let time pass more slowly for a longer one.
+            let waited = created_at.elapsed() * TimeLimits::DEFAULT.max_round_trip_ms()
+                / limits.max_round_trip_ms();
+            let reason = wait_reason(others, &decisions.borrow_and_update(), waited);
             let reason = self.stop_message.get().cloned().or(reason);
             progress
                 .send_if_modified(|current| std::mem::replace(current, reason.clone()) != reason);

@@ -116,7 +116,9 @@ impl Incarnations {
         progress: &watch::Sender<Option<String>>,
     ) {
         if self.peers.incarnation().is_some() {
-            self.admissions.wait_for_admission(others, progress).await;
+            self.admissions
+                .wait_for_admission(others, self.peers.limits(), progress)
+                .await;
             self.claims.wake();
         }
     }

@@ -174,6 +174,7 @@ mod tests {
     fn record(members: u64) -> ClusterRecord {
         let membership = membership_of(1..=members);
         ClusterRecord {
+            limits: Default::default(),
             cluster_id: ClusterId([1; 16]),
             members: membership.members,
             shard_count: 1,
@@ -190,6 +191,7 @@ mod tests {
     fn report(node: u64, reachable: &[u64]) -> MemberReply {
         let reachable: Vec<_> = reachable.iter().copied().map(NodeId).collect();
         let group = |group| GroupReport {
+            is_stalled: false,
             group: GroupId(group),
             leader: reachable.last().copied(),
             term: 1,
@@ -213,7 +215,8 @@ mod tests {
             feature_level: 2,
             stored_feature_level: 2,
             reachable_members: reachable.into_iter().collect(),
-            members_low_on_space: Vec::new(),
+            members_to_watch: Vec::new(),
+            fitness: None,
             usable_bytes: None,
             state_failure: None,
             rejected: Vec::new(),

@@ -33,8 +33,10 @@ pub struct StatusInput<'a> {
 /// The state of a Raft group, combined from the reports of its replicas.
 pub(super) struct ObservedGroup<'a> {
     pub(super) group: GroupId,
-    /// The group's leader, if it is alive.
+    /// The group's leader, if it is alive and makes progress.
     pub(super) leader: Option<NodeId>,
+    /// The group's leader, if it makes no progress.
+    pub(super) stalled_leader: Option<NodeId>,
     pub(super) term: u64,
     /// The highest log index that any replica has reported.
     pub(super) last_log_index: u64,
@@ -79,6 +81,7 @@ fn operational_status(input: &StatusInput<'_>) -> ClusterStatus {
         this_node: Some(input.this_node.to_string()),
         version: env!("CARGO_PKG_VERSION").to_owned(),
         feature_level: Some(input.feature_levels.lowest),
+        max_round_trip_ms: Some(input.record.limits.max_round_trip_ms()),
         health,
         placement: placement::placement_status(input.membership, input.members),
         nodes: members
@@ -162,10 +165,7 @@ fn observed_group<'a>(
     group: GroupId,
     placed: &'a GroupPlacement,
 ) -> ObservedGroup<'a> {
-    let report = |member: &'a ObservedMember| {
-        let report = member.report.as_deref()?;
-        report.groups.iter().find(|report| report.group == group)
-    };
+    let report = |member: &'a ObservedMember| member.report.as_deref()?.group(group);
     let members = input.members.iter();
     let holders = members.filter(|it| input.membership.holds(it.node, group));
     let replicas: Vec<_> = holders.map(|member| (member, report(member))).collect();
@@ -179,10 +179,15 @@ fn observed_group<'a>(
     // A replica may still name its last leader after the group has lost its majority.
     let leader = newest.and_then(|report| report.leader).filter(is_alive);
     let leader = leader.filter(|_| condition != Some(GroupCondition::Unavailable));
+    let stalled_leader = leader.filter(|leader| {
+        let mut own = replicas.iter().filter(|(member, _)| member.node == *leader);
+        own.any(|(_, report)| report.is_some_and(|it| it.is_stalled))
+    });
     let known = replicas.iter().filter_map(|(_, report)| *report);
     ObservedGroup {
         group,
-        leader,
+        leader: leader.filter(|_| stalled_leader.is_none()),
+        stalled_leader,
         term: newest.map_or(0, |report| report.term),
         last_log_index: known.map(|report| report.last_log_index).max().unwrap_or(0),
         placed,
@@ -203,10 +208,9 @@ fn node_status(
     let report = member.report.as_ref();
     let disk = report.and_then(|report| report.disk);
     let clock_offset = member.clock_offset.filter(|_| member.is_alive);
-    let replaces = input
-        .membership
-        .member(member.node)
-        .and_then(|one| one.replaces);
+    let row = input.membership.member(member.node);
+    let (replaces, fitness) = (row.and_then(|it| it.replaces), member.fitness());
+    let cut_members = fitness.into_iter().flat_map(|it| &it.cut_members);
     let own_offset = (member.node == input.this_node).then_some(0);
     NodeStatus {
         id: member.node.to_string(),
@@ -227,6 +231,10 @@ fn node_status(
         disk_free_bytes: disk.map(|disk| disk.free_bytes),
         disk_total_bytes: disk.map(|disk| disk.total_bytes),
         clock_offset_ms: clock_offset.map(|offset| offset.offset_ms).or(own_offset),
+        standing: fitness.map(|it| it.standing),
+        cost_ms: fitness.map(|it| crate::fitness::as_ms(it.cost.total())),
+        cut_members: cut_members.map(NodeId::to_string).collect(),
+        has_stop_permit: row.is_some_and(|it| it.stop_permit.is_some()),
     }
 }
 
@@ -254,6 +262,7 @@ fn group_status(group: &ObservedGroup<'_>) -> GroupStatus {
             is_voter: voters.contains(&member.node),
             applied_index: report.map(|report| report.applied_index),
             lag_entries: report.map(|report| group.lag_entries(report)),
+            is_current: member.is_alive.then(|| member.is_current(group.group)),
             digest: digest.map(|at| format!("{:016x}", at.digest)),
             digest_index: digest.map(|at| at.index),
         }
@@ -264,6 +273,7 @@ fn group_status(group: &ObservedGroup<'_>) -> GroupStatus {
         moving_to: target.map(|nodes| nodes.iter().map(NodeId::to_string).collect()),
         name: group.group.to_string(),
         leader: group.leader.map(|leader| leader.to_string()),
+        is_stalled: group.stalled_leader.is_some(),
         term: group.term,
         replicas: replicas.collect(),
     }

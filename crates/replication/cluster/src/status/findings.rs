@@ -13,14 +13,12 @@ use super::history_conflict::history_conflict;
 use super::names::{counted, short_list};
 use super::placement::{held_shards, shards_in};
 use super::upgrade::{UPGRADE_REMAINING_NODES, upgrade};
-use super::{Finding, FindingKind, GroupCondition, Severity, placement_findings, unreachable};
+use super::{
+    Finding, FindingKind, GroupCondition, Severity, impairment, placement_findings, unreachable,
+};
 use crate::view::majority;
 use crate::{DiskSpace, JoiningNode, ObservedMember, RejectedPeer};
 
-/// A replica is reported as lagging if it is more than this many entries behind. Even a healthy
-/// replica appears to lag a little, because the members do not create their reports at the same
-/// instant.
-const LAG_ENTRIES_MAX: u64 = 5_000;
 /// A clock is reported as wrong if it is off by more than this amount, which is enough to affect
 /// the timestamps in the log.
 const CLOCK_OFFSET_MS_MAX: u64 = 1_000;
@@ -45,7 +43,7 @@ pub(super) fn findings(input: &StatusInput<'_>, groups: &[ObservedGroup<'_>]) ->
     findings.extend(cut_off(input));
     findings.extend(placement_findings::redundancy(input));
     findings.extend(leaderless(input, groups));
-    findings.extend(groups.iter().flat_map(|group| lagging(input, group)));
+    findings.extend(impairment::findings(input, groups));
     findings.extend(groups.iter().filter_map(|group| diverged(input, group)));
     findings.extend(wrong_clocks(input));
     findings.extend(
@@ -226,7 +224,7 @@ fn leaderless(input: &StatusInput<'_>, groups: &[ObservedGroup<'_>]) -> Option<F
     };
     let names = groups
         .iter()
-        .filter(|it| it.leader.is_none() && !is_explained(it));
+        .filter(|it| it.leader.or(it.stalled_leader).is_none() && !is_explained(it));
     let names: Vec<_> = names.map(|group| group.group.to_string()).collect();
     let what = match &names[..] {
         [] => return None,
@@ -247,27 +245,6 @@ fn leaderless(input: &StatusInput<'_>, groups: &[ObservedGroup<'_>]) -> Option<F
         )
     };
     Some(Finding::new(FindingKind::NoLeader, what, why, next_step))
-}
-
-/// Returns a finding for each replica of `group` that is far behind. Unreachable members are skipped
-/// because they already have a finding.
-fn lagging(input: &StatusInput<'_>, group: &ObservedGroup<'_>) -> Vec<Finding> {
-    let replicas = group.replicas.iter();
-    // A replica that is still being copied to a node is expected to be behind.
-    let is_settled = |node| group.group == GroupId::META || group.placed.replicas.contains(node);
-    let alive = replicas.filter(|(member, _)| member.is_alive && is_settled(&member.node));
-    let lags = alive.filter_map(|(member, report)| Some((member, group.lag_entries((*report)?))));
-    let far = lags.filter(|(_, lag_entries)| *lag_entries > LAG_ENTRIES_MAX);
-    let findings = far.map(|(member, lag_entries)| {
-        let (group, node) = (group.group, input.names.label(member.node));
-        Finding::new(
-            FindingKind::ReplicaLagging,
-            format!("the replica of {group} on node {node} is {lag_entries} entries behind"),
-            "The node was down recently, or its disk or network cannot keep up with the load.",
-            "Wait for the node to catch up before you stop any other node.",
-        )
-    });
-    findings.collect()
 }
 
 /// Returns a finding if two replicas of `group` have different digests at the same log index.

@@ -7,6 +7,7 @@ mod build;
 mod drops;
 mod findings;
 mod history_conflict;
+mod impairment;
 mod names;
 mod placement;
 mod placement_findings;
@@ -21,13 +22,15 @@ mod upgrade;
 
 pub use squorum_status::{
     ClusterHealth, ClusterStatus, Finding, FindingKind, GroupCondition, GroupStatus,
-    MembershipStatus, NodeState, NodeStatus, PlacementStatus, ReplicaStatus, Severity, WaitingNode,
+    MembershipStatus, NodeState, NodeStatus, PlacementStatus, ReplicaStatus, Severity, Standing,
+    WaitingNode,
 };
 
 pub(crate) use self::build::is_stable;
 pub use self::build::{StatusInput, cluster_status};
 pub use self::drops::merge_drops;
 pub use self::history_conflict::status_during_startup;
+pub use self::impairment::exceeded_round_trip;
 pub use self::names::NodeNames;
 pub(crate) use self::placement::placement_status;
 pub use self::upgrade::FeatureLevels;

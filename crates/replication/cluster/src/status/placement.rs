@@ -15,7 +15,10 @@ pub(super) fn is_running(members: &[ObservedMember], node: NodeId, group: GroupI
     let member = members.iter().find(|member| member.node == node);
     member.is_some_and(|member| {
         let is_standby = member.report.as_ref().is_some_and(|it| it.is_standby());
-        member.is_alive && (group == GroupId::META || !is_standby)
+        // Only a member that is running can be behind a cut link.
+        let mut fitnesses = members.iter().filter_map(ObservedMember::fitness);
+        let is_alive = member.is_alive || fitnesses.any(|it| it.cut_members.contains(&node));
+        is_alive && (group == GroupId::META || !is_standby)
     })
 }
 

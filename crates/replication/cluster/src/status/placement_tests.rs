@@ -51,6 +51,7 @@ fn observed(membership: &ClusterMembership, node: NodeId, down: &[u64]) -> Obser
         .zone
         .clone_from(&membership.member(node).unwrap().zone);
     ObservedMember {
+        frontier: None,
         node,
         is_alive: !down.contains(&node.0),
         last_seen: None,
@@ -63,6 +64,7 @@ fn status(membership: &ClusterMembership, down: &[u64]) -> ClusterStatus {
     let nodes = membership.members.iter().map(|member| member.node);
     let members = Vec::from_iter(nodes.map(|node| observed(membership, node, down)));
     let record = ClusterRecord {
+        limits: Default::default(),
         cluster_id: ClusterId([1; 16]),
         members: Vec::new(),
         shard_count: 1,

@@ -35,6 +35,7 @@ impl Scenario {
     fn new() -> Scenario {
         let membership = membership_of(1..=3);
         let record = ClusterRecord {
+            limits: Default::default(),
             cluster_id: ClusterId([1; 16]),
             members: membership.members.clone(),
             shard_count: 1,
@@ -45,6 +46,7 @@ impl Scenario {
             placement: crate::testing::derived(1..=3, 1),
         };
         let members = [1, 2, 3].map(|node| ObservedMember {
+            frontier: None,
             node: NodeId(node),
             is_alive: true,
             last_seen: Some(Duration::from_millis(100)),
@@ -121,6 +123,7 @@ impl Scenario {
 
 pub(super) fn report(node: u64) -> NodeReport {
     let group = |group, leader, applied_index| GroupReport {
+        is_stalled: false,
         group: GroupId(group),
         leader: Some(NodeId(leader)),
         term: 3,
@@ -156,7 +159,8 @@ pub(super) fn report(node: u64) -> NodeReport {
         feature_level: 2,
         stored_feature_level: 2,
         reachable_members: [NodeId(node)].into(),
-        members_low_on_space: Vec::new(),
+        members_to_watch: Vec::new(),
+        fitness: None,
         usable_bytes: None,
         state_failure: None,
         rejected: Vec::new(),
@@ -389,22 +393,19 @@ fn a_cluster_without_any_leader_is_unavailable() {
 }
 
 #[test]
-fn a_replica_far_behind_is_a_finding() {
+fn a_replica_that_has_not_reached_the_earlier_progress_is_a_finding() {
     let mut scenario = Scenario::new();
-    scenario.change(2, |report| report.groups[1].last_log_index = 7_001);
+    scenario.change(2, |report| report.groups[1].last_log_index = 70_000);
     assert_eq!(scenario.status().health, ClusterHealth::Healthy);
-    scenario.change(2, |report| {
-        report.groups[1].applied_index = 7_002;
-        report.groups[1].last_log_index = 7_004;
-    });
-    scenario.change(1, |report| report.groups[1].applied_index = 7_000);
+    let ahead = crate::Frontier::of([&report(3).groups[1]]);
+    scenario.member(3).frontier = Some(Arc::new(ahead));
+    assert_eq!(scenario.status().health, ClusterHealth::Healthy);
+    scenario.change(3, |report| report.groups[1].applied_index -= 1);
     let finding = scenario.finding(ClusterHealth::Degraded);
-    assert!(
-        finding
-            .what
-            .contains("0000000000000003 is 5001 entries behind"),
-        "{}",
-        finding.what
+    assert_eq!(finding.what, "node 0000000000000003 is behind in shard-0");
+    assert_eq!(
+        scenario.status().groups[1].replicas[2].is_current,
+        Some(false)
     );
     // The lag of an unreachable node is not reported separately.
     scenario.make_unreachable(3);
@@ -721,4 +722,72 @@ fn push_settings_are_compared_only_between_nodes_that_report_them() {
     scenario.change(2, |report| report.push = Some(PushReport::default()));
     let finding = scenario.finding(ClusterHealth::Healthy);
     assert_eq!(finding.kind(), Some(FindingKind::PushSettingsDiffer));
+}
+
+fn fitness(round_trip_ms: u64, standing: Standing) -> Option<crate::Fitness> {
+    let round_trip = Duration::from_millis(round_trip_ms);
+    Some(crate::Fitness {
+        cost: crate::Cost {
+            round_trip,
+            ..crate::Cost::default()
+        },
+        distance: round_trip,
+        standing,
+        ..crate::Fitness::default()
+    })
+}
+
+#[test]
+fn a_stalled_group_has_no_leader() {
+    let mut scenario = Scenario::new();
+    scenario.change(2, |report| report.groups[1].is_stalled = true);
+    let finding = scenario.finding(ClusterHealth::Degraded);
+    assert_eq!(finding.what, "Raft group shard-0 is stalled");
+    let group = &scenario.status().groups[1];
+    assert_eq!((&group.leader, group.is_stalled), (&None, true));
+}
+
+#[test]
+fn a_distant_node_degrades_the_status_only_beyond_the_allowed_round_trip() {
+    let mut scenario = Scenario::new();
+    scenario.change(3, |report| report.fitness = fitness(90, Standing::Slow));
+    assert_eq!(
+        scenario.finding(ClusterHealth::Healthy).severity,
+        Severity::Info
+    );
+    scenario.change(3, |report| report.fitness = fitness(190, Standing::Slow));
+    assert_eq!(
+        scenario.finding(ClusterHealth::Degraded).what,
+        "node 0000000000000003 is slow: its round trip to a majority takes 190 ms"
+    );
+}
+
+#[test]
+fn a_long_round_trip_of_most_nodes_is_reported_with_both_figures() {
+    let mut scenario = Scenario::new();
+    for node in 1..=3 {
+        scenario.change(node, |report| {
+            report.fitness = fitness(220, Standing::Eligible)
+        });
+    }
+    assert_eq!(
+        scenario.finding(ClusterHealth::Degraded).what,
+        "the round trip to a majority takes 220 ms, but --max-round-trip-ms is 100"
+    );
+}
+
+#[test]
+fn a_member_behind_a_cut_link_is_not_reported_as_down() {
+    for (reporter, is_own_link) in [(1, true), (2, false)] {
+        let mut scenario = Scenario::new();
+        scenario.change(reporter, |report| {
+            report.fitness = fitness(1, Standing::BadlyConnected);
+            report.fitness.as_mut().unwrap().cut_members = [NodeId(3)].into();
+        });
+        if is_own_link {
+            scenario.make_unreachable(3);
+        }
+        let finding = scenario.finding(ClusterHealth::Degraded);
+        assert_eq!(finding.kind(), Some(FindingKind::LinkCut));
+    }
 }

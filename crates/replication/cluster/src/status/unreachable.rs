@@ -24,7 +24,11 @@ const START_WITH_DATA: &str = "Start the unreachable members with their data dir
 pub(super) fn findings(input: &StatusInput<'_>) -> Vec<Finding> {
     let members = input.members.iter();
     let silent = members.filter(|it| !it.is_alive && !has_history_conflict(input, it.node));
-    let silent = Vec::from_iter(silent);
+    // A member behind a cut link is running, and must not be restarted or replaced.
+    let own = input.members.iter().find(|it| it.node == input.this_node);
+    let own = own.and_then(ObservedMember::fitness);
+    let is_cut = |node| own.is_some_and(|it| it.cut_members.contains(node));
+    let silent = Vec::from_iter(silent.filter(|it| !is_cut(&it.node)));
     match silent.len() > SEPARATE_FINDINGS_MAX {
         true => vec![several(input, &silent)],
         false => silent.iter().map(|it| single(input, it)).collect(),

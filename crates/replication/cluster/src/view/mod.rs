@@ -10,9 +10,13 @@
 //! 3. In a large cluster, most members are polled only every few seconds. Such a member
 //!    stays alive between polls if it responded to the last one and a voter of the metadata group
 //!    still reaches it.
+//! 4. A member is unreachable after the silence of [`TimeLimits::liveness`]. A cluster of more than
+//!    five members polls less often, and extends this time by the difference.
 
+mod candidates;
 mod observation;
 mod pace;
+mod progress;
 mod refresh;
 mod table;
 
@@ -22,17 +26,15 @@ use std::time::Duration;
 
 use parking_lot::Mutex;
 use squorum_meta::{ClusterMembership, ClusterPolicy};
-use squorum_types::{GroupId, NodeId};
+use squorum_types::{GroupId, NodeId, TimeLimits};
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep_until};
 
 pub(crate) use self::pace::{POLL_INTERVAL, Pace};
+pub use self::progress::Frontier;
 use self::table::MemberTable;
+use super::fitness::Fitness;
 use super::report::NodeReport;
-
-/// Time without a response after which a member is considered unreachable. A cluster of more than five
-/// members polls less often, and extends this time by the difference.
-pub const LIVENESS_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// This node's view of which members are alive. Cheap to clone.
 #[derive(Clone, Debug)]
@@ -43,6 +45,7 @@ pub struct ClusterView {
 #[derive(Debug)]
 struct Inner {
     node: NodeId,
+    limits: TimeLimits,
     /// The time at which the view was created. If a member has never responded, this is used in
     /// place of its last response time.
     created_at: Instant,
@@ -76,16 +79,38 @@ pub struct ObservedMember {
     /// The member's latest report.
     pub report: Option<Arc<NodeReport>>,
     pub clock_offset: Option<ClockOffset>,
+    /// The progress that the replicas in `report` must have reached to be current, if it is known.
+    pub frontier: Option<Arc<Frontier>>,
+}
+
+impl ObservedMember {
+    /// Returns `true` if the member's replica of `group` is current according to its latest report.
+    pub fn is_current(&self, group: GroupId) -> bool {
+        self.report.as_ref().is_some_and(|report| {
+            let mut frontier = self.frontier.iter();
+            frontier.all(|it| it.is_reached_by(report, group))
+        })
+    }
+
+    /// Returns the member's fitness if the member is alive and reports one.
+    pub fn fitness(&self) -> Option<&Fitness> {
+        let report = self.report.as_ref().filter(|_| self.is_alive)?;
+        report.fitness.as_ref()
+    }
 }
 
 impl ClusterView {
     /// Creates a view for `node`. Must be called from the runtime whose clock the view should use.
-    pub fn new(node: NodeId, membership: &ClusterMembership) -> ClusterView {
+    pub fn new(node: NodeId, membership: &ClusterMembership, limits: TimeLimits) -> ClusterView {
         let view = ClusterView {
             inner: Arc::new(Inner {
                 node,
                 created_at: Instant::now(),
-                members: Mutex::default(),
+                limits,
+                members: Mutex::new(MemberTable {
+                    limits,
+                    ..MemberTable::default()
+                }),
                 alive: watch::Sender::new(BTreeSet::from([node])),
                 others: watch::Sender::default(),
                 is_removed: watch::Sender::new(false),
@@ -109,6 +134,10 @@ impl ClusterView {
 
     pub fn node(&self) -> NodeId {
         self.inner.node
+    }
+
+    pub fn limits(&self) -> TimeLimits {
+        self.inner.limits
     }
 
     /// Returns the IDs of all members except this node.
@@ -197,7 +226,7 @@ impl ClusterView {
     /// Returns `false` if `group` has no live majority while the rest of the cluster may still
     /// work. This is cheap enough to call for every request.
     ///
-    /// A member that was added to the view less than [`LIVENESS_TIMEOUT`] ago counts as alive, so
+    /// A member that was added to the view within the liveness timeout counts as alive, so
     /// a node that has just started does not skip any group.
     pub fn is_group_available(&self, group: GroupId) -> bool {
         let members = self.inner.members.lock();
@@ -214,13 +243,14 @@ impl ClusterView {
         group.replicas.iter().filter(may_be_alive).count() >= majority(group.replicas.len())
     }
 
-    /// Returns the members whose disks are nearly full, if this node is a metadata voter in a large
-    /// cluster. Nodes that rarely poll those members learn from this list that they must do so now.
-    pub fn members_low_on_space(&self) -> Vec<NodeId> {
-        self.inner.members.lock().low_on_space(self.inner.node)
+    /// Returns the members that have a nearly full disk or a cut link, if this node is a metadata
+    /// voter in a large cluster. Nodes that rarely poll those members learn from this list that they
+    /// must do so now.
+    pub fn members_to_watch(&self) -> Vec<NodeId> {
+        self.inner.members.lock().members_to_watch(self.inner.node)
     }
 
-    /// Waits until `node` has not responded for [`LIVENESS_TIMEOUT`]. For a member that has never
+    /// Waits until `node` has not responded for the liveness timeout. For a member that has never
     /// responded, the time is measured from when it was added to the view.
     ///
     /// Never completes if `node` is this node, and completes immediately if `node` is not a member.
@@ -239,27 +269,6 @@ impl ClusterView {
         Some(members.others.get(&node)?.unreachable_at())
     }
 
-    /// Returns how many entries `node` is behind in the group where it lags the most. The lag is
-    /// calculated by comparing the applied indexes in the latest reports from this node's peers.
-    pub(super) fn entries_behind(&self, node: NodeId) -> u64 {
-        let members = self.inner.members.lock();
-        let others = members.others.values();
-        let reports: Vec<_> = others.filter_map(|other| other.report.as_deref()).collect();
-        let Some(own) = reports.iter().find(|report| report.node == node) else {
-            return 0;
-        };
-        let behind = own.groups.iter().map(|own| {
-            let applied = reports.iter().filter_map(|report| {
-                let mut groups = report.groups.iter();
-                let group = groups.find(|group| group.group == own.group)?;
-                Some(group.applied_index)
-            });
-            let furthest = applied.max().unwrap_or(0);
-            furthest.saturating_sub(own.applied_index)
-        });
-        behind.max().unwrap_or(0)
-    }
-
     /// Returns the latest report from `node`. In a large cluster, it can be about ten
     /// seconds old if this node shares no shard with `node`. See [`Self::refresh`].
     pub fn report(&self, node: NodeId) -> Option<Arc<NodeReport>> {
@@ -268,7 +277,7 @@ impl ClusterView {
     }
 
     /// Returns `true` if this node has been unable to reach a majority of the metadata group's
-    /// voters for [`LIVENESS_TIMEOUT`]. The node itself counts toward the majority if
+    /// voters for the liveness timeout. The node itself counts toward the majority if
     /// it is a voter.
     ///
     /// A node that has just started gets the same amount of time to reach its peers. A single-node
@@ -296,11 +305,9 @@ impl ClusterView {
             return Some(self.inner.created_at);
         }
         let members = self.inner.members.lock();
-        let is_voter = members.voters.contains(&self.inner.node);
-        let needed = majority(members.voters.len()) - usize::from(is_voter);
-        let seen = members.voters.iter();
-        let seen = seen.filter_map(|node| members.others.get(node));
-        let mut deadlines: Vec<_> = seen
+        let needed = members.voters_needed(self.inner.node);
+        let mut deadlines: Vec<_> = members
+            .other_voters()
             .map(|other| other.last_seen_at.unwrap_or(self.inner.created_at) + other.timeout)
             .collect();
         deadlines.sort_unstable_by(|a, b| b.cmp(a));
@@ -333,9 +340,12 @@ impl ClusterView {
             last_seen: Some(Duration::ZERO),
             report: Some(Arc::new(own)),
             clock_offset: None,
+            // A node that has just started must at least reach the first progress that it saw.
+            frontier: (members.frontiers.before(now, members.limits.tolerance()))
+                .or_else(|| members.frontiers.oldest()),
         };
-        let others = members.others.iter();
-        let observed = others.map(|(node, other)| other.observed(*node, now));
+        let others = members.others.keys();
+        let observed = others.filter_map(|node| members.observed(*node, now));
         let mut observed: Vec<_> = observed.chain([own]).collect();
         observed.sort_by_key(|member| member.node);
         observed
@@ -356,6 +366,9 @@ impl ClusterView {
             };
             other.record_response(sent_at, report, clock_offset);
             members.update_relays(node);
+            if members.frontiers.is_empty() {
+                members.record_progress(&[]);
+            }
         }
         self.publish_alive();
     }

@@ -6,7 +6,7 @@ use std::time::Duration;
 use squorum_types::NodeId;
 use tokio::time::Instant;
 
-use super::{ClockOffset, LIVENESS_TIMEOUT, ObservedMember};
+use super::{ClockOffset, Frontier, ObservedMember};
 use crate::report::NodeReport;
 
 /// A member with less usable disk space than this is polled constantly, because every gateway must
@@ -27,21 +27,29 @@ pub(super) struct Observation {
     /// The time of the newest report in which a metadata voter currently lists the member as
     /// reachable.
     pub(super) relayed_at: Option<Instant>,
-    /// Whether a metadata voter reports that the member is low on disk space.
-    pub(super) is_reported_low_on_space: bool,
+    /// Whether a metadata voter reports that the member must be watched.
+    pub(super) is_watched: bool,
+    /// Whether a request to the member has failed since it last responded to a poll.
+    pub(super) is_suspected: bool,
+    /// The time of the oldest poll that the member has not responded to since.
+    pub(super) unanswered_since: Option<Instant>,
+    pub(super) last_round_trip: Duration,
     pub(super) report: Option<Arc<NodeReport>>,
     clock_offset: Option<ClockOffset>,
 }
 
 impl Observation {
-    pub(super) fn new() -> Observation {
+    pub(super) fn new(timeout: Duration) -> Observation {
         Observation {
             known_since: Instant::now(),
-            timeout: LIVENESS_TIMEOUT,
+            timeout,
             last_seen_at: None,
             is_responding: false,
             relayed_at: None,
-            is_reported_low_on_space: false,
+            is_watched: false,
+            is_suspected: false,
+            unanswered_since: None,
+            last_round_trip: Duration::ZERO,
             report: None,
             clock_offset: None,
         }
@@ -81,20 +89,35 @@ impl Observation {
         self.report.as_ref().is_some_and(|report| {
             // A node lists no reachable members until it has finished starting.
             let is_starting = !report.has_started || report.reachable_members.is_empty();
-            is_starting || self.is_reported_low_on_space || self.is_low_on_space()
+            is_starting || self.is_watched || self.is_suspected || self.must_be_watched()
         })
     }
 
-    pub(super) fn is_low_on_space(&self) -> bool {
+    /// Returns `true` if every node must learn of changes in the member's report promptly.
+    pub(super) fn must_be_watched(&self) -> bool {
         self.report.as_ref().is_some_and(|report| {
             report.usable_bytes.is_some_and(|it| it < LOW_DISK_BYTES)
                 || report
                     .space
                     .is_some_and(|it| it.is_at_risk || it.is_standby)
+                || report.cut_members().next().is_some()
         })
     }
 
-    pub(super) fn observed(&self, node: NodeId, now: Instant) -> ObservedMember {
+    pub(super) fn unanswered_for(&self, now: Instant) -> Duration {
+        self.unanswered_since.map_or(Duration::ZERO, |at| now - at)
+    }
+
+    pub(super) fn round_trip(&self, now: Instant) -> Duration {
+        self.last_round_trip.max(self.unanswered_for(now))
+    }
+
+    pub(super) fn observed(
+        &self,
+        node: NodeId,
+        frontier: Option<Arc<Frontier>>,
+        now: Instant,
+    ) -> ObservedMember {
         let since = |at: Instant| now.saturating_duration_since(at);
         ObservedMember {
             node,
@@ -102,6 +125,7 @@ impl Observation {
             last_seen: self.seen_at().map(since),
             report: self.report.clone(),
             clock_offset: self.clock_offset,
+            frontier,
         }
     }
 

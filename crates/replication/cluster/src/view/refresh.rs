@@ -1,16 +1,18 @@
 //! Polls members ahead of schedule for callers that need current reports.
 
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 use std::time::Duration;
 
 use squorum_types::NodeId;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 
-use super::{ClusterView, LIVENESS_TIMEOUT};
+use super::ClusterView;
+use crate::report::NodeReport;
 
 /// A report that is at most this old does not need to be refreshed.
 const REPORT_AGE_MAX: Duration = Duration::from_millis(600);
-const REFRESH_TIMEOUT: Duration = Duration::from_millis(500);
 const CHECK_INTERVAL: Duration = Duration::from_millis(5);
 
 impl ClusterView {
@@ -28,27 +30,38 @@ impl ClusterView {
             let mut others = members.others.values();
             others.any(|other| other.is_responding && other.last_seen_at < Some(since))
         };
-        while is_waiting() && started.elapsed() < REFRESH_TIMEOUT {
+        while is_waiting() && started.elapsed() < self.limits().poll() {
             sleep(CHECK_INTERVAL).await;
         }
     }
 
-    /// Checks whether `node` is responding right now, by waiting for its response to a new request.
+    /// Polls the members, and returns the reports with which those in `nodes` respond. This node is
+    /// never included.
     ///
     /// This is stricter than [`Self::is_alive`], which is still true for a member that failed a
-    /// moment ago.
-    pub async fn responds(&self, node: NodeId) -> bool {
+    /// moment ago, and than [`Self::report`], which may be from before the member restarted.
+    pub(crate) async fn new_reports(
+        &self,
+        nodes: &BTreeSet<NodeId>,
+    ) -> BTreeMap<NodeId, Arc<NodeReport>> {
         let started = Instant::now();
         self.poll_all_since(started);
-        while started.elapsed() < 2 * LIVENESS_TIMEOUT {
-            sleep(LIVENESS_TIMEOUT / 20).await;
-            let members = self.inner.members.lock();
-            let seen_at = members.others.get(&node).and_then(|it| it.last_seen_at);
-            if node == self.inner.node || seen_at >= Some(started) {
-                return true;
+        loop {
+            sleep(CHECK_INTERVAL).await;
+            let (members, now) = (self.inner.members.lock(), Instant::now());
+            let others = members.others.iter().filter(|it| nodes.contains(it.0));
+            let (responded, silent): (Vec<_>, Vec<_>) =
+                others.partition(|(_, it)| it.last_seen_at >= Some(started));
+            // A member that has only just started gets some time, although it is not alive yet.
+            let may_respond = silent
+                .iter()
+                .any(|(_, it)| it.is_alive(now) || now - started < self.limits().liveness());
+            if !may_respond || now - started >= 2 * self.limits().liveness() {
+                let reports = responded.into_iter();
+                let reports = reports.filter_map(|(node, it)| Some((*node, it.report.clone()?)));
+                return reports.collect();
             }
         }
-        false
     }
 
     fn poll_all_since(&self, since: Instant) {

@@ -4,6 +4,8 @@ use squorum_types::Timestamp;
 use super::*;
 use crate::testing::{membership_of, placed};
 
+const LIVENESS_TIMEOUT: Duration = squorum_types::TimeLimits::DEFAULT.liveness();
+
 const OFFSET: ClockOffset = ClockOffset {
     offset_ms: 3,
     uncertainty_ms: 1,
@@ -23,7 +25,8 @@ fn report(node: u64) -> NodeReport {
         feature_level: 2,
         stored_feature_level: 2,
         reachable_members: BTreeSet::new(),
-        members_low_on_space: Vec::new(),
+        members_to_watch: Vec::new(),
+        fitness: None,
         usable_bytes: None,
         state_failure: None,
         rejected: Vec::new(),
@@ -38,7 +41,11 @@ fn report(node: u64) -> NodeReport {
 }
 
 fn view(node: u64, members: &[u64]) -> ClusterView {
-    ClusterView::new(NodeId(node), &membership_of(members.iter().copied()))
+    ClusterView::new(
+        NodeId(node),
+        &membership_of(members.iter().copied()),
+        Default::default(),
+    )
 }
 
 fn respond(view: &ClusterView, node: u64) {
@@ -157,7 +164,11 @@ async fn only_active_members_count_for_a_majority() {
 
 /// Returns the view of node 4 in a cluster of six, in which nodes 1 to 3 are the metadata voters.
 fn placed_view() -> ClusterView {
-    ClusterView::new(NodeId(4), &placed(6, &[&[1, 2, 3], &[1, 5, 6]]))
+    ClusterView::new(
+        NodeId(4),
+        &placed(6, &[&[1, 2, 3], &[1, 5, 6]]),
+        Default::default(),
+    )
 }
 
 fn respond_reaching(view: &ClusterView, node: u64, reachable: &[u64]) {
@@ -239,7 +250,11 @@ async fn a_group_is_available_while_a_majority_of_its_replicas_is_alive() {
 async fn a_voter_makes_the_others_poll_a_distant_member_whose_disk_has_filled() {
     let (view, distant) = (placed_view(), NodeId(5));
     respond_reaching(&view, 5, &[5]);
-    let voter = ClusterView::new(NodeId(1), &placed(6, &[&[1, 2, 3], &[1, 5, 6]]));
+    let voter = ClusterView::new(
+        NodeId(1),
+        &placed(6, &[&[1, 2, 3], &[1, 5, 6]]),
+        Default::default(),
+    );
     for (usable_bytes, is_polled_constantly) in [(1 << 40, false), (0, true), (1 << 40, false)] {
         let disk = NodeReport {
             usable_bytes: Some(usable_bytes),
@@ -248,7 +263,7 @@ async fn a_voter_makes_the_others_poll_a_distant_member_whose_disk_has_filled() 
         voter.record_response(distant, Instant::now(), disk, OFFSET);
         let relayed = NodeReport {
             reachable_members: [distant].into(),
-            members_low_on_space: voter.members_low_on_space(),
+            members_to_watch: voter.members_to_watch(),
             ..report(1)
         };
         view.record_response(NodeId(1), Instant::now(), relayed, OFFSET);

@@ -8,6 +8,7 @@
 //! time during which the core could not process messages.
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use openraft::async_runtime::watch::WatchReceiver;
@@ -34,6 +35,8 @@ pub(super) struct ElectionTimer {
     lease: Duration,
     ballots: Arc<Ballots>,
     fence: ElectionFence,
+    /// Whether other members should get the chance to campaign first.
+    is_delayed: Arc<AtomicBool>,
 }
 
 impl ElectionTimer {
@@ -42,6 +45,7 @@ impl ElectionTimer {
         lease: Duration,
         ballots: Arc<Ballots>,
         fence: ElectionFence,
+        is_delayed: Arc<AtomicBool>,
     ) -> ElectionTimer {
         ElectionTimer {
             raft: raft.clone(),
@@ -49,6 +53,7 @@ impl ElectionTimer {
             lease,
             ballots,
             fence,
+            is_delayed,
         }
     }
 
@@ -109,7 +114,11 @@ impl ElectionTimer {
 
     fn timeout(&self) -> Duration {
         let config: &Config = self.raft.config();
-        Duration::from_millis(config.new_rand_election_timeout::<Runtime>())
+        let timeout = Duration::from_millis(config.new_rand_election_timeout::<Runtime>());
+        match self.is_delayed.load(Ordering::Relaxed) {
+            true => timeout + self.lease,
+            false => timeout,
+        }
     }
 
     fn is_voter(&self) -> bool {

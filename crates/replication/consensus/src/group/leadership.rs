@@ -57,6 +57,11 @@ impl RaftGroup {
             && self.lease_holds(&metrics)
     }
 
+    /// Returns `true` if this node is the leader, but has been unable to make progress for seconds.
+    pub fn is_stalled(&self) -> bool {
+        self.inner.tenure.is_stalled()
+    }
+
     /// Returns `true` if this node holds a valid leader lease.
     ///
     /// When a quorum acknowledges the leader's messages, the lease runs from the time those

@@ -11,8 +11,6 @@
 //! 2. After openraft has processed the request, only the terms in which it may have started the
 //!    transfer remain fenced.
 
-use std::time::Duration;
-
 use openraft::ServerState;
 use openraft::async_runtime::watch::WatchReceiver;
 use openraft::errors::Fatal;
@@ -23,9 +21,6 @@ use super::RaftGroup;
 use crate::core_state::core_state;
 use crate::error::TransferError;
 use crate::raft_types::TypeConfig;
-
-/// Maximum time to wait for the transfer target to become the leader.
-const TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Maximum number of entries by which a transfer target may lag behind the leader. With a larger
 /// lag, the group would be unavailable for too long.
@@ -90,6 +85,7 @@ impl RaftGroup {
             return Err(TransferError::Pending);
         };
         self.check_successor(to)?;
+        self.inner.tenure.begin_transfer();
         let before = transfer_fence.fenced_term.send_replace(u64::MAX);
         let (started, fenced_term) = match self.begin_transfer(to).await {
             Ok(TransferStart::InTerm(term)) => (true, term),
@@ -122,11 +118,11 @@ impl RaftGroup {
         drop(metrics);
         let progress = self.replication();
         let successor = progress.iter().find(|progress| progress.node == to);
+        // A leader whose round trip exceeds its lease must still be able to hand over.
+        let ack_age_max = self.inner.lease.max(self.inner.limits.liveness());
         let is_caught_up = successor.is_some_and(|progress| {
             progress.matched_index.is_some_and(|m| m + LAG_MAX >= last)
-                && progress
-                    .last_ack_age
-                    .is_some_and(|ago| ago < self.inner.lease)
+                && progress.last_ack_age.is_some_and(|ago| ago < ack_age_max)
         });
         is_caught_up
             .then_some(())
@@ -175,7 +171,7 @@ impl RaftGroup {
     async fn wait_for_successor(&self, to: NodeId, fenced_term: u64) -> Result<(), TransferError> {
         let mut leadership = self.watch_leadership();
         let elected = leadership.wait_for(|now| now.term > fenced_term && now.leader.is_some());
-        match tokio::time::timeout(TIMEOUT, elected).await {
+        match tokio::time::timeout(self.inner.limits.transfer(), elected).await {
             Ok(Ok(now)) => match now.leader {
                 Some(leader) if leader != to => Err(TransferError::OtherNodeElected(leader)),
                 Some(_) | None => Ok(()),

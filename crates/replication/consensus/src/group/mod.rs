@@ -26,7 +26,7 @@ use openraft::errors::{InitializeError as RaftInitializeError, RaftError};
 use openraft::type_config::alias::WatchReceiverOf;
 use openraft::{Raft, RaftMetrics};
 use parking_lot::Mutex;
-use squorum_types::{GroupId, NodeId};
+use squorum_types::{GroupId, NodeId, TimeLimits};
 use tokio::sync::{Semaphore, oneshot, watch};
 use tokio::task::JoinHandle;
 
@@ -42,6 +42,7 @@ use crate::error::InitializeError;
 use crate::raft_types::{TypeConfig, term_index};
 use crate::sleep_watch::SleepWatch;
 use crate::state_machine::{PublishedState, StateMachine};
+use crate::transport::Tenure;
 
 /// A handle to a Raft group running on this node. `O` is the outcome returned to the proposer of an
 /// entry.
@@ -76,6 +77,8 @@ struct Inner {
     entry_bytes_max: usize,
     log_bytes_kept: u64,
     lease: std::time::Duration,
+    limits: TimeLimits,
+    tenure: Arc<Tenure>,
     sleep: Option<SleepWatch>,
     is_stopping: Arc<AtomicBool>,
     /// The task that runs the election timer.

@@ -26,7 +26,7 @@ use crate::raft_types::LogId;
 use crate::rows::StoredState;
 use crate::snapshot::{GroupStore, SnapshotStore};
 use crate::state_machine::{Applier, Jobs, PublishedState, ReplicatedState, StateMachine, Worker};
-use crate::transport::{Ballots, Learners, Network, RaftTransport, RunningGroup};
+use crate::transport::{Ballots, Learners, Network, RaftTransport, RunningGroup, Tenure};
 
 impl<O: Send + 'static> Group<O> {
     /// Starts a Raft group on this node. Returns once all entries known to be committed have been
@@ -91,12 +91,15 @@ impl RaftGroup {
                 view.vote().is_some_and(|v| v.leader_id.voted_for != node.0);
             let ballots = Ballots::new(node, Arc::clone(&parts.storage.campaign));
             let learners = Arc::<Learners>::default();
+            let limits = transport.limits();
+            let tenure = Arc::new(Tenure::new(limits));
             let network = Network {
                 transport: Arc::clone(&transport),
                 group,
                 holds: Arc::clone(&view.holds),
                 ballots: Arc::clone(&ballots),
                 learners: Arc::clone(&learners),
+                tenure: Arc::clone(&tenure),
                 apply_on: options.apply_on,
                 heartbeat_interval,
             };
@@ -118,7 +121,14 @@ impl RaftGroup {
             let may_vote_at = Instant::now() + vote_delay;
             let fence =
                 ElectionFence::new(entries.state(group).tombstone, Arc::clone(&published_state));
-            let timer = ElectionTimer::new(&raft, lease, Arc::clone(&ballots), fence.clone());
+            let is_delayed = Arc::clone(&transport.registry().are_campaigns_delayed);
+            let timer = ElectionTimer::new(
+                &raft,
+                lease,
+                Arc::clone(&ballots),
+                fence.clone(),
+                is_delayed,
+            );
             let elections = tokio::spawn(timer.run(may_vote_at));
             let running = RunningGroup {
                 id: group,
@@ -130,7 +140,8 @@ impl RaftGroup {
                 lease,
                 ballots,
                 learners,
-                leader_term: Mutex::new(None),
+                limits,
+                tenure: Arc::clone(&tenure),
                 incoming: AtomicU64::new(0),
             };
             let registration = transport.registry().register(running, heartbeat_interval);
@@ -159,6 +170,8 @@ impl RaftGroup {
                 entry_bytes_max: options.entry_bytes_max,
                 log_bytes_kept: options.log_bytes_kept,
                 lease,
+                limits,
+                tenure,
                 sleep: options.sleep,
                 is_stopping,
                 elections: tokio::sync::Mutex::new(Some(elections)),
@@ -231,7 +244,7 @@ impl Parts {
             flushed: Arc::new(Mutex::new(None)),
             current: Arc::new(Mutex::new(current)),
         };
-        let campaign = Campaign::new(options.node);
+        let campaign = Campaign::new(options.node, options.timings.grace());
         let storage = LogStorage::new(reader, campaign);
         Ok(Parts {
             storage,

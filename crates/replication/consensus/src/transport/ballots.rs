@@ -127,7 +127,8 @@ mod tests {
     use super::*;
 
     fn ballots_of(node: u64) -> Arc<Ballots> {
-        Ballots::new(NodeId(node), Arc::new(Campaign::new(NodeId(node))))
+        let campaign = Campaign::new(NodeId(node), crate::Timings::default().grace());
+        Ballots::new(NodeId(node), Arc::new(campaign))
     }
 
     #[test]

@@ -1,6 +1,7 @@
 use std::fmt;
 use std::future::Future;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use futures::future::BoxFuture;
@@ -23,6 +24,7 @@ use super::ballots::{Ballots, RequestKind};
 use super::higher_vote::Link;
 use super::learners::{Learners, SentHeartbeat};
 use super::snapshot_throttle::SendPermit;
+use super::tenure::Tenure;
 use super::{RaftTransport, append, heartbeat, messages, snapshot};
 use crate::entry_log::Holds;
 use crate::options::ApplyOn;
@@ -36,6 +38,7 @@ pub(crate) struct Network {
     pub(crate) holds: Arc<Holds>,
     pub(crate) ballots: Arc<Ballots>,
     pub(crate) learners: Arc<Learners>,
+    pub(crate) tenure: Arc<Tenure>,
     pub(crate) apply_on: ApplyOn,
     pub(crate) heartbeat_interval: Duration,
 }
@@ -47,6 +50,7 @@ pub(crate) struct PeerClient {
     holds: Arc<Holds>,
     ballots: Arc<Ballots>,
     learners: Arc<Learners>,
+    tenure: Arc<Tenure>,
     node: NodeId,
     apply_on: ApplyOn,
     heartbeat_interval: Duration,
@@ -96,8 +100,6 @@ fn malformed(status: &Status) -> RPCError<TypeConfig> {
 /// Timeout for vote and leadership transfer requests. The peer needs several disk syncs to handle
 /// them, and may have to finish earlier syncs first.
 const VOTE_TIMEOUT: Duration = Duration::from_secs(10);
-/// Timeout for pre-vote requests, which require no disk I/O.
-const PRE_VOTE_TIMEOUT: Duration = Duration::from_millis(150);
 /// The gRPC status code that a candidate returns to veto another node's pre-vote request. Nodes
 /// running older versions treat this code as if the candidate had not responded.
 pub(super) const VETO: Code = Code::Aborted;
@@ -110,6 +112,7 @@ impl Network {
             holds: Arc::clone(&self.holds),
             ballots: Arc::clone(&self.ballots),
             learners: Arc::clone(&self.learners),
+            tenure: Arc::clone(&self.tenure),
             node: NodeId(target),
             apply_on: self.apply_on,
             heartbeat_interval: self.heartbeat_interval,
@@ -127,10 +130,6 @@ impl PeerClient {
         }
     }
 
-    /// Sends a request whose response may be delayed by the peer's disk.
-    ///
-    /// A timeout does not close the connection, because the connection also carries the heartbeats
-    /// of all groups and has its own liveness check.
     async fn request<T, F>(
         &self,
         timeout: Duration,
@@ -140,14 +139,8 @@ impl PeerClient {
         F: Future<Output = Result<Response<T>, Status>>,
     {
         let connection = self.transport.connection(self.node, Lane::Control)?;
-        // Give `call` a longer deadline so that the timeout below always fires first.
-        let response = call(&connection, 2 * timeout, rpc(raft_client(&connection)));
-        match tokio::time::timeout(timeout, response).await {
-            Ok(response) => response.map_err(|error| rpc_error(&error)),
-            Err(_) => {
-                Err(NetworkError::from_string("timed out waiting for the peer to respond").into())
-            }
-        }
+        let response = call(&connection, timeout, rpc(raft_client(&connection)));
+        response.await.map_err(|error| rpc_error(&error))
     }
 }
 
@@ -185,6 +178,10 @@ impl RaftNetworkV2<TypeConfig> for PeerClient {
             request.entries.is_empty(),
             "entries must be sent through the append stream"
         );
+        // The ticker triggers no heartbeats during a pause, but a linearizable read does.
+        if self.tenure.is_paused() {
+            return Err(NetworkError::from_string("the leader has given up").into());
+        }
         let interval = self.heartbeat_interval * self.transport.registry.intervals_per_heartbeat();
         let sent = SentHeartbeat::new(&request, Instant::now());
         if self.learners.is_redundant(self.node, sent, interval) {
@@ -223,6 +220,14 @@ impl RaftNetworkV2<TypeConfig> for PeerClient {
         }
         Box::pin(async move {
             let connection = self.transport.connection(self.node, Lane::Append)?;
+            let tenure = Arc::clone(&self.tenure);
+            let input = Box::pin(input.then(move |request| {
+                let tenure = Arc::clone(&tenure);
+                async move {
+                    tenure.wait_while_paused().await;
+                    request
+                }
+            }));
             let (results, link) = (append::stream(connection, self.group, input), self.link());
             Ok(results.map_ok(move |result| link.adapt(result)).boxed())
         })
@@ -234,7 +239,11 @@ impl RaftNetworkV2<TypeConfig> for PeerClient {
         _option: RPCOption,
     ) -> Result<VoteResponse<TypeConfig>, RPCError<TypeConfig>> {
         let _pending = self.ballots.begin_request(RequestKind::Vote, self.node);
-        let request = messages::vote_request(self.group, &request);
+        let mut request = messages::vote_request(self.group, &request);
+        let sends_origin = &self.transport.registry.sends_transfer_origins;
+        if !sends_origin.load(Ordering::Relaxed) {
+            request.transfer_from = None;
+        }
         let rpc = |mut client: RaftClient<_>| async move { client.vote(request).await };
         let response = self.request(VOTE_TIMEOUT, rpc).await.and_then(|response| {
             messages::to_vote_response(response).map_err(|status| malformed(&status))
@@ -257,7 +266,9 @@ impl RaftNetworkV2<TypeConfig> for PeerClient {
             );
         }
         let _pending = self.ballots.begin_request(RequestKind::PreVote, self.node);
-        let deadline = Instant::now() + PRE_VOTE_TIMEOUT;
+        // A pre-vote requires no disk I/O.
+        let timeout = self.transport.limits().election_timeout_min();
+        let deadline = Instant::now() + timeout;
         let request = messages::vote_request(self.group, &request);
         let note_veto = |status: &Status| {
             if status.code() == VETO {
@@ -267,7 +278,7 @@ impl RaftNetworkV2<TypeConfig> for PeerClient {
         let rpc = |mut client: RaftClient<_>| async move {
             client.pre_vote(request).await.inspect_err(note_veto)
         };
-        let response = self.request(PRE_VOTE_TIMEOUT, rpc).await?;
+        let response = self.request(timeout, rpc).await?;
         let response = messages::to_vote_response(response).map_err(|status| malformed(&status))?;
         if response.vote_granted && pre_vote.wait_for_veto(deadline).await {
             return Err(NetworkError::from_string("another election is in progress").into());

@@ -1,14 +1,10 @@
-//! Tracks whether a leader is still in contact with a quorum.
-//!
-//! A leader that cannot exchange messages with a quorum must pause its heartbeats so that the other
-//! members can elect a new leader.
+//! Tracks when heartbeats last reached a quorum.
 //!
 //! A peer is considered reachable when a heartbeat is *delivered* to it, even if the result is
 //! still outstanding. The result may be delayed by the peer's disk, and electing a different leader
 //! would not make that disk any faster.
 
 use std::collections::BTreeMap;
-use std::time::Duration;
 
 use parking_lot::Mutex;
 use squorum_types::NodeId;
@@ -46,27 +42,11 @@ impl Contacts {
     }
 }
 
-/// Returns `true` if the leader should send heartbeats, given how long it has been unable to reach
-/// a quorum.
-///
-/// Once its lease has expired, the leader alternates between pausing and sending. The pauses let
-/// the other members elect a new leader, and the heartbeats in between try to restore contact.
-pub(super) fn may_send(silent_for: Duration, lease: Duration) -> bool {
-    let Some(past_lease) = silent_for.checked_sub(lease) else {
-        return true;
-    };
-    // The pause must be long enough for the other members to start an election, which takes one
-    // lease period plus one election timeout. An election timeout is shorter than a lease period,
-    // so two lease periods are enough.
-    let period = 2 * lease;
-    past_lease.as_nanos() / period.as_nanos().max(1) % 2 == 1
-}
-
 #[cfg(test)]
 mod tests {
-    use super::*;
+    use std::time::Duration;
 
-    const LEASE: Duration = Duration::from_millis(200);
+    use super::*;
 
     #[tokio::test(start_paused = true)]
     async fn quorum_contact_is_the_latest_time_a_majority_was_reached() {
@@ -87,14 +67,5 @@ mod tests {
         assert_eq!(silent(4, began), Some(at(10)));
         // Heartbeats that were delivered before the node was re-elected are ignored.
         assert_eq!(silent(2, at(100)), Some(at(100)));
-    }
-
-    #[test]
-    fn an_isolated_leader_alternates_between_pausing_and_sending() {
-        let may = |milliseconds| may_send(Duration::from_millis(milliseconds), LEASE);
-        assert!(may(0) && may(199));
-        assert!(!may(200) && !may(599));
-        assert!(may(600) && may(999));
-        assert!(!may(1000));
     }
 }

@@ -23,10 +23,6 @@ use crate::raft_types::TypeConfig;
 /// lease.
 const WINDOW: Duration = Duration::from_millis(3);
 
-/// Maximum time for a peer to start responding, after which the connection is replaced. On a new
-/// connection with TLS this takes three round trips, and a round trip may take 100 ms.
-const DELIVERY_TIMEOUT: Duration = Duration::from_millis(400);
-
 type HeartbeatResult = Result<AppendResult<TypeConfig>, RPCError<TypeConfig>>;
 
 /// The heartbeats waiting to be sent to each peer. A group has at most one pending heartbeat per
@@ -84,18 +80,25 @@ impl Batch {
             timeout,
         } = self;
         let mut senders: Vec<_> = senders.into_iter().map(Some).collect();
-        let sent_at = Instant::now();
+        let (sent_at, limits) = (Instant::now(), transport.limits());
         let sent = async {
             let connection = transport.connection(peer, Lane::Control)?;
-            begin(&connection, heartbeats, timeout.max(DELIVERY_TIMEOUT)).await
+            begin(
+                &connection,
+                heartbeats,
+                timeout.max(limits.heartbeat_delivery()),
+            )
+            .await
         };
         match sent.await {
             Ok(responses) => {
-                transport.registry.contacts.record_delivery(peer, sent_at);
+                let registry = &transport.registry;
+                registry.contacts.record_delivery(peer, sent_at);
+                if sent_at.elapsed() <= limits.max_round_trip() {
+                    registry.prompt_contacts.record_delivery(peer, sent_at);
+                }
                 let results = forward(responses, &mut senders);
-                // The peer has started to respond, so we know that the connection is healthy. If
-                // the result of a heartbeat does not arrive in time, only that heartbeat fails, and
-                // we keep the connection.
+                // If the result of a heartbeat does not arrive in time, only that heartbeat fails.
                 let _ = tokio::time::timeout(timeout, results).await;
             }
             Err(error) => {

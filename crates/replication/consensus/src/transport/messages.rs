@@ -137,15 +137,18 @@ pub(super) fn vote_request(group: GroupId, request: &VoteRequest<TypeConfig>) ->
         vote: Some(vote(&request.vote)),
         last: request.last_log_id.as_ref().map(log_id),
         leadership_transfer: request.leadership_transfer_from.is_some(),
+        transfer_from: request.leadership_transfer_from.as_ref().map(vote),
     }
 }
 
-/// Converts a vote request without its leadership transfer flag, which the caller must interpret.
 pub(super) fn to_vote_request(
     message: &wire::VoteRequest,
 ) -> Result<VoteRequest<TypeConfig>, Status> {
     let last = message.last.map(to_log_id);
-    Ok(VoteRequest::new(to_vote(message.vote)?, last))
+    let mut request = VoteRequest::new(to_vote(message.vote)?, last);
+    let origin = message.transfer_from.map(|vote| to_vote(Some(vote)));
+    request.leadership_transfer_from = origin.transpose()?;
+    Ok(request)
 }
 
 pub(super) fn vote_response(response: &VoteResponse<TypeConfig>) -> wire::VoteResponse {
@@ -188,4 +191,22 @@ pub(super) fn to_transfer_request(
 
 pub(super) fn malformed(what: &str) -> Status {
     Status::invalid_argument(what)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::raft_types::RaftVote;
+
+    #[test]
+    fn a_vote_request_names_the_leader_that_started_the_transfer() {
+        let mut request = VoteRequest::<TypeConfig>::new(RaftVote::new(8, 2), None);
+        request.leadership_transfer_from = Some(RaftVote::new_committed(7, 1));
+        let mut message = vote_request(GroupId::META, &request);
+        assert_eq!(to_vote_request(&message).ok(), Some(request));
+
+        message.transfer_from = None;
+        let of_older_version = to_vote_request(&message).ok();
+        assert!(of_older_version.is_some_and(|it| it.leadership_transfer_from.is_none()));
+    }
 }

@@ -44,6 +44,7 @@ mod service;
 mod snapshot;
 mod snapshot_metrics;
 mod snapshot_throttle;
+mod tenure;
 mod ticker;
 mod vetoes;
 
@@ -53,6 +54,7 @@ use std::sync::atomic::Ordering;
 
 use squorum_peer::{MESSAGE_BYTES_MAX, Peers};
 use squorum_proto::raft::raft_server::RaftServer;
+use squorum_types::TimeLimits;
 
 pub(crate) use self::ballots::Ballots;
 pub(crate) use self::client::Network;
@@ -63,6 +65,7 @@ pub(crate) use self::registry::{Registration, Registry, RunningGroup};
 pub use self::service::RaftService;
 pub use self::snapshot_metrics::SnapshotCounts;
 use self::snapshot_throttle::SnapshotThrottle;
+pub(crate) use self::tenure::Tenure;
 
 /// The Raft transport of a node, shared by all of its groups.
 pub struct RaftTransport {
@@ -108,6 +111,24 @@ impl RaftTransport {
         flag.store(true, Ordering::Relaxed);
     }
 
+    /// Makes this node wait longer before it starts an election, so that another member wins if it
+    /// can. The node still campaigns, because it may have the only complete log.
+    pub fn delay_campaigns(&self, is_delayed: bool) {
+        let flag = &self.registry.are_campaigns_delayed;
+        flag.store(is_delayed, Ordering::Relaxed);
+    }
+
+    /// Makes the vote requests of a leadership transfer name the leader that started it.
+    pub fn send_transfer_origins(&self) {
+        let flag = &self.registry.sends_transfer_origins;
+        flag.store(true, Ordering::Relaxed);
+    }
+
+    /// Returns how often this node has lost the leadership of a group without transferring it.
+    pub fn lost_leaderships(&self) -> u64 {
+        self.registry.lost_leaderships.load(Ordering::Relaxed)
+    }
+
     /// Installs the gate that restricts which nodes the groups follow and vote for. Only the first
     /// call has an effect.
     pub fn set_leader_gate(&self, gate: impl LeaderGate) {
@@ -117,6 +138,10 @@ impl RaftTransport {
     /// Returns the counters for sent and installed snapshots.
     pub fn snapshots(&self) -> SnapshotCounts {
         self.registry.snapshots.read()
+    }
+
+    pub(crate) fn limits(&self) -> TimeLimits {
+        self.peers.limits()
     }
 
     pub(crate) fn registry(&self) -> &Arc<Registry> {

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use openraft::Raft;
 use parking_lot::Mutex;
-use squorum_types::{GroupId, NodeId};
+use squorum_types::{GroupId, NodeId, TimeLimits};
 use tokio::time::Instant;
 use tonic::Status;
 
@@ -14,6 +14,7 @@ use super::contacts::Contacts;
 use super::leader_gate::LeaderGate;
 use super::learners::Learners;
 use super::snapshot_metrics::SnapshotMetrics;
+use super::tenure::Tenure;
 use super::ticker;
 use crate::election_fence::ElectionFence;
 use crate::options::ApplyOn;
@@ -26,6 +27,14 @@ use crate::state_machine::StateMachine;
 pub(crate) struct Registry {
     running: Mutex<Running>,
     pub(super) contacts: Contacts,
+    /// Like `contacts`, for the heartbeats that took no more than the cluster's longest round trip.
+    pub(super) prompt_contacts: Contacts,
+    /// See [`RaftTransport::lost_leaderships`](super::RaftTransport::lost_leaderships).
+    pub(super) lost_leaderships: AtomicU64,
+    /// See [`RaftTransport::delay_campaigns`](super::RaftTransport::delay_campaigns).
+    pub(crate) are_campaigns_delayed: Arc<AtomicBool>,
+    /// See [`RaftTransport::send_transfer_origins`](super::RaftTransport::send_transfer_origins).
+    pub(super) sends_transfer_origins: AtomicBool,
     pub(super) snapshots: SnapshotMetrics,
     /// See [`RaftTransport::pause_shards`](super::RaftTransport::pause_shards).
     pub(super) are_shards_paused: AtomicBool,
@@ -54,26 +63,14 @@ pub(crate) struct RunningGroup {
     pub(crate) lease: Duration,
     pub(crate) ballots: Arc<Ballots>,
     pub(crate) learners: Arc<Learners>,
-    /// The term in which this node is the leader, and the time at which the heartbeat ticker first
-    /// saw the node leading in that term. `None` if this node is not the leader.
-    pub(crate) leader_term: Mutex<Option<(u64, Instant)>>,
+    pub(crate) limits: TimeLimits,
+    pub(crate) tenure: Arc<Tenure>,
     /// Counts the incoming snapshot transfers that have been started. Each transfer checks this
     /// counter to find out whether a newer one has replaced it.
     pub(crate) incoming: AtomicU64,
 }
 
 impl RunningGroup {
-    /// Records that this node is the leader in `term`, and returns the time at which this was first
-    /// recorded. Pass `None` if this node is not the leader.
-    pub(super) fn leader_since(&self, term: Option<u64>, now: Instant) -> Option<Instant> {
-        let mut leader_term = self.leader_term.lock();
-        *leader_term = term.map(|term| match *leader_term {
-            Some((known, since)) if known == term => (term, since),
-            Some(_) | None => (term, now),
-        });
-        leader_term.map(|(_, since)| since)
-    }
-
     /// Registers a new incoming snapshot, superseding any earlier one, and returns its number.
     pub(crate) fn begin_snapshot(&self) -> u64 {
         self.incoming.fetch_add(1, Ordering::Relaxed) + 1

@@ -180,9 +180,9 @@ impl Raft for RaftService {
         let group = self.group_for_vote(&message)?;
         let mut request = messages::to_vote_request(&message)?;
         let _voting = group.ballots.begin_vote();
-        if message.leadership_transfer {
-            // openraft only waives the lease of the leader that authorized the transfer. The message
-            // does not name that leader, so we assume that it is the one that this node follows.
+        if message.leadership_transfer && request.leadership_transfer_from.is_none() {
+            // openraft only waives the lease of the leader that started the transfer. Below feature
+            // level 13, we have to assume that this is the leader that this node follows.
             let followed = core_state(&group.raft, |state| *state.vote_ref()).await;
             request.leadership_transfer_from = Some(followed.map_err(stopped)?);
         }

@@ -5,7 +5,8 @@
 //! With a shared ticker, the heartbeats to each peer can be batched into one message (see
 //! [`heartbeat`](super::heartbeat)).
 
-use std::sync::{Arc, Weak};
+use std::sync::Weak;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use futures::FutureExt;
@@ -14,8 +15,9 @@ use openraft::{Instant as _, ServerState};
 use squorum_types::{GroupId, NodeId};
 use tokio::time::{Instant, MissedTickBehavior, interval};
 
-use super::contacts::{Contacts, may_send};
+use super::contacts::Contacts;
 use super::registry::{Registry, RunningGroup};
+use super::tenure::{Sample, gives_up, may_send_heartbeats};
 
 /// Triggers heartbeats every `period` until no groups are registered.
 pub(super) async fn run(registry: Weak<Registry>, period: Duration) {
@@ -32,53 +34,67 @@ pub(super) async fn run(registry: Weak<Registry>, period: Duration) {
         };
         let is_regular = tick.is_multiple_of(registry.intervals_per_heartbeat().into());
         for group in groups {
-            if is_regular || is_lease_at_risk(&group) {
-                trigger_heartbeat(&group, &registry.contacts, registry.heartbeat_grace(period));
+            if observe(
+                &group,
+                &registry,
+                registry.heartbeat_grace(period),
+                is_regular,
+            ) {
+                trigger_heartbeat(&group);
             }
         }
     }
 }
 
-/// Returns `true` unless this node is the only voter or has a lease of which more than half remains.
-fn is_lease_at_risk(group: &RunningGroup) -> bool {
-    let metrics = group.raft.metrics();
-    let metrics = metrics.borrow_watched();
-    let mut voters = metrics
-        .membership_config
-        .get_joint_config()
-        .iter()
-        .flatten();
-    let since = metrics.last_quorum_acked;
-    voters.any(|voter| *voter != metrics.id)
-        && since.is_none_or(|since| since.elapsed() > group.lease / 2)
+fn trigger_heartbeat(group: &RunningGroup) {
+    let trigger = group.raft.trigger();
+    let heartbeat = tokio::task::unconstrained(trigger.heartbeat());
+    // It is safe to ignore a failure here. If the Raft core's queue is full, the core is busy
+    // replicating entries, and those messages serve as heartbeats. If the core has stopped, the
+    // group is about to be unregistered anyway.
+    let _ = heartbeat.now_or_never();
 }
 
-fn trigger_heartbeat(group: &Arc<RunningGroup>, contacts: &Contacts, grace: Duration) {
-    if leads_and_may_send(group, contacts, grace) {
-        let trigger = group.raft.trigger();
-        let heartbeat = tokio::task::unconstrained(trigger.heartbeat());
-        // It is safe to ignore a failure here. If the Raft core's queue is full, the core is busy
-        // replicating entries, and those messages serve as heartbeats. If the core has stopped, the
-        // group is about to be unregistered anyway.
-        let _ = heartbeat.now_or_never();
+/// Updates the tenure of `group`, and returns `true` if the group should send a heartbeat now.
+fn observe(group: &RunningGroup, registry: &Registry, grace: Duration, is_regular: bool) -> bool {
+    let metrics = group.raft.metrics();
+    let metrics = metrics.borrow_watched();
+    let term = (metrics.state == ServerState::Leader).then_some(metrics.current_term);
+    if group.tenure.end_unless_in(term) {
+        registry.lost_leaderships.fetch_add(1, Ordering::Relaxed);
     }
-}
-
-fn leads_and_may_send(group: &RunningGroup, contacts: &Contacts, grace: Duration) -> bool {
-    let metrics = group.raft.metrics();
-    let metrics = metrics.borrow_watched();
-    let leads = metrics.state == ServerState::Leader;
-    let now = Instant::now();
-    let Some(since) = group.leader_since(leads.then_some(metrics.current_term), now) else {
+    let Some(term) = term else {
         return false;
     };
-    if group.id == GroupId::META {
+    if group.id == GroupId::META && is_regular {
         let learners = metrics.membership_config.membership().non_write_voter_ids();
         group.learners.set(learners.map(NodeId));
     }
     let voters = metrics.membership_config.voter_ids();
-    let others = voters.filter(|voter| *voter != metrics.id).map(NodeId);
-    contacts
-        .last_quorum_contact(others, since)
-        .is_none_or(|contact| may_send(now.saturating_duration_since(contact + grace), group.lease))
+    let others = Vec::from_iter(voters.filter(|voter| *voter != metrics.id).map(NodeId));
+    let lease_age = match others.is_empty() {
+        true => Duration::ZERO,
+        false => (metrics.last_quorum_acked).map_or(Duration::MAX, |since| since.elapsed()),
+    };
+    let sample = Sample {
+        term,
+        has_lease: lease_age < group.lease,
+        applied_index: metrics.last_applied.map(|id| id.index()),
+        last_log_index: metrics.last_log_index,
+    };
+    let now = Instant::now();
+    let progress = group.tenure.record(sample, now);
+    let last_contact = |contacts: &Contacts| {
+        let contact = contacts.last_quorum_contact(others.iter().copied(), progress.since);
+        contact.unwrap_or(now)
+    };
+    // A quorum that responds promptly can still withhold the lease because its disks are slow.
+    // Another leader would have to wait for the same disks.
+    let effective_at = last_contact(&registry.prompt_contacts).max(progress.leased_at);
+    let is_paused = gives_up(now - effective_at, group.limits);
+    group.tenure.set_paused(is_paused);
+    let silent_for = now.saturating_duration_since(last_contact(&registry.contacts) + grace);
+    (is_regular || lease_age > group.lease / 2)
+        && !is_paused
+        && may_send_heartbeats(silent_for, group.lease)
 }

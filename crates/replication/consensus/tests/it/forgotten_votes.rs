@@ -44,6 +44,7 @@ async fn assert_elects_a_new_leader(committed: bool) {
         results.message().await.unwrap().unwrap();
     } else {
         let request = wire::VoteRequest {
+            transfer_from: None,
             group: GROUP.0,
             vote,
             last: Some(wire::LogId {

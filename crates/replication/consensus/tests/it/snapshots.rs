@@ -282,6 +282,7 @@ async fn a_restarted_node_does_not_vote_until_the_lease_expires() {
         .unwrap();
     let request_pre_vote = async || {
         let request = wire::VoteRequest {
+            transfer_from: None,
             group: GROUP.0,
             vote: Some(wire::Vote {
                 term: term + 1,

@@ -126,7 +126,7 @@ async fn pings_detect_an_unresponsive_peer() {
 }
 
 #[tokio::test]
-async fn a_timeout_does_not_abort_other_calls() {
+async fn a_timeout_keeps_the_connection_and_its_other_calls() {
     let node = Node::start(2, Some(CLUSTER)).await;
     let dialer = TestDialer::default();
     let peers = peers_over(1, Some(CLUSTER), Arc::new(dialer.clone()));
@@ -151,9 +151,8 @@ async fn a_timeout_does_not_abort_other_calls() {
         .unwrap_err();
     assert!(matches!(error, CallError::TimedOut { .. }), "{error}");
     assert!(error.may_have_been_processed());
-    // The next call opens a new connection, while the in-flight call continues on the old one.
-    retry_until_success(&connection, TIMEOUT).await;
-    assert_eq!(dialer.dials.load(Ordering::SeqCst), 2);
+    assert_eq!(retry_until_success(&connection, TIMEOUT).await, 1);
+    assert_eq!(dialer.dials.load(Ordering::SeqCst), 1);
     let error = other.await.unwrap().unwrap_err();
     assert!(matches!(error, CallError::TimedOut { .. }), "{error}");
 }

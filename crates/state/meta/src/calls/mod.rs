@@ -33,7 +33,7 @@ use crate::{MetaRejection, Outcome, keys, rows};
 /// sooner if the number of stored calls reaches [`CALLS_MAX`].
 ///
 /// The outcome must be kept for as long as a duplicate proposal can still arrive. A node retries a
-/// proposal for 5 s, and a stalled connection or process can delay a duplicate by several more
+/// proposal for 5 to 13 s, and a stalled connection or process can delay a duplicate by several more
 /// seconds. The rest of the retention period is a safety margin for clock adjustments.
 pub const CALL_RETENTION_MS: u64 = 60_000;
 

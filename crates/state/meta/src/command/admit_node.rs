@@ -95,7 +95,7 @@ fn replace(
     Ok(member.replaces.take())
 }
 
-fn check_member_limit(membership: &ClusterMembership) -> Result<(), AdmitRejection> {
+pub(super) fn check_member_limit(membership: &ClusterMembership) -> Result<(), AdmitRejection> {
     let mut counted = membership
         .members
         .iter()
@@ -150,12 +150,9 @@ impl AdmitNode {
             }
         };
         membership.insert(Member {
-            node: self.node,
-            address: self.address,
             state: MemberState::Admitted,
             replaces,
-            name: String::new(),
-            zone: String::new(),
+            ..Member::active(self.node, self.address)
         });
         Ok(())
     }

@@ -12,6 +12,7 @@ pub(crate) mod context;
 mod create_queue;
 mod delete_queue;
 pub(crate) mod deleted_names;
+mod member_changes;
 mod move_tasks;
 mod name_members;
 pub(crate) mod outcome;
@@ -59,7 +60,7 @@ use squorum_store::View;
 use squorum_types::{Attempt, NodeId};
 
 use self::context::Context;
-use crate::{Cluster, ClusterSettings, FeatureLevel, MetaError, Outcome, cluster};
+use crate::{Cluster, ClusterSettings, FeatureLevel, MetaError, Outcome, StopPermit, cluster};
 
 /// A command that can be proposed to the metadata group.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -80,6 +81,10 @@ pub enum Command {
     AdmitNode(AdmitNode),
     /// Starts removing a member from the cluster.
     RemoveNode(NodeId),
+    /// Makes a leaving member join again.
+    CancelDrain(NodeId),
+    /// Grants a stop permit to a member, or ends its permit.
+    SetStopPermit(NodeId, Option<StopPermit>),
     AdvanceMember(AdvanceMember),
     NameMembers(NameMembers),
     ChangePlacement(PlacementChange),
@@ -114,6 +119,15 @@ impl From<&Command> for proto::Command {
             Command::ReportMove(report) => Operation::ReportMove(report.into()),
             Command::AdmitNode(admit) => Operation::AdmitNode(admit.into()),
             Command::RemoveNode(node) => Operation::RemoveNode(proto::RemoveNode { node: node.0 }),
+            Command::CancelDrain(node) => {
+                Operation::CancelDrain(proto::CancelDrain { node: node.0 })
+            }
+            Command::SetStopPermit(node, permit) => {
+                Operation::SetStopPermit(proto::SetStopPermit {
+                    node: node.0,
+                    permit: permit.map(Into::into),
+                })
+            }
             Command::AdvanceMember(advance) => Operation::AdvanceMember(advance.into()),
             Command::NameMembers(names) => Operation::NameMembers(names.into()),
             Command::ChangePlacement(change) => Operation::ChangePlacement(change.into()),
@@ -165,6 +179,8 @@ impl Command {
                 | Command::RaiseFeatureLevel(_)
                 | Command::AdmitNode(_)
                 | Command::RemoveNode(_)
+                | Command::CancelDrain(_)
+                | Command::SetStopPermit(..)
                 | Command::AdvanceMember(_)
                 | Command::NameMembers(_)
                 | Command::Restore(_)
@@ -210,6 +226,11 @@ impl Command {
             Operation::ReportMove(report) => ReportMove::decode(report).map(Command::ReportMove),
             Operation::AdmitNode(admit) => Ok(Command::AdmitNode(admit.into())),
             Operation::RemoveNode(remove) => Ok(Command::RemoveNode(NodeId(remove.node))),
+            Operation::CancelDrain(cancel) => Ok(Command::CancelDrain(NodeId(cancel.node))),
+            Operation::SetStopPermit(set) => Ok(Command::SetStopPermit(
+                NodeId(set.node),
+                set.permit.map(Into::into),
+            )),
             Operation::AdvanceMember(advance) => {
                 AdvanceMember::decode(advance).map(Command::AdvanceMember)
             }
@@ -268,6 +289,10 @@ pub(crate) fn run<V: View>(
         }
         Command::AdmitNode(admit) => Outcome::AdmitNode(admit.apply(context)?),
         Command::RemoveNode(node) => Outcome::RemoveNode(remove_node::apply(context, node)?),
+        Command::CancelDrain(node) => member_changes::cancel_drain(context, cluster, node)?,
+        Command::SetStopPermit(node, permit) => {
+            member_changes::set_stop_permit(context, cluster, node, permit)?
+        }
         Command::AdvanceMember(advance) => {
             advance.apply(context)?;
             Outcome::Done

@@ -85,4 +85,7 @@ pub enum MetaRejection {
     /// A restore is in progress, or has finished since the command was built.
     #[error("the cluster is being restored from a backup")]
     Restoring,
+    /// The proposer must check the command against the new membership.
+    #[error("the membership has changed since the request was checked")]
+    MembershipChanged,
 }

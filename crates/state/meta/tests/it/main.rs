@@ -8,6 +8,7 @@ mod campaign;
 mod directed;
 mod generator;
 mod golden;
+mod member_changes;
 mod member_names;
 mod members;
 mod model;

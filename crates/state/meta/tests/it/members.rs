@@ -148,6 +148,7 @@ impl ModelMembers {
     pub(crate) fn membership(&self, version: u64, shard_count: Option<u16>) -> ClusterMembership {
         let members = self.nodes.iter().filter_map(|known| {
             Some(Member {
+                stop_permit: None,
                 node: known.node,
                 address: known.address.clone(),
                 state: known.state?,

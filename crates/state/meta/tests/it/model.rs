@@ -317,7 +317,11 @@ impl Model {
         }
         let cluster = self.cluster.as_mut().unwrap();
         match command {
-            Command::Tick | Command::Bootstrap(_) | Command::ChangePlacement(_) => unreachable!(),
+            Command::Tick
+            | Command::Bootstrap(_)
+            | Command::ChangePlacement(_)
+            | Command::CancelDrain(_)
+            | Command::SetStopPermit(..) => unreachable!(),
             Command::RaiseFeatureLevel(level) => {
                 let before = cluster.level;
                 cluster.level.level = before.level.max(level.level);

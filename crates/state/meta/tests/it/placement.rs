@@ -16,7 +16,8 @@ use squorum_types::{AttributeChanges, GroupId, NodeId, QueueId, Random, ShardId}
 use crate::support::{SHARD_COUNT, apply, bootstrap, create, default_key, entry, member, request};
 
 pub(crate) const GROUP: GroupId = GroupId(3);
-const SET_FACTOR: PlacementChange = PlacementChange::SetReplicationFactor(ReplicationFactor::Three);
+pub(crate) const SET_FACTOR: PlacementChange =
+    PlacementChange::SetReplicationFactor(ReplicationFactor::Three);
 
 pub(crate) fn nodes<const N: usize>(ids: [u64; N]) -> BTreeSet<NodeId> {
     ids.map(NodeId).into()
@@ -29,7 +30,7 @@ pub(crate) struct Fixture {
 }
 
 impl Fixture {
-    fn at(level: u32) -> Fixture {
+    pub(crate) fn at(level: u32) -> Fixture {
         let store = MemoryStore::new();
         let meta = Meta::open(&store).unwrap();
         let mut bootstrap = bootstrap();
@@ -48,7 +49,14 @@ impl Fixture {
     }
 
     pub(crate) fn run(&mut self, command: Command) -> Outcome {
-        let applied = apply(&self.store, &mut self.meta, &entry(1_000_000, &[command]));
+        self.run_guarded(command, 0)
+    }
+
+    /// Runs a command that was checked against the given version of the membership.
+    pub(crate) fn run_guarded(&mut self, command: Command, version: u64) -> Outcome {
+        let mut entry = entry(1_000_000, &[command]);
+        entry.commands[0].membership_version = version;
+        let applied = apply(&self.store, &mut self.meta, &entry);
         applied.unwrap().outcomes.remove(0)
     }
 

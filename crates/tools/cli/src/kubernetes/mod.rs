@@ -5,7 +5,6 @@
 mod api;
 mod membership;
 mod pods;
-mod redundancy;
 mod resize;
 mod serve;
 mod startup;

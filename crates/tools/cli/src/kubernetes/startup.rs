@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 use clap::Args;
-use squorum_admin_api::status::ClusterStatus;
+use squorum_admin_api::status::{ClusterStatus, GroupCondition};
 use squorum_admin_api::{NodeChange, NodeChanged};
 use squorum_client::RequestError;
 use squorum_client::admin::AdminClient;
@@ -13,7 +13,6 @@ use squorum_client::transport::TIMEOUT;
 
 use super::membership::addable;
 use super::pods::Pods;
-use super::redundancy::lagging_group;
 use super::{POLL_INTERVAL, STATUS_TIMEOUT};
 
 /// The file that says what the node is waiting for, or contains [`STARTED`].
@@ -73,11 +72,10 @@ pub(super) struct Startup {
 impl Startup {
     /// Polls the node until it has caught up. Like the node itself, this waits indefinitely.
     pub(super) fn follow(mut self) {
-        let (mut earlier, mut ready_since) = (ClusterStatus::waiting(None), None);
-        let mut reported = String::new();
+        let (mut reported, mut ready_since) = (String::new(), None);
         while reported != STARTED {
             std::thread::sleep(POLL_INTERVAL);
-            let progress = self.poll(&mut earlier, &mut ready_since);
+            let progress = self.poll(&mut ready_since);
             let progress = progress.unwrap_or_else(|error| error.to_string());
             if progress != reported {
                 tracing::info!("pod startup: {progress}");
@@ -89,11 +87,7 @@ impl Startup {
         }
     }
 
-    fn poll(
-        &mut self,
-        earlier: &mut ClusterStatus,
-        ready_since: &mut Option<Instant>,
-    ) -> Result<String, RequestError> {
+    fn poll(&mut self, ready_since: &mut Option<Instant>) -> Result<String, RequestError> {
         let health = self.admin.get_raw("/health/ready", STATUS_TIMEOUT)?;
         // The node has responded, so it has also set up logging.
         if let Some(kept) = self.kept.take() {
@@ -124,12 +118,10 @@ impl Startup {
         }
         let awaits_leaders =
             ready_since.get_or_insert_with(Instant::now).elapsed() < LEADER_TIMEOUT;
-        let progress = match lagging_group(earlier, &now, awaits_leaders) {
+        Ok(match lagging_group(&now, awaits_leaders) {
             Some(group) => format!("catching up with {group}"),
             None => STARTED.to_owned(),
-        };
-        *earlier = now;
-        Ok(progress)
+        })
     }
 
     /// Asks a member to add this pod's node. Returns `None` if the node is not a new member.
@@ -146,4 +138,21 @@ impl Startup {
         let _: NodeChanged = member.post("/nodes", &NodeChange::Add { node }, TIMEOUT)?;
         Ok(Some("joining the cluster".to_owned()))
     }
+}
+
+/// Returns a group in which the responding node votes but is not current. Without a leader there is
+/// no way to tell, so such a group counts only if `awaits_leaders` is set.
+fn lagging_group(status: &ClusterStatus, awaits_leaders: bool) -> Option<&str> {
+    let groups = status.groups.iter();
+    let mut used = groups.filter(|group| group.condition != Some(GroupCondition::Starting));
+    let lagging = used.find(|group| {
+        let mut own =
+            (group.replicas.iter()).filter(|it| Some(&it.node) == status.this_node.as_ref());
+        own.any(|it| match group.leader {
+            _ if !it.is_voter => false,
+            Some(_) => it.is_current != Some(true),
+            None => awaits_leaders,
+        })
+    });
+    lagging.map(|group| group.name.as_str())
 }

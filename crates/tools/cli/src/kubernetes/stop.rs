@@ -5,11 +5,12 @@ use std::time::{Duration, Instant};
 
 use clap::Args;
 use squorum_admin_api::status::ClusterStatus;
+use squorum_admin_api::{PrepareStop, StopVerdict};
 use squorum_client::RequestError;
 use squorum_client::admin::AdminClient;
 
-use super::redundancy::dependent_group;
-use super::{POLL_INTERVAL, STATUS_TIMEOUT};
+use super::STATUS_TIMEOUT;
+use crate::node::stop::ask;
 
 /// Time that the proxies get to stop sending new connections to a terminating pod.
 const ENDPOINT_REMOVAL: Duration = Duration::from_secs(5);
@@ -23,26 +24,29 @@ pub(super) struct StopArguments {
 
 pub(super) fn run(admin: &AdminClient, arguments: &StopArguments) -> Result<(), RequestError> {
     let started = Instant::now();
-    // Check before sleeping. If all pods are deleted together, they then all find the others running.
     let result = wait_for_others(admin, arguments.timeout_seconds);
     sleep(ENDPOINT_REMOVAL.saturating_sub(started.elapsed()));
     result
 }
 
 fn wait_for_others(admin: &AdminClient, timeout_seconds: u64) -> Result<(), RequestError> {
-    let started = Instant::now();
-    let mut earlier: ClusterStatus = admin.get("/status", STATUS_TIMEOUT)?;
-    loop {
-        sleep(POLL_INTERVAL);
-        let now = admin.get("/status", STATUS_TIMEOUT)?;
-        let Some(group) = dependent_group(&earlier, &now) else {
-            return Ok(());
-        };
-        if started.elapsed().as_secs() >= timeout_seconds {
-            return Err(RequestError::Other(format!(
-                "{group} still needs this node for its majority after {timeout_seconds} s"
-            )));
-        }
-        earlier = now;
+    // A node that is still starting would answer with 503 until the timeout, but no group needs it.
+    if admin
+        .get::<ClusterStatus>("/status", STATUS_TIMEOUT)?
+        .nodes
+        .is_empty()
+    {
+        return Ok(());
+    }
+    let prepared = ask(
+        admin,
+        &PrepareStop::default(),
+        Duration::from_secs(timeout_seconds),
+    )?;
+    match (prepared.verdict, prepared.group) {
+        (StopVerdict::Wait, Some(group)) => Err(RequestError::Other(format!(
+            "{group} still needs this node for its majority after {timeout_seconds} s"
+        ))),
+        _ => Ok(()),
     }
 }

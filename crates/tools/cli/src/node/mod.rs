@@ -1,6 +1,8 @@
-//! `squorum node`: lists, adds, replaces, decommissions and removes members.
+//! `squorum node`: lists, adds, replaces, decommissions and removes members, and prepares them to
+//! stop.
 
 mod progress;
+pub(crate) mod stop;
 
 use std::process::ExitCode;
 
@@ -41,6 +43,12 @@ enum NodeCommand {
         #[command(flatten)]
         format: OutputArguments,
     },
+    /// Check whether a member may stop now, and grant it a stop permit
+    ///
+    /// A member may stop if each of its Raft groups keeps a majority of voters that are current and
+    /// reach each other. The permit makes the member count as stopped when another member asks. It
+    /// ends when the member starts again, or after five minutes.
+    PrepareStop(stop::StopArguments),
     #[command(flatten)]
     Change(ChangeCommand),
 }
@@ -78,6 +86,9 @@ enum ChangeCommand {
         node: String,
         #[command(flatten)]
         departure: DepartureArguments,
+        /// Cancel a drain that has not finished, so that the member stays in the cluster
+        #[arg(long, conflicts_with = "allow_fewer_replicas")]
+        cancel: bool,
     },
     /// Remove a lost member without replacing it
     Remove {
@@ -98,7 +109,12 @@ impl From<&ChangeCommand> for NodeChange {
                 lost: lost.clone(),
                 with: with.map(|node| node.to_string()),
             },
-            ChangeCommand::Drain { node, departure } => NodeChange::Drain {
+            ChangeCommand::Drain {
+                node, cancel: true, ..
+            } => NodeChange::CancelDrain { node: node.clone() },
+            ChangeCommand::Drain {
+                node, departure, ..
+            } => NodeChange::Drain {
                 node: node.clone(),
                 allow_fewer_replicas: departure.allow_fewer_replicas,
             },
@@ -113,6 +129,7 @@ impl From<&ChangeCommand> for NodeChange {
 pub(crate) fn run(arguments: &NodeArguments) -> ExitCode {
     print_result(match &arguments.command {
         NodeCommand::List { format } => list(&arguments.admin, format),
+        NodeCommand::PrepareStop(stop) => return stop::run(&arguments.admin, stop),
         NodeCommand::Change(command) => change(arguments, command).map(|()| String::new()),
     })
 }
@@ -137,7 +154,9 @@ fn change(arguments: &NodeArguments, command: &ChangeCommand) -> Result<(), Requ
         complain(format!("warning: {warning}"));
     }
     let (goal, verb) = match command {
-        ChangeCommand::Add { .. } | ChangeCommand::Replace { .. } => (Goal::Active, "joining"),
+        ChangeCommand::Add { .. }
+        | ChangeCommand::Replace { .. }
+        | ChangeCommand::Drain { cancel: true, .. } => (Goal::Active, "joining"),
         ChangeCommand::Drain { .. } | ChangeCommand::Remove { .. } => (Goal::Removed, "leaving"),
     };
     if arguments.no_wait {

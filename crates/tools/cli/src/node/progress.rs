@@ -28,7 +28,7 @@ pub(super) fn wait(admin: &AdminClient, node: &str, goal: Goal) -> Result<(), Re
     let mut last_line = String::new();
     let mut last_response = Instant::now();
     let mut is_polling_leaving_node = false;
-    let mut was_member = false;
+    let (mut was_member, mut was_leaving) = (false, false);
     // Remember the node's name between polls. Once the node has left the cluster, the status
     // response no longer includes its name.
     let mut label = node.to_owned();
@@ -54,6 +54,11 @@ pub(super) fn wait(admin: &AdminClient, node: &str, goal: Goal) -> Result<(), Re
                     let reason = format!("node {label} was removed before it finished joining");
                     return Err(RequestError::Other(reason));
                 }
+                if goal == Goal::Removed && was_leaving && member.is_some() && !is_leaving {
+                    let reason = format!("the drain of node {label} was canceled");
+                    return Err(RequestError::Other(reason));
+                }
+                was_leaving |= is_leaving;
                 was_member |= member.is_some();
                 is_polling_leaving_node = is_leaving && status.this_node.as_deref() == Some(node);
             }

@@ -4,7 +4,7 @@
 use comfy_table::{CellAlignment, Table};
 use squorum_admin_api::status::{
     ClusterStatus, Finding, GroupCondition, GroupStatus, MembershipStatus, NodeState, NodeStatus,
-    Severity,
+    Severity, Standing,
 };
 use squorum_client::output::count;
 use squorum_client::table;
@@ -176,7 +176,13 @@ fn nodes_table(status: &ClusterStatus, nodes: &[&NodeStatus]) -> String {
 
 fn node_row(node: &NodeStatus, is_this_node: bool) -> [String; 9] {
     let state = match (node.state, node.membership) {
-        (NodeState::Alive, MembershipStatus::Active) => "up",
+        (NodeState::Alive, MembershipStatus::Active) => match node.standing.unwrap_or_default() {
+            _ if node.has_stop_permit => "may stop",
+            Standing::Eligible => "up",
+            Standing::Recovering => "recovering",
+            Standing::BadlyConnected => "LINK CUT",
+            Standing::Slow => "SLOW",
+        },
         (NodeState::Alive, MembershipStatus::Joining) => "joining",
         (NodeState::Alive, MembershipStatus::Leaving) => "leaving",
         (NodeState::Unreachable, _) => "UNREACHABLE",
@@ -240,7 +246,11 @@ fn group_row(group: &GroupStatus, names: &NodeNames) -> [String; 6] {
     let leader = group.leader.as_deref();
     [
         group.name.clone(),
-        leader.map_or("NONE", |id| names.get(id)).to_owned(),
+        leader
+            .map_or(if group.is_stalled { "STALLED" } else { "NONE" }, |id| {
+                names.get(id)
+            })
+            .to_owned(),
         or_unknown(Some(voters).filter(|voters| !voters.is_empty())),
         group.term.to_string(),
         or_unknown(

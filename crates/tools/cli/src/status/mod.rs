@@ -10,13 +10,14 @@ use std::time::Duration;
 
 use clap::Args;
 use serde::de::DeserializeOwned;
-use squorum_admin_api::status::{ClusterHealth, ClusterStatus};
+use squorum_admin_api::status::{ClusterHealth, ClusterStatus, Finding, FindingKind};
 use squorum_client::admin::AdminClient;
 use squorum_client::output::{Output, OutputArguments, render, write};
 use squorum_client::{CREDENTIALS_HINT, RequestError};
 
 pub(crate) use self::cluster_table::bytes as format_bytes;
 pub(crate) use self::cluster_table::{conclusion, dropped_notifications, format_nodes};
+use crate::quorum;
 use crate::reference::ScopeArguments;
 
 const TIMEOUT: Duration = Duration::from_secs(5);
@@ -108,6 +109,12 @@ pub(crate) fn fetch(admin: &AdminClient) -> Result<ClusterStatus, RequestError> 
 fn report(arguments: &StatusArguments) -> (String, Condition) {
     let (body, status) = match get_with_body::<ClusterStatus>(&arguments.admin, "/status") {
         Ok(response) => response,
+        Err(error @ (RequestError::Rejected { status: 503, .. } | RequestError::TimedOut(..))) => {
+            return match quorum::not_ready_reason(&arguments.admin) {
+                Some(reason) => unverified_report(arguments, &reason),
+                None => failure_report(arguments, &error),
+            };
+        }
         Err(error) => return failure_report(arguments, &error),
     };
     let text = match arguments.format.output {
@@ -128,6 +135,46 @@ fn get_with_body<T: DeserializeOwned>(
 ) -> Result<(String, T), RequestError> {
     let response = admin.get_raw(path, TIMEOUT)?;
     Ok((response.text(), admin.parse(&response)?))
+}
+
+/// Builds the report for a node that cannot verify the caller's access key, because it cannot confirm
+/// that the key is still valid. `reason` comes from the node's readiness check.
+fn unverified_report(arguments: &StatusArguments, reason: &str) -> (String, Condition) {
+    let (kind, advice) = match quorum::means_lost(reason) {
+        true => (
+            FindingKind::NoQuorum,
+            "Start the members that are down with their data directories, or restore network \
+             connectivity to them. Keep the data directories of all nodes.",
+        ),
+        false => (
+            FindingKind::NodeNotServing,
+            "Check the network between the nodes, and their disks.",
+        ),
+    };
+    let finding = Finding::new(
+        kind,
+        reason,
+        "The node cannot serve requests. It cannot confirm that your access key is still valid \
+         either, so it reports no details.",
+        format!(
+            "{advice} For the full status, run this command on a node itself, with \
+             SQUORUM_DATA_DIR set to its data directory."
+        ),
+    );
+    let status = ClusterStatus {
+        version: String::new(),
+        findings: vec![finding],
+        ..ClusterStatus::waiting(None)
+    };
+    let text = match arguments.format.output {
+        Output::Text => render(&status, |status| {
+            let (label, address) = (Condition::Unavailable.label(), arguments.admin.address());
+            let findings = findings::format(&status.findings);
+            format!("{label}: the node at {address} cannot serve requests.\n{findings}")
+        }),
+        Output::Json => format!("{}\n", serde_json::json!(status)),
+    };
+    (text, Condition::Unavailable)
 }
 
 /// Builds the report for a status request that failed.

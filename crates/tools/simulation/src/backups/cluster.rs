@@ -21,7 +21,7 @@ use crate::oracle::{Rule, Violation};
 use crate::queues::members;
 use crate::queues::node::start_process;
 use crate::replicas::Replicas;
-use crate::world::{self, Fault, Planned, World, address_of};
+use crate::world::{self, Fault, Planned, SimDialer, World, address_of};
 
 /// Maximum time for the cluster to bootstrap and create its queues.
 const BOOTSTRAP_MS_MAX: u64 = 20_000;
@@ -135,7 +135,7 @@ impl Cluster {
             self.is_old_key_added.get(),
             entropy,
         );
-        let node = start_process(&machine, process, options).await?;
+        let node = start_process(&machine, process, options, SimDialer::default()).await?;
         let mut calls = self.endpoints[machine.number()].open();
         while let Some(call) = calls.recv().await {
             tokio::task::spawn_local(call(node.clone()));

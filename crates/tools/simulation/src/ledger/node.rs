@@ -35,7 +35,7 @@ pub(super) async fn run(machine: Machine, shared: Shared) -> turmoil::Result {
         process.slow_syncs,
         writer_random,
     ));
-    let peers = Peers::new(node_id(number), 1, Arc::new(SimDialer));
+    let peers = Peers::new(node_id(number), 1, Arc::new(SimDialer::default()));
     peers.set_cluster(*b"simulated groups");
     for (other, name) in NODE_NAMES.iter().enumerate() {
         peers.set_address(node_id(other), address_of(name));

@@ -51,8 +51,13 @@ pub enum Rule {
     Interrupted,
     /// Dead letters are not moved to a disk that has no room
     Overflow,
-    /// After faults are healed, all messages are delivered and all replicas converge
+    /// Requests succeed despite the partial failure of one node or link, and after faults are healed,
+    /// all messages are delivered and all replicas converge
     Liveness,
+    /// The status reports failing requests and cut links, and blames no node that is like the others
+    Honesty,
+    /// Stopping the nodes that get permits stalls no group, and no node waits for a permit in vain
+    Stopping,
     /// A node can restart from any state that a crash leaves on disk
     Start,
     /// A node never exits unless the simulation stops it

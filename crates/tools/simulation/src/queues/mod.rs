@@ -9,6 +9,7 @@ mod gateways;
 mod layout;
 pub(crate) mod members;
 pub(crate) mod node;
+pub mod partial;
 pub(crate) mod plan;
 mod push;
 mod redrive;

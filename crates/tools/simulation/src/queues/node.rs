@@ -100,7 +100,7 @@ pub(super) async fn start(
     if layout.scales_session_limit {
         options.limits.sessions_max = options.limits.sessions_max * layout.machines / MEMBERS_MAX;
     }
-    start_process(machine, process, options).await
+    start_process(machine, process, options, SimDialer::default()).await
 }
 
 /// Starts a node on a machine that has just booted.
@@ -108,6 +108,7 @@ pub(crate) async fn start_process(
     machine: &Machine,
     mut process: Process,
     options: NodeOptions,
+    dialer: SimDialer,
 ) -> Result<Arc<ManagedNode>, Box<dyn Error>> {
     let writer_random = Random::new(process.random.next_u64());
     tokio::spawn(write_log(
@@ -124,7 +125,7 @@ pub(crate) async fn start_process(
         log: process.log,
         clock: Arc::new(machine.clock.clone()),
         entropy: process.entropy,
-        dialer: Arc::new(SimDialer),
+        dialer: Arc::new(dialer),
         incoming: listen().await?.boxed(),
         disk: Arc::new(LogDisk(machine.clone())),
         on_fatal,

@@ -15,12 +15,20 @@ pub const PEER_PORT: u16 = 9326;
 
 /// A dialer that connects to other simulated hosts.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct SimDialer;
+pub struct SimDialer {
+    /// Whether a connection takes two round trips, as it does with TLS.
+    pub has_handshake: bool,
+}
 
 impl Dialer for SimDialer {
     fn dial(&self, address: &str) -> BoxFuture<'static, io::Result<BoxedIo>> {
         let address = address.to_owned();
+        // The simulated network opens a connection in half a round trip.
+        let extra_connections = if self.has_handshake { 3 } else { 0 };
         async move {
+            for _ in 0..extra_connections {
+                TcpStream::connect(address.as_str()).await?;
+            }
             let stream = TcpStream::connect(address).await?;
             Ok(Box::new(CountedStream(stream)) as BoxedIo)
         }

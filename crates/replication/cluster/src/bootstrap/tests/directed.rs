@@ -21,6 +21,7 @@ fn record(nodes: &[u64], stage: Stage) -> ClusterRecord {
     let members = nodes.iter().zip(ADDRESSES);
     let members = members.map(|(node, address)| Member::active(NodeId(*node), address.to_owned()));
     ClusterRecord {
+        limits: Default::default(),
         cluster_id: NEW,
         members: members.collect(),
         shard_count: 8,

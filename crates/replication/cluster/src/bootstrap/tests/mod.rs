@@ -14,6 +14,7 @@ const ADDRESSES: [&str; 5] = ["a:9326", "b:9326", "c:9326", "d:9326", "e:9326"];
 
 fn empty(node: u64, seed_count: usize) -> Introduction {
     Introduction {
+        limits: Default::default(),
         node: NodeId(node),
         address: None,
         seeds: Seeds::new(&ADDRESSES[..seed_count]),

@@ -97,6 +97,9 @@ fn add_shards(
 
 fn start_move(membership: &mut ClusterMembership, started: GroupMove) -> Changed {
     check_nodes(membership, &started.target)?;
+    if let Some(holder) = membership.permit_against_move(started.group, &started.target) {
+        return Err(PlacementRejection::StopPermit(holder));
+    }
     group_at(membership, started.group, started.version)?.move_to(started.target, started.leader);
     Ok(())
 }

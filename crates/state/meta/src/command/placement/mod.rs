@@ -76,6 +76,8 @@ pub enum PlacementRejection {
     MembershipChanging(NodeId),
     #[error("node {0} is not a member of the cluster, or has not joined yet")]
     NoSuchMember(NodeId),
+    #[error("node {0} is about to stop; try again when it has restarted")]
+    StopPermit(NodeId),
     #[error("{0} does not exist")]
     NoSuchGroup(GroupId),
     #[error("the placement has changed since the request was made")]

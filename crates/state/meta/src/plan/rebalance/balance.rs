@@ -132,6 +132,8 @@ impl Layout {
     fn allows(&self, Swap { group, from, to }: Swap) -> bool {
         let placed = &self.groups[group];
         placed.is_settled
+            && !self.is_frozen(group)
+            && !self.nodes[to].has_stop_permit
             && !placed.target.contains(&to)
             && self.nodes[to].has_space(RECEIVE_PERCENT_MAX, placed.bytes)
             && self.zones.excess(&self.swapped(group, from, to))

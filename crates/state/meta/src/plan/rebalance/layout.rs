@@ -41,6 +41,7 @@ pub(super) struct Node {
     pub(super) is_stalled: bool,
     pub(super) is_lost: bool,
     pub(super) is_standby: bool,
+    pub(super) has_stop_permit: bool,
     /// Whether a shard is being copied to the node.
     pub(super) is_receiving: bool,
     pub(super) disk: Option<DiskUsage>,
@@ -92,6 +93,7 @@ impl Node {
             is_stalled: is_silent_for(STALLED_AFTER_MS.min(observed.replace_after_ms)),
             is_lost: is_silent_for(observed.replace_after_ms),
             is_standby: condition.is_standby,
+            has_stop_permit: member.stop_permit.is_some(),
             is_receiving: false,
             disk: condition.disk,
             bytes: 0,
@@ -202,10 +204,17 @@ impl Layout {
         2 * up.count() > voters.len()
     }
 
-    /// Returns `true` if `node` must finish another copy before it can receive `group`. Every
-    /// member already has the metadata group.
+    /// Returns `true` if a voter of `group` is about to stop.
+    pub(super) fn is_frozen(&self, group: usize) -> bool {
+        let mut voters = self.groups[group].replicas.iter();
+        voters.any(|node| self.nodes[*node].has_stop_permit)
+    }
+
+    /// Returns `true` if `node` must restart or finish another copy before it can receive `group`.
+    /// Every member already has the metadata group.
     pub(super) fn is_busy(&self, group: usize, node: usize) -> bool {
-        group != META && self.nodes[node].is_receiving
+        let node = &self.nodes[node];
+        node.has_stop_permit || (group != META && node.is_receiving)
     }
 
     /// Returns the target of `group` with `from` replaced by `to`.

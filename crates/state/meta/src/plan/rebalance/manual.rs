@@ -74,6 +74,10 @@ pub fn manual_move(
         (node.stays, MoveRejection::Leaving(to)),
         (node.is_up, MoveRejection::Down(to)),
         (!node.is_standby, MoveRejection::Standby(to)),
+        (
+            !node.has_stop_permit,
+            PlacementRejection::StopPermit(to).into(),
+        ),
         (!layout.is_busy(group, destination), MoveRejection::Busy(to)),
         (has_space, MoveRejection::NoSpace(to)),
         (

@@ -19,6 +19,7 @@
 //! 3. A move never concentrates a group in one zone, unless the members leave no other choice
 //!    or it replaces a voter in a zone that has failed.
 //! 4. No rule makes a move that an earlier rule would undo, so the moves come to an end.
+//! 5. No move starts in a group while one of its old or new voters holds a stop permit.
 
 mod balance;
 mod forecast;

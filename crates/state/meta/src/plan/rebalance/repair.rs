@@ -93,6 +93,7 @@ impl Layout {
         let voters = &self.groups[group].target;
         let is_fine = |node: &usize| self.nodes[*node].is_up && self.nodes[*node].stays;
         self.groups[group].is_settled
+            && !self.is_frozen(group)
             && voters.iter().all(is_fine)
             && self.has_majority(group, voters)
     }
@@ -109,7 +110,8 @@ impl Layout {
     fn groups_where(&self, matches: impl Fn(usize) -> bool) -> Vec<usize> {
         let groups = self.groups.iter().enumerate();
         let idle = groups.filter(|(_, it)| it.reason.is_none() && it.target == it.replicas);
-        Vec::from_iter(idle.map(|(group, _)| group).filter(|group| matches(*group)))
+        let idle = idle.map(|(group, _)| group);
+        Vec::from_iter(idle.filter(|group| !self.is_frozen(*group) && matches(*group)))
     }
 
     fn restore_all(&mut self, groups: Vec<usize>, reason: MoveReason) -> Vec<(GroupId, Obstacle)> {

@@ -26,6 +26,7 @@ use self::operator::Operator;
 use self::producer::Producer;
 pub(super) use self::producer::standard_entry;
 use self::publisher::Publisher;
+pub(super) use self::publisher::publication;
 use self::pusher::Pusher;
 use super::Shared;
 use super::call::{Call, ReplySender};

@@ -113,7 +113,7 @@ impl Publisher {
     }
 }
 
-pub(super) fn publication(id: MessageId, tag: Tag, group: Option<&str>) -> Publication {
+pub(in crate::queues) fn publication(id: MessageId, tag: Tag, group: Option<&str>) -> Publication {
     let deduplication_id = group.map(|_| tag.0.to_string());
     Publication {
         id,

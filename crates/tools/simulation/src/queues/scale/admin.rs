@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use squorum_management::FewerReplicas::Allowed;
 use squorum_management::ManagedNode;
 use squorum_meta::ReplicationFactor;
 use squorum_meta::command::PlacementChange;
@@ -32,8 +33,8 @@ pub(super) async fn serve(node: Arc<ManagedNode>, call: AdminCall) {
                 text(node.administration.set_replication_factor(it).await)
             }
             AdminRequest::Add(id) => text(node.administration.add_node(id).await),
-            AdminRequest::Drain(id) => text(node.administration.drain_node(id).await),
-            AdminRequest::Remove(id) => text(node.administration.remove_node(id).await),
+            AdminRequest::Drain(id) => text(node.administration.drain_node(id, Allowed).await),
+            AdminRequest::Remove(id) => text(node.administration.remove_node(id, Allowed).await),
             AdminRequest::Change(change) => text(node.force_placement(change).await),
         }
     };

@@ -1,0 +1,103 @@
+//! A node's cost, which is the time that it would add to every commit as a leader.
+
+use std::collections::VecDeque;
+use std::time::Duration;
+
+/// Number of samples that make up the cost. They cover two seconds.
+pub(super) const SAMPLES: usize = 10;
+
+/// Number of the worst samples that are ignored, so that one short stall does not impair a node.
+const IGNORED: usize = 2;
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Cost {
+    /// The time that the node's nearest majority needs to respond to a poll.
+    pub round_trip: Duration,
+    /// The time for which a write to the log waits for its sync.
+    pub sync: Duration,
+    /// The time by which the node's timers are late, because its process gets too little CPU.
+    pub pause: Duration,
+}
+
+impl Cost {
+    pub fn total(self) -> Duration {
+        self.round_trip + self.sync + self.pause
+    }
+}
+
+/// The most recent samples of the cost.
+#[derive(Debug, Default)]
+pub(super) struct Window(VecDeque<Cost>);
+
+impl Window {
+    pub(super) fn push(&mut self, sample: Cost) {
+        if self.0.len() == SAMPLES {
+            self.0.pop_front();
+        }
+        self.0.push_back(sample);
+    }
+
+    /// Returns `None` until the window is full.
+    pub(super) fn average(&self) -> Option<Cost> {
+        let mut samples = Vec::from_iter(self.0.iter().copied());
+        samples.sort_by_key(|sample| sample.total());
+        let kept = &samples.get(..SAMPLES)?[..SAMPLES - IGNORED];
+        let mean = |part: fn(&Cost) -> Duration| {
+            kept.iter().map(part).sum::<Duration>() / kept.len() as u32
+        };
+        Some(Cost {
+            round_trip: mean(|it| it.round_trip),
+            sync: mean(|it| it.sync),
+            pause: mean(|it| it.pause),
+        })
+    }
+
+    pub(super) fn shortest_round_trip(&self) -> Duration {
+        // A pause was subtracted from the round trip of its sample, and may have hidden it.
+        let round_trips = self.0.iter().map(|it| it.round_trip + it.pause);
+        round_trips.min().unwrap_or_default()
+    }
+}
+
+/// Returns the cost that a majority of the voters does not exceed, or `None` if fewer than a
+/// majority report one.
+pub(super) fn median(voters: usize, costs: impl Iterator<Item = Duration>) -> Option<Duration> {
+    let mut costs = Vec::from_iter(costs);
+    costs.sort_unstable();
+    costs.get(voters / 2).copied()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn average_ms(sync_ms: &[u64]) -> Option<u128> {
+        let mut window = Window::default();
+        for sync in sync_ms.iter().copied().map(Duration::from_millis) {
+            window.push(Cost {
+                sync,
+                ..Cost::default()
+            });
+        }
+        window.average().map(|cost| cost.total().as_millis())
+    }
+
+    #[test]
+    fn a_short_stall_barely_counts_and_a_lasting_delay_counts_in_full() {
+        assert_eq!(average_ms(&[400; SAMPLES - 1]), None);
+        assert_eq!(average_ms(&[400; SAMPLES]), Some(400));
+        assert_eq!(average_ms(&[0, 0, 0, 200, 400, 600, 0, 0, 0, 0]), Some(25));
+    }
+
+    #[test]
+    fn voters_without_a_cost_count_as_the_slowest() {
+        let median_ms = |voters, costs: &[u64]| {
+            let costs = costs.iter().copied().map(Duration::from_millis);
+            median(voters, costs).map(|it| it.as_millis())
+        };
+        assert_eq!(median_ms(3, &[200, 1, 2]), Some(2));
+        assert_eq!(median_ms(3, &[200, 1]), Some(200));
+        assert_eq!(median_ms(4, &[200, 1, 2, 300]), Some(200));
+        assert_eq!(median_ms(3, &[200]), None);
+    }
+}

@@ -1,0 +1,74 @@
+//! Decides whether this node is fit to lead Raft groups.
+//!
+//! Each node judges only itself, and gossips the result. All members therefore agree on which nodes
+//! are impaired, even if they cannot reach each other.
+
+mod cost;
+mod links;
+mod monitor;
+mod standing;
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use squorum_proto::cluster as proto;
+use squorum_status::Standing;
+use squorum_types::NodeId;
+
+pub use self::cost::Cost;
+pub use self::monitor::FitnessMonitor;
+
+/// A node's own assessment of how well it is suited to lead.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Fitness {
+    pub cost: Cost,
+    /// The shortest recent round trip to the nearest majority. Load does not affect this value.
+    pub distance: Duration,
+    /// The running members that the node cannot reach.
+    pub cut_members: BTreeSet<NodeId>,
+    pub standing: Standing,
+}
+
+pub(crate) fn as_ms(time: Duration) -> u32 {
+    u32::try_from(time.as_millis()).unwrap_or(u32::MAX)
+}
+
+impl From<Fitness> for proto::Fitness {
+    fn from(fitness: Fitness) -> Self {
+        let standing = match fitness.standing {
+            Standing::Eligible => proto::Standing::Eligible,
+            Standing::Recovering => proto::Standing::Recovering,
+            Standing::BadlyConnected => proto::Standing::BadlyConnected,
+            Standing::Slow => proto::Standing::Slow,
+        };
+        proto::Fitness {
+            round_trip_ms: as_ms(fitness.cost.round_trip),
+            sync_ms: as_ms(fitness.cost.sync),
+            pause_ms: as_ms(fitness.cost.pause),
+            distance_ms: as_ms(fitness.distance),
+            cut_members: fitness.cut_members.iter().map(|node| node.0).collect(),
+            standing: standing.into(),
+        }
+    }
+}
+
+impl From<proto::Fitness> for Fitness {
+    fn from(fitness: proto::Fitness) -> Self {
+        let time = |ms: u32| Duration::from_millis(ms.into());
+        Fitness {
+            cost: Cost {
+                round_trip: time(fitness.round_trip_ms),
+                sync: time(fitness.sync_ms),
+                pause: time(fitness.pause_ms),
+            },
+            distance: time(fitness.distance_ms),
+            cut_members: fitness.cut_members.iter().copied().map(NodeId).collect(),
+            standing: match fitness.standing() {
+                proto::Standing::Eligible => Standing::Eligible,
+                proto::Standing::Recovering => Standing::Recovering,
+                proto::Standing::BadlyConnected => Standing::BadlyConnected,
+                proto::Standing::Slow => Standing::Slow,
+            },
+        }
+    }
+}

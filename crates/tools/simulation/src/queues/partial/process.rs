@@ -1,0 +1,200 @@
+//! Runs a node together with its clients, and watches its health.
+
+use std::future::pending;
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use futures::future::BoxFuture;
+use http::{Request, Response};
+use serde_json::Value;
+use squorum_consensus::ApplyOn;
+use squorum_identities::{Profile, bootstrap_change};
+use squorum_management::{ManagedNode, StopAnswer, StopMode};
+use squorum_node::{BootstrapKeys, ChangeRecords, CheckpointOptions, ClusterHealth, NodeOptions};
+use squorum_push::{BodyLimit, Runner, RunnerOptions, Transport, TransportError};
+use squorum_types::{AccountId, FEATURE_LEVEL, Timestamp};
+use tokio::time::sleep;
+
+use super::Shared;
+use super::plan::{Case, Plan};
+use super::record::{Health, Leader};
+use super::workload::{SHARDS, Workload};
+use crate::environment::{EPOCH_MS, SimEntropy, elapsed_ms};
+use crate::machine::Machine;
+use crate::queues::body;
+use crate::queues::node::start_process;
+use crate::trace::event;
+use crate::world::{SimDialer, address_of, node_names};
+
+const HEALTH_INTERVAL: Duration = Duration::from_millis(400);
+const LEADER_INTERVAL: Duration = Duration::from_millis(50);
+const ASK_INTERVAL: Duration = Duration::from_millis(100);
+
+/// Runs the node until the simulation kills its process.
+pub(super) async fn run(machine: Machine, shared: Shared) -> turmoil::Result {
+    let (process, number) = (machine.boot()?, machine.number());
+    let dialer = SimDialer {
+        has_handshake: shared.plan.has_handshake,
+    };
+    let node = start_process(&machine, process, options(&machine, &shared.plan), dialer).await?;
+    let options = RunnerOptions {
+        http_requests_max: RunnerOptions::HTTP_REQUESTS_MAX,
+        may_dead_letter: Arc::new(|_, _| Ok(true)),
+        mapping_denial: Arc::new(|_, _, _| None),
+        transport: Some(Arc::new(Function(shared.clone()))),
+    };
+    tokio::spawn(Runner::new(node.gateway().clone(), options).run(Box::pin(pending())));
+    tokio::join!(
+        watch_health(&node, number, &shared),
+        watch_leaders(&node, &shared),
+        ask_to_stop(&node, number, &shared),
+        Workload::run(node.gateway(), number, &shared),
+    );
+    Ok(())
+}
+
+fn options(machine: &Machine, plan: &Plan) -> NodeOptions {
+    let defaults = NodeOptions::new(machine.node_id(), machine.scratch());
+    let mut options = NodeOptions {
+        name: machine.name.to_owned(),
+        seeds: Vec::from_iter(node_names(plan.nodes).iter().copied().map(address_of)),
+        advertise: address_of(machine.name),
+        incarnation: Some(machine.next_incarnation()),
+        shard_count: SHARDS,
+        replication_factor: plan.replication_factor,
+        time_limits: plan.limits,
+        apply_on: ApplyOn::Caller,
+        feature_level: FEATURE_LEVEL - u32::from(plan.case == Case::SlowNodeDuringUpgrade),
+        bootstrap_keys: plan.has_authentication.then(root_keys),
+        push: Arc::new(plan.push.settings()),
+        ..defaults
+    };
+    options.rebalance.replicas_per_node = Some(2);
+    if plan.restarts_nodes() {
+        // A restarted node needs snapshots, which take several seconds.
+        options.snapshot_bytes_per_second = 64 << 10;
+        options.checkpoint = CheckpointOptions {
+            log_bytes: 64 << 10,
+            interval: Duration::from_secs(1),
+            log_bytes_kept: 0,
+        };
+    }
+    options
+}
+
+fn root_keys() -> BootstrapKeys {
+    let profile = Profile {
+        name: "default".to_owned(),
+        access_key_id: "AKIASIMULATION000000".to_owned(),
+        secret: "s".repeat(40),
+        account: None,
+    };
+    let keys = [(AccountId::default(), profile)];
+    let change = bootstrap_change(&keys, &SimEntropy::new(0), Timestamp(EPOCH_MS));
+    let puts = change.puts.into_iter();
+    BootstrapKeys {
+        digest: [0; 32],
+        change: ChangeRecords {
+            expected: change.expected,
+            puts: puts.map(|(key, value)| (key, value.0)).collect(),
+            deletes: change.deletes,
+        },
+    }
+}
+
+async fn watch_health(node: &ManagedNode, number: usize, shared: &Shared) {
+    let mut reported = Vec::new();
+    loop {
+        let (status, at_ms) = (node.observer.status(), elapsed_ms());
+        let findings = Vec::from_iter(status.findings.iter().filter_map(|it| it.code.clone()));
+        let fitness = node.members.view.fitness().unwrap_or_default();
+        if findings != reported {
+            let texts = Vec::from_iter(status.findings.iter().map(|it| &it.what));
+            event!(shared.trace, at_ms, "node{} reports {texts:?}", number + 1);
+            reported.clone_from(&findings);
+        }
+        shared.recorder.lock().health.push(Health {
+            node: number,
+            at_ms,
+            is_healthy: status.health == ClusterHealth::Healthy,
+            is_ready: node.health().ready,
+            is_impaired: fitness.standing.is_impaired(),
+            findings,
+        });
+        sleep(HEALTH_INTERVAL).await;
+    }
+}
+
+async fn watch_leaders(node: &ManagedNode, shared: &Shared) {
+    loop {
+        for (group, leadership) in node.leaderships() {
+            let (Some(leader), term) = (leadership.leader, leadership.term) else {
+                continue;
+            };
+            let known_ms = elapsed_ms();
+            let leaders = &mut shared.recorder.lock().leaders;
+            leaders.entry((group, term)).or_insert_with(|| {
+                let name = node.observer.member_names().label(leader);
+                event!(
+                    shared.trace,
+                    known_ms,
+                    "{name} leads {group} in term {term}"
+                );
+                Leader {
+                    node: leader,
+                    known_ms,
+                }
+            });
+        }
+        sleep(LEADER_INTERVAL).await;
+    }
+}
+
+/// Asks whether the node may stop whenever the driver wants to know.
+async fn ask_to_stop(node: &ManagedNode, number: usize, shared: &Shared) {
+    let mode = match shared.plan.restarts_nodes() {
+        true => StopMode::Permit,
+        false => StopMode::Check,
+    };
+    loop {
+        sleep(ASK_INTERVAL).await;
+        if !shared.recorder.lock().asking.contains(&number) {
+            continue;
+        }
+        let decision = node
+            .administration
+            .prepare_stop(node.members.node_id(), mode);
+        let Ok(decision) = decision.await else {
+            continue;
+        };
+        let answer = decision.answer;
+        event!(shared.trace, elapsed_ms(), "node{} {answer}", number + 1);
+        if !matches!(answer, StopAnswer::Wait { .. }) {
+            node.transfer_leadership().await;
+        }
+        shared.recorder.lock().answers.insert(number, answer);
+    }
+}
+
+/// A function that processes every message at once.
+struct Function(Shared);
+
+impl Transport for Function {
+    fn post(
+        &self,
+        request: Request<Bytes>,
+        _limit: BodyLimit,
+    ) -> BoxFuture<'_, Result<Response<Bytes>, TransportError>> {
+        let event: Value = serde_json::from_slice(request.body()).unwrap_or_default();
+        let records = event["Records"].as_array().into_iter().flatten();
+        let bodies = records.filter_map(|it| Some(Bytes::from(it["body"].as_str()?.to_owned())));
+        let arrived = &mut self.0.recorder.lock().arrived;
+        for tag in bodies.filter_map(|it| body::tag(&it)) {
+            arrived.entry(tag).or_insert_with(elapsed_ms);
+        }
+        Box::pin(std::future::ready(Ok(Response::new(Bytes::from_static(
+            b"{}",
+        )))))
+    }
+}
