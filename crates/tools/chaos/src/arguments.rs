@@ -16,7 +16,7 @@ const RESULT: &str = "Result";
 /// Inject faults into a cluster under load and check that no message is lost
 ///
 /// With no options, this starts three temporary nodes, injects each kind of fault once, and writes
-/// an HTML report. It takes about two minutes. To test your own application against the failing
+/// an HTML report. It takes two to three minutes. To test your own application against the failing
 /// cluster, give its command after `--`. To test an existing cluster, use --endpoint and --plan.
 ///
 /// Exits with 0 if the test passed, 1 if a rule was violated, 2 if the test could not start, and 3 if
@@ -28,7 +28,7 @@ pub struct Arguments {
     pub(crate) faults: Vec<FaultKind>,
 
     /// Typical duration of each fault
-    #[arg(long, value_name = "DURATION", default_value = "8s", value_parser = parse_fault_duration)]
+    #[arg(long, value_name = "DURATION", default_value = "6s", value_parser = parse_fault_duration)]
     #[arg(help_heading = FAULTS)]
     pub(crate) fault_duration: Duration,
 
@@ -70,6 +70,8 @@ pub struct Arguments {
     report: Option<PathBuf>,
 
     /// Fail if a queue accepts no message for this long during a fault that leaves a majority
+    ///
+    /// With a built-in fault, the limit also applies to each node that the fault does not target.
     #[arg(long, value_name = "DURATION", value_parser = parse_duration, help_heading = RESULT)]
     pub(crate) max_stall: Option<Duration>,
 

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::Serialize;
 
+use super::sdk::SdkView;
 use crate::history::{Action, Call, Failure, Fault, History, Queue};
 use crate::text::count;
 
@@ -22,9 +23,19 @@ pub(crate) struct Impact<'a> {
     pub(crate) evidence: Vec<String>,
     /// The longest time in which one of the queues acknowledged no send at any endpoint.
     pub(crate) stall: f64,
+    /// The longest such time at a single endpoint that had to keep serving.
+    pub(crate) node_stall: Option<NodeStall<'a>>,
+    /// The number of failed attempts, most of which are probes of a node that is down.
     pub(crate) failed_calls: usize,
+    pub(crate) sdk: SdkView,
     /// Whether both queues accepted and delivered messages while the fault was in effect.
     pub(crate) has_progress: bool,
+}
+
+#[derive(Debug, Serialize)]
+pub(crate) struct NodeStall<'a> {
+    pub(crate) endpoint: &'a str,
+    pub(crate) stall: f64,
 }
 
 impl<'a> Impact<'a> {
@@ -48,11 +59,20 @@ impl<'a> Impact<'a> {
                 .within(fault.injected, fault.ended)
                 .any(|call| call.completed(action, queue))
         };
-        let stalls = Queue::ALL.map(|queue| longest_stall(history, queue, from, to));
+        let stall = |endpoint| {
+            let stalls = Queue::ALL.map(|queue| longest_stall(history, queue, endpoint, from, to));
+            stalls.into_iter().fold(0.0, f64::max)
+        };
+        let node_stalls = fault.bystanders.iter().map(|endpoint| NodeStall {
+            endpoint,
+            stall: stall(Some(endpoint)),
+        });
         Impact {
             fault,
             evidence,
-            stall: stalls.into_iter().fold(0.0, f64::max),
+            stall: stall(None),
+            node_stall: node_stalls.max_by(|a, b| a.stall.total_cmp(&b.stall)),
+            sdk: SdkView::new(history.ended_between(from, to)),
             failed_calls: history
                 .ended_between(from, to)
                 .iter()
@@ -66,11 +86,18 @@ impl<'a> Impact<'a> {
 }
 
 /// Returns the longest gap between acknowledged sends, counting from the last one before `from`.
-fn longest_stall(history: &History, queue: Queue, from: f64, to: f64) -> f64 {
+fn longest_stall(
+    history: &History,
+    queue: Queue,
+    endpoint: Option<&str>,
+    from: f64,
+    to: f64,
+) -> f64 {
     let acknowledgements = |from, to| {
         let calls = history.ended_between(from, to).iter();
         calls
             .filter(|call| call.completed(Action::Send, queue))
+            .filter(move |call| endpoint.is_none_or(|it| it == call.endpoint))
             .map(|call| call.ended)
     };
     let mut previous = acknowledgements(0.0, from).next_back().unwrap_or(from);

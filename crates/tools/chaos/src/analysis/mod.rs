@@ -9,6 +9,7 @@ mod events;
 mod fifo;
 mod impact;
 mod rule;
+mod sdk;
 
 use serde::Serialize;
 
@@ -131,15 +132,17 @@ impl<'a> Analysis<'a> {
                 );
                 self.violations.add(rule::PROGRESS, text, &[]);
             }
-            if let Some(limit) = self
-                .history
-                .run
-                .max_stall
-                .filter(|limit| impact.stall > *limit)
+            let at_node = impact
+                .node_stall
+                .iter()
+                .map(|it| (it.stall, format!(" at {}", it.endpoint)));
+            let mut stalls = std::iter::once((impact.stall, String::new())).chain(at_node);
+            if let Some(limit) = self.history.run.max_stall
+                && let Some((stall, place)) = stalls.find(|(stall, _)| *stall > limit)
             {
-                let (stall, limit) = (seconds(impact.stall), seconds(limit));
+                let (stall, limit) = (seconds(stall), seconds(limit));
                 let text = format!(
-                    "The fault \"{name}\" stalled a queue for {stall}, and the limit is {limit}."
+                    "The fault \"{name}\" stalled a queue{place} for {stall}, and the limit is {limit}."
                 );
                 self.violations.add(rule::STALL, text, &[]);
             }

@@ -56,6 +56,9 @@ pub(crate) struct Fault {
     pub(crate) target: Option<String>,
     /// Whether a majority of the nodes stays available, so that the cluster must make progress.
     pub(crate) majority: bool,
+    /// The endpoints that must each keep serving. Only a built-in fault knows them.
+    #[serde(default)]
+    pub(crate) bystanders: Vec<String>,
     pub(crate) started: f64,
     /// The time from which the fault was fully in effect.
     pub(crate) injected: f64,

@@ -16,6 +16,16 @@ pub(crate) enum FaultKind {
     Isolate,
     /// Cut the link between the leader and one follower
     CutLink,
+    /// Keep the leader from connecting to one follower, which can still connect to it
+    OneWay,
+    /// Add 230 ms to every round trip to the leader
+    SlowNode,
+    /// Stall the leader's connections at random, as packet loss does
+    Lossy,
+    /// Cut and repair the leader's links every second
+    Flap,
+    /// Let the leader run for only a fifth of the time
+    Starve,
     /// Add 100 ms to every round trip between nodes
     Delay,
     /// Execute requests but lose a quarter of the responses

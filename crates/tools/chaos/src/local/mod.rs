@@ -17,6 +17,7 @@ use std::time::Duration;
 use futures::future::join_all;
 use rustix::process::Signal;
 use tokio::sync::watch;
+use tokio::time::sleep;
 
 pub(crate) use self::client_proxy::ClientProxy;
 pub(crate) use self::fault::FaultKind;
@@ -27,6 +28,10 @@ use crate::history::{Crash, Record, Recorder};
 
 pub(crate) const NODES: usize = 3;
 const ROUND_TRIP: Duration = Duration::from_millis(100);
+/// Just over the leader's lease, at which a slow node does the most harm.
+const SLOW_ROUND_TRIP: Duration = Duration::from_millis(230);
+const FLAP_PERIOD: Duration = Duration::from_secs(2);
+const STARVE_PERIOD: Duration = Duration::from_millis(500);
 
 #[derive(Debug)]
 pub(crate) struct LocalCluster {
@@ -77,14 +82,30 @@ impl LocalCluster {
         ClientProxy::start(nodes, self.conditions.subscribe()).await
     }
 
-    /// Injects a fault and describes its target. The caller performs a rolling restart itself, with
-    /// [`shut_down`](Self::shut_down) and [`heal`](Self::heal).
-    pub(crate) async fn inject(&self, kind: FaultKind, leader: Option<&str>) -> String {
-        let leader = self
+    /// Returns the position of the node that `name` refers to, or of the first node.
+    pub(crate) fn position(&self, name: Option<&str>) -> usize {
+        let mut names = self.nodes.iter().map(|node| node.name.as_str());
+        names.position(|it| Some(it) == name).unwrap_or(0)
+    }
+
+    /// Returns the nodes that must keep serving their own clients during a fault.
+    pub(crate) fn bystanders(&self, kind: FaultKind, leader: usize) -> Vec<String> {
+        let nodes = self
             .nodes
             .iter()
-            .position(|node| Some(node.name.as_str()) == leader)
-            .unwrap_or(0);
+            .enumerate()
+            .filter(|(index, _)| match kind {
+                FaultKind::RollingRestart | FaultKind::KillAll => false,
+                FaultKind::CutLink | FaultKind::OneWay => true,
+                FaultKind::Delay | FaultKind::LostResponses => true,
+                _ => *index != leader,
+            });
+        nodes.map(|(_, node)| node.name.clone()).collect()
+    }
+
+    /// Injects a fault and describes its target. The caller performs a rolling restart itself, with
+    /// [`shut_down`](Self::shut_down) and [`heal`](Self::heal).
+    pub(crate) async fn inject(&self, kind: FaultKind, leader: usize) -> String {
         let (node, follower) = (&self.nodes[leader], (leader + 1) % NODES);
         let mut conditions = Conditions::default();
         match kind {
@@ -93,26 +114,51 @@ impl LocalCluster {
                 node.signal(Signal::STOP);
                 conditions.paused_node = Some(leader);
             }
-            FaultKind::Isolate => {
-                conditions.cut_links = (1..NODES)
-                    .map(|step| (leader, (leader + step) % NODES))
-                    .collect()
+            FaultKind::Isolate => conditions = Conditions::with_cut(leader, 0..NODES),
+            FaultKind::CutLink => conditions = Conditions::with_cut(leader, [follower]),
+            FaultKind::OneWay => conditions.cut_links = vec![(leader, follower)],
+            FaultKind::SlowNode => {
+                (conditions.slow_node, conditions.delay) = (Some(leader), SLOW_ROUND_TRIP / 2);
             }
-            FaultKind::CutLink => conditions.cut_links = vec![(leader, follower)],
+            FaultKind::Lossy => conditions.lossy_node = Some(leader),
             FaultKind::Delay => conditions.delay = ROUND_TRIP / 2,
             FaultKind::LostResponses => conditions.loses_responses = true,
-            FaultKind::RollingRestart => {}
+            FaultKind::Flap | FaultKind::Starve | FaultKind::RollingRestart => {}
             FaultKind::KillAll => self.kill_all().await,
         }
         self.conditions.send_replace(conditions);
         match kind {
-            FaultKind::Kill | FaultKind::Pause | FaultKind::Isolate => {
-                format!("{}, the leader", node.name)
+            FaultKind::CutLink | FaultKind::OneWay => {
+                format!("{} to {}", node.name, self.nodes[follower].name)
             }
-            FaultKind::CutLink => format!("{} to {}", node.name, self.nodes[follower].name),
             FaultKind::Delay => format!("{} ms per round trip", ROUND_TRIP.as_millis()),
             FaultKind::LostResponses => "1 in 4 at the proxy".to_owned(),
             FaultKind::RollingRestart | FaultKind::KillAll => "all nodes".to_owned(),
+            _ => format!("{}, the leader", node.name),
+        }
+    }
+
+    /// Keeps switching an intermittent fault on and off. Never returns.
+    pub(crate) async fn sustain(&self, kind: FaultKind, leader: usize) {
+        loop {
+            match kind {
+                FaultKind::Flap => {
+                    for conditions in [
+                        Conditions::with_cut(leader, 0..NODES),
+                        Conditions::default(),
+                    ] {
+                        self.conditions.send_replace(conditions);
+                        sleep(FLAP_PERIOD / 2).await;
+                    }
+                }
+                FaultKind::Starve => {
+                    for (signal, fifths) in [(Signal::STOP, 4), (Signal::CONT, 1)] {
+                        self.nodes[leader].signal(signal);
+                        sleep(STARVE_PERIOD * fifths / 5).await;
+                    }
+                }
+                _ => std::future::pending().await,
+            }
         }
     }
 

@@ -13,20 +13,49 @@ pub(super) const CHUNK_BYTES: usize = 16 << 10;
 const CONNECTIONS_MAX: usize = 4096;
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 const ACCEPT_RETRY_PAUSE: Duration = Duration::from_millis(50);
+/// The share of a lossy node's packets that are lost, and the time after which TCP sends one again.
+const LOSS: f64 = 0.3;
+const RETRANSMISSION_TIMEOUT: Duration = Duration::from_millis(200);
 
 /// The faults that the proxies apply. The default is a healthy network.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Conditions {
+    /// The pairs of nodes whose first node cannot use its connections to the second.
     pub(super) cut_links: Vec<(usize, usize)>,
     /// The one-way delay between nodes.
     pub(super) delay: Duration,
+    /// The only node whose links are delayed, or `None` if all links are.
+    pub(super) slow_node: Option<usize>,
+    pub(super) lossy_node: Option<usize>,
     pub(super) loses_responses: bool,
     pub(super) paused_node: Option<usize>,
 }
 
 impl Conditions {
-    pub(super) fn is_cut(&self, a: usize, b: usize) -> bool {
-        self.cut_links.contains(&(a, b)) || self.cut_links.contains(&(b, a))
+    /// Returns the conditions in which the links between `node` and `others` are cut both ways.
+    pub(super) fn with_cut(node: usize, others: impl IntoIterator<Item = usize>) -> Conditions {
+        let others = others.into_iter().filter(|other| *other != node);
+        Conditions {
+            cut_links: others.flat_map(|it| [(node, it), (it, node)]).collect(),
+            ..Conditions::default()
+        }
+    }
+
+    pub(super) fn is_cut(&self, from: usize, to: usize) -> bool {
+        self.cut_links.contains(&(from, to))
+    }
+
+    /// Returns the time that the next packet needs from one end of a link to the other.
+    pub(super) fn transit_time(&self, from: usize, to: usize) -> Duration {
+        let is_end = |node| node == from || node == to;
+        if self.lossy_node.is_some_and(is_end) && rand::random_bool(LOSS) {
+            // The timeout doubles if the retransmission is lost too.
+            return RETRANSMISSION_TIMEOUT * if rand::random_bool(LOSS) { 3 } else { 1 };
+        }
+        match self.slow_node.is_none_or(is_end) {
+            true => self.delay,
+            false => Duration::ZERO,
+        }
     }
 }
 

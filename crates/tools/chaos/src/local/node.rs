@@ -43,6 +43,7 @@ impl Node {
         child::remove_variables(&mut command, &["SQUORUM_", "AWS_", "NOTIFY_SOCKET"]);
         command
             .args(["--name", &self.name, "--seeds", &self.seeds])
+            .args(["--stop-wait-seconds", "30"])
             .arg("--data-dir")
             .arg(&self.directory);
         for (flag, address) in [

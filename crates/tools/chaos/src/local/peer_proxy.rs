@@ -13,7 +13,7 @@ use squorum_peer::{BoxedIo, Dialer};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use tokio::net::TcpStream;
 use tokio::sync::{mpsc, watch};
-use tokio::time::{Instant, sleep_until, timeout};
+use tokio::time::{Instant, sleep, sleep_until, timeout};
 
 use super::network::{CHUNK_BYTES, Conditions, connect, serve};
 
@@ -67,7 +67,7 @@ async fn relay(
         conditions,
     };
     tokio::select! {
-        () = link.until_connected() => {}
+        () = link.shake_hands() => {}
         // The caller has given up.
         _ = caller.read_u8() => return Ok(()),
     }
@@ -87,6 +87,19 @@ struct Link {
 }
 
 impl Link {
+    fn transit_time(&self) -> Duration {
+        self.conditions.borrow().transit_time(self.from, self.to)
+    }
+
+    /// Waits for the round trip that opens a connection.
+    async fn shake_hands(&self) {
+        self.until_connected().await;
+        let round_trip = self.transit_time() + self.transit_time();
+        if !round_trip.is_zero() {
+            sleep(round_trip).await;
+        }
+    }
+
     async fn until_connected(&self) {
         _ = self
             .conditions
@@ -106,7 +119,7 @@ impl Link {
         let read = async move {
             let mut buffer = vec![0; CHUNK_BYTES];
             while let Ok(length @ 1..) = source.read(&mut buffer).await {
-                let release = Instant::now() + self.conditions.borrow().delay;
+                let release = Instant::now() + self.transit_time();
                 sender
                     .send((release, buffer[..length].to_vec()))
                     .await

@@ -25,8 +25,8 @@ pub(crate) fn html(analysis: &Analysis<'_>) -> String {
                 h2 { "Faults" }
                 p.note {
                     "A stall is a period in which a queue acknowledged no send at any endpoint. A client "
-                    "that is connected to a hung node waits longer, until its own timeout. Most failed "
-                    "calls come from clients that deliberately keep calling the faulty node. Recovery is "
+                    "that is connected to a hung node waits longer, until its own timeout. A send counts as "
+                    "failed only if it would also have failed with an SDK's default retries. Recovery is "
                     "the time from the end of the fault until every endpoint works again."
                 }
                 section { (tables::faults(analysis)) }

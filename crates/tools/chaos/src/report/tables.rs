@@ -63,7 +63,7 @@ pub(super) fn faults(analysis: &Analysis<'_>) -> Markup {
         table {
             tr {
                 th { "Fault" } th.number { "Start" } th.number { "Duration" }
-                th.number { "Longest stall" } th.number { "Failed calls" } th.number { "Recovery" }
+                th.number { "Longest stall" } th.number { "Failed with SDK retries" } th.number { "Recovery" }
                 th { "Evidence that it happened" }
             }
             @for impact in analysis.impacts.iter().take(FAULTS_MAX) {
@@ -72,8 +72,15 @@ pub(super) fn faults(analysis: &Analysis<'_>) -> Markup {
                     td.name { b { (fault.name) } @if let Some(target) = &fault.target { small { (target) } } }
                     td.number { (format!("{:.0} s", fault.started)) }
                     td.number { (format!("{:.1} s", fault.ended - fault.started)) }
-                    td.number { b { (seconds(impact.stall)) } @if !fault.majority { small { "no majority" } } }
-                    td.number { (number(impact.failed_calls)) }
+                    td.number {
+                        b { (seconds(impact.stall)) }
+                        @if !fault.majority { small { "no majority" } }
+                        @if let Some(at) = &impact.node_stall { small { (seconds(at.stall)) " at " (at.endpoint) } }
+                    }
+                    td.number {
+                        b { (number(impact.sdk.failed_sends)) } " of " (count(impact.sdk.sends, "send"))
+                        small { "slowest " (seconds(impact.sdk.longest_wait)) }
+                    }
                     td.number {
                         (fault.recovered.map_or("not seen".to_owned(), |at| format!("{:.1} s", at - fault.ended)))
                     }

@@ -159,7 +159,7 @@ impl Driver<'_> {
 
     /// Runs without a fault for a while. Returns `true` if the run can continue.
     async fn rest(&self) -> bool {
-        self.pause(REST_MAX.min(self.arguments.fault_duration / 2))
+        self.pause(REST_MAX.min(self.arguments.fault_duration / 4))
             .await;
         self.until_healthy().await
     }

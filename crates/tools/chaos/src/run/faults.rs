@@ -25,7 +25,9 @@ impl Driver<'_> {
         mut duration: Duration,
     ) {
         let mut fault = self.new_fault(kind.name(), kind != FaultKind::KillAll);
-        let target = cluster.inject(kind, self.leader().as_deref()).await;
+        let leader = cluster.position(self.leader().as_deref());
+        fault.bystanders = cluster.bystanders(kind, leader);
+        let target = cluster.inject(kind, leader).await;
         fault.injected = self.recorder.now();
         self.print(&format!("Injecting {} ({target})", fault.name));
         fault.target = Some(target);
@@ -33,7 +35,10 @@ impl Driver<'_> {
             self.restart_in_turn(cluster, std::mem::take(&mut duration))
                 .await;
         }
-        self.hold(&mut fault, duration).await;
+        tokio::select! {
+            () = self.hold(&mut fault, duration) => {}
+            () = cluster.sustain(kind, leader) => {}
+        }
         cluster.heal(self.recorder);
         self.conclude(fault).await;
     }

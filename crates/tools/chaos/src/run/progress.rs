@@ -46,9 +46,9 @@ impl Progress {
         let effect = match impact.evidence.is_empty() {
             true => "the fault left no trace".to_owned(),
             false => format!(
-                "longest stall {}, {}",
+                "longest stall {}; with an SDK's retries, {}",
                 seconds(impact.stall),
-                count(impact.failed_calls, "failed call")
+                impact.sdk
             ),
         };
         self.print(at, &format!("  Recovered: {effect}"));
@@ -69,7 +69,7 @@ impl Progress {
         let (sent, received, failed) = (
             number(counters.sent),
             number(counters.received),
-            count(counters.failed, "failed call"),
+            count(counters.failed, "failed attempt"),
         );
         self.bar.set_message(format!(
             "{at:5.0} s  {sent} acknowledged, {received} received, {failed}"

@@ -7,7 +7,7 @@ use futures::future::join_all;
 use serde::de::DeserializeOwned;
 use squorum_admin_api::QueueLocation;
 use squorum_admin_api::SERVICE;
-use squorum_admin_api::status::{ClusterStatus, NodeState, NodeStatus};
+use squorum_admin_api::status::{ClusterStatus, NodeState, NodeStatus, Severity};
 use squorum_load::{CallError, Connection};
 use tokio::time::sleep;
 
@@ -21,10 +21,15 @@ const TIMEOUT: Duration = Duration::from_secs(3);
 const SETUP_TIMEOUT: Duration = Duration::from_secs(15);
 /// The findings that show that replication is impaired. Others, such as a certificate that expires
 /// soon, have nothing to do with the faults.
-const FINDINGS: [&str; 7] = [
+const FINDINGS: [&str; 12] = [
     "node-starting",
     "no-quorum",
     "no-leader",
+    "group-stalled",
+    "node-not-serving",
+    "node-impaired",
+    "link-cut",
+    "round-trip-exceeded",
     "shard-unavailable",
     "shard-under-replicated",
     "replica-lagging",
@@ -193,7 +198,7 @@ fn problem(admin: &Route, status: &ClusterStatus) -> Option<String> {
         status
             .findings
             .iter()
-            .any(|finding| finding.code.as_deref() == Some(code))
+            .any(|it| it.code.as_deref() == Some(code) && it.severity > Severity::Info)
     })?;
     Some(format!("{} reports {code}", admin.name))
 }
