@@ -80,8 +80,10 @@ tests:
       - {series: 'squorum_impaired{job="squorum", instance="disk"}', values: '1x9'}
       - {series: 'squorum_cost_seconds{job="squorum", instance="disk", part="sync"}', values: '0.4x9'}
       - {series: 'squorum_cost_seconds{job="squorum", instance="disk", part="pause"}', values: '0.001x9'}
+      - {series: 'squorum_max_round_trip_seconds{job="squorum", instance="flapping"}', values: '0.1x9'}
       - {series: 'squorum_impaired{job="squorum", instance="flapping"}', values: '1 0 0 1 0 0 1 0 0 1'}
       - {series: 'squorum_cost_seconds{job="squorum", instance="flapping", part="round_trip"}', values: '0.3 0 0 0.3 0 0 0.3 0 0 0.3'}
+      - {series: 'squorum_max_round_trip_seconds{job="squorum", instance="distant"}', values: '0.1x9'}
       - {series: 'squorum_impaired{job="squorum", instance="distant"}', values: '1x9'}
       - {series: 'squorum_cost_seconds{job="squorum", instance="distant", part="round_trip"}', values: '0.08x9'}
       - {series: 'squorum_cost_seconds{job="squorum", instance="distant", part="pause"}', values: '0.001x9'}

@@ -254,13 +254,12 @@ groups:
           description: "Requests that need this group fail. Run `squorum status` to look for a slow node, a cut link or a long round trip. If there is none, check the disks of the group's members. See docs/operate/partial-failures.md."
 
       # The conditions on the cost exclude a node that is impaired only by a cut link, which has its own alert, or
-      # only by a round trip that the cluster allows. If you raised --max-round-trip-ms, replace 0.1 with its value
-      # in seconds.
+      # only by a round trip that the cluster allows.
       - alert: SquorumNodeImpaired
         expr: |
           max_over_time(squorum_impaired[2m]) == 1
           and on (job, instance) (
-            max_over_time(squorum_cost_seconds{part="round_trip"}[2m]) > 0.1
+            max_over_time(squorum_cost_seconds{part="round_trip"}[2m]) > on (job, instance) squorum_max_round_trip_seconds
             or sum by (job, instance) (max_over_time(squorum_cost_seconds{part!="round_trip"}[2m])) > 0.025
           )
         for: 5m
