@@ -84,6 +84,7 @@ AREAS = {
         ],
         tests=["cluster", "commands", "faults", "checker"],
     ),
+    "partial": Area("slow nodes, cut links, long round trips and stop permits", tests=["partial"]),
     "scale": Area(
         "clusters with more nodes than replicas: rebalancing, zones, throughput and storage",
         tests=["scale"],

@@ -7,10 +7,14 @@ run there, and no cut ever comes between them and a machine.
 Cuts drop arriving packets inside the namespaces and answer nothing, as a broken link does.
 """
 
+import contextlib
 import os
 import shutil
 import subprocess
+from collections.abc import Iterator
 from pathlib import Path
+
+from squorum_tests.machines.delay_line import DelayLine, open_tunnel
 
 NAMESPACES = Path("/run/netns")
 PREFIX = "squorum"
@@ -71,6 +75,7 @@ class Network:
         self.addresses = [f"10.77.{self._subnet}.{machine + 1}" for machine in range(machines)]
         # What each machine does not hear.
         self._dropped: list[set[str]] = [set() for _ in range(machines)]
+        self._delay_line: DelayLine | None = None
         try:
             self._build()
         except BaseException:
@@ -103,12 +108,44 @@ class Network:
                 dropped.add(self.addresses[machine])
         self._apply()
 
+    def cut(self, source: int, target: int) -> None:
+        """Drops the packets from `source` to `target`. The other direction still works."""
+        self._dropped[target].add(self.addresses[source])
+        self._apply()
+
+    def delay(self, round_trip_seconds: float, machine: int | None = None) -> None:
+        """Sets the round trip of the links of `machine`, or of all links between machines."""
+        self._delay_line = self._delay_line or self._build_delay_line()
+        self._delay_line.seconds = round_trip_seconds / 2
+        for source, namespace in enumerate(self._namespaces):
+            routes = [
+                f"route replace {address} dev {self._tunnel(source)} src {self.addresses[source]}\n"
+                for target, address in enumerate(self.addresses)
+                if source != target and machine in (None, source, target)
+            ]
+            run(*enter(namespace), "ip", "-batch", "-", text="".join(routes))
+
     def heal(self) -> None:
         for dropped in self._dropped:
             dropped.clear()
         self._apply()
+        for machine, namespace in enumerate(self._namespaces if self._delay_line else []):
+            run(*enter(namespace), "ip", "route", "flush", "dev", self._tunnel(machine))
+
+    @contextlib.contextmanager
+    def link_down(self, machine: int) -> Iterator[None]:
+        """Disconnects `machine` from the other machines and from the host."""
+        # Setting the machine's own end of the link down would delete its routes.
+        port = (*enter(self._switch), "ip", "link", "set", f"port{machine}")
+        run(*port, "down")
+        try:
+            yield
+        finally:
+            run(*port, "up")
 
     def remove(self) -> None:
+        if self._delay_line is not None:
+            self._delay_line.close()
         subprocess.run(["ip", "link", "del", self._link], capture_output=True)
         for namespace in [*self._namespaces, self._switch]:
             subprocess.run(["ip", "netns", "del", namespace], capture_output=True)
@@ -144,6 +181,18 @@ class Network:
             run(*inside, "ip", "addr", "add", f"{self.addresses[machine]}/24", "dev", socket)
             run(*inside, "ip", "link", "set", socket, "up")
             self._plug(port)
+
+    def _tunnel(self, machine: int) -> str:
+        return f"{self._link}t{machine}"
+
+    def _build_delay_line(self) -> DelayLine:
+        tunnels = {}
+        for machine, namespace in enumerate(self._namespaces):
+            name = self._tunnel(machine)
+            tunnels[self.addresses[machine]] = open_tunnel(name)
+            run("ip", "link", "set", name, "netns", namespace)
+            run(*enter(namespace), "ip", "link", "set", name, "up")
+        return DelayLine(tunnels)
 
     def _plug(self, port: str) -> None:
         in_switch = enter(self._switch)

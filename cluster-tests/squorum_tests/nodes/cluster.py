@@ -114,16 +114,16 @@ class Cluster:
         self.nodes[index].resume()
 
     def isolate(self, index: int) -> None:
-        self._links().isolate(index)
+        self.links.isolate(index)
 
     def deafen(self, index: int) -> None:
-        self._links().deafen(index)
+        self.links.deafen(index)
 
     def mute(self, index: int) -> None:
-        self._links().mute(index)
+        self.links.mute(index)
 
     def heal(self) -> None:
-        self._links().heal()
+        self.links.heal()
 
     def others(self, index: int) -> list[int]:
         return [other for other in range(len(self.nodes)) if other != index]
@@ -163,7 +163,8 @@ class Cluster:
         summary = f"the cluster is not healthy after {deadline_seconds} s: {verdicts}"
         raise NodeFailed("\n".join([summary, *findings]))
 
-    def _links(self) -> Network:
+    @property
+    def links(self) -> Network:
         assert self._network is not None, "links can be cut between namespaces only"
         return self._network
 
