@@ -47,6 +47,8 @@ def test_a_cluster_spans_regions(make_large_cluster, tmp_path):
         print(f"slowest send during a failover {send_through(cluster.others(leader)):.1f} s")
         cluster.start_node(leader)
         cluster.wait_until_well()
+    owner = ("--data-dir", str(cluster.nodes[0].data_dir))
+    print(cluster.run("backup", "create", str(tmp_path / "backup"), "--max-pause-ms", "3000", *owner))
     assert sorted(Queue(clients[0], url).all_bodies(wait=5)) == sorted(sent)
 
 

@@ -108,6 +108,11 @@ def under_load(cluster: Cluster, figures: Figures) -> Iterator[list[Workload]]:
 def restart_with(cluster: Cluster, index: int, binary: Path | None) -> None:
     """Restarts one node on its data directory and waits until the cluster is healthy."""
     node = cluster.nodes[index]
+    upgraded = [at for at, it in enumerate(cluster.nodes) if it.program is THIS_BUILD]
+    if upgraded:
+        name = node.status()["this_node"]
+        answer = cluster.command(upgraded[0], "node", "prepare-stop", name, "--wait")
+        assert answer.returncode == 0, answer
     assert node.stop() == 0
     node.program = binary
     node.start()
