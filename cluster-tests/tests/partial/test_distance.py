@@ -15,7 +15,7 @@ ROUND_TRIP_SECONDS = 0.4
 
 
 @pytest.mark.long("every request takes a second")
-def test_a_cluster_spans_regions(make_large_cluster, tmp_path):
+def test_a_cluster_spans_regions(make_large_cluster, tmp_path, monkeypatch):
     arguments = ("--max-round-trip-ms", "500", "--shards", "3")
     cluster = make_large_cluster(3, 3, replication_factor=None, arguments=arguments)
     for index, node in enumerate(cluster.nodes):
@@ -47,8 +47,8 @@ def test_a_cluster_spans_regions(make_large_cluster, tmp_path):
         print(f"slowest send during a failover {send_through(cluster.others(leader)):.1f} s")
         cluster.start_node(leader)
         cluster.wait_until_well()
-    owner = ("--data-dir", str(cluster.nodes[0].data_dir))
-    print(cluster.run("backup", "create", str(tmp_path / "backup"), "--max-pause-ms", "3000", *owner))
+    monkeypatch.setenv("SQUORUM_DATA_DIR", str(cluster.nodes[0].data_dir))
+    print(cluster.run("backup", "create", str(tmp_path / "backup"), "--max-pause-ms", "3000"))
     assert sorted(Queue(clients[0], url).all_bodies(wait=5)) == sorted(sent)
 
 

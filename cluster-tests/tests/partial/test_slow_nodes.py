@@ -46,8 +46,10 @@ def test_a_distant_node(make_scene, round_trip_ms, leads_metadata):
     print(f"p99 {baseline * 1000:.1f} ms before, {p99 * 1000:.1f} ms after; stall {gap:.2f} s")
     assert not probes.failures(adapted)
     assert leader_counts(cluster, others[0])[slow] == 0
+    # Beyond 500 ms, the node does not answer polls in time.
+    code = "node-impaired" if round_trip_ms < 500 else "node-unreachable"
     for node in others:
-        assert "node-impaired" in finding_codes(cluster, node)
+        assert code in finding_codes(cluster, node)
         scene.background.assert_arrives(node)
     assert p99 <= 2 * baseline
 

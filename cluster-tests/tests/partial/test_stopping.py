@@ -90,6 +90,17 @@ def test_only_one_of_two_concurrent_drains_is_accepted(make_large_cluster):
     assert cluster.running == [0, 1, 2, 3]
 
 
+@pytest.mark.long("rebuilds replicas")
+def test_a_permit_does_not_delay_the_removal_of_its_holder(make_large_cluster):
+    cluster = make_large_cluster(4, arguments=("--shards", "4", "--stop-wait-seconds", "60"))
+    cluster.start()
+    cluster.wait_until_settled()
+    assert cluster.nodes[3].stop() == 0
+    assert any(node["has_stop_permit"] for node in cluster.nodes[0].status()["nodes"])
+    cluster.remove(3)
+    assert len(cluster.wait_until_settled(60).replica_counts) == 3
+
+
 @pytest.mark.long("sends a large backlog, and measures time")
 @pytest.mark.timeout(900)
 def test_a_rolling_restart_waits_for_snapshots(make_large_cluster):

@@ -110,7 +110,11 @@ async fn wait_for_permit(node: &ManagedNode, time: Duration) {
                     if reported.replace(answer) != Some(answer) =>
                 {
                     let names = node.observer.member_names();
-                    tracing::info!("this node {}", names.replace_ids(&answer.to_string()));
+                    tracing::info!(
+                        "this node {}; waiting for up to {} s or until a second signal",
+                        names.replace_ids(&answer.to_string()),
+                        time.as_secs()
+                    );
                 }
                 Ok(StopAnswer::Wait { .. }) | Err(AdministrationError::Service(_)) => {}
                 Ok(_) | Err(_) => return,

@@ -10,6 +10,7 @@ use squorum_meta::{ClusterMembership, Command, MemberState, Outcome};
 use squorum_types::service::ServiceError;
 use squorum_types::{Feature, GroupId, NodeId};
 use thiserror::Error;
+use tokio::sync::OnceCell;
 
 use super::departure::{check_departure, check_replication_factor};
 use super::guard::Checked;
@@ -60,6 +61,11 @@ pub enum AdministrationError {
          --allow-fewer-replicas"
     )]
     TooFewMembers { factor: usize, remaining: usize },
+    #[error(
+        "node {0} holds a stop permit, so it counts as down; wait until it has restarted, or run \
+         `squorum node prepare-stop {0} --cancel`"
+    )]
+    HoldsPermit(NodeId),
     #[error("node {0} has already left the cluster; to add it again, empty its data directory")]
     HasLeft(NodeId),
     #[error("node {0} is unreachable; start it before you cancel its drain")]
@@ -169,10 +175,14 @@ impl Administration {
 
     /// Checks that every group of `leaving` can move its replica to another node. A member that holds
     /// a stop permit counts as down.
+    ///
+    /// A repeated check reuses `running`. During rebalancing, the membership would otherwise change
+    /// again while the members are polled.
     async fn check_groups_of(
         &self,
         membership: &ClusterMembership,
         leaving: NodeId,
+        running: &OnceCell<BTreeSet<NodeId>>,
     ) -> Result<(), AdministrationError> {
         let members = &self.node.members;
         let is_lost = !members.view.is_alive(leaving);
@@ -181,13 +191,23 @@ impl Administration {
         if is_lost && !membership.policy().isolates_shard_failures && !has_permits {
             return Ok(());
         }
-        let groups = membership.placement.iter();
-        let own = groups.filter(|(_, placed)| placed.replicas.contains(&leaving));
-        let mut voters = BTreeSet::from_iter(own.flat_map(|(group, _)| membership.voters(group)));
-        voters.retain(|node| !(is_lost && *node == leaving));
-        let running = members.new_reports(&voters).await.into_keys();
-        let running = running.filter(|node| !membership.has_stop_permit(*node));
-        check_departure(membership, leaving, &running.collect())
+        let poll = async || {
+            let nodes = membership.members.iter().map(|member| member.node);
+            let nodes = BTreeSet::from_iter(nodes.filter(|it| !(is_lost && *it == leaving)));
+            members.new_reports(&nodes).await.into_keys().collect()
+        };
+        let mut running = running.get_or_init(poll).await.clone();
+        check_departure(membership, leaving, &running)?;
+        let holders = membership
+            .members
+            .iter()
+            .filter(|it| it.stop_permit.is_some());
+        for holder in holders {
+            running.remove(&holder.node);
+            check_departure(membership, leaving, &running)
+                .map_err(|_| AdministrationError::HoldsPermit(holder.node))?;
+        }
+        Ok(())
     }
 
     /// Waits briefly for `node` to be reported as alive. A node that has only just started may not
@@ -217,9 +237,10 @@ impl Administration {
         node: Option<NodeId>,
         replaces: Option<NodeId>,
     ) -> Result<NodeId, AdministrationError> {
+        let running = &OnceCell::new();
         let check = |membership: Arc<ClusterMembership>| async move {
             if let Some(lost) = replaces {
-                self.check_groups_of(&membership, lost).await?;
+                self.check_groups_of(&membership, lost, running).await?;
             }
             // The operator may be repeating a command that has already succeeded. In that case the
             // node is no longer waiting to join, so look for it among the members first.
@@ -252,11 +273,12 @@ impl Administration {
     }
 
     async fn remove(&self, node: NodeId, fewer: FewerReplicas) -> Result<(), AdministrationError> {
+        let running = &OnceCell::new();
         let check = |membership: Arc<ClusterMembership>| async move {
             if fewer == FewerReplicas::Rejected {
                 check_replication_factor(&membership, node)?;
             }
-            self.check_groups_of(&membership, node).await?;
+            self.check_groups_of(&membership, node, running).await?;
             Ok::<_, AdministrationError>(Checked::Propose(Command::RemoveNode(node), ()))
         };
         match self.guarded(check).await?.0 {

@@ -9,7 +9,13 @@ use super::Link;
 
 /// The failed attempts to submit a batch since the last successful one.
 #[derive(Debug, Default)]
-pub(super) struct Unanswered(Mutex<Option<Failures>>);
+pub(super) struct Unanswered(Mutex<State>);
+
+#[derive(Debug, Default)]
+struct State {
+    answered_at: Option<Instant>,
+    failures: Option<Failures>,
+}
 
 #[derive(Clone, Copy, Debug)]
 struct Failures {
@@ -20,7 +26,10 @@ struct Failures {
 
 impl Unanswered {
     pub(super) fn clear(&self) {
-        *self.0.lock() = None;
+        *self.0.lock() = State {
+            answered_at: Some(Instant::now()),
+            failures: None,
+        };
     }
 }
 
@@ -31,12 +40,14 @@ impl Link {
         let leader = tried.leader.filter(|leader| *leader != self.node());
         leader.into_iter().for_each(|leader| view.suspect(leader));
         let is_serving = leader.is_some_and(|leader| self.serves_others(leader, tried.term));
-        let mut failures = self.unanswered.0.lock();
+        let mut state = self.unanswered.0.lock();
+        // Other batches may have been answered while this one was pending.
+        let began_at = state.answered_at.map_or(began_at, |at| at.max(began_at));
         let is_same_run = |it: &Failures| {
             it.term == tried.term && began_at - it.last_ended_at < view.limits().liveness()
         };
-        let earlier = failures.filter(is_same_run);
-        *failures = is_serving.then(|| Failures {
+        let earlier = state.failures.filter(is_same_run);
+        state.failures = is_serving.then(|| Failures {
             term: tried.term,
             first_began_at: earlier.map_or(began_at, |it| it.first_began_at),
             last_ended_at: Instant::now(),
@@ -55,7 +66,10 @@ impl Link {
     ///
     /// The result expires, because a node that is not ready gets no requests that could change it.
     pub(crate) fn is_unanswered(&self) -> bool {
-        let (limits, failures) = (self.context.view.limits(), *self.unanswered.0.lock());
+        let (limits, failures) = (
+            self.context.view.limits(),
+            self.unanswered.0.lock().failures,
+        );
         failures.is_some_and(|it| {
             it.term == self.leadership().term
                 && it.last_ended_at - it.first_began_at >= limits.request() - limits.poll()

@@ -55,9 +55,10 @@ pub enum BootstrapError {
     RecordLost { group: GroupId },
 
     #[error(
-        "the data directory belongs to another member of cluster {cluster}: the `node-id` \
-         file contains {node}, but the state store does not list that node; restore the \
-         whole data directory"
+        "the `node-id` file contains {node}, but the state store does not list that node as a \
+         member of cluster {cluster}; if the node has left the cluster, empty the data directory \
+         to add it again; otherwise the data directory belongs to another member, so restore \
+         all of it"
     )]
     OtherNode { cluster: ClusterId, node: NodeId },
 }

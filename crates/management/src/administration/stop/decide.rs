@@ -5,7 +5,7 @@ use std::fmt;
 use std::mem::discriminant;
 use std::sync::Arc;
 
-use squorum_cluster::{Frontier, NodeReport, Standing};
+use squorum_cluster::{Frontier, NodeReport};
 use squorum_meta::{ClusterMembership, MemberState};
 use squorum_types::{GroupId, NodeId, TimeLimits};
 
@@ -203,9 +203,7 @@ impl Evidence<'_> {
                 false => Shortcoming::Down,
             });
         };
-        let is_slow = report.fitness.as_ref().is_some_and(|it| {
-            it.standing == Standing::Slow && it.cost.total() > self.limits.max_round_trip()
-        });
+        let is_slow = (report.fitness.as_ref()).is_some_and(|it| it.needs_repair(self.limits));
         let is_starting = report.groups.is_empty()
             || !report.has_started
             || (self.expects_fitness && report.fitness.is_none());

@@ -6,12 +6,13 @@ mod tests;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
+use std::time::Duration;
 
 use squorum_cluster::Frontier;
 use squorum_meta::command::RemoveRejection;
 use squorum_meta::{ClusterMembership, Command, Outcome, StopPermit};
 use squorum_types::{Feature, NodeId};
-use tokio::time::Instant;
+use tokio::time::{Instant, sleep};
 
 use self::decide::Evidence;
 pub use self::decide::{Shortcoming, StopAnswer};
@@ -21,6 +22,7 @@ use super::{Administration, AdministrationError};
 
 /// Time after which a permit ends if its holder has not restarted.
 const PERMIT_MS: u64 = 5 * 60 * 1_000;
+const POLL_PAUSE: Duration = Duration::from_millis(200);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum StopMode {
@@ -127,6 +129,7 @@ impl Administration {
             if !may_catch_up || started.elapsed() >= limits.tolerance() {
                 return answer;
             }
+            sleep(POLL_PAUSE).await;
         }
     }
 

@@ -50,7 +50,7 @@ impl Gateway {
         let mut tally = Tally::default();
         let (mut leaderless, mut unavailable_shard) = (Vec::new(), false);
         let empty = match self.are_distant_and_seem_empty(queue, partitions) {
-            true => Box::pin(self.find_empty(partitions)).await,
+            true => Box::pin(self.find_empty(queue, partitions)).await,
             false => Vec::new(),
         };
         for partition in partitions {
@@ -112,12 +112,19 @@ impl Gateway {
 
     /// Asks all leaders at once, and returns the partitions that have no visible messages. Concurrent
     /// receives would also take one round trip, but could take more messages than the client wants.
-    async fn find_empty(&self, partitions: &[PartitionId]) -> Vec<PartitionId> {
+    async fn find_empty(&self, queue: &QueueInfo, partitions: &[PartitionId]) -> Vec<PartitionId> {
         let deadline = Instant::now() + self.time_limits().poll();
-        let counts = partitions.iter().map(|partition| async move {
-            let counts = timeout_at(deadline, self.count(*partition, deadline)).await;
-            (counts.ok()?.ok()?.visible == 0).then_some(*partition)
-        });
+        let has_leader = |partition: &&PartitionId| {
+            let shard = self.shard_of(queue, **partition);
+            shard.is_ok_and(|it| it.is_available() && it.has_leader())
+        };
+        let counts = partitions
+            .iter()
+            .filter(has_leader)
+            .map(|partition| async move {
+                let counts = timeout_at(deadline, self.count(*partition, deadline)).await;
+                (counts.ok()?.ok()?.visible == 0).then_some(*partition)
+            });
         join_all(counts).await.into_iter().flatten().collect()
     }
 

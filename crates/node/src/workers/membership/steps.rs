@@ -16,7 +16,7 @@ impl MembershipWorker {
             return;
         }
         let membership = self.members.membership.get();
-        // A permit that has just been renewed must not end, so that command checks the version.
+        // The commands check the version, because a permit may be renewed or a drain canceled meanwhile.
         if let Some(node) = self.ended_permit(&membership) {
             let end = Command::SetStopPermit(node, None);
             if let Ok(Outcome::Done) = self.meta.propose_guarded(&end, membership.version).await {
@@ -30,17 +30,25 @@ impl MembershipWorker {
         let Some(command) = command.or_else(|| self.new_names(&membership)) else {
             return;
         };
-        if let Err(error) = self.meta.propose(&command).await {
+        if let Err(error) = self
+            .meta
+            .propose_guarded(&command, membership.version)
+            .await
+        {
             tracing::info!(%error, "could not change the cluster membership; will retry");
         }
     }
 
-    /// Returns a member whose stop permit has expired, or that has started again since it got it.
+    /// Returns a member whose stop permit has expired, that has started again since it got it, or that
+    /// is departing. The permit would keep the replicas of such a member from moving.
     fn ended_permit(&self, membership: &ClusterMembership) -> Option<NodeId> {
         membership.members.iter().find_map(|member| {
             let permit = member.stop_permit?;
             let has_restarted = self.members.boot_count(member.node) > Some(permit.boot_count);
-            (has_restarted || self.meta.wall() >= permit.expires_at).then_some(member.node)
+            let is_departing = member.state == MemberState::Leaving
+                || membership.replacement_of(member.node).is_some();
+            (has_restarted || is_departing || self.meta.wall() >= permit.expires_at)
+                .then_some(member.node)
         })
     }
 

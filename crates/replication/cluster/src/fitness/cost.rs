@@ -1,7 +1,10 @@
 //! A node's cost, which is the time that it would add to every commit as a leader.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
+
+use squorum_meta::ClusterMembership;
+use squorum_types::{GroupId, NodeId};
 
 /// Number of samples that make up the cost. They cover two seconds.
 pub(super) const SAMPLES: usize = 10;
@@ -59,9 +62,30 @@ impl Window {
     }
 }
 
+/// Returns the highest median cost among the metadata group and the shards of `node`, or `None` if no
+/// majority of the metadata group reports one. An idle node never waits for its disk, so a busy node
+/// must also be compared with the nodes that share its load.
+pub(super) fn highest_median(
+    membership: &ClusterMembership,
+    node: NodeId,
+    costs: &BTreeMap<NodeId, Duration>,
+) -> Option<Duration> {
+    let of_group = |group| {
+        let voters = membership.voters(group);
+        median(
+            voters.len(),
+            voters.iter().filter_map(|it| costs.get(it).copied()),
+        )
+    };
+    let groups = membership.placement.iter();
+    let own = groups.filter(|(_, placed)| placed.replicas.contains(&node));
+    let medians = own.filter_map(|(group, _)| of_group(group));
+    Some(medians.fold(of_group(GroupId::META)?, Duration::max))
+}
+
 /// Returns the cost that a majority of the voters does not exceed, or `None` if fewer than a
 /// majority report one.
-pub(super) fn median(voters: usize, costs: impl Iterator<Item = Duration>) -> Option<Duration> {
+fn median(voters: usize, costs: impl Iterator<Item = Duration>) -> Option<Duration> {
     let mut costs = Vec::from_iter(costs);
     costs.sort_unstable();
     costs.get(voters / 2).copied()
@@ -69,6 +93,8 @@ pub(super) fn median(voters: usize, costs: impl Iterator<Item = Duration>) -> Op
 
 #[cfg(test)]
 mod tests {
+    use squorum_meta::{Member, Placement, ReplicationFactor};
+
     use super::*;
 
     fn average_ms(sync_ms: &[u64]) -> Option<u128> {
@@ -99,5 +125,24 @@ mod tests {
         assert_eq!(median_ms(3, &[200, 1]), Some(200));
         assert_eq!(median_ms(4, &[200, 1, 2, 300]), Some(200));
         assert_eq!(median_ms(3, &[200]), None);
+    }
+
+    #[test]
+    fn a_busy_node_is_compared_with_the_voters_of_its_own_shards() {
+        let nodes = |ids: [u64; 3]| ids.map(NodeId).into();
+        let mut placement = Placement::everywhere(ReplicationFactor::Three, &nodes([1, 2, 3]), 1);
+        placement.groups[1].replicas = nodes([3, 4, 5]);
+        let members = (1..=5).map(|it| Member::active(NodeId(it), String::new()));
+        let membership = ClusterMembership {
+            members: members.collect(),
+            placement,
+            ..ClusterMembership::default()
+        };
+        let costs = [(1, 2), (2, 3), (3, 70), (4, 80), (5, 90)];
+        let costs = costs.map(|(node, ms)| (NodeId(node), Duration::from_millis(ms)));
+        let median_ms = |node| {
+            highest_median(&membership, NodeId(node), &costs.into()).map(|it| it.as_millis())
+        };
+        assert_eq!([1, 3, 5].map(median_ms), [Some(3), Some(80), Some(80)]);
     }
 }

@@ -13,7 +13,7 @@ use std::time::Duration;
 
 use squorum_proto::cluster as proto;
 use squorum_status::Standing;
-use squorum_types::NodeId;
+use squorum_types::{NodeId, TimeLimits};
 
 pub use self::cost::Cost;
 pub use self::monitor::FitnessMonitor;
@@ -27,6 +27,19 @@ pub struct Fitness {
     /// The running members that the node cannot reach.
     pub cut_members: BTreeSet<NodeId>,
     pub standing: Standing,
+}
+
+impl Fitness {
+    /// Returns `true` if the node is slow, unless the cause is a distance that the cluster allows.
+    pub fn needs_repair(&self, limits: TimeLimits) -> bool {
+        let Cost {
+            round_trip,
+            sync,
+            pause,
+        } = self.cost;
+        let is_allowed = (sync.max(pause)..=limits.max_round_trip()).contains(&round_trip);
+        self.standing == Standing::Slow && !is_allowed
+    }
 }
 
 pub(crate) fn as_ms(time: Duration) -> u32 {

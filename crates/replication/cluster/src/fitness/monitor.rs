@@ -1,5 +1,6 @@
 //! Measures this node's cost and links, and publishes its fitness in the cluster view.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -10,7 +11,7 @@ use tokio::sync::watch;
 use tokio::time::{Instant, sleep_until};
 
 use super::Fitness;
-use super::cost::{Cost, SAMPLES, Window, median};
+use super::cost::{Cost, SAMPLES, Window, highest_median};
 use super::links::{CutLinks, Topology};
 use super::standing::{Assessor, Measurement};
 use crate::view::POLL_INTERVAL;
@@ -53,15 +54,15 @@ impl FitnessMonitor {
             };
             let cut_members = links.update(&topology, &polls.silent, limits.tolerance(), now);
             let others = polls.reports.iter();
-            let others = others.filter_map(|it| Some((it.node, it.fitness.as_ref()?.cost)));
-            let costs = others.chain([(topology.node, cost)]);
-            let costs = costs.filter(|(node, _)| polls.voters.contains(node));
+            let others = others.filter_map(|it| Some((it.node, it.fitness.as_ref()?.cost.total())));
+            let costs = BTreeMap::from_iter(others.chain([(topology.node, cost.total())]));
             let lost_before =
                 std::mem::replace(&mut lost_leaderships, self.transport.lost_leaderships());
             let measurement = Measurement {
                 cost: cost.total(),
+                pause: cost.pause,
                 sample: sample.total(),
-                median: median(polls.voters.len(), costs.map(|(_, cost)| cost.total())),
+                median: highest_median(&polls.membership, topology.node, &costs),
                 is_badly_connected: topology.is_badly_connected(&cut_members),
                 has_lost_leadership: lost_leaderships > lost_before,
             };

@@ -24,9 +24,11 @@ const REPEATED_LOSS: Duration = Duration::from_secs(60);
 pub(super) struct Measurement {
     /// The average cost over the last two seconds.
     pub(super) cost: Duration,
+    /// The part of `cost` for which the process did not run.
+    pub(super) pause: Duration,
     /// The most recent sample of the cost.
     pub(super) sample: Duration,
-    /// The median cost of the voters, if a majority reports one.
+    /// The median cost of comparable voters, if a majority reports one.
     pub(super) median: Option<Duration>,
     pub(super) is_badly_connected: bool,
     /// Whether another member has taken a leadership from this node since the last measurement.
@@ -37,6 +39,7 @@ pub(super) struct Measurement {
 pub(super) struct Assessor {
     limits: TimeLimits,
     standing: Standing,
+    median: Option<Duration>,
     costly_since: Option<Instant>,
     lost_leadership_at: Option<Instant>,
     probation: Duration,
@@ -49,6 +52,7 @@ impl Assessor {
         Assessor {
             limits,
             standing: Standing::Eligible,
+            median: None,
             costly_since: None,
             lost_leadership_at: None,
             probation: PROBATION_MIN,
@@ -57,7 +61,10 @@ impl Assessor {
     }
 
     pub(super) fn assess(&mut self, measured: Measurement, now: Instant) -> Standing {
-        let limit = measured.median.map(|it| COST_MIN.max(MEDIANS_MAX * it));
+        // After a long pause of this process, all reports have expired through no fault of the others.
+        let earlier = self.median.filter(|_| measured.pause > COST_MIN);
+        self.median = measured.median.or(earlier);
+        let limit = self.median.map(|it| COST_MIN.max(MEDIANS_MAX * it));
         let exceeds = |cost| limit.is_some_and(|limit| cost > limit);
         self.costly_since = exceeds(measured.cost).then(|| self.costly_since.unwrap_or(now));
         // When all nodes slow down or recover together, their reports arrive at different times.
@@ -74,7 +81,7 @@ impl Assessor {
         if is_costly || is_unreliable || measured.is_badly_connected {
             self.begin_probation(now);
         } else if has_stalled && self.standing != Standing::Eligible {
-            self.eligible_at = Some(now + self.probation);
+            self.eligible_at = self.eligible_at.max(Some(now + PROBATION_MIN));
         }
         self.standing = match () {
             () if is_slow => Standing::Slow,
@@ -166,6 +173,34 @@ mod tests {
         run.feed(600, measured(2, 2));
         run.feed(5, measured(200, 2));
         assert_eq!(run.seconds_until_eligible(), Some(30));
+    }
+
+    #[test]
+    fn a_node_that_keeps_freezing_is_slow_although_its_reports_expire() {
+        let frozen = Measurement {
+            pause: Duration::from_millis(300),
+            median: None,
+            ..measured(300, 0)
+        };
+        let mut run = Run::new();
+        run.feed(1, measured(2, 2));
+        assert_eq!(run.feed(2, frozen), Standing::Slow);
+    }
+
+    #[test]
+    fn a_rare_stall_does_not_restart_a_long_probation() {
+        let mut run = Run::new();
+        for _ in 0..3 {
+            run.seconds_until_eligible();
+            run.feed(5, measured(200, 2));
+        }
+        run.feed(59, measured(2, 2));
+        let stall = Measurement {
+            sample: Duration::from_millis(400),
+            ..measured(20, 2)
+        };
+        run.feed(1, stall);
+        assert_eq!(run.seconds_until_eligible(), Some(60));
     }
 
     #[test]

@@ -13,7 +13,7 @@ use futures::future::join_all;
 use squorum_meta::Member;
 use squorum_peer::{Dialer, Peers};
 use squorum_proto::cluster as proto;
-use squorum_types::{FEATURE_LEVEL, NodeId};
+use squorum_types::{FEATURE_LEVEL, NodeId, TimeLimits};
 
 use self::decide::{MemberReply, check_available_without, newest};
 use super::bootstrap::request_introduction;
@@ -37,8 +37,10 @@ impl AvailabilityProbe {
         seeds: &[String],
         dialer: Arc<dyn Dialer>,
     ) -> AvailabilityProbe {
+        let peers = Peers::new(node, FEATURE_LEVEL, dialer);
+        peers.set_limits(TimeLimits::LONGEST);
         AvailabilityProbe {
-            peers: Peers::new(node, FEATURE_LEVEL, dialer),
+            peers,
             seeds: Seeds::new(seeds),
             address,
         }

@@ -106,7 +106,7 @@ fn impaired(input: &StatusInput<'_>, member: &ObservedMember) -> Option<Finding>
             "CPU limit and load",
         ),
     };
-    let is_allowed = is_network && round_trip <= limits.max_round_trip();
+    let is_allowed = !fitness.needs_repair(limits);
     let finding = Finding::new(
         FindingKind::NodeImpaired,
         format!("node {node} is slow: {symptom} {} ms", time.as_millis()),
@@ -124,7 +124,8 @@ fn cut_links(input: &StatusInput<'_>) -> Vec<Finding> {
     let members = input.members.iter();
     let lists = members.filter_map(|it| Some((it.node, &it.fitness()?.cut_members)));
     let links = lists.flat_map(|(from, cut)| cut.iter().map(move |to| (from, *to)));
-    let links = BTreeSet::from_iter(links.map(|(a, b)| (a.min(b), a.max(b))));
+    let directed = BTreeSet::from_iter(links);
+    let links = BTreeSet::from_iter(directed.iter().map(|&(a, b)| (a.min(b), a.max(b))));
     let ends = |(a, b): &(NodeId, NodeId)| {
         let mut labels = [a, b].map(|node| input.names.label(*node));
         labels.sort_unstable();
@@ -146,11 +147,18 @@ fn cut_links(input: &StatusInput<'_>) -> Vec<Finding> {
         let ends = links.iter().map(|link| format!("between {}", ends(link)));
         return vec![finding(what, &format!("They are {}.", short_list(ends)))];
     }
-    let single = |link| {
-        let what = format!("the link between nodes {} is cut", ends(link));
+    let single = |link @ &(a, b): &(NodeId, NodeId)| {
+        let failing = [(a, b), (b, a)]
+            .into_iter()
+            .filter(|it| directed.contains(it));
+        let labels = failing.map(|(from, to)| [from, to].map(|node| input.names.label(node)));
+        let why = match &Vec::from_iter(labels)[..] {
+            [[from, to]] => format!("Both nodes are running, but {from} cannot connect to {to}."),
+            _ => "Both nodes are running, but neither can connect to the other.".to_owned(),
+        };
         finding(
-            what,
-            "Both nodes are running, but at least one cannot connect to the other.",
+            format!("the link between nodes {} is cut", ends(link)),
+            &why,
         )
     };
     links.iter().map(single).collect()

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
+use squorum_meta::ClusterMembership;
 use squorum_status::Standing;
 use squorum_types::{GroupId, NodeId};
 use tokio::time::Instant;
@@ -14,6 +15,7 @@ use crate::report::{GroupReport, NodeReport};
 
 /// The results of the most recent polls.
 pub(crate) struct PollResults {
+    pub(crate) membership: Arc<ClusterMembership>,
     /// The voters of the metadata group.
     pub(crate) voters: BTreeSet<NodeId>,
     /// The reports of the other members that are alive.
@@ -86,6 +88,7 @@ impl ClusterView {
         let others = members.others.iter();
         let silent = others.filter(|(_, it)| it.unanswered_for(now) >= members.limits.poll());
         PollResults {
+            membership: Arc::clone(&members.membership),
             voters: members.voters.clone(),
             reports: members.live_reports(now).cloned().collect(),
             silent: silent.map(|(node, _)| *node).collect(),

@@ -78,8 +78,9 @@ impl MemberTable {
         let now = Instant::now();
         let others = self.live_reports(now).flat_map(|it| &it.groups);
         let frontier = Frontier::of(others.chain(own));
-        // A report is compared with a frontier that is older than the report itself.
-        let kept = self.limits.tolerance() + self.limits.liveness();
+        // A report is compared with a frontier that is older than the report itself, and in a large
+        // cluster a report can be several seconds old.
+        let kept = 3 * self.limits.tolerance();
         self.frontiers.push(frontier, now, kept);
     }
 

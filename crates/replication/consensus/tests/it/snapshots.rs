@@ -21,6 +21,7 @@ fn follower_of(leader: u64) -> u64 {
 async fn make_follower_lag(cluster: &mut Cluster, entries: u64) -> (u64, u64) {
     let leader = cluster.leader().await;
     let follower = follower_of(leader);
+    cluster.converge().await;
     cluster.kill(follower).await;
     for number in 0..entries {
         let mut body = entry(number).to_vec();

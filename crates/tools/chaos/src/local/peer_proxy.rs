@@ -163,7 +163,7 @@ mod tests {
         assert_eq!(error.kind(), io::ErrorKind::ConnectionRefused);
 
         let mut stream = dialer.dial(&alive.to_string()).await.unwrap();
-        conditions.send_modify(|it| it.cut_links = vec![(1, 2)]);
+        conditions.send_modify(|it| it.cut_links = vec![(2, 1)]);
         stream.write_u64(7).await.unwrap();
         let moment = Duration::from_millis(100);
         assert!(timeout(moment, stream.read_u64()).await.is_err());

@@ -21,8 +21,9 @@ use squorum_types::AccountId;
 use time::OffsetDateTime;
 
 /// The request timeout for rotating cluster keys. It is longer than the default, because a rotation
-/// may wait for the other members twice, and an unreachable member delays it both times.
-const ROTATION_TIMEOUT: Duration = Duration::from_secs(45);
+/// may wait for the other members twice, and an unreachable member delays it both times, by up to 50
+/// seconds in a cluster that spans regions.
+const ROTATION_TIMEOUT: Duration = Duration::from_secs(130);
 
 const AFTER_HELP: &str = "\
 Without a subcommand, this command shows the keys that are in use and which nodes have them.

@@ -37,7 +37,7 @@ pub(super) struct StopArguments {
     #[arg(long, conflicts_with_all = ["cancel", "no_wait"])]
     wait: bool,
 
-    /// Give up waiting after this time
+    /// Give up waiting after this time [default: no limit]
     #[arg(long, value_name = "SECONDS", requires = "wait")]
     timeout_seconds: Option<u64>,
 
@@ -97,14 +97,17 @@ pub(crate) fn ask(
             Err(RequestError::Rejected { status: 503, .. }) if quorum::is_lost(admin) => {
                 return Err(RequestError::other(
                     "the node cannot reach a majority of the cluster, so it cannot tell; ask \
-                     another member, or run the command on the machine of the node that you want \
-                     to stop, with SQUORUM_DATA_DIR set to its data directory",
+                     another member, or ask the node about itself; with authentication, that \
+                     requires SQUORUM_DATA_DIR, and localhost as the host of --admin",
                 ));
             }
             Err(error @ RequestError::Rejected { status: 503, .. }) => error.to_string(),
             _ => return result,
         };
         if started.elapsed() >= wait {
+            if !wait.is_zero() {
+                complain(format!("Gave up waiting after {} s.", wait.as_secs()));
+            }
             return result;
         }
         if reason != reported {

@@ -161,7 +161,11 @@ fn nodes_table(status: &ClusterStatus, nodes: &[&NodeStatus]) -> String {
     nodes.sort_by_key(|&node| (&node.zone, length(node), &node.name));
     for node in nodes {
         let is_this_node = status.this_node.as_ref() == Some(&node.id);
-        let mut row = node_row(node, is_this_node).to_vec();
+        let is_cut = status
+            .nodes
+            .iter()
+            .any(|it| it.cut_members.contains(&node.id));
+        let mut row = node_row(node, is_this_node, is_cut).to_vec();
         if has_placement {
             row.insert(6, node.replica_count.to_string());
         }
@@ -174,7 +178,7 @@ fn nodes_table(status: &ClusterStatus, nodes: &[&NodeStatus]) -> String {
     table::text(&table)
 }
 
-fn node_row(node: &NodeStatus, is_this_node: bool) -> [String; 9] {
+fn node_row(node: &NodeStatus, is_this_node: bool, is_cut: bool) -> [String; 9] {
     let state = match (node.state, node.membership) {
         (NodeState::Alive, MembershipStatus::Active) => match node.standing.unwrap_or_default() {
             _ if node.has_stop_permit => "may stop",
@@ -185,6 +189,7 @@ fn node_row(node: &NodeStatus, is_this_node: bool) -> [String; 9] {
         },
         (NodeState::Alive, MembershipStatus::Joining) => "joining",
         (NodeState::Alive, MembershipStatus::Leaving) => "leaving",
+        (NodeState::Unreachable, _) if is_cut => "LINK CUT",
         (NodeState::Unreachable, _) => "UNREACHABLE",
     };
     let last_seen = match node.last_seen_ms {

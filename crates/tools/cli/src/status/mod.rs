@@ -158,7 +158,7 @@ fn unverified_report(arguments: &StatusArguments, reason: &str) -> (String, Cond
          either, so it reports no details.",
         format!(
             "{advice} For the full status, run this command on a node itself, with \
-             SQUORUM_DATA_DIR set to its data directory."
+             SQUORUM_DATA_DIR set to its data directory and localhost as the host of --admin."
         ),
     );
     let status = ClusterStatus {
