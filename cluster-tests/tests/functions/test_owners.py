@@ -178,6 +178,11 @@ def test_a_deny_takes_effect_at_its_time(node, jobs):
 
 @pytest.mark.usefixtures("mapping")
 def test_status_and_the_log_say_why(node, jobs):
+    # The finding names only three mappings, and earlier tests leave stopped ones behind.
+    api = lambda_at(node.endpoint, ROOT)
+    for other in api.list_event_source_mappings()["EventSourceMappings"]:
+        if other["EventSourceArn"] != jobs.arn:
+            api.delete_event_source_mapping(UUID=other["UUID"])
     jobs.set(Policy=document(deny("sqs:ReceiveMessage", Principal="*")))
     reason = assert_stopped(node, jobs, "explicit deny")
     node.wait_for_log(reason)

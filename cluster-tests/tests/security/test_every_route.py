@@ -194,6 +194,7 @@ ROUTES = {
     ("POST", "/topics/{account}/{name}/match"): True,
     ("GET", "/functions"): True,
     ("POST", "/nodes"): True,
+    ("POST", "/nodes/prepare-stop"): True,
     ("POST", "/upgrade"): True,
     ("POST", "/cluster"): True,
     ("GET", "/rebalance"): True,

@@ -552,6 +552,7 @@ ADMIN = {
     ("GET", "/keys"): "GetStatus",
     ("POST", "/keys"): "RotateKeys",
     ("POST", "/nodes"): "ChangeMembers",
+    ("POST", "/nodes/prepare-stop"): "ChangeMembers",
     ("POST", "/upgrade"): "ChangeMembers",
     ("POST", "/cluster"): "ChangeMembers",
     ("GET", "/rebalance"): "GetStatus",

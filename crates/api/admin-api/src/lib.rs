@@ -32,7 +32,7 @@ use http::HeaderName;
 
 pub use self::location::{PartitionLocation, QueueLocation};
 pub use self::nodes::{
-    NodeChange, NodeChanged, PrepareStop, StopAction, StopPrepared, StopVerdict, parse_node_id,
+    NodeChange, NodeChanged, PrepareStop, StopAction, StopOutcome, StopPrepared, parse_node_id,
 };
 pub use self::upgrade::{UpgradeStep, Upgraded};
 

@@ -84,12 +84,12 @@ pub struct StopPrepared {
     /// The ID of the member.
     pub node: String,
     /// Whether the member may stop.
-    pub verdict: StopVerdict,
+    pub outcome: StopOutcome,
     /// Whether this request granted a stop permit. That needs a majority and feature level 13.
     pub has_permit: bool,
-    /// The Raft group that the verdict is about, unless it is `safe` or `canceled`.
+    /// The Raft group that the outcome is about, unless it is `safe` or `canceled`.
     pub group: Option<String>,
-    /// The ID of the member to wait for, if the verdict is `wait`.
+    /// The ID of the member to wait for, if the outcome is `wait`.
     pub waiting_for: Option<String>,
     /// An explanation for the operator, in complete sentences.
     pub message: String,
@@ -97,7 +97,7 @@ pub struct StopPrepared {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-pub enum StopVerdict {
+pub enum StopOutcome {
     /// Every Raft group of the member keeps a working majority without it.
     Safe,
     /// A group needs the member at the moment.

@@ -5,12 +5,13 @@
 //!     ▲ introductions     │ membership
 //!     ▼                   ▼
 //!   seeds              gossip ──► view: liveness and replica progress ──► status
-//!                                   └──► fitness ──► balancer: leadership transfers
+//!                                   └──► assessment ──► balancer: leadership transfers
 //! ```
 //!
 //! None of the state in this crate is replicated. Each node builds its own view by polling its
 //! peers.
 
+mod assessment;
 mod balancer;
 mod bootstrap;
 mod clocks;
@@ -38,13 +39,14 @@ mod stragglers;
 mod testing;
 mod view;
 
+pub use self::assessment::FitnessMonitor;
 pub use self::balancer::{Balancer, Leaderships, LedGroup};
 pub use self::bootstrap::{Bootstrap, Introducer, Introduction};
 pub use self::clocks::ClusterClock;
 pub use self::consistency::load_verified_record;
 pub use self::disk::{Disk, DiskSpace, FileSystemDisk};
 pub use self::error::BootstrapError;
-pub use self::fitness::{Cost, Fitness, FitnessMonitor};
+pub use self::fitness::{Cost, Fitness};
 pub use self::gossip::Gossip;
 pub use self::histories::Histories;
 pub use self::incarnations::{Incarnations, NotesWriter};

@@ -3,7 +3,7 @@
 use axum::extract::State;
 use axum::http::StatusCode;
 use axum::response::Response;
-use squorum_admin_api::{PrepareStop, StopAction, StopPrepared, StopVerdict};
+use squorum_admin_api::{PrepareStop, StopAction, StopOutcome, StopPrepared};
 use squorum_management::{AdministrationError, ManagedNode, StopAnswer, StopDecision, StopMode};
 use squorum_types::NodeId;
 
@@ -48,7 +48,7 @@ async fn execute(
             node.administration.cancel_stop(stopping).await?;
             return Ok(StopPrepared {
                 node: stopping.to_string(),
-                verdict: StopVerdict::Canceled,
+                outcome: StopOutcome::Canceled,
                 has_permit: false,
                 group: None,
                 waiting_for: None,
@@ -61,17 +61,17 @@ async fn execute(
 }
 
 fn describe(node: NodeId, mode: StopMode, decision: StopDecision) -> StopPrepared {
-    let (verdict, group, waiting_for) = match decision.answer {
-        StopAnswer::Safe => (StopVerdict::Safe, None, None),
-        StopAnswer::TooFewVoters(group) => (StopVerdict::TooFewVoters, Some(group), None),
-        StopAnswer::NoMajority(group) => (StopVerdict::NoMajority, Some(group), None),
-        StopAnswer::Wait { group, member, .. } => (StopVerdict::Wait, Some(group), Some(member)),
+    let (outcome, group, waiting_for) = match decision.answer {
+        StopAnswer::Safe => (StopOutcome::Safe, None, None),
+        StopAnswer::TooFewVoters(group) => (StopOutcome::TooFewVoters, Some(group), None),
+        StopAnswer::NoMajority(group) => (StopOutcome::NoMajority, Some(group), None),
+        StopAnswer::Wait { group, member, .. } => (StopOutcome::Wait, Some(group), Some(member)),
     };
-    let permit = match (verdict, decision.has_permit, mode) {
-        (StopVerdict::Safe, true, _) => {
+    let permit = match (outcome, decision.has_permit, mode) {
+        (StopOutcome::Safe, true, _) => {
             " It holds a stop permit for five minutes or until it restarts."
         }
-        (StopVerdict::Safe, false, StopMode::Permit) => {
+        (StopOutcome::Safe, false, StopMode::Permit) => {
             " No permit was recorded because an upgrade is not finished, so stop only one node at \
              a time."
         }
@@ -79,7 +79,7 @@ fn describe(node: NodeId, mode: StopMode, decision: StopDecision) -> StopPrepare
     };
     StopPrepared {
         node: node.to_string(),
-        verdict,
+        outcome,
         has_permit: decision.has_permit,
         group: group.map(|it| it.to_string()),
         waiting_for: waiting_for.map(|it| it.to_string()),

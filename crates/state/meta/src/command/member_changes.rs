@@ -39,11 +39,11 @@ fn rejoin(membership: &mut ClusterMembership, node: NodeId) -> Result<(), AdmitR
     if membership.is_removed(node) {
         return Err(AdmitRejection::WasRemoved(node));
     }
-    let has_room = check_member_limit(membership);
+    let within_limit = check_member_limit(membership);
     let member = membership.member_mut(node);
     let member = member.ok_or(AdmitRejection::NoSuchMember(node))?;
     if member.state == MemberState::Leaving {
-        has_room?;
+        within_limit?;
         member.state = MemberState::Joining;
     }
     Ok(())

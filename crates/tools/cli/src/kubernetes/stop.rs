@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use clap::Args;
 use squorum_admin_api::status::ClusterStatus;
-use squorum_admin_api::{PrepareStop, StopVerdict};
+use squorum_admin_api::{PrepareStop, StopOutcome};
 use squorum_client::RequestError;
 use squorum_client::admin::AdminClient;
 
@@ -43,8 +43,8 @@ fn wait_for_others(admin: &AdminClient, timeout_seconds: u64) -> Result<(), Requ
         &PrepareStop::default(),
         Duration::from_secs(timeout_seconds),
     )?;
-    match (prepared.verdict, prepared.group) {
-        (StopVerdict::Wait, Some(group)) => Err(RequestError::Other(format!(
+    match (prepared.outcome, prepared.group) {
+        (StopOutcome::Wait, Some(group)) => Err(RequestError::Other(format!(
             "{group} still needs this node for its majority after {timeout_seconds} s"
         ))),
         _ => Ok(()),

@@ -5,7 +5,7 @@ use std::thread::sleep;
 use std::time::{Duration, Instant};
 
 use clap::Args;
-use squorum_admin_api::{PrepareStop, StopAction, StopPrepared, StopVerdict};
+use squorum_admin_api::{PrepareStop, StopAction, StopOutcome, StopPrepared};
 use squorum_client::RequestError;
 use squorum_client::admin::AdminClient;
 use squorum_client::output::{OutputArguments, complain, print_result};
@@ -72,10 +72,10 @@ pub(super) fn run(admin: &AdminClient, arguments: &StopArguments) -> ExitCode {
     };
     let text = || printable::line(&prepared.message).to_string();
     let printed = print_result(arguments.format.output.choose(&prepared, text));
-    match prepared.verdict {
-        StopVerdict::Safe | StopVerdict::Canceled => printed,
-        StopVerdict::Wait => ExitCode::FAILURE,
-        StopVerdict::TooFewVoters | StopVerdict::NoMajority => ExitCode::from(3),
+    match prepared.outcome {
+        StopOutcome::Safe | StopOutcome::Canceled => printed,
+        StopOutcome::Wait => ExitCode::FAILURE,
+        StopOutcome::TooFewVoters | StopOutcome::NoMajority => ExitCode::from(3),
     }
 }
 
@@ -93,7 +93,7 @@ pub(crate) fn ask(
         };
         let result = admin.post::<StopPrepared>("/nodes/prepare-stop", request, timeout);
         let reason = match &result {
-            Ok(prepared) if prepared.verdict == StopVerdict::Wait => prepared.message.clone(),
+            Ok(prepared) if prepared.outcome == StopOutcome::Wait => prepared.message.clone(),
             Err(RequestError::Rejected { status: 503, .. }) if quorum::is_lost(admin) => {
                 return Err(RequestError::other(
                     "the node cannot reach a majority of the cluster, so it cannot tell; ask \

@@ -54,7 +54,7 @@ pub(super) enum Path {
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Leader {
     pub(super) node: NodeId,
-    /// When any node first knew of this leader.
+    /// The time at which any node first knew of this leader.
     pub(super) known_ms: u64,
 }
 

@@ -1,12 +1,4 @@
-//! Decides whether this node is fit to lead Raft groups.
-//!
-//! Each node judges only itself, and gossips the result. All members therefore agree on which nodes
-//! are impaired, even if they cannot reach each other.
-
-mod cost;
-mod links;
-mod monitor;
-mod standing;
+//! The result of a node's assessment of itself, which it gossips.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -15,8 +7,22 @@ use squorum_proto::cluster as proto;
 use squorum_status::Standing;
 use squorum_types::{NodeId, TimeLimits};
 
-pub use self::cost::Cost;
-pub use self::monitor::FitnessMonitor;
+/// The time that a node would add to every commit as a leader.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Cost {
+    /// The time that the node's nearest majority needs to respond to a poll.
+    pub round_trip: Duration,
+    /// The time for which a write to the log waits for its sync.
+    pub sync: Duration,
+    /// The time by which the node's timers are late, because its process gets too little CPU.
+    pub pause: Duration,
+}
+
+impl Cost {
+    pub fn total(self) -> Duration {
+        self.round_trip + self.sync + self.pause
+    }
+}
 
 /// A node's own assessment of how well it is suited to lead.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

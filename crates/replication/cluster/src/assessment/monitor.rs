@@ -10,10 +10,10 @@ use squorum_status::Standing;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep_until};
 
-use super::Fitness;
-use super::cost::{Cost, SAMPLES, Window, highest_median};
+use super::cost::{SAMPLES, Window, highest_median};
 use super::links::{CutLinks, Topology};
 use super::standing::{Assessor, Measurement};
+use crate::fitness::{Cost, Fitness};
 use crate::view::POLL_INTERVAL;
 use crate::{ClusterView, ReportSource, stopped};
 

@@ -1,4 +1,4 @@
-//! A node's cost, which is the time that it would add to every commit as a leader.
+//! Averages a node's cost, and compares it with the costs of other nodes.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
@@ -6,27 +6,13 @@ use std::time::Duration;
 use squorum_meta::ClusterMembership;
 use squorum_types::{GroupId, NodeId};
 
+use crate::fitness::Cost;
+
 /// Number of samples that make up the cost. They cover two seconds.
 pub(super) const SAMPLES: usize = 10;
 
 /// Number of the worst samples that are ignored, so that one short stall does not impair a node.
 const IGNORED: usize = 2;
-
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Cost {
-    /// The time that the node's nearest majority needs to respond to a poll.
-    pub round_trip: Duration,
-    /// The time for which a write to the log waits for its sync.
-    pub sync: Duration,
-    /// The time by which the node's timers are late, because its process gets too little CPU.
-    pub pause: Duration,
-}
-
-impl Cost {
-    pub fn total(self) -> Duration {
-        self.round_trip + self.sync + self.pause
-    }
-}
 
 /// The most recent samples of the cost.
 #[derive(Debug, Default)]
