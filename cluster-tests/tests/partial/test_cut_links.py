@@ -40,7 +40,7 @@ def test_the_third_node_leads_and_all_nodes_serve(make_scene):
 def test_each_link_in_turn(make_scene, nodes):
     scene = make_scene(nodes)
     cluster, problems = scene.cluster, []
-    with probing(cluster, cluster.members, scene.queues, 0.2) as probes:
+    with probing(cluster, cluster.members, scene.queues, nodes / 6) as probes:
         for a, b in itertools.combinations(cluster.members, 2):
             for directions in ([(a, b), (b, a)], [(a, b)], [(b, a)]):
                 began = time.monotonic()

@@ -80,7 +80,9 @@ fn successor(group: &RaftGroup, view: &ClusterView, successors: Successors) -> O
         let standing = view.successor_standing(replica.node)?;
         // A replica that is behind may need a snapshot, even if it lacks only a few entries.
         let is_behind = !view.is_current(replica.node, group.id());
-        let is_fit = !is_behind && standing <= Standing::Recovering;
+        // A voter whose replica is moving away would hand the leadership straight back.
+        let is_staying = view.keeps_replica(replica.node, group.id());
+        let is_fit = !is_behind && is_staying && standing <= Standing::Recovering;
         (is_fit || successors == Successors::Any).then_some(((is_behind, standing), replica))
     }));
     let best = ranked.iter().map(|(rank, _)| *rank).min()?;

@@ -8,6 +8,7 @@ mod sampler;
 mod widener;
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::time::Duration;
 
 use squorum_cluster::{ClusterPeers, MembershipWatch, stopped};
@@ -62,7 +63,7 @@ impl Rebalancer {
     }
 
     async fn round(&self, down_since: &mut BTreeMap<NodeId, Instant>) {
-        let (membership, members) = (self.members.membership.get(), self.members.observed());
+        let (mut membership, members) = (self.members.membership.get(), self.members.observed());
         if let Some(zones) = changed_zones(&membership, &members) {
             propose(&self.meta, zones).await;
             return;
@@ -70,6 +71,14 @@ impl Rebalancer {
         let mut observed = observe(&self.members, &members, self.options);
         observed.meta_leader = Some(self.members.node_id());
         confirm_silence(&mut observed, down_since);
+        // A move could put both ends of a cut link into one group, or make a slow node necessary for
+        // its majority. Only repairs and drains are worth that risk.
+        let mut fitnesses = members.iter().filter_map(|member| member.fitness());
+        if fitnesses
+            .any(|it| !it.cut_members.is_empty() || it.needs_repair(self.members.view.limits()))
+        {
+            Arc::make_mut(&mut membership).placement.is_paused = true;
+        }
         let plan = plan::rebalance(&membership, &observed);
         let changes = plan.changes();
         if changes.is_empty() {

@@ -763,7 +763,7 @@ fn a_distant_node_degrades_the_status_only_beyond_the_allowed_round_trip() {
 }
 
 #[test]
-fn a_long_round_trip_of_most_nodes_is_reported_with_both_figures() {
+fn a_long_round_trip_of_most_nodes_is_reported_with_the_limit() {
     let mut scenario = Scenario::new();
     for node in 1..=3 {
         scenario.change(node, |report| {

@@ -56,6 +56,13 @@ impl ClusterView {
         observed.is_some_and(|it| it.is_current(group))
     }
 
+    /// Returns `false` if the member's replica of `group` is moving to another member.
+    pub fn keeps_replica(&self, node: NodeId, group: GroupId) -> bool {
+        let members = self.inner.members.lock();
+        let target = members.membership.voter_sets(group).last();
+        target.is_none_or(|voters| voters.contains(&node))
+    }
+
     /// Returns `true` if all replicas that another member reports are current.
     pub(crate) fn has_caught_up(&self, node: NodeId) -> bool {
         let members = self.inner.members.lock();

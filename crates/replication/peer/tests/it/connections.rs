@@ -92,8 +92,9 @@ async fn an_unresponsive_connection_is_replaced() {
             "the connection was not replaced"
         );
         match echo_with_timeout(&connection, "/test.Echo/Ask", "hello", short).await {
-            Err(CallError::TimedOut { .. }) => late += 1,
-            Err(error) => assert!(!error.may_have_been_processed(), "{error}"),
+            // The call has timed out, or was in flight when an unanswered ping ended its connection.
+            Err(error) if error.may_have_been_processed() => late += 1,
+            Err(error) => assert!(matches!(error, CallError::Unreachable { .. }), "{error}"),
             Ok(response) => panic!("{response}"),
         }
         tokio::time::sleep(Duration::from_millis(1)).await;
