@@ -107,7 +107,7 @@ impl Gateway {
         partitions.len() > 1
             && is_distant()
             && shards().all(|(partition, shard)| shard.status(partition).deliverable == 0)
-            && shards().filter(|(_, it)| !it.can_serve_locally()).count() > 1
+            && shards().any(|(_, shard)| !shard.can_serve_locally())
     }
 
     /// Asks all leaders at once, and returns the partitions that have no visible messages. Concurrent
