@@ -42,7 +42,9 @@ def test_each_link_in_turn(make_scene, nodes):
     cluster, problems = scene.cluster, []
     with probing(cluster, cluster.members, scene.queues, nodes / 6) as probes:
         for a, b in itertools.combinations(cluster.members, 2):
-            for directions in ([(a, b), (b, a)], [(a, b)], [(b, a)]):
+            # The ends lead nothing after the first cut, so a different kind of cut comes first each time.
+            kinds, first = [[(a, b), (b, a)], [(a, b)], [(b, a)]], (a + b) % 3
+            for directions in kinds[first:] + kinds[:first]:
                 began = time.monotonic()
                 for direction in directions:
                     cluster.links.cut(*direction)

@@ -47,7 +47,8 @@ def test_a_cluster_spans_regions(make_large_cluster, tmp_path, monkeypatch):
         print(f"slowest send during a failover {send_through(cluster.others(leader)):.1f} s")
         cluster.start_node(leader)
         cluster.wait_until_well()
-    monkeypatch.setenv("SQUORUM_DATA_DIR", str(cluster.nodes[0].data_dir))
+    for name, value in access_keys.ROOT.environment.items():
+        monkeypatch.setenv(name, value)
     print(cluster.run("backup", "create", str(tmp_path / "backup"), "--max-pause-ms", "3000"))
     assert sorted(Queue(clients[0], url).all_bodies(wait=5)) == sorted(sent)
 
