@@ -42,7 +42,7 @@ def test_each_link_in_turn(make_scene, nodes):
     cluster, problems = scene.cluster, []
     with probing(cluster, cluster.members, scene.queues, nodes / 6) as probes:
         for a, b in itertools.combinations(cluster.members, 2):
-            # The ends lead nothing after the first cut, so a different kind of cut comes first each time.
+            # The ends lead nothing after the first cut, so the kinds take turns to come first.
             kinds, first = [[(a, b), (b, a)], [(a, b)], [(b, a)]], (a + b) % 3
             for directions in kinds[first:] + kinds[:first]:
                 began = time.monotonic()
