@@ -22,7 +22,7 @@ const PHASE_MAX: Duration = Duration::from_millis(2_500);
 #[derive(Debug)]
 pub(crate) struct Campaign {
     node: NodeId,
-    /// How long a campaign remains active after it last made progress. This keeps the campaign
+    /// The time for which a campaign remains active after its last progress. This keeps the campaign
     /// active between the end of one phase and the start of the next. It also gives the new leader's
     /// first message time to reach the other members.
     grace: Duration,

@@ -1,4 +1,4 @@
-//! What the clients on each node experience, and what the nodes report about themselves.
+//! Records the requests of each node's clients, and the health that the nodes report.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
