@@ -83,9 +83,10 @@ CLUSTER_SEEDS = 60
 CLUSTER_CLEAN_SEEDS = 5
 
 
-def simulate(simulation: Path, layer: str, seeds: int) -> list[str | Path]:
+def simulate(simulation: Path, layer: str, count: int, first: int = 0) -> list[str | Path]:
     cores = len(os.sched_getaffinity(0))
-    return [simulation, "--parallel", str(cores), "--layer", layer, "--seeds", f"0..{seeds}"]
+    seeds = f"{first}..{first + count}"
+    return [simulation, "--parallel", str(cores), "--layer", layer, "--seeds", seeds]
 
 
 def cluster_check_clean(simulation: Path) -> str | None:
@@ -99,7 +100,8 @@ def cluster_check_clean(simulation: Path) -> str | None:
 def cluster_detect(simulation: Path, bug: Bug) -> str | None:
     """The bug counts as caught only if the simulation reports the expected rule as violated."""
     layer, rule = bug.options["layer"], bug.options["rule"]
-    command = simulate(simulation, layer, bug.options.get("seeds", CLUSTER_SEEDS))
+    count, first = bug.options.get("seeds", CLUSTER_SEEDS), bug.options.get("first", 0)
+    command = simulate(simulation, layer, count, first)
     result = run([*command, "--expect", rule], bug)
     seed = re.match(r"(seed \d+) of \d+", result.stdout) if result.returncode == 0 else None
     if seed is None:

@@ -20,7 +20,7 @@ use squorum_types::{GroupId, Random};
 
 use self::plan::{Case, Plan};
 use self::record::{Record, Recorder};
-use self::rules::{ADAPT_MS, Run, TAIL_MS};
+use self::rules::{ADAPT_MS, Run, recovery_ms};
 use crate::Trace;
 use crate::machine::CrashKind;
 use crate::oracle::{Rule, Violation};
@@ -127,7 +127,7 @@ impl Driver {
         if plan.case != Case::Regions {
             self.world.heal();
         }
-        self.run_until(fault_ms.end + ADAPT_MS + TAIL_MS)?;
+        self.run_until(fault_ms.end + recovery_ms(plan.case))?;
         let run = Run {
             plan: &plan,
             record: &self.shared.recorder.lock(),

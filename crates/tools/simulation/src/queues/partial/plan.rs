@@ -39,6 +39,12 @@ pub(super) enum Case {
     Shutdown,
 }
 
+impl Case {
+    pub(super) fn restarts_nodes(self) -> bool {
+        matches!(self, Case::RollingRestart | Case::RollingRestartWithCut)
+    }
+}
+
 const CASES: [Case; 16] = [
     Case::SlowNode,
     Case::CutLink,
@@ -73,6 +79,8 @@ pub(super) struct Plan {
     pub(super) round_trip_ms: u64,
     pub(super) fault_ms: u64,
     pub(super) push: PushPlan,
+    /// The rate of snapshot transfers, if the run restarts nodes.
+    pub(super) snapshot_bytes_per_second: Option<u64>,
 }
 
 impl Plan {
@@ -88,6 +96,8 @@ impl Plan {
             Case::EverythingSlow => 56 + random.below(30),
             Case::TooDistant => 220 + random.below(220),
             Case::Regions => 300 + random.below(180),
+            // The leader loses its lease, but its heartbeats still prevent an election.
+            Case::SlowNodeDuringUpgrade if !random.once_in(3) => 184 + random.below(50),
             _ => 110 + random.below(490),
         };
         Plan {
@@ -103,14 +113,8 @@ impl Plan {
             round_trip_ms: round_trip_ms / 2 * 2,
             fault_ms: if random.once_in(4) { 60_000 } else { 22_000 },
             push: PushPlan::new(random),
+            snapshot_bytes_per_second: case.restarts_nodes().then(|| 8_192 << random.below(4)),
         }
-    }
-
-    pub(super) fn restarts_nodes(&self) -> bool {
-        matches!(
-            self.case,
-            Case::RollingRestart | Case::RollingRestartWithCut
-        )
     }
 
     /// Returns the faults that are in place before the cluster bootstraps.

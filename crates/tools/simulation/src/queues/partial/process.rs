@@ -71,13 +71,14 @@ fn options(machine: &Machine, plan: &Plan) -> NodeOptions {
         ..defaults
     };
     options.rebalance.replicas_per_node = Some(2);
-    if plan.restarts_nodes() {
+    if let Some(rate) = plan.snapshot_bytes_per_second {
         // A restarted node needs snapshots, which take several seconds.
-        options.snapshot_bytes_per_second = 64 << 10;
+        options.snapshot_bytes_per_second = rate;
         options.checkpoint = CheckpointOptions {
             log_bytes: 64 << 10,
             interval: Duration::from_secs(1),
-            log_bytes_kept: 0,
+            // With no retention at all, the leader would not keep the entries after a snapshot.
+            log_bytes_kept: 1 << 10,
         };
     }
     options
@@ -153,7 +154,7 @@ async fn watch_leaders(node: &ManagedNode, shared: &Shared) {
 
 /// Asks whether the node may stop whenever the driver wants to know.
 async fn ask_to_stop(node: &ManagedNode, number: usize, shared: &Shared) {
-    let mode = match shared.plan.restarts_nodes() {
+    let mode = match shared.plan.case.restarts_nodes() {
         true => StopMode::Permit,
         false => StopMode::Check,
     };

@@ -20,6 +20,8 @@ pub(super) enum Operation {
     EmptyPoll,
     /// A linearizable read of the metadata.
     Confirm,
+    /// A write to the metadata. Unlike a read, it needs a leader that has its lease.
+    Tag,
 }
 
 #[derive(Clone, Debug)]

@@ -18,7 +18,16 @@ const LEADER_CHANGES_MAX: usize = 6;
 /// Allowance for the interval at which the health is sampled.
 const SAMPLE_MS: u64 = 500;
 /// The last requests of a run may not have ended.
-pub(super) const TAIL_MS: u64 = 6_000;
+const TAIL_MS: u64 = 6_000;
+
+/// Returns the time for which a run continues after its fault.
+pub(super) fn recovery_ms(case: Case) -> u64 {
+    match case {
+        // No message is due during these faults, so the run must last until all are.
+        Case::StarOrChain | Case::TooDistant => ADAPT_MS + ARRIVAL_MS + SAMPLE_MS,
+        _ => ADAPT_MS + TAIL_MS,
+    }
+}
 
 type Checked = Result<(), Violation>;
 
@@ -49,14 +58,14 @@ impl Run<'_> {
     /// Returns the time from which requests must succeed on `node`, although the fault lasts.
     fn serves_from_ms(&self, node: usize) -> u64 {
         let Range { start, end } = self.fault_ms;
+        let is_link_end = [self.victim, self.other].contains(&node);
         match self.plan.case {
             Case::Shutdown => u64::MAX,
             Case::RollingRestart | Case::EverythingSlow | Case::Regions => start,
             Case::Frozen if node != self.victim => start,
-            // While another node restarts, the far end of the link may have to lead.
-            Case::RollingRestartWithCut if [self.victim, self.other].contains(&node) => {
-                end + ADAPT_MS
-            }
+            // While another node restarts, the far end of the link may have to lead. Among three
+            // nodes, none may restart.
+            Case::RollingRestartWithCut if self.plan.nodes > 3 && is_link_end => end + ADAPT_MS,
             Case::CutLink | Case::RollingRestartWithCut => start + ADAPT_MS,
             Case::StarOrChain | Case::TooDistant => end + ADAPT_MS,
             _ if node == self.victim => end + ADAPT_MS,
@@ -76,7 +85,7 @@ impl Run<'_> {
             _ => STALL_MS_MAX,
         };
         let is_bad = |it: &&Request| it.error.is_some() || it.ended_ms - it.began_ms > stall_ms_max;
-        let rule = match self.plan.restarts_nodes() {
+        let rule = match self.plan.case.restarts_nodes() {
             true => Rule::Stopping,
             false => Rule::Liveness,
         };
@@ -158,7 +167,7 @@ impl Run<'_> {
             .into_iter()
             .find(|(_, count)| *count > LEADER_CHANGES_MAX)
         {
-            Some((group, count)) if !is_exempt && !self.plan.restarts_nodes() => {
+            Some((group, count)) if !is_exempt && !self.plan.case.restarts_nodes() => {
                 let text = format!("the leader of {group} changed {count} times during the fault");
                 Err(Violation::new(Rule::Liveness, text))
             }

@@ -52,7 +52,8 @@ impl Workload<'_> {
             caller: caller(),
         };
         let (pinned, routes) = tokio::join!(workload.pinned_queues(), workload.routes());
-        if node == 0 && shared.plan.restarts_nodes() && shared.recorder.lock().sent.is_empty() {
+        if node == 0 && shared.plan.case.restarts_nodes() && shared.recorder.lock().sent.is_empty()
+        {
             join_all(pinned.iter().map(|queue| workload.fill(queue))).await;
         }
         shared.recorder.lock().serving.insert(node);
@@ -62,6 +63,7 @@ impl Workload<'_> {
             workload.reject(&routes.source),
             workload.collect(&routes.arrivals),
             workload.read(&routes.empty),
+            workload.tag(&routes.empty),
         );
     }
 
@@ -219,6 +221,16 @@ impl Workload<'_> {
             }
         };
         tokio::join!(confirm, poll);
+    }
+
+    async fn tag(&self, queue: &Queue) {
+        let queue = Authorized::new(Arc::clone(queue));
+        loop {
+            let tags = [("at".to_owned(), elapsed_ms().to_string())].into();
+            let change = self.gateway.tag_queue(&self.caller, &queue, tags);
+            self.request(Operation::Tag, change).await;
+            sleep(3 * PAUSE).await;
+        }
     }
 
     fn next_tag(&self) -> Tag {
