@@ -50,10 +50,10 @@ class CpuQuota:
         """The start of a command line that runs in the cgroup, for use as `Node.under`."""
         return ("sh", "-c", 'echo $$ > "$0" && exec "$@"', str(self._directory / "cgroup.procs"))
 
-    def limit(self, cores: float) -> None:
-        quota = round(cores * PERIOD_MICROSECONDS)
+    def limit(self, cores: float, period_microseconds: int = PERIOD_MICROSECONDS) -> None:
+        quota = round(cores * period_microseconds)
         if (self._directory / "cpu.max").exists():
-            (self._directory / "cpu.max").write_text(f"{quota} {PERIOD_MICROSECONDS}")
+            (self._directory / "cpu.max").write_text(f"{quota} {period_microseconds}")
         else:
-            (self._directory / "cpu.cfs_period_us").write_text(str(PERIOD_MICROSECONDS))
+            (self._directory / "cpu.cfs_period_us").write_text(str(period_microseconds))
             (self._directory / "cpu.cfs_quota_us").write_text(str(quota))

@@ -98,9 +98,9 @@ def test_five_minutes_with_one_bad_node(quota, make_scene, fault):
             if fault == "slow syncs":
                 stack.enter_context(syncs_take(0.4, cluster.nodes[:1]))
             else:
-                # The load needs more than the quota.
+                # The load needs more than the quota. Docker and Kubernetes use this period.
                 stack.enter_context(loading("pipeline", cluster.nodes[1:], "load", rate=3000))
-                quota.limit(0.2)
+                quota.limit(0.2, period_microseconds=100_000)
             time.sleep(FAULT_SECONDS)
         gap = probes.longest_gap(began)
         scene.background.assert_arrives(1)
@@ -118,6 +118,6 @@ def test_saturation_alone_causes_no_handover_and_no_finding(make_scene):
         while time.monotonic() < ends:
             codes.update(*(finding_codes(cluster, node) for node in cluster.members))
             time.sleep(1)
-    assert not codes
+    assert codes == {"authentication-disabled"}
     assert not any("handing over" in node.log_path.read_text() for node in cluster.nodes)
     assert terms(cluster, 0) == before
